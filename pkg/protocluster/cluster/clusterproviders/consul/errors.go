@@ -64,8 +64,8 @@ func (s *store) failed(doing string, needs rule, err error) error {
 	case status.Code == http.StatusForbidden || denied(status.Body):
 		return &PermissionError{Address: s.address, Doing: doing, Rule: string(needs.orList(status.Body)), Err: bodyError(status)}
 	case status.Code == http.StatusRequestEntityTooLarge:
-		return fmt.Errorf("consul: %s: request too large for %s; raise kv_max_value_size and txn_max_req_len in the servers' limits: %w",
-			doing, s.address, bodyError(status))
+		return fmt.Errorf("consul: %s: %w for %s; raise kv_max_value_size and txn_max_req_len in the servers' limits: %w",
+			doing, viewstore.ErrTooLarge, s.address, bodyError(status))
 	}
 	return fmt.Errorf("consul: %s: %s returned status %d: %w", doing, s.address, status.Code, bodyError(status))
 }

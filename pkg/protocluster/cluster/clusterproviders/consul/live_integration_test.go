@@ -14,6 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul/consultest"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/storetest"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/viewstore"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -264,7 +265,7 @@ func TestLive_TooLarge(t *testing.T) {
 	l := goLive(t, consultest.Start(t, consultest.Config{}))
 	l.write(strings.Repeat("x", 380<<10), 0)
 	_, err := l.store.Write(l.within(eventTimeout), make([]byte, 600<<10), 0)
-	if err == nil || !strings.Contains(err.Error(), "too large") || !strings.Contains(err.Error(), "txn_max_req_len") {
+	if !errors.Is(err, viewstore.ErrTooLarge) || !strings.Contains(err.Error(), "too large") || !strings.Contains(err.Error(), "txn_max_req_len") {
 		t.Errorf("Write of 600 KiB = %v, want it to name the limit to raise", err)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/storetest"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/viewstore"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
@@ -225,8 +226,8 @@ func TestStore_NotConsul(t *testing.T) {
 func TestStore_TooLarge(t *testing.T) {
 	inBubble(t, func(t *testing.T, b *fixture) {
 		_, err := b.store.Write(b.within(time.Second), make([]byte, 600<<10), 0)
-		if err == nil || errors.Is(err, cluster.ErrConflict) {
-			t.Fatalf("Write of 600 KiB = %v, want an error", err)
+		if !errors.Is(err, viewstore.ErrTooLarge) || errors.Is(err, cluster.ErrConflict) {
+			t.Fatalf("Write of 600 KiB = %v, want ErrTooLarge", err)
 		}
 		for _, want := range []string{viewKey, "consul:8500", "too large", "kv_max_value_size", "txn_max_req_len"} {
 			if !strings.Contains(err.Error(), want) {

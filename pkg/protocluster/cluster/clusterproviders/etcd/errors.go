@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
@@ -53,13 +54,15 @@ func (s *store) failed(doing string, err error) error {
 	if !late && code == codes.DeadlineExceeded { // the server's timer fired before the caller's
 		late, err = true, fmt.Errorf("%w: %w", context.DeadlineExceeded, err)
 	}
+	// gRPC rejects a request that is far above etcd's limit before etcd sees it.
+	exceedsGRPCLimit := code == codes.ResourceExhausted && strings.Contains(err.Error(), "larger than max")
 	lost := s.lost.Load()
 	switch {
 	case errors.Is(err, rpctypes.ErrPermissionDenied), errors.Is(err, rpctypes.ErrAuthFailed), errors.Is(err, rpctypes.ErrUserEmpty):
 		rule := fmt.Sprintf("role grant-permission ROLE --prefix %s %s", s.access, s.folder)
 		return &PermissionError{Address: s.address, Doing: doing, Rule: rule, Err: err}
-	case errors.Is(err, rpctypes.ErrRequestTooLarge):
-		return fmt.Errorf("etcd: %s: request too large for %s; raise --max-request-bytes on the servers: %w", doing, s.address, err)
+	case errors.Is(err, rpctypes.ErrRequestTooLarge), exceedsGRPCLimit:
+		return fmt.Errorf("etcd: %s: %w for %s; raise --max-request-bytes on the servers: %w", doing, viewstore.ErrTooLarge, s.address, err)
 	case errors.Is(err, rpctypes.ErrNoSpace):
 		return fmt.Errorf("etcd: %s: %s is out of space; compact it, defragment it and disarm the alarm, or raise "+
 			"--quota-backend-bytes: %w",

@@ -213,6 +213,9 @@ func (f *fake) Txn(ctx context.Context, r *pb.TxnRequest) (*pb.TxnResponse, erro
 	}
 	for _, operation := range operations {
 		put := operation.GetRequestPut()
+		if len(put.Value) > 1536<<10 {
+			return nil, rpctypes.ErrGRPCRequestTooLarge
+		}
 		if put.Lease != 0 && f.leases[put.Lease] == nil {
 			return nil, rpctypes.ErrGRPCLeaseNotFound
 		}

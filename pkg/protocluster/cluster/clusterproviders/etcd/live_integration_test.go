@@ -21,6 +21,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/etcd"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/etcd/etcdtest"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/storetest"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/viewstore"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -275,5 +276,15 @@ func TestLive_Permissions(t *testing.T) {
 		_, err := goLive(t, config).store.Read(l.within(eventTimeout))
 		require.ErrorIs(t, err, cluster.ErrDenied, name)
 		assert.NotContains(t, err.Error(), "secret", name)
+	}
+}
+
+func TestLive_TooLarge(t *testing.T) {
+	l := goLive(t, etcd.Config{Endpoints: etcdtest.Start(t, etcdtest.Config{}).Endpoints})
+	version, err := l.store.Write(l.within(eventTimeout), make([]byte, 1535<<10), 0)
+	require.NoError(t, err)
+	for _, size := range []int{1536 << 10, 3 << 20} {
+		_, err = l.store.Write(l.within(eventTimeout), make([]byte, size), version)
+		require.ErrorIs(t, err, viewstore.ErrTooLarge)
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/etcd"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/viewstore"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
@@ -140,5 +141,15 @@ func TestPermissionError_Client(t *testing.T) {
 		_, err = store.Read(b.within(time.Second))
 		require.NoError(t, err)
 		require.NoError(t, store.Close(b.within(time.Second)))
+	})
+}
+
+func TestStore_TooLarge(t *testing.T) {
+	inBubble(t, func(t *testing.T, b *fixture) {
+		for limit, size := range map[string]int{"etcd": 1600 << 10, "gRPC": 5 << 20} {
+			_, err := b.store.Write(b.within(time.Second), make([]byte, size), 0)
+			require.ErrorIs(t, err, viewstore.ErrTooLarge, limit)
+			assert.ErrorContains(t, err, "--max-request-bytes", limit)
+		}
 	})
 }

@@ -69,7 +69,8 @@ func (s *store) failed(doing string, err error) error {
 		return &PermissionError{Address: s.api.server, Doing: doing, Rule: s.rule(), Err: answer}
 	case answer.Code == http.StatusRequestEntityTooLarge,
 		answer.Code == http.StatusUnprocessableEntity && strings.Contains(answer.Message, "Too long"):
-		return fmt.Errorf("kubernetes: %s: the ConfigMap would exceed 1 MiB; reduce the number of members: %w", doing, answer)
+		return fmt.Errorf("kubernetes: %s: %w: the ConfigMap would exceed 1 MiB; use fewer members, or fewer or shorter kind names: %w",
+			doing, viewstore.ErrTooLarge, answer)
 	}
 	return fmt.Errorf("kubernetes: %s at %s: %w", doing, s.api.server, answer)
 }

@@ -158,6 +158,10 @@ func (f *fake) answer(w http.ResponseWriter, r *http.Request, verb, name string)
 			refuse(w, http.StatusBadRequest, "BadRequest", err.Error())
 			return
 		}
+		if r.ContentLength > 1<<20 {
+			refuse(w, http.StatusUnprocessableEntity, "Invalid", "[]: Too long: may not be more than 1048576 bytes")
+			return
+		}
 		metadata, _ := patch["metadata"].(object)
 		if from := metadata["resourceVersion"]; from != nil && from != o["metadata"].(object)["resourceVersion"] {
 			refuse(w, http.StatusConflict, "Conflict", "the object has been modified")

@@ -23,6 +23,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/storetest"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/viewstore"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/kubernetes"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/kubernetes/kubetest"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
@@ -206,4 +207,14 @@ func TestLive_Outage(t *testing.T) {
 	require.NoError(t, l.store.Wait(l.within(eventTimeout), before), "Wait should notice the loss of data")
 	_, err = l.store.Write(l.within(eventTimeout), []byte("two"), version)
 	require.ErrorIs(t, err, cluster.ErrConflict)
+}
+
+func TestLive_TooLarge(t *testing.T) {
+	server := kubetest.Start(t, kubetest.Config{})
+	l := goLive(t, account(t, server, "member", `{apiGroups: [""], resources: [configmaps], verbs: ["*"]}`))
+	require.Eventually(t, func() bool { return l.calls()["Read"]() == nil }, eventTimeout, 50*time.Millisecond)
+	version, err := l.store.Write(l.within(eventTimeout), []byte(strings.Repeat("x", 1<<20)), 0)
+	require.NoError(t, err)
+	_, err = l.store.Write(l.within(eventTimeout), []byte(strings.Repeat("x", 1<<20+1)), version)
+	require.ErrorIs(t, err, viewstore.ErrTooLarge)
 }

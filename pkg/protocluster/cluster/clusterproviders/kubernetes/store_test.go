@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/viewstore"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/kubernetes"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -185,5 +186,13 @@ func TestNames(t *testing.T) {
 			require.NoError(t, err, name)
 			require.NoError(t, store.Close(b.within(time.Second)))
 		}
+	})
+}
+
+func TestStore_TooLarge(t *testing.T) {
+	inBubble(t, func(t *testing.T, b *fixture) {
+		_, err := b.store.Write(b.within(time.Second), []byte(strings.Repeat("x", 1<<20+1)), 0)
+		require.ErrorIs(t, err, viewstore.ErrTooLarge)
+		assert.ErrorContains(t, err, "1 MiB")
 	})
 }

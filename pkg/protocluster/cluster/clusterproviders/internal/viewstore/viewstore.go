@@ -11,7 +11,12 @@ import (
 	"syscall"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
+
+// ErrTooLarge must be wrapped by the error for a request that exceeds a size limit. The members
+// then remove other members without admitting the waiting nodes in the same write.
+var ErrTooLarge = sealedview.ErrTooLarge
 
 // Run implements the Run method of p.
 func Run(ctx context.Context, p cluster.ViewStore, node cluster.Node) error {
