@@ -22,7 +22,9 @@
 //
 //	etcdctl get protocluster/shop/view --print-value-only
 //
-// The default size limit in etcd is 1.5 MiB, which is well over 1,000 members.
+// The library limits a view to 1 MiB, which is less than the 1.5 MiB that etcd
+// accepts by default. Each member lists its kinds in the view, so
+// they determine how many members fit. See "Size of the view" in docs/reference/limits.md.
 //
 // # Access control
 //

@@ -17,10 +17,12 @@
 //	protocluster-<cluster>-view  the view as JSON, versioned by resourceVersion
 //	protocluster-<cluster>-join  one entry for each node that is waiting to join
 //
-// It writes nothing while membership is stable. A ConfigMap holds 1 MiB, which is well
-// over 1,000 members. To print the view, run:
+// It writes nothing while membership is stable. To print the view, run:
 //
 //	kubectl get configmap protocluster-shop-view -o jsonpath='{.data.view}'
+//
+// A ConfigMap holds 1 MiB. Each member lists its kinds in the view, so
+// they determine how many members fit. See "Size of the view" in docs/reference/limits.md.
 //
 // A custom resource would have to be installed by a cluster administrator. A Lease holds
 // only a third as much data, and access to Leases whose names are not known in advance
