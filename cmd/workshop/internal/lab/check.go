@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -55,16 +56,18 @@ func (l *Lab) Check(ctx context.Context) (*Checked, error) {
 	if len(actions) > 0 && actions[0].At.Add(-margin).After(since) {
 		since = actions[0].At.Add(-margin)
 	}
+	options := Options{Code: s.Code, Port: s.Port, Forget: s.Forget}
 	r, err := l.Report(ctx, since)
 	if err != nil {
-		return nil, errors.Join(settle, err)
+		return nil, fmt.Errorf("%w%s", errors.Join(settle, err), timeoutNote(err, options))
 	}
-	load, options := l.loadDuring(actions), Options{Code: s.Code, Port: s.Port, Users: r.Users, Forget: s.Forget}
+	options.Users = r.Users
+	load := l.loadDuring(actions)
 	overload := overloadNote(load, options)
 	c := evaluate(s.Code, r, actions, overload)
 	c.Findings = append(c.Findings, departures(r, history, overload))
 	if settle != nil {
-		c.Findings = append(c.Findings, Finding{Text: settle.Error() + overload})
+		c.Findings = append(c.Findings, Finding{Text: settle.Error() + cmp.Or(overload, timeoutNote(settle, options))})
 	}
 	switch p := s.Prediction; {
 	case p == nil:
@@ -90,20 +93,22 @@ func (l *Lab) Check(ctx context.Context) (*Checked, error) {
 func (l *Lab) settle(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
+	var latest *checker.Report // the deadline may interrupt the last request
 	for {
 		r, err := l.Report(ctx, time.Now())
 		if err == nil && r.Unavailable == 0 {
 			return nil
 		}
+		latest = cmp.Or(r, latest)
 		select {
 		case <-time.After(200 * time.Millisecond):
 			continue
 		case <-ctx.Done():
 		}
-		if r == nil {
+		if latest == nil {
 			return err
 		}
-		return fmt.Errorf("after 30 s, %d of %d users are still unavailable", r.Unavailable, r.Users)
+		return fmt.Errorf("after 30 s, %d of %d users are still unavailable", latest.Unavailable, latest.Users)
 	}
 }
 

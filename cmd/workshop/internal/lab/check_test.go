@@ -311,3 +311,27 @@ func TestCheck_KeepsPredictionOfDistortedRun(t *testing.T) {
 		})
 	}
 }
+
+func TestCheck_SuggestsFewerUsersIfTheReportTimesOut(t *testing.T) {
+	f := machine(t, `exec*) mkdir $ROOT/asked || { echo "context deadline exceeded"; exit 1; }; cat $ROOT/report ;;`)
+	f.runs(1, 1)
+	f.sees(failover())
+	if _, err := f.Check(t.Context()); err == nil || !strings.Contains(err.Error(), "lab up -users 200") {
+		t.Errorf("Check returned %v, want a suggestion of -users", err)
+	}
+}
+
+func TestCheck_SuggestsFewerUsersIfTheWaitEndsWithoutAReport(t *testing.T) {
+	if testing.Short() {
+		t.Skip("skipping in short mode: waits 30 s for a report")
+	}
+	f := machine(t, `exec*) mkdir $ROOT/asked && exec sleep 60; cat $ROOT/report ;;`)
+	f.runs(1, 1)
+	r := failover()
+	r.Users = 1000
+	f.sees(r)
+	findings := f.checks().Findings
+	if last := findings[len(findings)-1]; last.OK || !strings.Contains(last.Text, "lab up -users 200") {
+		t.Errorf("the last finding is %+v, want a failure that suggests -users", last)
+	}
+}

@@ -58,6 +58,15 @@ func overloadNote(load string, o Options) string {
 	return fmt.Sprintf("\nthis machine is overloaded, which may be the cause (%s)\n%s", load, o.relief())
 }
 
+// timeoutNote is like overloadNote, for an error from [Lab.Report]. It returns "" unless err is a timeout. It goes by the text,
+// because the timeout may be that of a program in the client's container.
+func timeoutNote(err error, o Options) string {
+	if !strings.Contains(err.Error(), context.DeadlineExceeded.Error()) {
+		return ""
+	}
+	return "\nthe lab did not respond in time, and this machine may be too busy\n" + o.relief()
+}
+
 // relief returns advice on how to lighten the load of a lab that was started with o.
 func (o Options) relief() string {
 	if o.Users > 0 && o.Users <= fewUsers {
