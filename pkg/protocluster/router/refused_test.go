@@ -158,3 +158,39 @@ func TestRefusedRequest_SurvivesInAnotherMailbox(t *testing.T) {
 		assert.EqualValues(t, 1, runs.Load())
 	}, testkit.WithKinds(kind), testkit.WithSharedMessages(), testkit.WithConfig(knowJobs))
 }
+
+func TestRefusedRequest_OutlastsItsDeadlineInAnotherMailbox(t *testing.T) {
+	for _, sort := range []string{"plain", "virtual", "durable"} {
+		for caller := range 2 {
+			t.Run(fmt.Sprintf("%s/caller %d", sort, caller), func(t *testing.T) {
+				var runs, dead atomic.Int32
+				props := onJob(func(actor.Context, Job) { runs.Add(1) })
+				kind := cluster.NewKind("worker", props)
+				if sort == "durable" {
+					kind = cluster.NewKind("worker", props, state.Edition2026.Durable(memory.New(), state.Type[int]{}))
+				}
+				testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+					c.AddClient()
+					s := c.Node(0).System()
+					s.Events().Subscribe(func(event any) {
+						if letter, ok := event.(*actor.DeadLetter); ok && letter.Message == (Job{}) {
+							dead.Add(1)
+						}
+					})
+					worker, err := c.Node(0).Locate(t.Context(), kind.ID("ada"))
+					require.NoError(t, err)
+					if sort == "plain" {
+						worker = s.Spawn(props)
+					}
+					s.Send(worker, func(ctx actor.Context) { _, _ = s.NewFuture(2 * timeout).Wait(ctx) })
+					c.Node(caller).System().RequestFuture(s.Spawn(onJob(func(ctx actor.Context, _ Job) {
+						ctx.Forward(worker)
+						ctx.Respond(errSoldOut)
+					})), Job{}, timeout)
+					testkit.Advance(3 * timeout)
+					assert.EqualValues(t, 1, runs.Load()+dead.Load(), "the job must run or become a dead letter")
+				}, testkit.WithKinds(kind), testkit.WithSharedMessages(), testkit.WithConfig(knowJobs))
+			})
+		}
+	}
+}
