@@ -87,3 +87,16 @@ func TestEvery_IsThrottledIfOnlySomeTicksSave(t *testing.T) {
 		assert.EqualValues(t, timers, running.Load())
 	}, testkit.WithKinds(kinds...), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
 }
+
+func TestEvery_LogsATickWhoseSaveIsLost(t *testing.T) {
+	f := &fleet{busyStore: busyStore{Store: memory.New()}, habit: habit{ticks: 1, save: banktest.AddCharge}}
+	kinds := banktest.Accounts(banktest.Account{Before: f.startTimer})(f)
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		_, err := bankpb.NewAccountGrainClient(c.Node(0).Cluster, "ada").Transfer(t.Context(), nil)
+		require.NoError(t, err)
+		f.Down(banktest.ErrProviderDown)
+		testkit.Advance(3 * meterPeriod)
+		assert.EqualValues(t, 1, f.changed.Load())
+		assert.EqualValues(t, 1, f.logged.Load())
+	}, testkit.WithKinds(kinds...), testkit.WithClusterLogger(slog.New(slog.NewTextHandler(f, nil))))
+}
