@@ -56,7 +56,7 @@ func (o *outlet) poll() any {
 	if len(o.queue) == o.held {
 		return nil
 	}
-	message := o.queue[0]
+	message := messageOf(o.queue[0])
 	o.queue[0] = nil
 	o.queue = o.queue[1:]
 	o.extra = max(o.extra-1, 0)
