@@ -57,9 +57,10 @@ func TestRound2_WaitsForFailedOwner(t *testing.T) {
 	g.change(20*time.Second, view(3, "n2 down", "n3"))
 	if g.admit(20*time.Second, user2) == nil {
 		s.Fatal(story.Failure{
-			Happened: "n2, the owner of user/2, was marked as down at 20s, but Admit accepted user/2 at once.",
-			Lesson:   "A member that is marked as down may still be running, just like one that is missing from the view.",
-			Read:     "waiting-for-previous-owners",
+			Misconception: "down-is-stopped",
+			Happened:      "n2, the owner of user/2, was marked as down at 20s, but Admit accepted user/2 at once.",
+			Lesson:        "A member that is marked as down may still be running, just like one that is missing from the view.",
+			Read:          "waiting-for-previous-owners",
 		})
 	}
 	early := story.Failure{
@@ -185,8 +186,9 @@ func TestRound2_NoWaitWithoutPreviousOwner(t *testing.T) {
 	g.change(31*time.Second, view(6, "n1", "n4"))
 	if g.admit(31*time.Second, user1) == nil {
 		s.Fatal(story.Failure{
-			Happened: "user/1 had no owner from 20s to 30s, or from 30.5s to 31s. In between, n3 owned it and failed, but Admit accepted it at 31s.",
-			Lesson:   "An error from Owner concerns only that view. Check the other views too.", Read: "waiting-for-previous-owners",
+			Misconception: "no-owner-ends-the-search",
+			Happened:      "user/1 had no owner from 20s to 30s, or from 30.5s to 31s. In between, n3 owned it and failed, but Admit accepted it at 31s.",
+			Lesson:        "An error from Owner concerns only that view. Check the other views too.", Read: "waiting-for-previous-owners",
 		})
 	}
 }
