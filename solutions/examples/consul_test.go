@@ -55,8 +55,9 @@ func Example_consulSessions() {
 	consul, stop := startConsul()
 	defer stop()
 
-	a, _, _ := consul.Session().Create(&api.SessionEntry{TTL: "10s"}, nil)
-	b, _, _ := consul.Session().Create(&api.SessionEntry{TTL: "10s"}, nil)
+	config := &api.SessionEntry{TTL: "10s", LockDelay: time.Millisecond}
+	a, _, _ := consul.Session().Create(config, nil)
+	b, _, _ := consul.Session().Create(config, nil)
 	aLocks, _, _ := consul.KV().Acquire(&api.KVPair{Key: "demo/lock", Session: a}, nil)
 	bLocks, _, _ := consul.KV().Acquire(&api.KVPair{Key: "demo/lock", Session: b}, nil)
 	fmt.Println(aLocks, bLocks)

@@ -20,6 +20,8 @@ type target struct {
 
 const untilSolved = "fails until the exercises are solved; make verify-workshop checks that"
 
+const byHand = "needs several terminals; TestByHand_TheOtherMemberTakesOver runs it with the reference solution"
+
 // notInCI lists the command prefixes that documents may show even though CI does not run
 // them, each with the reason.
 var notInCI = map[string]string{
@@ -44,6 +46,10 @@ var notInCI = map[string]string{
 	"go get github.com/protocluster/workshop":          "TestFirstProgram runs it in a module of its own",
 	"go get -tool github.com/protocluster/workshop":    "CI tests unpublished code",
 	"go get -tool google.golang.org/protobuf":          "applies to the reader's own module",
+
+	"go run ./chapters/chapter4/fakeconsul": byHand,
+	"go run ./chapters/chapter4/18_scratch": byHand,
+	"curl -fsS --retry 60 --retry-delay 1":  byHand,
 }
 
 var (
