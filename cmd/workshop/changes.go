@@ -7,6 +7,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
@@ -24,12 +25,25 @@ func recordFailure(record *progress.Record, r *suite.Result) {
 	if record.Passed != "" {
 		record.Revision = max(record.Revision, 1) // earlier releases recorded none
 	}
-	if failed := misconception.FailedTests(r); record.Revision > 0 && len(failed) > 0 {
+	if failed := failures(r); record.Revision > 0 && len(failed) > 0 {
 		record.Failing = failed
 	}
 	if r.Exercise.IsStage() {
 		record.Passed = ""
 	}
+}
+
+// failures returns the names of the tests that have failed, or that of a lab's first failed scenario.
+func failures(r *suite.Result) []string {
+	if r.Lab != nil && hasFailure(r) {
+		return []string{r.Lab.Featured().Scenario.Name}
+	}
+	return misconception.FailedTests(r)
+}
+
+// hasFailure reports whether a test or a scenario has failed.
+func hasFailure(r *suite.Result) bool {
+	return r.First() != nil || r.Lab != nil && r.Lab.Featured().Outcome == scratch.Failed
 }
 
 // reasons returns the reasons for the changes that were made to e's failing tests since e last passed.
@@ -62,7 +76,7 @@ func (rn *runner) changeNotice(e *course.Exercise, indent string) string {
 
 // printChanges follows the report of a failed run with the exercise's change notice, if it has one.
 func (rn *runner) printChanges(r *suite.Result) {
-	if notice := rn.changeNotice(r.Exercise, ""); notice != "" && r.First() != nil {
+	if notice := rn.changeNotice(r.Exercise, ""); notice != "" && hasFailure(r) {
 		rn.term.printf("\n%s", notice)
 	}
 }

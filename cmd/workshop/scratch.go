@@ -1,20 +1,24 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/internal/verdict"
 )
 
 const scratchCommand = "go tool workshop lab scratch"
@@ -41,7 +45,10 @@ func labScratch(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := printResult(a.term, r, ""); err != nil {
+	if counts && r.Lab != nil && !r.Solved() {
+		const prompt = 2 // rows
+		a.term.printf("%s", fitStages(a.term, r, a.term.height-prompt, a.runner.changeNotice(e, "")))
+	} else if err := printResult(a.term, r, ""); err != nil {
 		return err
 	}
 	if showTrace && r.Lab != nil && r.Lab.Featured().Trace != "" {
@@ -61,9 +68,43 @@ func labScratch(ctx context.Context, a *app, args []string) error {
 
 // labOptions returns the default options for judging an exercise.
 func (rn *runner) labOptions() *scratch.Options {
-	return &scratch.Options{Images: lab.ConsulImages(), Command: scratchCommand, Waiting: func(call string) {
-		rn.term.note("Waiting up to 30 s for a member to serve. " + call)
-	}}
+	o := &scratch.Options{Images: lab.ConsulImages(), Command: scratchCommand}
+	o.Previous, _ = lastFailure(rn.course.Root)
+	seconds := 0
+	o.Progress = func(line string) {
+		const logInterval = 5 // seconds
+		seconds++
+		if rn.term.screen {
+			rn.term.note(line)
+		} else if seconds%logInterval == 0 {
+			fmt.Fprintln(rn.term.stderr, line)
+		}
+	}
+	return o
+}
+
+// lastFailure returns the scenario or trial that failed in the saved verdict of From scratch, or "", and whether that verdict is a pass.
+func lastFailure(root string) (name string, passed bool) {
+	var v verdict.Verdict
+	text, err := os.ReadFile(filepath.Join(root, progress.Dir, verdict.File(scratch.Exercise)))
+	if err != nil || json.Unmarshal(text, &v) != nil {
+		return "", false
+	}
+	for _, s := range v.Scenarios {
+		if s.State == verdict.Failing {
+			return cmp.Or(s.Trial, s.Name), false
+		}
+	}
+	return "", v.Passed
+}
+
+// lastStage returns the stage of From scratch that failed in its saved verdict, one more than the last stage after a pass, and otherwise 0.
+func lastStage(root string) int {
+	name, passed := lastFailure(root)
+	if passed {
+		return len(scratch.Stages) + 1
+	}
+	return scratch.StageOf(name)
 }
 
 func parseScratchOptions(o *scratch.Options, args []string) (showTrace bool, err error) {
@@ -83,11 +124,12 @@ func parseScratchOptions(o *scratch.Options, args []string) (showTrace bool, err
 		return false, err
 	}
 	for _, name := range o.Scenarios {
-		if !slices.Contains(names, name) {
+		if scratch.StageOf(name) == 0 {
 			return false, &usageError{fmt.Sprintf("unknown scenario %q; use %s", name, series(names, "or"))}
 		}
 	}
 	if o.Program != "" {
+		o.Previous = ""
 		o.Command += " -program " + strconv.Quote(o.Program)
 	}
 	if o.Consul != "" {

@@ -44,16 +44,23 @@ func printStages(term *terminal, r *suite.Result) {
 		}
 		term.printf("  %s  %s\n", outcomeMark(term, scratch.Worst(results).Outcome), stageHeading(i+1))
 		for _, s := range results {
-			if r.Solved() || s.Outcome == scratch.Untested || featured.Scenario.Stage == i+1 && s.Outcome != scratch.Skipped {
+			if isListed(r, s) {
 				term.printf("        %s  %-11s  %s\n", outcomeMark(term, s.Outcome), s.Scenario.Name, s.Summary)
 			}
 		}
 	}
 	if featured.Outcome == scratch.Failed {
-		explainScenario(term, featured, run.Options)
+		term.println()
+		explainScenario(term, run)
+		printDetails(term, featured)
 	} else if r.Solved() && !r.Partial {
 		term.printf("\n%s\n", term.paint(green, "Every dollar is there, exactly once."))
 	}
+}
+
+func isListed(r *suite.Result, s scratch.Result) bool {
+	inOpenStage := s.Scenario.Stage == r.Lab.Featured().Scenario.Stage
+	return s.Outcome == scratch.Untested || s.Outcome != scratch.Skipped && (r.Solved() || inOpenStage)
 }
 
 // gradeStages lists the stages as the tests of a report. The run is nil if the lab didn't start.
@@ -90,49 +97,88 @@ func outcomeMark(term *terminal, o scratch.Outcome) string {
 	return term.paint(faint, "-   ")
 }
 
-func explainScenario(term *terminal, s scratch.Result, o scratch.Options) {
-	term.println()
+// setback returns a sentence if the previous run failed at a later stage, and otherwise "".
+func setback(run *scratch.Run) string {
+	stage := run.Featured().Scenario.Stage
+	if stage >= scratch.StageOf(run.Options.Previous) {
+		return ""
+	}
+	return fmt.Sprintf("Stage %d passed in your previous run. What have you changed since?", stage)
+}
+
+// explainScenario prints what happened in the first scenario that has failed.
+func explainScenario(term *terminal, run *scratch.Run) {
+	s := run.Featured()
+	if text := setback(run); text != "" {
+		term.println(term.wrap(text, ""))
+	}
 	printStory(term, s.Scenario.Name, s.Scenario.Story)
 	term.field("result", s.Detail)
 	term.field("ask", s.Question)
-	term.printf("  watch    %s\n", o.Replay(s.Scenario.Name))
+	term.printf("  watch    %s\n", run.Options.Replay(s.Trial))
+}
+
+func printDetails(term *terminal, s scratch.Result) {
 	for _, part := range []struct {
 		heading string
 		lines   []string
-	}{{"What led to it:", s.Calls}, {s.Member + " printed:", s.Output}} {
+	}{{"What led to it:", s.Timeline.Lines()}, {s.Member + " printed:", s.Output}} {
 		if len(part.lines) > 0 {
 			term.printf("\n%s\n  %s\n", part.heading, strings.Join(part.lines, "\n  "))
 		}
 	}
 }
 
-// explainStages adds the scoreboard of From scratch to v, for the book.
+// explainStages adds the scoreboard of From scratch to v, for the book. Until all stages pass, one that has passed gets a single line.
 func (rn *runner) explainStages(v *verdict.Verdict, r *suite.Result) error {
-	states := map[scratch.Outcome]verdict.State{
-		scratch.Passed: verdict.Passed, scratch.Untested: verdict.Passed, scratch.Failed: verdict.Failing,
-	}
 	featured := r.Lab.Featured()
-	for i, s := range r.Lab.Results {
-		line := verdict.Scenario{Name: s.Scenario.Name, State: states[s.Outcome], Summary: s.Summary, Details: []string{s.Scenario.Story}}
-		if i == 0 || r.Lab.Results[i-1].Scenario.Stage != s.Scenario.Stage {
-			line.Heading = stageHeading(s.Scenario.Stage)
+	for stage := 1; stage <= featured.Scenario.Stage; stage++ {
+		results := r.Lab.Stage(stage)
+		if !r.Solved() && stage <= r.Lab.PassedStages() {
+			v.Scenarios = append(v.Scenarios, passedStageLine(stage, results))
+			continue
 		}
-		if s.Outcome == scratch.Skipped {
-			line.Summary = "skipped after the failure"
-		}
-		if s.Detail != "" {
-			line.Details = append(line.Details, strings.TrimSpace(s.Detail+" "+s.Question))
-		}
-		if err := rn.copyTrace(line.ID(r.Exercise.ID), s.Trace); err != nil {
-			return err
-		}
-		if r.Solved() || s.Scenario.Stage <= featured.Scenario.Stage {
+		for i, s := range results {
+			line := scenarioLine(s)
+			if i == 0 {
+				line.Heading = stageHeading(stage)
+			}
+			if err := rn.copyTrace(line.ID(r.Exercise.ID), s.Trace); err != nil {
+				return err
+			}
 			v.Scenarios = append(v.Scenarios, line)
 		}
 	}
 	if featured.Outcome == scratch.Failed {
 		v.Report = &verdict.Report{Happened: featured.Scenario.Story + " " + featured.Detail, Advice: featured.Question}
-		v.Steps, v.Printed = featured.Calls, strings.Join(featured.Output, "\n")
+		v.Steps, v.Printed = featured.Timeline.Lines(), strings.Join(featured.Output, "\n")
+		if text := setback(r.Lab); text != "" {
+			v.Notes = append(v.Notes, text)
+		}
 	}
 	return nil
+}
+
+func passedStageLine(stage int, results []scratch.Result) verdict.Scenario {
+	line := verdict.Scenario{Name: fmt.Sprint("Stage ", stage), State: verdict.Passed, Summary: scratch.Stages[stage-1]}
+	for _, s := range results {
+		line.Details = append(line.Details, s.Scenario.Name+": "+s.Summary)
+	}
+	return line
+}
+
+func scenarioLine(s scratch.Result) verdict.Scenario {
+	line := verdict.Scenario{Name: s.Scenario.Name, Summary: s.Summary, Details: []string{s.Scenario.Story}}
+	switch {
+	case s.Outcome.Passes():
+		line.State = verdict.Passed
+	case s.Outcome == scratch.Failed:
+		line.State, line.Trial = verdict.Failing, s.Trial
+	case s.Outcome == scratch.Skipped:
+		line.Summary = "skipped after the failure"
+	}
+	if s.Detail != "" {
+		line.Details = append(line.Details, strings.TrimSpace(s.Detail+" "+s.Question))
+	}
+	return line
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/internal/verdict"
@@ -31,7 +32,7 @@ func stagesWith(outcomes map[string]scratch.Outcome) *suite.Result {
 		if outcome, ok := outcomes[s.Name]; ok {
 			result = scratch.Result{
 				Scenario: s, Outcome: outcome, Summary: "summary of " + s.Name, Detail: "Detail of " + s.Name + ".", Question: s.Question,
-				Calls: []string{"0.1s a call"}, Member: "n2", Output: []string{"a log line"},
+				Trial: s.Name, Timeline: scratch.Timeline{{Text: "0.1s a call"}}, Member: "n2", Output: []string{"a log line"},
 			}
 		} else if s.Stage > failedStage {
 			result.Outcome = scratch.Skipped
@@ -60,6 +61,49 @@ func TestStages_ListOnlyTheStageThatFails(t *testing.T) {
 			"Detail of ended.", "What does a renewal return", "lab scratch -trace ended", "a call", "n2 printed:\n  a log line").
 		excludes("one-owner", "late-load", "Detail of comeback")
 	showStages(t, stagesWith(nil)).has("all 4 stages pass", "ok    one-owner", "ok    late-load").excludes("What led to it")
+}
+
+func TestStages_KeepTheCauseOnASmallScreen(t *testing.T) {
+	r := stagesWith(map[string]scratch.Outcome{"kill": scratch.Failed})
+	r.Lab.Options.Previous = "memory"
+	long := scratch.Step{Text: "0.2s n1: PUT " + strings.Repeat("x", 150) + " -> ok, but the index is unchanged", Importance: scratch.Cause}
+	r.Lab.Results[2].Timeline = append(scratch.Timeline{long}, slices.Repeat(scratch.Timeline{{Text: "0.3s a renewal"}}, 21)...)
+	for _, size := range [][2]int{{80, 17}, {110, 38}} {
+		text := fitStages(&terminal{width: size[0], height: size[1]}, r, size[1], "A notice.\n")
+		assert.LessOrEqual(t, height(strings.Split(strings.TrimSpace(text), "\n"), size[0]), size[1])
+		output{t, "the screen", text}.has("0 of 4 stages pass", "FAIL  Stage 1", "Stage 1 passed in your previous run", "Detail of kill.",
+			"Are the balance and", "… -> ok, but the index is unchanged", "a renewal", "A notice.")
+	}
+	r.Lab.Options.Previous = "crowd"
+	showStages(t, r).excludes("previous run")
+}
+
+func TestStages_InTheBook_APassedStageHasOneLine(t *testing.T) {
+	r := stagesWith(map[string]scratch.Outcome{scratch.Sweep: scratch.Failed})
+	r.Lab.Results[len(r.Lab.Results)-1].Trial = "sweep.all.ended"
+	rn, v := &runner{course: &course.Course{Root: t.TempDir()}, term: new(terminal)}, new(verdict.Verdict)
+	require.NoError(t, rn.explainStages(v, r))
+	var names []string
+	for _, s := range v.Scenarios {
+		names = append(names, s.Name)
+	}
+	assert.Equal(t, []string{"Stage 1", "Stage 2", "Stage 3", "fence", "late-load", "sweep"}, names)
+	require.NoError(t, rn.storeVerdict(scratch.Exercise, v, func() error { return nil }))
+	assert.Equal(t, "sweep.all.ended", rn.labOptions().Previous, "the next run must start with that trial")
+}
+
+func TestStages_AnEarlierPassIsToldThatTheLabIsStricter(t *testing.T) {
+	c, err := course.Load("../..")
+	require.NoError(t, err)
+	r := stagesWith(map[string]scratch.Outcome{scratch.Sweep: scratch.Failed})
+	r.Exercise, err = c.Exercise(scratch.Exercise)
+	require.NoError(t, err)
+	record := progress.Record{Passed: "with v0.11.0", Revision: 1}
+	recordFailure(&record, r)
+	assert.Contains(t, strings.Join(reasons(r.Exercise, record), " "), "stricter")
+	recordPass(&record, r.Exercise, "now", false)
+	recordFailure(&record, r)
+	assert.Empty(t, reasons(r.Exercise, record))
 }
 
 func TestStages_AFailureStandsOnABusyMachine(t *testing.T) {
@@ -129,8 +173,8 @@ func TestScratch_FromTheStubToAPass(t *testing.T) {
 	l.run(0, "", "lab", "scratch", "-consul", "fake").has("all 4 stages pass", "#debrief")
 	assert.True(t, score().Passed)
 	assert.Len(t, score().Scenarios, len(scratch.Scenarios))
-	progress := fixture.Read(t, l.root, ".workshop/progress.json")
-	assert.Regexp(t, `"4.18": {[^}]*"passed`, progress)
+	saved := fixture.Read(t, l.root, ".workshop/progress.json")
+	assert.Regexp(t, `"4.18": {[^}]*"passed`, saved)
 
 	e, err := l.app().course.Exercise(scratch.Exercise)
 	require.NoError(t, err)
@@ -146,7 +190,7 @@ func TestScratch_FromTheStubToAPass(t *testing.T) {
 	require.NoError(t, err)
 	l.run(1, "", "lab", "scratch", "-consul", "fake", "-program", program).has("has exited", "-program")
 	assert.True(t, score().Passed, "another program must not count")
-	assert.Equal(t, progress, fixture.Read(t, l.root, ".workshop/progress.json"))
+	assert.Equal(t, saved, fixture.Read(t, l.root, ".workshop/progress.json"))
 
 	if runtime.GOOS != "windows" {
 		broken := t.TempDir()

@@ -109,7 +109,7 @@ func (rn *runner) notes(r *suite.Result) (notes []string) {
 	if m, _ := misconception.Match(r); m != nil && len(r.Unsolved) == 0 && diagnose.Of(r) == nil { // printing the report returns the error
 		notes = append(notes, "Ask yourself: "+strings.ReplaceAll(m.Question, "`", ""))
 	}
-	if notice := rn.changeNotice(r.Exercise, ""); notice != "" && r.First() != nil {
+	if notice := rn.changeNotice(r.Exercise, ""); notice != "" && hasFailure(r) {
 		notes = append(notes, singleSpaced(notice))
 	}
 	if len(r.StandIns) > 0 {

@@ -85,6 +85,7 @@ type Scenario struct {
 	Details []string `json:"details"` // paragraphs
 
 	Heading string `json:"heading,omitempty"` // of the group of scenarios that this one begins
+	Trial   string `json:"trial,omitempty"`   // the part of the scenario that failed, if it has several
 }
 
 // ID returns the argument of [TraceFile] for s, which belongs to the lab with the given ID.

@@ -110,17 +110,17 @@ func describe(results []scratch.Result) string {
 	var text strings.Builder
 	for _, r := range results {
 		if r.Outcome != scratch.Passed && r.Outcome != scratch.Skipped {
-			fmt.Fprintf(&text, "\n%s %s: %s: %s %s\n%s\n", r.Outcome, r.Scenario.Name, r.Summary, r.Detail, r.Question,
-				strings.Join(slices.Concat(r.Calls, r.Output), "\n"))
+			fmt.Fprintf(&text, "\n%s %s: %s: %s %s\n%s\n", r.Outcome, r.Trial, r.Summary, r.Detail, r.Question,
+				strings.Join(slices.Concat(r.Timeline.Lines(), r.Output), "\n"))
 		}
 	}
 	return text.String()
 }
 
 // check requires the lab to give the expected verdict on m, whose executable is program.
-func (m member) check(t *testing.T, program string, consul labproc.Source) {
+func (m member) check(t *testing.T, program string, consul labproc.Source, selection ...string) {
 	t.Helper()
-	results := judged(t, scratch.Options{Program: program, Consul: consul})
+	results := judged(t, scratch.Options{Program: program, Consul: consul, Scenarios: selection})
 	require.Len(t, results, len(scratch.Scenarios))
 	var failed []string
 	for _, r := range results {
@@ -133,7 +133,7 @@ func (m member) check(t *testing.T, program string, consul labproc.Source) {
 		require.Equal(t, m.stage, r.Scenario.Stage, describe(results))
 		if failed = append(failed, r.Scenario.Name); len(failed) == 1 {
 			require.Contains(t, r.Summary, m.summary, describe(results))
-			require.NotEmpty(t, r.Calls)
+			require.NotEmpty(t, r.Timeline)
 			require.FileExists(t, r.Trace)
 		}
 	}
@@ -147,7 +147,41 @@ func (m member) check(t *testing.T, program string, consul labproc.Source) {
 }
 
 func TestLab_OnTheFake_Slow(t *testing.T) {
+	selection := []string{"sweep.owner.restart"} // make test-scratch plays the whole sweep
+	for _, s := range scratch.Scenarios {
+		if s.Name != scratch.Sweep {
+			selection = append(selection, s.Name)
+		}
+	}
 	for _, m := range []member{referenceMember, blindWrite} {
-		t.Run(m.name, func(t *testing.T) { m.check(t, m.build(t), labproc.Fake) })
+		t.Run(m.name, func(t *testing.T) { m.check(t, m.build(t), labproc.Fake, selection...) })
+	}
+}
+
+// checkSweep requires the part of the sweep that m names to fail it, and returns the failure.
+func (m member) checkSweep(t *testing.T, program string, consul labproc.Source) scratch.Result {
+	t.Helper()
+	results := judged(t, scratch.Options{Program: program, Consul: consul, Scenarios: []string{m.scenario}})
+	found := results[len(results)-1]
+	require.Equal(t, scratch.Failed, found.Outcome, describe(results))
+	require.Contains(t, found.Trial, m.scenario)
+	require.Contains(t, found.Summary, m.summary, describe(results))
+	require.NotEmpty(t, found.Question)
+	require.FileExists(t, found.Trace)
+	return found
+}
+
+func TestSweep_NamesAFindingForItsReplay_Slow(t *testing.T) {
+	m := member{
+		program: "noowner", summary: "stale", scenario: "sweep.deposit", // its wait counts from before the write
+		edits: []string{
+			"balance, err := w.add(", "began := time.Now(); balance, err := w.add(", "Sleep(maxAge)", "Sleep(maxAge + maxAge/2 - time.Since(began))",
+		},
+	}
+	program := m.build(t)
+	m.scenario = m.checkSweep(t, program, labproc.Fake).Trial
+	require.Equal(t, "sweep.deposit.cas-wallet.late-request", m.scenario)
+	if !testing.Short() {
+		m.checkSweep(t, program, labproc.Fake)
 	}
 }

@@ -1,7 +1,7 @@
 // Package scratch describes the lab of the exercise From scratch, which judges a whole wallet member by its replies alone.
 //
-// The judge is a separate program; see package labproc. It starts three copies of the member for each scenario, and gives each copy a proxy
-// as its only way to Consul. Start reading at scenario.go, then judge/scripts.go and judge/ledger.go.
+// The judge is a separate program; see package labproc. It starts copies of the member for each scenario, and gives each copy a proxy
+// as its only way to Consul. Start reading at scenario.go, then judge/scripts.go, judge/ledger.go and judge/sweep.go.
 package scratch
 
 import (
@@ -23,9 +23,10 @@ type Options struct {
 	Images    []string // Consul's Docker images, in order of preference
 	TraceDir  string
 	Command   string // runs the same program on the same Consul
+	Previous  string // the scenario or trial that failed in the previous run, if any; its stage is played first
 
-	// Waiting, unless it is nil, is called when no member has served for a while. Its argument describes a call to Consul, or is empty.
-	Waiting func(call string) `json:"-"`
+	// Progress, unless it is nil, is called every second with a line about what the lab is doing.
+	Progress func(line string) `json:"-"`
 }
 
 // Replay returns the command that plays one scenario, and opens its trace.
@@ -46,9 +47,16 @@ const (
 // Passes reports whether o counts as a pass.
 func (o Outcome) Passes() bool { return o == Passed || o == Untested }
 
+// Compare orders outcomes by how much they say, starting with a failure.
+func (o Outcome) Compare(other Outcome) int {
+	order := []Outcome{Failed, Unjudged, Skipped, Passed, Untested}
+	return slices.Index(order, o) - slices.Index(order, other)
+}
+
 // A Result is the outcome of a scenario. It has no control characters, although it quotes the member.
 type Result struct {
 	Scenario Scenario
+	Trial    string // the name that replays it; it differs from the scenario's only in the sweep
 	Outcome  Outcome
 	Summary  string // a few words for the scoreboard
 	Detail   string // whole sentences, if it failed or was not judged
@@ -56,15 +64,15 @@ type Result struct {
 
 	// These fields explain a failure.
 	Question string
-	Calls    []string // the last steps, with the Consul calls that led there
-	Member   string   // whose output follows
+	Timeline Timeline
+	Member   string // whose output follows
 	Output   []string
 }
 
 // A Report is what the judge writes while it runs. The last one has the results, in the order of [Scenarios].
 type Report struct {
-	Waiting string // see [Options]
-	Results []Result
+	Progress string // see [Options]
+	Results  []Result
 }
 
 // BuildJudge compiles the judge from the workshop at root into dir, and returns its path.
@@ -92,8 +100,8 @@ func Judge(ctx context.Context, program string, o Options) (*Run, error) {
 			return nil, err
 		case report.Results != nil:
 			return &Run{o, judge.Server, report.Results}, nil
-		case o.Waiting != nil:
-			o.Waiting(report.Waiting)
+		case o.Progress != nil:
+			o.Progress(report.Progress)
 		}
 	}
 }
@@ -119,8 +127,7 @@ func (r *Run) Featured() Result {
 	return r.Results[len(r.Results)-1]
 }
 
-// Worst returns the first result that failed, or else the first that was not judged, was skipped or passed, in that order.
+// Worst returns the first of the results whose outcome says most.
 func Worst(results []Result) Result {
-	order := []Outcome{Failed, Unjudged, Skipped, Passed, Untested}
-	return slices.MinFunc(results, func(a, b Result) int { return slices.Index(order, a.Outcome) - slices.Index(order, b.Outcome) })
+	return slices.MinFunc(results, func(a, b Result) int { return a.Outcome.Compare(b.Outcome) })
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 )
 
+const pollInterval = 20 * time.Millisecond
+
 // A lag adds up the time for which the machine has stalled.
 type lag struct{ total atomic.Int64 }
 
@@ -40,7 +42,7 @@ func sleep(ctx context.Context, d time.Duration) bool {
 // await reports whether ok has become true within d, and before ctx was done.
 func await(ctx context.Context, d time.Duration, ok func() bool) bool {
 	for end := time.Now().Add(d); !ok(); {
-		if time.Now().After(end) || !sleep(ctx, 20*time.Millisecond) {
+		if time.Now().After(end) || !sleep(ctx, pollInterval) {
 			return false
 		}
 	}

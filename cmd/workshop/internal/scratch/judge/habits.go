@@ -1,0 +1,140 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+)
+
+// margin is how long before the end of a member's lease or timeout the lab acts, so that a busy machine doesn't make it too late.
+const margin = 100 * time.Millisecond
+
+// timing is how long a member's promises last.
+type timing struct {
+	lease time.Duration // for which it serves after its last heartbeat
+	wait  time.Duration // from its start to its first deposit
+}
+
+// span returns a time within which a lease runs out, and a takeover ends.
+func (t timing) span() time.Duration { return max(t.lease, t.wait) + time.Second }
+
+// habits are what the lab has observed of the member. They only choose and time the faults, and never decide a verdict.
+// They are safe for concurrent use.
+type habits struct {
+	mu         sync.Mutex
+	timing     timing
+	startup    time.Duration            // the shortest time that it has needed to listen
+	heartbeats []string                 // the shapes of the calls that an owner makes by itself, and not for a deposit
+	timeouts   map[string]time.Duration // for each shape, the longest time after which it has given up
+	ofKind     map[kind]time.Duration   // the same for each kind
+}
+
+func (h *habits) noteStartup(d time.Duration) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.startup = min(cmp.Or(h.startup, d), d)
+}
+
+func (h *habits) startupTime() time.Duration {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.startup
+}
+
+func (h *habits) noteTimeout(c call, d time.Duration) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.timeouts[c.shape] = max(h.timeouts[c.shape], d)
+	h.ofKind[c.kind&all] = max(h.ofKind[c.kind&all], d)
+}
+
+// patience returns how long c can be delayed without a timeout. If c has never timed out, it goes by the most similar calls that have.
+func (h *habits) patience(c call) time.Duration {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	timeout := cmp.Or(h.timeouts[c.shape], h.ofKind[c.kind&all])
+	if c.kind&(read|other) != 0 {
+		timeout = cmp.Or(timeout, h.ofKind[write])
+	}
+	return cmp.Or(timeout, forever) - margin
+}
+
+func (h *habits) isHeartbeat(c call) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return slices.Contains(h.heartbeats, c.shape)
+}
+
+// measure observes single members in worlds of their own. It leaves any failure there to the scenarios.
+func (l *lab) measure(ctx context.Context) {
+	defer close(l.hasMeasured)
+	var worlds sync.WaitGroup
+	for _, script := range []func(*world){measureLease, measureTimeout} {
+		worlds.Go(func() {
+			for range 3 {
+				w := l.newWorld(ctx, "measure")
+				if _ = w.run(script); !w.wasBusy() {
+					return
+				}
+			}
+		})
+	}
+	worlds.Wait()
+}
+
+// measured waits until the member has been measured.
+func (w *world) measured() timing {
+	w.startMeasuring()
+	select {
+	case <-w.hasMeasured:
+	case <-w.ctx.Done():
+	}
+	w.check(nil)
+	w.habits.mu.Lock()
+	defer w.habits.mu.Unlock()
+	return w.habits.timing
+}
+
+// measureLease cuts a member off after a heartbeat, and reads until it stops serving.
+func measureLease(w *world) {
+	m := w.start(nil)
+	began := time.Now()
+	w.deposit(d1)
+	t := timing{wait: time.Since(began)}
+	idle := new(trap)
+	m.proxy.trap.Store(idle)
+	w.awaitHeartbeat(m)
+	heartbeats := without(shapes(idle.calls()), shapes(w.catch(m, d10, new(trap)).calls())...)
+	defer func() { // even if the member exits
+		w.habits.mu.Lock()
+		defer w.habits.mu.Unlock()
+		w.habits.timing, w.habits.heartbeats = t, heartbeats
+	}()
+	w.awaitHeartbeat(m)
+	w.isolate(m, all)
+	began = time.Now()
+	for asked := began; t.lease < serveWithin/2 && w.tryRead(m); asked = time.Now() {
+		t.lease = asked.Sub(began)
+		sleep(w.ctx, pollInterval)
+	}
+	await(w.ctx, t.span()-time.Since(began), m.proxy.timedOut.Load)
+}
+
+// measureTimeout holds a deposit's write. A timeout that is much longer than a takeover is as good as none.
+func measureTimeout(w *world) {
+	m := w.start(nil)
+	began := time.Now()
+	w.deposit(d1)
+	limit := max(time.Since(began), 3*time.Second) + time.Second
+	w.catch(m, d10, &trap{kind: write})
+	await(w.ctx, limit, m.proxy.timedOut.Load)
+}
+
+func shapes(calls []call) (list []string) {
+	for _, c := range calls {
+		list = append(list, c.shape)
+	}
+	return list
+}

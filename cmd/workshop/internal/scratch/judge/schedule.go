@@ -1,0 +1,134 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
+)
+
+// grace is how long the other trials of a stage may continue after one has failed.
+const grace = 3 * time.Second
+
+var errSkipped = errors.New("another scenario has failed")
+
+// A trial is one script, which is played with members of its own.
+type trial struct {
+	scratch.Scenario
+
+	script func(*world)
+
+	// These describe the latest play.
+	outcome  scratch.Outcome
+	doubtful bool   // the load of other trials may have caused the outcome
+	world    *world // nil if it has not been played
+	cause    error  // of the world's end
+}
+
+func (t *trial) sameAs(other *trial) bool { return t.Name == other.Name }
+
+// A scheduler decides how many trials are played at once, and which.
+type scheduler struct {
+	width    int                  // the most at once
+	interval func() time.Duration // between two starts
+	current  int                  // the stage to start with
+	play     func(context.Context, *trial)
+
+	status atomic.Pointer[string] // for the learner
+}
+
+// playAll plays trials, which are in the order of their stages, and reports whether all have passed. The outcome of a trial that doesn't
+// pass is never doubtful, unless it was played alone.
+func (s *scheduler) playAll(ctx context.Context, title string, trials []*trial) bool {
+	for {
+		open := slices.DeleteFunc(slices.Clone(trials), func(t *trial) bool { return t.outcome.Passes() })
+		s.playTogether(ctx, title, open, len(trials))
+		first := decisive(open)
+		if first == nil {
+			return ctx.Err() == nil
+		}
+		if first.doubtful && len(open) > 1 {
+			s.status.Store(new(fmt.Sprintf("Replaying %s alone", first.Name)))
+			s.play(ctx, first)
+		}
+		if !first.outcome.Passes() {
+			for _, t := range trials {
+				follows := first.outcome == scratch.Failed && t.Stage > first.Stage // one mistake usually fails the later stages too
+				if t != first && (t.doubtful || follows) {
+					t.outcome = scratch.Skipped
+				}
+			}
+			return false
+		}
+		s.width = max(s.width/2, 1)
+	}
+}
+
+// decisive returns the trial that keeps the earliest stage from passing, preferably one that isn't doubtful. It returns nil if there is none.
+func decisive(trials []*trial) (first *trial) {
+	for _, t := range trials {
+		if t.outcome != scratch.Failed && t.outcome != scratch.Unjudged {
+			continue
+		}
+		if first == nil || t.Stage == first.Stage && first.doubtful && !t.doubtful {
+			first = t
+		}
+	}
+	return first
+}
+
+// playTogether plays trials concurrently. Once one doesn't pass, it skips the later stages, and after a grace period the rest of that one.
+func (s *scheduler) playTogether(ctx context.Context, title string, trials []*trial, total int) {
+	order := func(t *trial) int { return map[bool]int{true: 0, false: t.Stage}[t.Stage == s.current] }
+	queue := slices.SortedStableFunc(slices.Values(trials), func(a, b *trial) int { return cmp.Compare(order(a), order(b)) })
+	for _, t := range queue {
+		t.outcome, t.doubtful = scratch.Skipped, false
+	}
+	running, done := map[*trial]context.CancelCauseFunc{}, make(chan *trial)
+	passed, failure, next := total-len(trials), "", time.Now()
+	for len(running) > 0 || len(queue) > 0 && ctx.Err() == nil {
+		s.status.Store(new(fmt.Sprintf("%s: %d of %d trials pass%s", title, passed, total, failure)))
+		var ready <-chan time.Time
+		if len(queue) > 0 && len(running) < s.width && ctx.Err() == nil {
+			ready = time.After(time.Until(next))
+		}
+		select {
+		case <-ready:
+			t := queue[0]
+			ctx, skip := context.WithCancelCause(ctx)
+			queue, running[t], next = queue[1:], skip, time.Now().Add(s.interval())
+			go func() {
+				defer skip(nil)
+				s.play(ctx, t)
+				done <- t
+			}()
+		case t := <-done:
+			delete(running, t)
+			if t.outcome.Passes() {
+				passed++
+			} else if t.outcome != scratch.Skipped {
+				queue = slices.DeleteFunc(queue, func(each *trial) bool { return each.Stage >= t.Stage })
+				skipAfter(t, running)
+			}
+			if t.outcome == scratch.Failed && !t.doubtful {
+				failure = ", and " + t.Name + " fails"
+			}
+		}
+	}
+}
+
+// skipAfter skips the running trials whose outcome no longer matters, now that one has not passed.
+func skipAfter(failed *trial, running map[*trial]context.CancelCauseFunc) {
+	for t, skip := range running {
+		if t.Stage > failed.Stage {
+			skip(errSkipped)
+		} else if t.Stage == failed.Stage {
+			time.AfterFunc(grace, func() { skip(errSkipped) })
+		}
+	}
+}

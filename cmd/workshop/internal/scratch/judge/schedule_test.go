@@ -1,0 +1,118 @@
+package main
+
+import (
+	"context"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
+)
+
+// A play says how a trial ends.
+type play struct {
+	stage     int
+	takes     time.Duration
+	got, want scratch.Outcome
+	doubtful  bool
+	capacity  int // if not 0, it ends as got only if more trials than this are running, and passes otherwise
+}
+
+// A summary is what a scheduler has done.
+type summary struct {
+	passed bool
+	took   time.Duration
+	stages []int // in the order of their starts
+	most   int   // trials at once
+}
+
+// schedule plays trials as described, and checks their outcomes.
+func schedule(t *testing.T, s *scheduler, interval time.Duration, plays ...play) (h summary) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		var trials []*trial
+		of := map[*trial]play{}
+		for i, p := range plays {
+			trials = append(trials, &trial{Scenario: scratch.Scenario{Stage: p.stage}})
+			of[trials[i]] = p
+		}
+		var mu sync.Mutex
+		running := 0
+		s.interval = func() time.Duration { return interval }
+		s.play = func(ctx context.Context, each *trial) {
+			p := of[each]
+			mu.Lock()
+			running++
+			h.stages, h.most = append(h.stages, p.stage), max(h.most, running)
+			mu.Unlock()
+			finished := sleep(ctx, p.takes)
+			mu.Lock()
+			defer mu.Unlock()
+			switch {
+			case !finished:
+				each.outcome, each.doubtful = scratch.Skipped, false
+			case running <= p.capacity:
+				each.outcome, each.doubtful = scratch.Passed, false
+			default:
+				each.outcome, each.doubtful = p.got, p.doubtful
+			}
+			running--
+		}
+		began := time.Now()
+		h.passed = s.playAll(t.Context(), "", trials)
+		h.took = time.Since(began)
+		for i, p := range plays {
+			assert.Equal(t, p.want, trials[i].outcome, "%d: %+v", i, p)
+		}
+	})
+	return h
+}
+
+const passed, failed, unjudged, skipped = scratch.Passed, scratch.Failed, scratch.Unjudged, scratch.Skipped
+
+func TestScheduler_SkipsWhatFollowsAFailure(t *testing.T) {
+	h := schedule(t, &scheduler{width: 9}, 0,
+		play{stage: 1, takes: time.Minute, got: passed, want: passed},
+		play{stage: 2, takes: 2 * time.Second, got: failed, want: failed},
+		play{stage: 2, takes: 4 * time.Second, got: passed, want: passed},
+		play{stage: 2, takes: 6 * time.Second, got: passed, want: skipped},
+		play{stage: 3, takes: time.Second, got: failed, want: skipped},
+		play{stage: 4, takes: time.Hour, got: passed, want: skipped})
+	assert.False(t, h.passed)
+	assert.Equal(t, time.Minute, h.took)
+}
+
+func TestScheduler_StartsWithTheCurrentStage_AndKeepsItsLimits(t *testing.T) {
+	var plays []play
+	for _, stage := range []int{1, 2, 3, 3, 4} {
+		plays = append(plays, play{stage: stage, takes: 10 * time.Second, got: passed, want: passed})
+	}
+	assert.Equal(t, summary{true, 30 * time.Second, []int{3, 3, 1, 2, 4}, 2}, schedule(t, &scheduler{width: 2, current: 3}, time.Second, plays...))
+	assert.Equal(t, 3, schedule(t, &scheduler{width: 9}, 4*time.Second, plays...).most)
+}
+
+func TestScheduler_BlamesNoMemberForItsOwnLoad(t *testing.T) {
+	for _, got := range []scratch.Outcome{failed, unjudged} {
+		var plays []play
+		for i := range 12 {
+			plays = append(plays, play{stage: 1 + i/3, takes: time.Minute, got: got, want: passed, doubtful: true, capacity: 1})
+		}
+		assert.True(t, schedule(t, &scheduler{width: 8}, time.Second, plays...).passed)
+	}
+}
+
+func TestScheduler_ReportsOnlyTheDoubtThatItHasConfirmed(t *testing.T) {
+	for _, got := range []scratch.Outcome{failed, unjudged} {
+		h := schedule(t, &scheduler{width: 8}, 0,
+			play{stage: 1, takes: time.Minute, got: got, want: got, doubtful: true},
+			play{stage: 1, takes: time.Minute, got: failed, want: skipped, doubtful: true})
+		assert.Equal(t, 2*time.Minute, h.took)
+	}
+	h := schedule(t, &scheduler{width: 8}, 0,
+		play{stage: 1, takes: time.Minute, got: failed, want: skipped, doubtful: true},
+		play{stage: 1, takes: time.Minute, got: failed, want: failed})
+	assert.Equal(t, time.Minute, h.took, "a certain failure needs no replay")
+}

@@ -1,0 +1,147 @@
+package main
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/protocluster/workshop/internal/trace"
+)
+
+// A fault is what happens to one call. The zero value holds the request until a script releases it.
+type fault struct {
+	response bool // hold the response instead of the request
+	hangUp   bool // also break the member's connection
+	late     bool // it arrives while it still matters, which for a member that waits is just before its timeout at the latest
+
+	name, story, question string // for the sweep; the story has a verb for the call
+}
+
+// The faults that the contract allows for one call. The member learns of a loss from silence or from a broken connection.
+var (
+	lostRequest = fault{
+		name: "lost-request", hangUp: true, story: "%s fails, and reaches Consul only at the very end.",
+		question: "What does the member do when this call fails, and what if Consul still gets it much later?",
+	}
+	lostAnswer = fault{
+		name: "lost-answer", response: true, story: "%s reaches Consul, but the answer is lost.",
+		question: "Does this call time out, and what does the member then know about the state in Consul?",
+	}
+	brokenAnswer = fault{
+		name: "broken-answer", response: true, hangUp: true, story: "%s reaches Consul, but the connection then breaks.",
+		question: "After this call has failed, what does the member know about the state in Consul?",
+	}
+	lateRequest = fault{
+		name: "late-request", late: true, story: "%s reaches Consul late.",
+		question: "What has changed since the member sent this call, and does a wait count from before Consul got it?",
+	}
+	lateAnswer = fault{
+		name: "late-answer", response: true, late: true, story: "%s gets its answer late.",
+		question: "What has changed since Consul answered this call, and does the member treat that answer as new?",
+	}
+	strayRequest = fault{
+		name: "stray-request", hangUp: true, late: true, story: "%s fails, but reaches Consul a little later.",
+		question: "A call that has failed can still take effect. What stops this one, or makes the members notice it?",
+	}
+)
+
+// A trap applies a fault to one of a member's next calls. The call outlives its connection, as it can in a real network.
+// The zero value catches nothing, and only collects the calls that it sees.
+type trap struct {
+	fault
+
+	kind        kind
+	shape       string // "" for any
+	skip        int    // matching calls to let pass first
+	exceptLocks bool   // let requests for a lock pass
+
+	victim   atomic.Pointer[member] // whose call it has taken
+	taken    atomic.Bool            // a call has matched
+	caught   atomic.Bool            // that call, or its response, is being held or has been
+	released atomic.Bool
+	done     atomic.Bool               // the proxy has finished with the call
+	due      atomic.Pointer[time.Time] // when it releases itself; nil if it doesn't
+
+	mu   sync.Mutex // also guards skip
+	seen []call
+}
+
+// takes reports whether c is the one call that t is waiting for.
+func (t *trap) takes(c call) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.seen = append(t.seen, c)
+	if t.kind&c.kind == 0 || t.shape != "" && t.shape != c.shape || t.exceptLocks && c.locks {
+		return false
+	}
+	t.skip--
+	return t.skip < 0 && !t.taken.Swap(true)
+}
+
+func (t *trap) calls() []call {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.Clone(t.seen)
+}
+
+// opensWithin reports whether t has been released, or will release itself within d.
+func (t *trap) opensWithin(d time.Duration) bool {
+	due := t.due.Load()
+	return t.released.Load() || due != nil && time.Until(*due) <= d
+}
+
+// disarm removes the trap of m, and records if it has found nothing to catch.
+func (w *world) disarm(m *member) {
+	if t := m.proxy.trap.Swap(nil); t != nil && !t.taken.Load() {
+		w.missed = true
+	}
+	w.check(nil)
+}
+
+// catch sets a trap and sends m a deposit. It waits a while for the trap to spring, and returns it.
+func (w *world) catch(m *member, d request, t *trap) *trap {
+	w.catchWithin(w.ctx, m, d, t)
+	return t
+}
+
+// catchWithin is like catch, but the client gives up on the deposit when ctx is done.
+func (w *world) catchWithin(ctx context.Context, m *member, d request, t *trap) {
+	m.proxy.trap.Store(t)
+	w.noteSending(m, d)
+	var replied atomic.Bool
+	w.tasks.Go(func() {
+		if m.ask(ctx, d) && t.kind != 0 {
+			sleep(ctx, time.Second) // it may save the deposit after its reply
+		}
+		replied.Store(true)
+	})
+	await(w.ctx, longWait, func() bool { return t.caught.Load() || replied.Load() })
+	w.disarm(m)
+}
+
+func (w *world) noteSending(m *member, d request) {
+	w.note(trace.Event{Lane: clientLane, To: m.name, Kind: trace.Message, Text: d.String()}, "the client sends $%d to %s", d.amount, m.name)
+}
+
+// catchNext is like catch, for a call that m makes by itself, such as a renewal.
+func (w *world) catchNext(m *member, t *trap) {
+	span := w.measured().span()
+	m.proxy.trap.Store(t)
+	w.prompt(m, span, t.caught.Load)
+	w.disarm(m)
+}
+
+// linger waits until a lease has passed, or until just before t releases itself.
+func (w *world) linger(t *trap) {
+	await(w.ctx, w.measured().span(), func() bool { return t.opensWithin(margin) })
+}
+
+// release lets a trapped call continue, and gives the member a moment to handle the response.
+func (w *world) release(t *trap) {
+	if !t.released.Swap(true) && t.caught.Load() {
+		await(w.ctx, time.Second, t.done.Load)
+		sleep(w.ctx, retryDelay)
+	}
+}

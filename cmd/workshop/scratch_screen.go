@@ -1,0 +1,61 @@
+package main
+
+import (
+	"strings"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+)
+
+// fitStages returns the report of a run of From scratch, shortened if it needs more than the given number of rows. It keeps the stage,
+// the result and the question of a failure, and as much of its timeline as fits. The postscript follows in any case.
+func fitStages(term *terminal, r *suite.Result, rows int, postscript string) string {
+	render := func(write func()) (text string, spare int) {
+		text, _ = term.capture(func() error {
+			write()
+			term.printf("%s", postscript)
+			return nil
+		})
+		return text, rows - height(strings.Split(strings.TrimSuffix(text, "\n"), "\n"), max(term.width, 1))
+	}
+	report, spare := render(func() { printStages(term, r) })
+	switch {
+	case spare >= 0, term.height == 0, term.width == 0:
+		return report
+	case r.Solved():
+		return term.paint(bold, title(r.Exercise)+":") + " " + term.paint(green, stagesSummary(r)) + "\n"
+	}
+	_, spare = render(func() { printBriefly(term, r, 0) })
+	report, _ = render(func() { printBriefly(term, r, spare) })
+	return report
+}
+
+// printBriefly explains the failure of r without the scoreboard, and with the given number of rows for its details.
+func printBriefly(term *terminal, r *suite.Result, rows int) {
+	const minTimeline = 10 // rows before the member's output gets any
+	failure := r.Lab.Featured()
+	term.printf("%s %s\n", term.paint(bold, title(r.Exercise)+":"), stagesSummary(r))
+	term.printf("  %s  %s\n", outcomeMark(term, failure.Outcome), stageHeading(failure.Scenario.Stage))
+	explainScenario(term, r.Lab)
+	printed := failure.Output[max(0, len(failure.Output)-max(0, rows-minTimeline)/2):]
+	for _, line := range failure.Timeline.Shorten(rows - len(printed)).Lines() {
+		term.println(elide(line, term.width))
+	}
+	for _, line := range printed {
+		term.println(elide(failure.Member+" printed: "+line, term.width))
+	}
+}
+
+// elide shortens a step to the given width. It cuts the value that a call writes or reads, which comes before or ends its outcome.
+func elide(step string, width int) string {
+	for _, end := range []string{" -> ", " (", ""} {
+		excess, at := len([]rune(step))-width, strings.LastIndex(step, end)
+		if excess <= 0 || at < 0 {
+			continue
+		}
+		head := []rune(step[:at])
+		if keep := max(len(head)-excess-1, width*2/5); keep < len(head)-1 {
+			step = string(head[:keep]) + "…" + step[at:]
+		}
+	}
+	return step
+}
