@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 	"github.com/protocluster/workshop/internal/linediff"
 	"github.com/protocluster/workshop/internal/textfile"
@@ -45,7 +46,7 @@ func diff(ctx context.Context, a *app, args []string) error {
 			return err
 		}
 	}
-	others, err := references(e, withStub)
+	others, err := a.references(e, withStub)
 	if err != nil {
 		return err
 	}
@@ -54,6 +55,10 @@ func diff(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	others = alignFiles(mine, others)
+	if e.Judged && !withStub && haveLittleInCommon(mine, others) {
+		printFilesToRead(a.term, e, lastStage(a.course.Root))
+		return nil
+	}
 	same := true
 	for _, name := range slices.Sorted(maps.Keys(others)) {
 		lines := linediff.IgnoreInstructions(linediff.Lines(string(textfile.Decode(mine[name])), string(others[name])))
@@ -107,11 +112,57 @@ func commonLines(a, b []byte) int {
 }
 
 // references returns the contents of the files to compare with, keyed by file name.
-func references(e *course.Exercise, withStub bool) (map[string][]byte, error) {
+func (a *app) references(e *course.Exercise, withStub bool) (map[string][]byte, error) {
 	if withStub {
 		return variant.Stubs(e)
 	}
+	if e.Judged {
+		dir, _ := stageReference(e, lastStage(a.course.Root))
+		return e.Read(dir)
+	}
 	return variant.Reference(e)
+}
+
+// stageReference returns the directory of a solution that passes a stage of From scratch, and the files to read there. For any other
+// result of [lastStage], it returns the whole reference solution.
+func stageReference(e *course.Exercise, stage int) (dir string, files []string) {
+	switch stage {
+	case 1, 2:
+		return path.Join(e.ReferenceDir(), fmt.Sprint("stage", stage)), []string{"main.go"}
+	case 3:
+		return e.ReferenceDir(), []string{"lease.go", "wallet.go"}
+	case 4: // the fence comes first, but the sweep can find a mistake anywhere
+		return e.ReferenceDir(), []string{"wallet.go", "store.go", "lease.go"}
+	}
+	return e.ReferenceDir(), []string{"lease.go", "wallet.go", "store.go", "main.go"}
+}
+
+// haveLittleInCommon reports whether most lines of a diff of the aligned files would be changes.
+func haveLittleInCommon(mine, others map[string][]byte) bool {
+	var common, changed int
+	for name, other := range others {
+		for _, l := range linediff.Lines(string(textfile.Decode(mine[name])), string(other)) {
+			if l.Kind == linediff.Both {
+				common++
+			} else {
+				changed++
+			}
+		}
+	}
+	return changed > common
+}
+
+// printFilesToRead lists the reference's files for a stage of From scratch.
+func printFilesToRead(term *terminal, e *course.Exercise, stage int) {
+	solution := "the reference solution"
+	if stage >= 1 && stage <= len(scratch.Stages) {
+		solution = fmt.Sprint("our solution to stage ", stage)
+	}
+	term.println(term.wrap("Your code has too few lines in common with ours for a diff to help. Read "+solution+" instead:", ""))
+	dir, files := stageReference(e, stage)
+	for _, name := range files {
+		term.printf("  %s\n", path.Join(dir, name))
+	}
 }
 
 // confirmShowSolution reports whether to show the solution. It asks the learner if e is not solved

@@ -81,6 +81,8 @@ type Record struct {
 	Active        time.Duration `json:"active,omitempty"` // time spent, excluding breaks
 	Last          time.Time     `json:"last,omitzero"`    // time of the last activity
 	Predictions   []Prediction  `json:"predictions,omitempty"`
+
+	StageHints map[int]int `json:"stageHints,omitempty"` // like Hints, for each stage of From scratch
 }
 
 // Prediction records how well a learner predicted the test results. Score is the mean
