@@ -135,6 +135,8 @@ func TestRun_RegressionSeeds(t *testing.T) {
 		// a member canceled the overrides of members that could not follow it
 		{Mode: sim.Liveness, Seed: 900809},
 		{Mode: sim.Liveness, Seed: 6378}, // recovery is too slow if an ordinary write error counts as a full view
+		// the only member had drained, so it did not cancel an intent
+		{Mode: sim.Liveness, Profile: sim.Full, Seed: 3168},
 	} {
 		if r := sim.Run(c); r.Fault != "" {
 			t.Errorf("%s", r)
