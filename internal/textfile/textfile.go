@@ -1,4 +1,4 @@
-// Package textfile reads PEM and token files in the encodings that editors and shells
+// Package textfile reads PEM, token and source files in the encodings that editors and shells
 // produce: UTF-8 or UTF-16 with a byte-order mark, and any line ending.
 package textfile
 
