@@ -85,7 +85,7 @@ type wallet struct {
 // campaign creates a session, acquires the lock, and keeps the session alive. It returns why it can't continue.
 func (w *wallet) campaign(lock, name string) error {
 	defer w.owns.Store(false)
-	session, _, err := w.consul.Session().Create(&api.SessionEntry{Name: name, TTL: "10s"}, nil)
+	session, _, err := w.consul.Session().Create(&api.SessionEntry{Name: name, TTL: "10s", LockDelay: time.Millisecond}, nil)
 	if err != nil {
 		return err
 	}

@@ -69,7 +69,7 @@ func (s *scheduler) playAll(ctx context.Context, title string, trials []*trial) 
 	}
 }
 
-// decisive returns the trial that keeps the earliest stage from passing, preferably one that isn't doubtful. It returns nil if there is none.
+// decisive returns the trial that keeps the earliest stage from passing, preferably one that isn't doubtful, or else nil.
 func decisive(trials []*trial) (first *trial) {
 	for _, t := range trials {
 		if t.outcome != scratch.Failed && t.outcome != scratch.Unjudged {

@@ -61,7 +61,7 @@ func (s situation) with(f fault, k kind) func(*world) {
 	return func(w *world) { s.play(w, &trap{fault: f, kind: k}) }
 }
 
-// A history is what two members have done before a trial's fault. By default, the owner has served a deposit, and the other has only waited.
+// A history is what two members have done before a trial's fault. By default, the owner has served a deposit, and the other has waited.
 type history int
 
 const (
@@ -231,8 +231,8 @@ func compete(w *world, _ *member, t *trap) {
 	w.release(t)
 }
 
-// lastDeposits is a takeover during which the old owner gets the latest deposits that it can still acknowledge. They are sent just before its
-// lease ends, and each of their calls is delayed until the successor serves, or until just before its timeout.
+// lastDeposits is a takeover during which the old owner gets the latest deposits that it can still acknowledge. They are sent just before
+// its lease ends, and each of their calls is delayed until the successor serves, or until just before its timeout.
 type lastDeposits struct {
 	slow   kind // the calls to delay
 	reload bool // break a write first, because that makes most members load again
@@ -254,7 +254,8 @@ func (l lastDeposits) play(w *world, t *trap) *member {
 	}
 	old.proxy.slow.Store(int64(l.slow))
 	old.proxy.cut(ownership)
-	w.note(trace.Event{Lane: old.name, Kind: trace.Fault, Text: "can load and save, slowly"}, "%s can load and save again, but slowly", old.name)
+	w.note(trace.Event{Lane: old.name, Kind: trace.Fault, Text: "can load and save, slowly"},
+		"%s can load and save again, but slowly", old.name)
 	var replies atomic.Int32
 	for _, d := range []request{d10, d100} { // the second may wait for a mutex
 		w.noteSending(old, d)

@@ -71,12 +71,14 @@ func historyTrials() []*trial {
 			script(w)
 		}
 	}
-	const again, remembers = "A member takes over for the second time", "Does a member wait, load and fence at every takeover, or only at its first?"
+	const again = "A member takes over for the second time"
+	const remembers = "Does a member wait, load and fence at every takeover, or only at its first?"
 	return []*trial{
 		sweepTrial(again+", and the client reads from the old owner.", remembers, after(swapped, promptLock), "second-term", "wait"),
 		sweepTrial(again+", during the old owner's last deposits.", remembers,
 			after(swapped, lastDeposits{slow: write}.script), "second-term", "fence"),
-		sweepTrial("An owner gets its very first requests while it is being replaced.", "Is the lease still valid once the wallet is loaded?",
+		sweepTrial("An owner gets its very first requests while it is being replaced.",
+			"Is the lease still valid once the wallet is loaded?",
 			after(unused, lastDeposits{slow: read | write}.script), "owner", "unused"),
 		sweepTrial("Every call of every member fails for over half a minute.", "Does a member keep trying, and often enough?",
 			longOutage, "all", "outage"),

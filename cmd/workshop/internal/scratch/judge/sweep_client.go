@@ -51,14 +51,15 @@ func readsFirst(w *world) {
 	w.verify(owner.name, nil)
 }
 
-// hundred sends deposits of one amount, with ids that don't ascend and are parts of earlier ones. A slow member gets fewer.
+// hundred sends deposits whose ids don't ascend, and are parts of earlier ones. Every batch has the same amounts, which are powers
+// of two, so that a balance shows which of them it lacks. A slow member gets fewer batches.
 func hundred(w *world) {
 	const atOnce = 10
 	w.begin()
 	w.echo.Store(true)
 	var deposits []request
 	for n := maxDeposits - 1; n > 0; n-- {
-		deposits = append(deposits, request{fmt.Sprint("k", n), 10})
+		deposits = append(deposits, request{fmt.Sprint("k", n), 1 << (n % atOnce)})
 	}
 	depositAll := func(limit time.Duration) {
 		end := time.Now().Add(limit)

@@ -63,7 +63,8 @@ type mishap struct {
 
 var plainMishaps = []mishap{
 	{
-		"ended", "Consul ends the sessions of %s.", "What does a member keep from a session that has ended: its lock, its wait, its wallet?",
+		"ended", "Consul ends the sessions of %s.",
+		"What does a member keep from a session that has ended: its lock, its wait, its wallet?",
 		func(w *world, members []*member) {
 			for _, m := range members {
 				w.endSessions(m)
@@ -71,7 +72,8 @@ var plainMishaps = []mishap{
 		},
 	},
 	{
-		"restart", "The lab kills and restarts %s.", "What does a member that starts assume about the previous owner, and about the wallet?",
+		"restart", "The lab kills and restarts %s.",
+		"What does a member that starts assume about the previous owner, and about the wallet?",
 		func(w *world, members []*member) {
 			w.kill(members...)
 			for range members {
@@ -85,7 +87,8 @@ var plainMishaps = []mishap{
 var allMishaps = slices.Concat(plainMishaps, []mishap{
 	{
 		"no-heartbeats", "Only loads and saves reach Consul from %s.",
-		"The old owner can still load and save. Until when may it, and does the next owner load and fence only after that?", cutOff(ownership),
+		"The old owner can still load and save. Until when may it, and does the next owner load and fence only after that?",
+		cutOff(ownership),
 	},
 	{"no-reads", "No reads reach Consul from %s.", "What does a member do when it can write, but not read?", cutOff(read | watch)},
 	{"no-writes", "No writes reach Consul from %s.", "What does a member do when it can read, but not write?", cutOff(write)},

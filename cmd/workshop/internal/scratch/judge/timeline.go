@@ -100,7 +100,8 @@ func (r *record) whyLost(f *failure) string {
 	case found.save >= 0 && entries[found.save].effect == refused:
 		return fmt.Sprintf("Consul refused the write, but %s acknowledged the deposit. What must it do when a CAS returns false?", ack.Lane)
 	case found.save >= 0 && entries[found.save].effect == unknown:
-		return fmt.Sprintf("The write had not succeeded when %s acknowledged the deposit. How did it know that the deposit was saved?", ack.Lane)
+		return fmt.Sprintf("The write had not succeeded when %s acknowledged the deposit. How did it know that the deposit was saved?",
+			ack.Lane)
 	case !written:
 		return "Is a deposit in Consul before any request can get a 200 for it?"
 	}
@@ -118,6 +119,6 @@ func (r *record) whyStale(f *failure) string {
 	if found.change < 0 || found.save < found.change || entries[found.change].effect != unchanged {
 		return ""
 	}
-	return fmt.Sprintf("The write of %s changed nothing, so the key kept its index. What must differ, so that Consul refuses the old owner's write?",
-		f.member.name)
+	return fmt.Sprintf("The write of %s changed nothing, so the key kept its index. "+
+		"What must differ, so that Consul refuses the old owner's write?", f.member.name)
 }

@@ -61,6 +61,7 @@ type trap struct {
 	taken    atomic.Bool            // a call has matched
 	caught   atomic.Bool            // that call, or its response, is being held or has been
 	released atomic.Bool
+	replied  atomic.Bool               // the member has answered the deposit that was sent into the trap
 	done     atomic.Bool               // the proxy has finished with the call
 	due      atomic.Pointer[time.Time] // when it releases itself; nil if it doesn't
 
@@ -110,14 +111,13 @@ func (w *world) catch(m *member, d request, t *trap) *trap {
 func (w *world) catchWithin(ctx context.Context, m *member, d request, t *trap) {
 	m.proxy.trap.Store(t)
 	w.noteSending(m, d)
-	var replied atomic.Bool
 	w.tasks.Go(func() {
-		if m.ask(ctx, d) && t.kind != 0 {
+		if m.ask(ctx, d) && t.kind != 0 && !t.taken.Load() {
 			sleep(ctx, time.Second) // it may save the deposit after its reply
 		}
-		replied.Store(true)
+		t.replied.Store(true)
 	})
-	await(w.ctx, longWait, func() bool { return t.caught.Load() || replied.Load() })
+	await(w.ctx, longWait, func() bool { return t.caught.Load() || t.replied.Load() })
 	w.disarm(m)
 }
 
