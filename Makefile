@@ -42,12 +42,14 @@ learn: ### Show your progress in the workshop and what to do next
 # RAW=1 prints the output of go test instead, and records no progress.
 RAW ?=
 
+# go tool -n only compiles the tool. That step may fail, so that these targets also work without Bash.
 .PHONY: test-chapter1 test-chapter2 test-chapter3 test-chapter4 test-chapter5 test-capstone
 test-chapter1: ### Test your solutions to chapter 1 (also 2 to 5; RAW=1 runs plain go test)
 test-capstone: ### Test your capstone project
 test-chapter1 test-chapter2 test-chapter3 test-chapter4 test-chapter5 test-capstone:
 ifeq ($(filter-out 0,$(RAW)),)
 	@echo 'Starting the workshop tool, which is compiled on first use.'
+	-@INTERVAL=3 $(PROGRESS) 'Compiling the workshop tool' $(GO) tool -n workshop >/dev/null
 	@$(GO) tool workshop test $(@:test-%=%)
 else
 	$(GO) test $(RACE) -timeout=2m ./exercises_test/$(@:test-%=%)/...

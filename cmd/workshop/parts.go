@@ -23,10 +23,9 @@ func (rn *runner) checkRequiredParts(ctx context.Context, r *suite.Result) error
 		}
 	}
 	if len(unknown) > 0 {
-		rn.term.note(fmt.Sprintf("Testing the exercises that %s runs…", title(r.Exercise)))
-		defer rn.term.erase()
+		note := fmt.Sprintf("Testing the exercises that %s runs…", title(r.Exercise))
 		separate := *rn // so that rn.raceSkipReason still describes r
-		if _, err := separate.grade(ctx, unknown); err != nil {
+		if _, err := separate.grade(ctx, unknown, note); err != nil {
 			return err
 		}
 	}

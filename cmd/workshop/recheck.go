@@ -29,6 +29,7 @@ func (rn *runner) recheck(ctx context.Context) error {
 	const notice = "The workshop has been updated. Rechecking the exercises you solved, which can take a few minutes. " +
 		"If you press Ctrl-C, the next command continues from there."
 	fmt.Fprintln(rn.term.stderr, rn.term.wrap(notice, ""))
+	defer rn.term.showElapsed(ctx)()
 	done := 0
 	for batch := range slices.Chunk(stale, recheckBatch) {
 		if ctx.Err() != nil {
@@ -50,7 +51,7 @@ const recheckBatch = 3
 
 // recheckSome reruns solved exercises, and warns about those that no longer pass.
 func (rn *runner) recheckSome(ctx context.Context, exercises []*course.Exercise) {
-	all, err := rn.grade(ctx, exercises)
+	all, err := rn.grade(ctx, exercises, "Compiling and testing…")
 	if err != nil && ctx.Err() == nil {
 		fmt.Fprintln(rn.term.stderr, err)
 	}
@@ -87,9 +88,7 @@ func (rn *runner) recheckStages(ctx context.Context, e *course.Exercise) error {
 	if len(earlier) == 0 {
 		return nil
 	}
-	rn.term.note("Rechecking the earlier stages…")
-	all, err := rn.grade(ctx, earlier)
-	rn.term.erase()
+	all, err := rn.grade(ctx, earlier, "Rechecking the earlier stages…")
 	for _, g := range all {
 		if g.Unjudged {
 			rn.term.println(rn.term.wrap(g.Problem, ""))

@@ -52,7 +52,7 @@ func report(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	all, err := a.runner.grade(ctx, exercises)
+	all, err := a.runner.grade(ctx, exercises, "Compiling and testing…")
 	if err != nil {
 		return err
 	}
@@ -69,7 +69,8 @@ func report(ctx context.Context, a *app, args []string) error {
 	return nil
 }
 
-func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise) ([]graded, error) {
+// grade tests exercises together and records the outcomes. It shows note while the tests run.
+func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise, note string) ([]graded, error) {
 	before := map[*course.Exercise]fingerprints{}
 	broken := map[*course.Exercise]*suite.Result{}
 	unknown := map[*course.Exercise]bool{} // exercises whose generated code may be stale
@@ -83,7 +84,9 @@ func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise) ([]gr
 			return nil, err
 		}
 	}
+	rn.term.note(note)
 	results, err := suite.Run(ctx, rn.course.Root, exercises, suite.Options{Passed: rn.tracker, Lab: rn.labOptions()})
+	rn.term.erase()
 	for i, r := range results {
 		results[i] = cmp.Or(broken[r.Exercise], r) // r ran against stale generated code
 	}

@@ -1,0 +1,82 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+)
+
+// A statusLine describes the work that the learner is waiting for.
+type statusLine struct {
+	mu      sync.Mutex // also held while the line is written
+	text    string     // "" between two steps of the work
+	elapsed string     // precedes text; "" unless the work is timed
+}
+
+// note shows a one-line status message on a terminal until erase is called.
+func (t *terminal) note(text string) {
+	t.status.mu.Lock()
+	defer t.status.mu.Unlock()
+	t.status.text = text
+	t.drawStatus(t.status.elapsed + text)
+}
+
+// erase clears the message shown by note.
+func (t *terminal) erase() {
+	t.status.mu.Lock()
+	defer t.status.mu.Unlock()
+	t.status.text = ""
+	t.drawStatus("")
+}
+
+func (t *terminal) drawStatus(text string) {
+	if letters := []rune(text); t.width > 1 && len(letters) >= t.width {
+		text = string(letters[:t.width-2]) + "…"
+	}
+	if t.screen {
+		fmt.Fprint(t.out, "\r\x1b[2K"+t.paint(faint, text))
+	}
+}
+
+// statusInterval is how often showElapsed repeats the status message.
+const statusInterval = 3 * time.Second
+
+// showElapsed repeats the status message with the elapsed time until stop is called.
+// Without a terminal, it writes those lines to stderr.
+func (t *terminal) showElapsed(ctx context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	began := time.Now()
+	var clock sync.WaitGroup
+	clock.Go(func() {
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(statusInterval):
+				t.repeatStatus(time.Since(began))
+			}
+		}
+	})
+	return func() {
+		cancel()
+		clock.Wait()
+		t.status.mu.Lock()
+		defer t.status.mu.Unlock()
+		t.status.elapsed = ""
+	}
+}
+
+func (t *terminal) repeatStatus(elapsed time.Duration) {
+	t.status.mu.Lock()
+	defer t.status.mu.Unlock()
+	if t.status.text == "" {
+		return // the caller may be printing
+	}
+	t.status.elapsed = fmt.Sprintf("[%.0f s] ", elapsed.Seconds())
+	if line := t.status.elapsed + t.status.text; t.screen {
+		t.drawStatus(line)
+	} else {
+		fmt.Fprintln(t.stderr, line)
+	}
+}
