@@ -53,8 +53,8 @@ func build(r *suite.Result) *Diagnosis {
 	}
 	if m := noPackage.FindStringSubmatch(text); m != nil && !strings.HasSuffix(m[1], e.LearnerDir()) {
 		return &Diagnosis{Kind: Compile, Where: locations(mine), Message: fmt.Sprintf(
-			"Your code imports %s, which was not found. Exercises need only the standard library and the packages in "+
-				"pkg/protocluster.", m[1])}
+			"Your code imports %s, which was not found. Check the import path. Every module that the exercises need "+
+				"is already in go.mod.", m[1])}
 	}
 	switch {
 	case len(mine) > 0:

@@ -33,7 +33,7 @@ func rows() []row {
 		{name: "does not compile", code: "func F() int {\n\treturn x\n}\n", want: diagnose.Compile, contains: []string{"p.go does not compile. See line 4", "p.go:4: undefined: x"}},
 		{name: "unused todo import", code: "import \"github.com/protocluster/workshop/chapters/todo\"\n\nfunc F() int { return 0 }\n", want: diagnose.Compile, contains: []string{"Delete line 3 of p.go", "Only the stub needed that import"}},
 		{name: "syntax error", code: "func F( {\n", want: diagnose.Compile, contains: []string{"p.go does not compile. See line 3"}},
-		{name: "missing import", code: "import _ \"github.com/protocluster/workshop/nowhere\"\n\n" + good, want: diagnose.Compile, contains: []string{"imports github.com/protocluster/workshop/nowhere, which was not found"}},
+		{name: "missing import", code: "import _ \"github.com/protocluster/workshop/nowhere\"\n\n" + good, want: diagnose.Compile, contains: []string{"imports github.com/protocluster/workshop/nowhere, which was not found", "already in go.mod"}},
 		{name: "renamed", code: "func G() int { return 1 }\n", want: diagnose.Signature, contains: []string{"The tests use p.F, which your code no longer declares", "go tool workshop diff"}},
 		{name: "changed parameters", code: "func F(n int) int { return n }\n", want: diagnose.Signature, contains: []string{"Keep the parameters and results", "not enough arguments"}},
 		{name: "deleted", want: diagnose.Deleted, contains: []string{"has no Go files. Run \"go tool workshop reset " + aName + "\" to restore"}},
