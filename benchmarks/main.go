@@ -164,7 +164,7 @@ func write(f *flags, results []bench.Result) error {
 	if err != nil {
 		return err
 	}
-	m := report.Measured{Results: results, Rounds: f.options.Rounds, Machine: report.Machine(),
+	m := report.Measured{Results: results, Machine: report.Machine(),
 		Versions: report.Versions("github.com/asynkron/protoactor-go", "google.golang.org/grpc", "google.golang.org/protobuf",
 			"github.com/riverqueue/river", "github.com/dbos-inc/dbos-transact-golang", "github.com/jackc/pgx/v5", "modernc.org/sqlite")}
 	if curves := growth.Curves(results); len(curves) > 0 {

@@ -13,6 +13,7 @@ import (
 type archived struct {
 	Name, Date, Title string
 	Growth            Growth
+	Slices            int `json:",omitempty"`
 	Metrics           []Metric
 	Scores            []archivedScore
 }
@@ -87,7 +88,7 @@ func load(file string) (kept []archived, err error) {
 
 func (r Result) archived() archived {
 	w := r.Workload
-	a := archived{Name: w.Name, Date: r.Date, Title: w.Title, Growth: w.Growth, Metrics: w.Metrics}
+	a := archived{Name: w.Name, Date: r.Date, Title: w.Title, Growth: w.Growth, Slices: w.Slices, Metrics: w.Metrics}
 	for _, s := range r.Scores {
 		text := ""
 		if s.Err != nil {
@@ -99,7 +100,7 @@ func (r Result) archived() archived {
 }
 
 func (a archived) result() Result {
-	r := Result{Date: a.Date, Workload: Workload{Name: a.Name, Title: a.Title, Growth: a.Growth, Metrics: a.Metrics}}
+	r := Result{Date: a.Date, Workload: Workload{Name: a.Name, Title: a.Title, Growth: a.Growth, Slices: a.Slices, Metrics: a.Metrics}}
 	for _, s := range a.Scores {
 		var err error
 		if s.Err != "" {

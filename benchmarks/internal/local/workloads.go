@@ -14,6 +14,7 @@ func Workloads(quick bool) []bench.Workload {
 	tells := []bench.Metric{{Unit: "/s"}, {Name: "allocations each", LessBetter: true}}
 	return []bench.Workload{
 		{Name: "local/tell/1to1", Title: "Local send, 1 sender → 1 actor", Metrics: tells,
+			Slices:     5, // the result varies widely between processes
 			Contenders: senderContenders(tell{senders: 1, actors: 1, messages: messages})},
 		{Name: "local/tell/8to8", Title: "Local send, 8 senders → 8 actors", Metrics: tells,
 			Contenders: senderContenders(tell{senders: 8, actors: 8, pairs: true, messages: messages})},

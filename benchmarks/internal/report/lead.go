@@ -1,6 +1,7 @@
 package report
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -77,9 +78,24 @@ func leadRow(r leadResult) Row {
 	m := r.Workload.Metrics[r.metric]
 	var others []string
 	for _, s := range r.Scores[1:] {
-		others = append(others, comparison(r.Result, s, r.metric))
+		others = append(others, comparison(r.Result, s, r.metric)+r.spread(s))
 	}
-	return Row{label(r.Workload, m) + direction(m), cell(r.Scores[0], r.metric, m.Unit), strings.Join(others, "<br>")}
+	ours := r.Scores[0]
+	return Row{label(r.Workload, m) + direction(m), cell(ours, r.metric, m.Unit) + r.spread(ours), strings.Join(others, "<br>")}
+}
+
+// spread returns the range of the medians of s's rounds, or "" unless each round had its own processes.
+func (r leadResult) spread(s bench.Score) string {
+	hasSeparateRounds := r.Workload.Slices > 1 && len(s.Samples) > r.Workload.Slices
+	if s.Err != nil || !hasSeparateRounds {
+		return ""
+	}
+	var medians []float64
+	for round := range slices.Chunk(s.Samples, r.Workload.Slices) {
+		medians = append(medians, bench.Score{Samples: round}.Median(r.metric))
+	}
+	unit := r.Workload.Metrics[r.metric].Unit
+	return fmt.Sprintf(", range %s to %s", Value(slices.Min(medians), unit), Value(slices.Max(medians), unit))
 }
 
 func direction(m bench.Metric) string {

@@ -21,7 +21,6 @@ type Measured struct {
 	Results  []bench.Result
 	Picture  string // relative path of the scaling charts, or "" for none
 	Chart    string // relative path of the leading metrics' chart, or "" for none
-	Rounds   int
 	Machine  string
 	Versions []string
 }
@@ -62,8 +61,8 @@ func (m Measured) markdown() string {
 	if len(rows) > 0 {
 		writeTable(&page, leadColumns, rows)
 	}
-	fmt.Fprintf(&page, "\nMeasured %s, in %d rounds, on %s.\nVersions: %s.\n",
-		days(m.Results), m.Rounds, m.Machine, strings.Join(m.Versions, ", "))
+	fmt.Fprintf(&page, "\nMeasured %s, in %s, on %s.\nVersions: %s.\n",
+		days(m.Results), roundCounts(m.Results), m.Machine, strings.Join(m.Versions, ", "))
 	for _, t := range tablesWithout(m.Results, isLead) {
 		fmt.Fprintf(&page, "\n### %s\n", t.Title)
 		writeTable(&page, columns, t.Rows)
@@ -76,6 +75,26 @@ func (m Measured) markdown() string {
 	}
 	page.WriteString("\n")
 	return page.String()
+}
+
+// roundCounts formats the number of rounds that the results have, as in "5 rounds" or "2 to 5 rounds, depending on the row".
+func roundCounts(results []bench.Result) string {
+	var counts []int
+	for _, r := range results {
+		for _, s := range r.Scores {
+			if s.Err == nil {
+				counts = append(counts, len(s.Samples)/max(r.Workload.Slices, 1))
+			}
+		}
+	}
+	if len(counts) == 0 {
+		return "no complete round"
+	}
+	fewest, most := slices.Min(counts), slices.Max(counts)
+	if fewest == most {
+		return fmt.Sprintf("%d rounds", most)
+	}
+	return fmt.Sprintf("%d to %d rounds, depending on the row", fewest, most)
 }
 
 // days formats the period of the measurements, as in "on 4 May 2026" or "between 4 and 6 May 2026".

@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
 	"github.com/protocluster/workshop/benchmarks/internal/bench"
 	"github.com/protocluster/workshop/benchmarks/internal/report"
 )
@@ -76,7 +79,7 @@ func TestMeasured_Write(t *testing.T) {
 	result.Date = "2026-05-04"
 	later := result
 	later.Date, later.Workload.Title = "2026-06-01", "ask"
-	m := report.Measured{Results: []bench.Result{later, result, result}, Picture: "page.svg", Rounds: 3,
+	m := report.Measured{Results: []bench.Result{later, result, result}, Picture: "page.svg",
 		Machine: "a machine", Versions: []string{"go1", "peer v2"}}
 	for range 2 { // the second Write must find the markers again
 		if err := m.Write(page); err != nil {
@@ -139,4 +142,23 @@ func TestMeasured_LeadsWithChosenRows(t *testing.T) {
 			t.Errorf("the chart lacks %q", want)
 		}
 	}
+}
+
+func TestMeasured_DescribesArchivedRounds(t *testing.T) {
+	dir := t.TempDir()
+	page := filepath.Join(dir, "page.md")
+	require.NoError(t, os.WriteFile(page, []byte(report.Begin+"\n"+report.End), 0o600))
+	metrics := []bench.Metric{{Unit: "/s"}}
+	scores := []bench.Score{{Name: bench.Protocluster, Samples: []bench.Sample{{100}, {300}, {800}, {600}, {400}, {400}}}}
+	results, err := bench.Archive(filepath.Join(dir, "page.json"), []bench.Result{
+		{Workload: bench.Workload{Name: "local/tell/1to1", Title: "separate", Metrics: metrics, Slices: 2}, Scores: scores},
+		{Workload: bench.Workload{Name: "path/read", Title: "together", Metrics: metrics}, Scores: scores},
+	}, nil)
+	require.NoError(t, err)
+	require.NoError(t, report.Measured{Results: results}.Write(page))
+	got, err := os.ReadFile(page)
+	require.NoError(t, err)
+	assert.Contains(t, string(got), "| separate | 400 /s, range 200 /s to 700 /s |")
+	assert.Contains(t, string(got), "| together | 400 /s |")
+	assert.Contains(t, string(got), "in 3 to 6 rounds, depending on the row")
 }
