@@ -154,7 +154,7 @@ func TestRun_DoesNotPoll(t *testing.T) {
 		var handled atomic.Int64
 		ran := make(chan struct{})
 		go func() {
-			defer close(ran)
+			defer story.Done(ran)
 			m.Run(func(any) { handled.Add(1) })
 		}()
 		t.Cleanup(func() { m.Close(); <-ran })
@@ -250,7 +250,7 @@ func TestPost_LimitExcludesCurrentMessage(t *testing.T) {
 	unblock := sync.OnceFunc(func() { close(release) })
 	defer unblock()
 	go func() {
-		defer close(ran)
+		defer story.Done(ran)
 		m.Run(func(message any) {
 			if handled = append(handled, message); len(handled) == 1 {
 				close(started)

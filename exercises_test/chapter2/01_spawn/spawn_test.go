@@ -213,7 +213,7 @@ func TestSpawnNamed_StartCanSpawnChildren(t *testing.T) {
 		var parentErr error
 		returned := make(chan struct{})
 		go func() {
-			defer close(returned)
+			defer story.Done(returned)
 			s.Note("", `SpawnNamed("", "bank")`)
 			_, parentErr = w.SpawnNamed("", "bank", p)
 		}()

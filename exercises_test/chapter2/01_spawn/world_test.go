@@ -53,7 +53,7 @@ func (p *process) Start(id string) {
 	}
 	done := make(chan struct{})
 	go func() {
-		defer close(done)
+		defer story.Done(done)
 		p.begin(id)
 	}()
 	select {

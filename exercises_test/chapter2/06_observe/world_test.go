@@ -90,7 +90,7 @@ func (w *world) read(label string) (stats observe.Stats) {
 	var err error
 	read := make(chan struct{})
 	go func() {
-		defer close(read)
+		defer story.Done(read)
 		stats, err = w.Read(label)
 	}()
 	w.s.Settle(blocked)

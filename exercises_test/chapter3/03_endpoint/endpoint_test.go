@@ -13,7 +13,6 @@ import (
 
 	endpoint "github.com/protocluster/workshop/chapters/chapter3/03_endpoint"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
-	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 // all returns the names of the messages numbered first through last.
@@ -30,7 +29,7 @@ func TestRun_ReusesConnection(t *testing.T) {
 		w := newWorld(t, s, true)
 		for n := range 3 {
 			w.post(5*n+1, 5*n+5)
-			testkit.Advance(100 * time.Millisecond)
+			story.Advance(100 * time.Millisecond)
 		}
 		got := w.after(0)
 		if !slices.Equal(got.got, all(1, 15)) {
@@ -77,16 +76,16 @@ func TestPost_QueueIsBounded(t *testing.T) {
 	story.Bubble(t, "While the node is down, the queue is bounded and Post never blocks.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, false)
 		w.post(1, 1)
-		testkit.Advance(latency)
+		story.Advance(latency)
 		accepted, rejection := 0, error(nil)
 		done := make(chan struct{})
 		go func() {
-			defer close(done)
+			defer story.Done(done)
 			for ; accepted < 100*queue && rejection == nil; accepted++ {
 				rejection = w.Post([]byte("more"))
 			}
 		}()
-		testkit.Advance(latency)
+		story.Advance(latency)
 		select {
 		case <-done:
 		default:
@@ -123,7 +122,7 @@ func TestRun_KeepsOrderAcrossOutage(t *testing.T) {
 	story.Bubble(t, "Queued messages arrive in order once the node is reachable.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, false)
 		w.post(1, 5)
-		testkit.Advance(3 * pause)
+		story.Advance(3 * pause)
 		w.set(true)
 		if got := w.after(patience); !slices.Equal(got.got, all(1, 5)) {
 			s.Fatal(story.Failure{
@@ -191,7 +190,7 @@ func TestRun_GivesUpAfterPatience(t *testing.T) {
 	story.Bubble(t, "The endpoint gives up on an unreachable node and calls Ended once.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, true)
 		w.post(1, 1)
-		testkit.Advance(time.Hour)
+		story.Advance(time.Hour)
 		w.set(false)
 		w.post(2, 5)
 		if early := w.after(patience - 2*pause); len(early.ends) > 0 {
@@ -270,7 +269,7 @@ func TestPost_EndedTakesPrecedenceOverFull(t *testing.T) {
 	story.Bubble(t, "Post returns ErrEnded once the endpoint has stopped, even if the queue is full.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, false)
 		w.post(1, 1)
-		testkit.Advance(pause)
+		story.Advance(pause)
 		go func() { // in a goroutine, because TestPost_QueueIsBounded covers a Post that blocks
 			for range queue {
 				_ = w.Post([]byte("more"))
@@ -342,7 +341,7 @@ func TestRun_StopsWhenCanceled(t *testing.T) {
 			s.Note("node", "is up: %v", up)
 			w := newWorld(t, s, up)
 			w.post(1, 1)
-			testkit.Advance(pause / 2)
+			story.Advance(pause / 2)
 			s.Note("", "ctx is canceled")
 			w.stop()
 			got := w.after(pause / 4)
@@ -371,7 +370,7 @@ func TestRun_CancelsDial(t *testing.T) {
 		w := newWorld(t, s, true)
 		w.dialTime = patience
 		w.post(1, 1)
-		testkit.Advance(pause)
+		story.Advance(pause)
 		s.Note("", "ctx is canceled while Dial is running")
 		w.stop()
 		if len(w.after(2*pause).ends) == 0 {
@@ -397,14 +396,14 @@ func TestRun_SurvivesRandomOutages(t *testing.T) {
 			if rng.IntN(2) == 0 { // an outage shorter than Patience
 				breaks++
 				w.set(false)
-				testkit.Advance(time.Duration(1+rng.IntN(int(patience/2/time.Millisecond))) * time.Millisecond)
+				story.Advance(time.Duration(1+rng.IntN(int(patience/2/time.Millisecond))) * time.Millisecond)
 			}
 			more := 1 + rng.IntN(5)
 			w.post(last+1, last+more)
 			last += more
-			testkit.Advance(time.Duration(rng.IntN(3)) * latency)
+			story.Advance(time.Duration(rng.IntN(3)) * latency)
 			w.set(true)
-			testkit.Advance(2 * pause)
+			story.Advance(2 * pause)
 		}
 		got := w.after(patience)
 		next := 0
@@ -426,11 +425,11 @@ func TestLimitation_MessageInFlightCanBeLost(t *testing.T) {
 	story.Seeds(t, 10, "A message that is in flight when the node goes down is lost silently.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s, true)
 		w.post(1, 1)
-		testkit.Advance(patience)
+		story.Advance(patience)
 		w.set(false)
 		last := 2 + rng.IntN(4)
 		w.post(2, last)
-		testkit.Advance(pause)
+		story.Advance(pause)
 		w.set(true)
 		got := w.after(patience)
 		s.Note("", "%d messages were accepted, and %d arrived", last, len(got.got))
@@ -454,7 +453,7 @@ func TestPost_ConcurrentWithStop(t *testing.T) {
 				_ = e.Post([]byte("x"))
 			}()
 		}
-		testkit.Advance(time.Minute)
+		story.Advance(time.Minute)
 	})
 }
 

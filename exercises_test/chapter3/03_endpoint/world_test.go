@@ -12,7 +12,6 @@ import (
 
 	endpoint "github.com/protocluster/workshop/chapters/chapter3/03_endpoint"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
-	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 const (
@@ -52,12 +51,12 @@ func newWorld(t *testing.T, s *story.Story, up bool) *world {
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context())) // t.Context is canceled before the cleanup runs
 	w.stop = stop
 	go func() {
-		defer close(w.over)
+		defer story.Done(w.over)
 		w.Run(ctx)
 	}()
 	t.Cleanup(func() {
 		w.set(true) // unblocks any Post that is waiting for room
-		testkit.Advance(time.Minute)
+		story.Advance(time.Minute)
 		stop()
 		<-w.over
 	})
@@ -156,7 +155,7 @@ type state struct {
 
 // after advances the clock by d and returns the resulting state.
 func (w *world) after(d time.Duration) state {
-	testkit.Advance(d)
+	story.Advance(d)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return state{slices.Clone(w.got), w.dials, w.open, slices.Clone(w.ends)}

@@ -13,7 +13,6 @@ import (
 	remoteask "github.com/protocluster/workshop/chapters/chapter3/04_remoteask"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 func TestAsk_MatchesRepliesToCallers(t *testing.T) {
@@ -69,7 +68,7 @@ func TestAsk_TimeoutIsUnknownOutcome(t *testing.T) {
 			answered := w.startAsk("Ann", "pay 10 to Bob")
 			paid += 10
 			s.Note("node", "has paid %d in total; the reply is lost", paid)
-			testkit.Advance(timeout)
+			story.Advance(timeout)
 			got, _ = w.poll("Ann", answered)
 		}
 		if paid > 10 {
@@ -101,7 +100,7 @@ func TestAsk_DoesNotLeakEntries(t *testing.T) {
 		if got := w.Waiting(); got != many {
 			s.Fatal(story.Failure{Happened: fmt.Sprintf("%d requests are waiting for a reply.", many), Got: got, Want: many, Lesson: "Waiting must return the number of pending requests.", Read: "cleaning-up"})
 		}
-		testkit.Advance(2 * timeout)
+		story.Advance(2 * timeout)
 		if got := w.Waiting(); got != 0 {
 			s.Fatal(story.Failure{
 				Misconception: "leaks-the-table",
@@ -267,7 +266,7 @@ func TestAsk_ReplyBeforeSendReturns(t *testing.T) {
 		returned := replies.Load()
 		release()
 		release = func() {}
-		testkit.Advance(2 * timeout)
+		story.Advance(2 * timeout)
 		if got := <-answered; got.reply != "yes" {
 			s.Need(got.err, story.Failure{
 				Misconception: "enters-after-it-sends",
@@ -458,7 +457,7 @@ func TestLimitation_OutcomeStaysUnknown(t *testing.T) {
 		} else {
 			s.Note("node", "makes the payment; the reply is lost")
 		}
-		testkit.Advance(timeout + time.Millisecond)
+		story.Advance(timeout + time.Millisecond)
 		w.poll("Ann", answered)
 	})
 }

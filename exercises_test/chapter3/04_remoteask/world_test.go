@@ -9,7 +9,6 @@ import (
 
 	remoteask "github.com/protocluster/workshop/chapters/chapter3/04_remoteask"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
-	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 // timeout is the timeout of each request.
@@ -63,7 +62,7 @@ func (a answer) String() string { return fmt.Sprintf("%v, %v", a.reply, a.err) }
 // bubble.
 func (w *world) startAsk(who, message string) <-chan answer {
 	answered := w.goAsk(who, message)
-	testkit.Advance(time.Microsecond)
+	story.Advance(time.Microsecond)
 	if _, sent := w.number(message); sent {
 		return answered
 	}
@@ -91,7 +90,7 @@ func (w *world) goAsk(who, message string) <-chan answer {
 
 // poll returns the results of Ask, or false if it is still waiting.
 func (w *world) poll(who string, answered <-chan answer) (a answer, ok bool) {
-	testkit.Advance(time.Microsecond)
+	story.Advance(time.Microsecond)
 	select {
 	case a := <-answered:
 		w.s.Note(who, "receives %v", a)

@@ -12,7 +12,6 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 // Start reading here. n1 owns user/1, and callers look it up on n1 and on n2.
@@ -42,7 +41,7 @@ func TestLocate_SlowStartDoesNotBlockOthers(t *testing.T) {
 		n1 := w.nodes[0]
 		w.locate(n1, user2)
 		slow := w.call(n1, user1, timeout)
-		testkit.Advance(time.Millisecond)
+		story.Advance(time.Millisecond)
 		other := w.call(n1, user2, timeout)
 		if w.need(w.answer(other)); other.after > 0 {
 			s.Fatal(story.Failure{
@@ -215,7 +214,7 @@ func TestLocate_CoalescesConcurrentStarts(t *testing.T) {
 			if n, _ := w.started(user1); n > 1 {
 				w.once(user1, 1, wrong)
 			}
-			testkit.Advance(time.Duration(1+rng.IntN(10_000)) * time.Microsecond)
+			story.Advance(time.Duration(1+rng.IntN(10_000)) * time.Microsecond)
 		}
 		pids := make(map[string]int)
 		for _, c := range callers {
@@ -269,7 +268,7 @@ func TestLocate_OneCallerTimesOut(t *testing.T) {
 		w := newWorld(t, s)
 		n1 := w.nodes[0]
 		short := w.call(n1, user1, 10*time.Millisecond)
-		testkit.Advance(5 * time.Millisecond)
+		story.Advance(5 * time.Millisecond)
 		long := w.call(n1, user1, timeout)
 		pid, err := w.answer(long)
 		w.await(short)
@@ -307,9 +306,9 @@ func TestLocate_AllCallersTimeOut(t *testing.T) {
 		w.ignoreCancel = true
 		w.await(w.call(n1, user1, 10*time.Millisecond))
 		s.Note("callers", "time out")
-		testkit.Advance(10 * time.Millisecond)
+		story.Advance(10 * time.Millisecond)
 		got := w.locate(n1, user1)
-		testkit.Advance(time.Second)
+		story.Advance(time.Second)
 		forgets := story.Failure{
 			Misconception: "forgets-what-nobody-waits-for",
 			Happened:      "A caller timed out during a start that can't be canceled. Another caller arrived before the start finished.",
@@ -334,7 +333,7 @@ func TestEnded_AllowsReactivation(t *testing.T) {
 		w.notifyEnded(n1, cart1, first) // an identity that n1 has never seen
 		w.settle()
 		next := w.call(n1, user1, timeout)
-		testkit.Advance(time.Millisecond)
+		story.Advance(time.Millisecond)
 		w.notifyEnded(n1, user1, first)
 		w.settle()
 		second, err := w.answer(next)
@@ -376,7 +375,7 @@ func TestEnded_BeforeStartReturns(t *testing.T) {
 		}
 		w.start = func(cluster.Identity, int) (time.Duration, error) { return 0, nil }
 		w.await(w.call(n1, user1, timeout)) // any result is acceptable
-		testkit.Advance(time.Millisecond)
+		story.Advance(time.Millisecond)
 		got := w.locate(n1, user1)
 		w.once(user1, 2, story.Failure{
 			Misconception: "remembers-the-dead",

@@ -11,7 +11,6 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 func TestLocate_StartsRunConcurrently(t *testing.T) {
@@ -25,7 +24,7 @@ func TestLocate_StartsRunConcurrently(t *testing.T) {
 		}
 		s.Note("callers", "ask n1 for cart/0 to cart/99")
 		w.settle()
-		testkit.Advance(100 * time.Millisecond)
+		story.Advance(100 * time.Millisecond)
 		found := 0
 		for _, c := range callers {
 			select {
@@ -81,7 +80,7 @@ func TestLocate_RemoteCallerTimesOut(t *testing.T) {
 		n2 := w.nodes[1]
 		w.locate(n2, user2)
 		short := w.call(n2, user1, 10*time.Millisecond)
-		testkit.Advance(5 * time.Millisecond)
+		story.Advance(5 * time.Millisecond)
 		long := w.call(n2, user1, timeout)
 		pid, err := w.answer(long)
 		w.await(short)
@@ -108,7 +107,7 @@ func TestLocate_StartHasNoTimeout(t *testing.T) {
 		w.locate(n1, user2)
 		w.start = func(cluster.Identity, int) (time.Duration, error) { return 30 * time.Minute, nil }
 		c := w.call(n1, user1, time.Hour)
-		testkit.Advance(30 * time.Minute)
+		story.Advance(30 * time.Minute)
 		if pid, err := w.answer(c); err != nil || pid == nil {
 			s.Fatal(story.Failure{
 				Misconception: "long-enough-for-anybody",
@@ -139,7 +138,7 @@ func TestLocate_CancellationEndsOnlyTheWait(t *testing.T) {
 				Read:      "timeouts-and-cancellation",
 			}.If(errors.Is(err, context.DeadlineExceeded)))
 		}
-		testkit.Advance(time.Second)
+		story.Advance(time.Second)
 		w.locate(n1, user1)
 		w.once(user1, 1, story.Failure{Happened: "The only caller gave up during the start, and another arrived a second later.",
 			Lesson: "Run the start with a context that no caller can cancel, and keep its result.", Read: "timeouts-and-cancellation"})

@@ -151,7 +151,7 @@ func (w *world) notifyEnded(n *node, id cluster.Identity, pid *actor.PID) (heard
 	w.s.Note(n.self.ID, "%s has ended", pid.ID)
 	done := make(chan struct{})
 	go func() {
-		defer close(done)
+		defer story.Done(done)
 		n.Ended(id, actor.NewPID(pid.Address, pid.ID))
 	}()
 	return done
@@ -190,7 +190,7 @@ func (w *world) dial(n *node, id cluster.Identity, timeout time.Duration) *calle
 func (w *world) run(c *caller, n *node, id cluster.Identity, timeout time.Duration) *caller {
 	c.done = make(chan struct{})
 	go func() {
-		defer close(c.done)
+		defer story.Done(c.done)
 		ctx, cancel := context.WithTimeout(w.t.Context(), timeout)
 		defer cancel()
 		began := time.Now()

@@ -56,7 +56,7 @@ func newWorld(t *testing.T, s *story.Story, policy eviction.Policy) *world {
 	ctx, cancel := context.WithCancel(t.Context())
 	w.cancel = cancel
 	go func() {
-		defer close(w.ran)
+		defer story.Done(w.ran)
 		w.Run(ctx)
 	}()
 	t.Cleanup(func() { close(w.over) })
@@ -83,7 +83,7 @@ func (w *world) stop(id cluster.Identity) {
 	}
 	ended := make(chan struct{})
 	go func() {
-		defer close(ended)
+		defer story.Done(ended)
 		w.end(id)
 	}()
 	select {

@@ -11,7 +11,6 @@ import (
 	challenge "github.com/protocluster/workshop/chapters/chapter4/13_challenge"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/internal/trace"
-	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 // simulate runs a plan. It ends the test if a member doesn't start or misuses its Env.
@@ -107,7 +106,7 @@ func tell(s *story.Story, w *world) {
 		if e.Kind == trace.Message && !draws || v != nil && e.Identity != "" && e.Identity != identities[v.identity] {
 			continue
 		}
-		testkit.Advance(e.At - told)
+		story.Advance(e.At - told)
 		told = e.At
 		if e.Kind != trace.Message {
 			s.NoteAs(e, e.Lane, "%s", e.Text)
@@ -120,7 +119,7 @@ func tell(s *story.Story, w *world) {
 		s.Draw(e)
 	}
 	if v != nil {
-		testkit.Advance(v.at - told)
+		story.Advance(v.at - told)
 	}
 }
 

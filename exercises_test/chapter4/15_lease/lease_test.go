@@ -12,7 +12,6 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/exercises_test/internal/takeover"
 	"github.com/protocluster/workshop/internal/trace"
-	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 // Start reading here. n1 is paused just after its second heartbeat. The registry gives up on it after 5s of silence.
@@ -100,10 +99,10 @@ func TestLimitation_WriteOutlivesLease(t *testing.T) {
 		l := lease.New()
 		s.NoteAs(trace.Event{Lane: "n1", Kind: trace.Start, Text: "serves"}, "n1", "Serves returns %v, so a request begins", l.Serves(0))
 		s.Note("n1", "is paused")
-		testkit.Advance(takeover.Timeout)
+		story.Advance(takeover.Timeout)
 		s.NoteAs(trace.Event{Lane: "n2", Kind: trace.Start}, "n2", "takes over")
 		s.NoteTo("n2", "store", "saves its state")
-		testkit.Advance(time.Second)
+		story.Advance(time.Second)
 		s.Note("n1", "resumes; Serves would return %v now", l.Serves(takeover.Timeout+time.Second))
 		s.NoteTo("n1", "store", "finishes the request, and overwrites what n2 saved")
 	})

@@ -9,7 +9,6 @@ import (
 	wallet "github.com/protocluster/workshop/chapters/chapter4/16_wallet"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/internal/trace"
-	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 // outageTime outlasts the few attempts of a wallet that repeats a failed call.
@@ -31,7 +30,7 @@ func (w *world) crash(n *node, when point) {
 
 func (w *world) failOver() {
 	w.disturbed = true
-	testkit.Advance(failoverTime)
+	story.Advance(failoverTime)
 	w.addOwner()
 }
 
@@ -46,7 +45,7 @@ func (w *world) loseReply(a *attempt) {
 	e := story.Message(a.node.name, "client", "reply")
 	e.Lost, e.Call, w.disturbed = true, a.call, true
 	w.note(e, fmt.Sprintf("the reply to %s is lost", a.ID))
-	testkit.Advance(time.Second)
+	story.Advance(time.Second)
 }
 
 // disrupt makes m happen to n's next call to the store that it applies to.
@@ -80,7 +79,7 @@ func (w *world) replace() {
 
 // resume notes that a paused member continues.
 func (w *world) resume(n *node) {
-	testkit.Advance(time.Second)
+	story.Advance(time.Second)
 	w.note(trace.Event{Lane: n.name, Kind: trace.Recover, Text: "resumes"}, n.name+" resumes")
 }
 

@@ -7,7 +7,6 @@ import (
 
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/internal/trace"
-	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 // The README allows this much between a deposit and its retry.
@@ -74,7 +73,7 @@ func retryAfter(life []snapshot, distance int) func(*world) {
 	n, now := len(life)-1-distance, life[len(life)-1]
 	d := other(n)
 	return func(w *world) {
-		testkit.Advance(now.at)
+		story.Advance(now.at)
 		w.store.data, w.sent, w.total = now.data, now.total, now.total
 		w.least[d.ID], w.acknowledged[d.ID] = life[n].total, true
 		text := fmt.Sprintf("has saved %d deposits, which add up to %d; its reply to %s was lost", len(life), now.total, d.ID)

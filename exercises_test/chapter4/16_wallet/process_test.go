@@ -13,7 +13,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(800) // the searches make a lot of garbage, and keep little
+	debug.SetGCPercent(200) // the searches make a lot of garbage, but a larger heap costs more in page faults than it saves
 	os.Exit(child.Run(context.Background(), m, func(ctx context.Context, name string, test *rpc.Client) any {
 		return &Member{ctx, newMember(remoteLink{name, test})}
 	}))

@@ -6,7 +6,6 @@ import (
 
 	wallet "github.com/protocluster/workshop/chapters/chapter4/16_wallet"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
-	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 var (
@@ -93,7 +92,7 @@ func round2() []func(*world) {
 				n-1, n, maxDistance),
 		}))
 	}
-	return append(scenarios, retry(func(w *world) { loseReply(w); testkit.Advance(maxDelay - time.Minute); w.others(1) }, story.Failure{
+	return append(scenarios, retry(func(w *world) { loseReply(w); story.Advance(maxDelay - time.Minute); w.others(1) }, story.Failure{
 		Lesson: "Your wallet recognizes a prompt retry, but not one that comes almost an hour later.",
 	}))
 }

@@ -83,7 +83,7 @@ func sharesLock() bool {
 	deposit := func(id string, l *plainLink) <-chan struct{} {
 		done := make(chan struct{})
 		go func() { // leaked if the wallet never returns
-			defer close(done)
+			defer story.Done(done)
 			_, _ = newMember(l).deposit(ctx, wallet.Deposit{ID: id, Amount: 1})
 		}()
 		return done

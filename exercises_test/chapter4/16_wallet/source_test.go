@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"go/ast"
 	"go/parser"
+	"go/printer"
 	"go/token"
-	"go/types"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -88,7 +88,9 @@ func variables(file *ast.File) (all []*ast.Ident) {
 // isUsedAsState reports whether file assigns to the variable or a part of it, takes its address, or calls one of its methods.
 func isUsedAsState(file *ast.File, name string) bool {
 	is := func(e ast.Expr) bool {
-		rest, ok := strings.CutPrefix(types.ExprString(e), name)
+		var text strings.Builder
+		_ = printer.Fprint(&text, token.NewFileSet(), e) // never fails for an expression
+		rest, ok := strings.CutPrefix(text.String(), name)
 		return ok && name != "_" && (rest == "" || rest[0] == '.' || rest[0] == '[')
 	}
 	for n := range ast.Preorder(file) {

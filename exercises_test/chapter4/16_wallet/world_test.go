@@ -14,7 +14,6 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/hang"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/internal/trace"
-	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 const (
@@ -109,7 +108,7 @@ func (w *world) end() {
 	for _, n := range w.nodes {
 		n.cancel()
 	}
-	testkit.Advance(time.Hour) // lets the learner's goroutines end
+	story.Advance(time.Hour) // lets the learner's goroutines end
 }
 
 // A search runs scenarios, and returns the first that fails, or else nil or any that passed.
@@ -149,7 +148,7 @@ func play(t *testing.T, claim string, searches ...search) {
 func (w *world) tell(s *story.Story) {
 	began := time.Now()
 	for _, e := range w.entries {
-		testkit.Advance(e.event.At - time.Since(began))
+		story.Advance(e.event.At - time.Since(began))
 		if e.row == "" {
 			s.Draw(e.event)
 		} else {
@@ -209,7 +208,7 @@ func (w *world) send(d wallet.Deposit, trap func(point) bool) *attempt {
 		w.least[d.ID], w.sent = w.total+d.Amount, w.sent+d.Amount
 	}
 	e.Call, w.attempts = a.call, append(w.attempts, a)
-	testkit.Advance(clientLatency)
+	story.Advance(clientLatency)
 	w.locked(func() {
 		w.record(e, fmt.Sprintf("%s gets %s", n.name, e.Text))
 		if !n.active {
@@ -218,7 +217,7 @@ func (w *world) send(d wallet.Deposit, trap func(point) bool) *attempt {
 		n.attempt, n.trap, n.active, n.depositing = a, trap, true, false
 	})
 	go func() {
-		defer close(a.done)
+		defer story.Done(a.done)
 		a.balance, a.err = n.member.deposit(n.ctx, d)
 	}()
 	return a
@@ -253,7 +252,7 @@ func (w *world) receive(a *attempt) bool {
 	if w.wait(a); w.failure != nil {
 		return false
 	}
-	testkit.Advance(clientLatency)
+	story.Advance(clientLatency)
 	e := story.Reply(a.node.name, "client", fmt.Sprint("ok, balance ", a.balance), a.err)
 	e.Call = a.call
 	if a.err != nil {

@@ -96,7 +96,7 @@ func (w *World) depositUntilWrite(n *node) (c Command, finish func() Reply) {
 	w.locked(func() { w.store.hold = func() { close(held); <-release } })
 	w.note(story.Message("client", n.Name, fmt.Sprintf("%s +%d", c.ID, c.Amount)), fmt.Sprintf("%s begins deposit %s", n.Name, c.ID))
 	go func() {
-		defer close(done)
+		defer story.Done(done)
 		var err error
 		if reply, err = n.do(c); err != nil {
 			reply.Err = err.Error()

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	wallet "github.com/protocluster/workshop/chapters/chapter4/16_wallet"
+	"github.com/protocluster/workshop/exercises_test/internal/story"
 )
 
 // maxFenced is the number of rejected calls after which a wallet's goroutine is ended.
@@ -28,7 +29,7 @@ type connection struct {
 func (c *connection) run(f func() error) error {
 	err, done := errFenced, make(chan struct{})
 	go func() {
-		defer close(done)
+		defer story.Done(done)
 		err = f()
 	}()
 	<-done

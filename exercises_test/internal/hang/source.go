@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"go/ast"
 	"go/parser"
+	"go/printer"
 	"go/token"
-	"go/types"
 	"maps"
 	"path"
 	"path/filepath"
@@ -116,7 +116,9 @@ func mutexCall(n ast.Node) (mutex string, locks, ok bool) {
 		if method, ok := c.Fun.(*ast.SelectorExpr); ok {
 			name := method.Sel.Name
 			locks = slices.Contains([]string{"Lock", "RLock", "TryLock", "TryRLock"}, name)
-			return types.ExprString(method.X), locks, locks || name == "Unlock" || name == "RUnlock"
+			var receiver strings.Builder
+			_ = printer.Fprint(&receiver, token.NewFileSet(), method.X) // never fails for an expression
+			return receiver.String(), locks, locks || name == "Unlock" || name == "RUnlock"
 		}
 	}
 	return "", false, false

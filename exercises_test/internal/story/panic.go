@@ -28,6 +28,14 @@ func (s *Story) reportPanic() {
 	}
 }
 
+// Done closes done, unless the goroutine is panicking. Defer it in a goroutine that calls the learner's code.
+// A deferred close would let the test take further steps, or even pass, before the panic ends the process.
+func Done(done chan<- struct{}) {
+	if !panicking() {
+		close(done)
+	}
+}
+
 // panicking reports whether the calling goroutine is panicking. It must be called from a
 // deferred function.
 func panicking() bool {

@@ -3,6 +3,7 @@ package story
 import (
 	"os"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 )
@@ -42,4 +43,27 @@ func TestStory_PrintsStepsImmediately(t *testing.T) {
 	got := child(t, "TestChild_Panicking", stepsVariable+"=1")
 	assert.Contains(t, got, "=== STEP  0.000s  n1: counts 19\n=== STEP  0.000s  n2: divides\n")
 	assert.Contains(t, got, "panic: by zero")
+}
+
+// slowError delays the crash, because the runtime formats a panic's value after the deferred calls have run.
+type slowError struct{}
+
+func (slowError) Error() string {
+	<-time.After(100 * time.Millisecond)
+	return "by zero"
+}
+
+func TestChild_PanicInReturns(t *testing.T) {
+	if os.Getenv(childVariable) == "" {
+		return
+	}
+	s := Begin(t, "Nothing panics.")
+	s.Returns(func() { panic(slowError{}) }, Failure{})
+	s.Note("", "continues")
+}
+
+func TestReturns_DoesNotContinueAfterPanic(t *testing.T) {
+	got := child(t, "TestChild_PanicInReturns", stepsVariable+"=1")
+	assert.Contains(t, got, "panic: by zero")
+	assert.NotContains(t, got, "continues")
 }

@@ -36,7 +36,7 @@ func (s *Story) returns(f func(), failure Failure, supporting ...hang.Cause) {
 	s.t.Helper()
 	done := make(chan struct{})
 	go func() { // leaked if f never returns
-		defer close(done)
+		defer Done(done)
 		f()
 	}()
 	var found hang.Finding

@@ -4,9 +4,18 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"testing/synctest"
+	"time"
 
 	"github.com/protocluster/workshop/exercises_test/internal/hang"
 )
+
+// Advance moves the bubble's clock forward by d, then waits until every other goroutine is blocked.
+// It equals testkit.Advance, but importing testkit links the whole library into the test after every save.
+func Advance(d time.Duration) {
+	time.Sleep(d) //nolint:forbidigo // the clock is virtual
+	synctest.Wait()
+}
 
 // Settle waits until every other goroutine in the bubble is blocked, and ends the test
 // with f if one of them is blocked on a mutex. In that situation synctest.Wait would

@@ -8,7 +8,6 @@ import (
 	adversary "github.com/protocluster/workshop/chapters/chapter4/14_adversary"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/internal/trace"
-	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 // Identity is the identity that the members serve.
@@ -197,7 +196,7 @@ func (r *record) TellUntil(s *story.Story, end time.Duration) {
 		if e.event.At > end {
 			return
 		}
-		testkit.Advance(e.event.At - time.Since(began))
+		story.Advance(e.event.At - time.Since(began))
 		if e.row == "" {
 			s.Draw(e.event)
 		} else {
