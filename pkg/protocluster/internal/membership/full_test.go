@@ -32,6 +32,7 @@ func TestStore_FullView(t *testing.T) {
 		want        string
 	}{
 		{"the store's limit", 2000, 2000, "raise max_size"},
+		{"room for the joiner but not for the reserve", 3000, 2200, "raise max_size"},
 		{"the largest record that members can read", 2 * sealedview.MaxRecord, sealedview.MaxRecord, "1048576 bytes"},
 	} {
 		t.Run(row.name, func(t *testing.T) {

@@ -106,6 +106,7 @@ func (u *storage) watch(ctx context.Context, changed func()) {
 // parse parses a record. It caches the last result, because each view arrives from the
 // store and from several members.
 func (u *storage) parse(record []byte) (*sealedview.View, error) {
+	record = bytes.TrimRight(record, " ") // only the store's copy is padded
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.data == nil || !bytes.Equal(u.data, record) {
@@ -155,7 +156,7 @@ func (u *storage) write(ctx context.Context, sent time.Duration, w sealedview.Wr
 	e := sealedview.Wrote{Sent: sent, Nonce: w.View.Nonce}
 	ctx, cancel := context.WithTimeout(ctx, u.bound())
 	defer cancel()
-	data, err := encodeRecord(w.View)
+	data, err := encodeRecord(w.View, w.Padding)
 	if err == nil {
 		asked := time.Now()
 		e.Version, err = u.config.Store.Write(ctx, data, w.Version)
@@ -177,15 +178,19 @@ func (u *storage) write(ctx context.Context, sent time.Duration, w sealedview.Wr
 	return e
 }
 
-// encodeRecord returns v's stored form. It rejects a view that is too large to parse, because
-// some stores would accept it, and every member would then find the record corrupt.
-func encodeRecord(v *sealedview.View) ([]byte, error) {
+// encodeRecord returns v's stored form, followed by padding spaces. It rejects a record that is too large
+// to parse, because some stores would accept it, and every member would then find the record corrupt.
+func encodeRecord(v *sealedview.View, padding int) ([]byte, error) {
 	data, err := v.Encode()
+	if err != nil {
+		return nil, err
+	}
+	data = append(data, bytes.Repeat([]byte{' '}, padding)...)
 	if len(data) > sealedview.MaxRecord {
 		return nil, fmt.Errorf("membership: %w: a view is limited to %d bytes in any store; "+
 			"use fewer members, or fewer or shorter kind names", sealedview.ErrTooLarge, sealedview.MaxRecord)
 	}
-	return data, err
+	return data, nil
 }
 
 // tooLarge counts a write that exceeded a size limit, and logs it once for each version of the

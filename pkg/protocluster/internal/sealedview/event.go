@@ -98,6 +98,7 @@ type (
 	WriteStore struct {
 		View    *View
 		Version uint64
+		Padding int // spaces to append to the record, which prove that it has room to grow
 	}
 	// Inquire asks which of these members' processes have exited. The driver responds
 	// with Ended only if it can prove an exit.

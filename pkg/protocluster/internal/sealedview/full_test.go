@@ -20,7 +20,7 @@ func newFullStage(t testing.TB, members ...string) *stage {
 		s.kinds[id] = sealedview.Member{Kinds: []string{strings.Repeat("k", kindSize)}}
 	}
 	s.enter(members...)
-	s.limit = s.size(s.view) + kindSize/2
+	s.limit = s.size(s.view) + kindSize*9/10
 	return s
 }
 
@@ -106,5 +106,52 @@ func TestFullView_RetriesUntilLimitIsRaised(t *testing.T) {
 	s.limit = 0
 	if took := s.until("all have joined", func() bool { return s.onOneView("x", "y") }); took > 2*time.Second {
 		t.Errorf("joining took %v after the limit was raised, want at most 2s", took)
+	}
+}
+
+// The limit rises until the last member is admitted, which leaves as little room as an admission can.
+func TestFullView_AdmissionLeavesRoom(t *testing.T) {
+	for name, event := range map[string]func(*stage){
+		"leave":           func(s *stage) { s.event(s.player("a"), sealedview.Leave{}) },
+		"crash in a pair": func(s *stage) { s.crash("a") },
+		"override":        func(s *stage) { s.crash("a", "x"); s.queue("y") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newFullStage(t, "a")
+			s.queue("x")
+			for s.advance(time.Second); !s.view.Has("x"); {
+				s.limit = s.needed
+				s.until("the next attempt", func() bool { return s.view.Has("x") || s.needed > s.limit })
+			}
+			s.advance(time.Second)
+			event(s)
+			s.until("a is gone", func() bool { return !s.view.Has("a") })
+		})
+	}
+}
+
+// Older releases admit members without a reserve, so no other write may require one.
+func TestFullView_RecoversWithoutReserve(t *testing.T) {
+	for name, event := range map[string]func(*stage){
+		"leave":    func(s *stage) { s.event(s.player("a"), sealedview.Leave{}) },
+		"crash":    func(s *stage) { s.crash("a") },
+		"override": func(s *stage) { s.crash("a", "b") },
+		"takeover": func(s *stage) { s.crash("a", "b", "c") },
+		"override of a fork": func(s *stage) {
+			s.crash("a", "b", "x")
+			s.advance(2 * time.Second)
+			fork := *s.view
+			fork.Seal, fork.Nonce = "fork", "fork"
+			fork.Members = []sealedview.Member{s.player("a").self, s.player("c").self, s.player("x").self}
+			s.put(&fork)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newFullStage(t, "a", "b", "c")
+			s.limit = s.size(s.view) + 100
+			s.queue("x")
+			event(s)
+			s.until("a is gone", func() bool { return !s.view.Has("a") })
+		})
 	}
 }

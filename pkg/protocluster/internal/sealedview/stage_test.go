@@ -38,6 +38,7 @@ type stage struct {
 
 	limit    int // the size in bytes of the largest record that the store accepts; 0 means any
 	rejected int // writes that exceeded the limit
+	needed   int // the size of the last such write
 
 	sent    func(from string, e sealedview.Send)        // if non-nil, called before a message is sent
 	altered func(sealedview.Message) sealedview.Message // if non-nil, rewrites each message
@@ -333,8 +334,9 @@ func (s *stage) read(p *player) sealedview.Event {
 func (s *stage) write(p *player, w sealedview.WriteStore) sealedview.Event {
 	result := sealedview.Wrote{Sent: s.now, Nonce: w.View.Nonce}
 	cut := [2]string{p.self.ID, "store"}
-	if !s.cuts[cut] && s.limit > 0 && s.size(w.View) > s.limit {
+	if !s.cuts[cut] && s.limit > 0 && s.size(w.View)+w.Padding > s.limit {
 		s.rejected++
+		s.needed = s.size(w.View) + w.Padding
 		result.Err = sealedview.ErrTooLarge
 		return result
 	}
