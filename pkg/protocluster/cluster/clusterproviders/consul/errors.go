@@ -64,7 +64,7 @@ func (s *store) failed(doing string, needs rule, err error) error {
 	case status.Code == http.StatusForbidden || denied(status.Body):
 		return &PermissionError{Address: s.address, Doing: doing, Rule: string(needs.orList(status.Body)), Err: bodyError(status)}
 	case status.Code == http.StatusRequestEntityTooLarge:
-		return fmt.Errorf("consul: %s: %w for %s; raise kv_max_value_size and txn_max_req_len in the servers' limits: %w",
+		return fmt.Errorf("consul: %s: %w for %s; raise kv_max_value_size and txn_max_req_len on this agent and the servers: %w",
 			doing, viewstore.ErrTooLarge, s.address, bodyError(status))
 	}
 	return fmt.Errorf("consul: %s: %s returned status %d: %w", doing, s.address, status.Code, bodyError(status))

@@ -229,7 +229,7 @@ func TestStore_TooLarge(t *testing.T) {
 		if !errors.Is(err, viewstore.ErrTooLarge) || errors.Is(err, cluster.ErrConflict) {
 			t.Fatalf("Write of 600 KiB = %v, want ErrTooLarge", err)
 		}
-		for _, want := range []string{viewKey, "consul:8500", "too large", "kv_max_value_size", "txn_max_req_len"} {
+		for _, want := range []string{viewKey, "consul:8500", "too large", "kv_max_value_size", "txn_max_req_len", "this agent and the servers"} {
 			if !strings.Contains(err.Error(), want) {
 				t.Errorf("Write of 600 KiB = %v, want it to contain %q", err, want)
 			}
