@@ -100,6 +100,12 @@ func TestFullView_RetriesUntilLimitIsRaised(t *testing.T) {
 	if s.view.Stamp != before || !s.onOneView("a", "b", "c") {
 		t.Errorf("the waiting nodes disturbed the cluster; members = %s", s.members())
 	}
+	logged := strings.Join(s.player("x").warnings, "\n")
+	for _, want := range []string{"has admitted this node", "is pending; taking over"} {
+		if !strings.Contains(logged, want) {
+			t.Errorf("the waiting node logged %q, want it to contain %q", logged, want)
+		}
+	}
 	if most := 3 * seconds; s.rejected > most {
 		t.Errorf("the store rejected %d writes, want at most %d", s.rejected, most)
 	}
