@@ -161,3 +161,28 @@ func TestFullView_RecoversWithoutReserve(t *testing.T) {
 		})
 	}
 }
+
+// A pending intent blocks view changes, so the monitors must cancel it even if all have drained.
+func TestFullView_DrainedMonitorCancelsIntent(t *testing.T) {
+	for _, members := range []string{"a", "a b c", "a b c d e f g"} {
+		t.Run(members, func(t *testing.T) {
+			s := newFullStage(t, strings.Fields(members)...)
+			s.owner = func(*sealedview.View) string { return "" }
+			s.queue("x")
+			monitors := s.players[:len(s.view.Monitors())]
+			for _, p := range monitors {
+				p.holds, p.neverReleases = true, true
+				s.event(p, sealedview.Leave{})
+			}
+			s.until("x declares an intent", func() bool { return s.view.Override != "" })
+			for _, p := range monitors {
+				p.holds = false
+				s.event(p, sealedview.Drained{})
+			}
+			took := s.until("a has left", func() bool { s.tell(); return !s.view.Has("a") })
+			if took > 2*time.Second {
+				t.Errorf("the leave took %v, want at most 2s", took)
+			}
+		})
+	}
+}

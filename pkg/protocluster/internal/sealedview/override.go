@@ -45,15 +45,18 @@ func (o *overrider) observe(v *View) {
 }
 
 // run declares, cancels or executes an override, as appropriate. A node that has
-// drained does none of these.
+// drained only cancels, and only if the view is full. The waiting nodes then keep declaring
+// intents, which would block its leave.
 func (o *overrider) run(hasDrained bool) {
 	if o.lease.leasing {
 		o.attempts = 0
 	}
+	cancels := o.intent != "" && o.joiners.full() && o.lease.canRecover() && !o.unopposed()
+	abstains := hasDrained && !cancels
 	switch {
 	case o.view != nil && o.lease.canRecover() && o.intent == "":
 		o.lastRecoverable = o.now
-	case o.store.busy() || o.store.stale || hasDrained || o.now-o.store.contact > o.p.Lease:
+	case o.store.busy() || o.store.stale || abstains || o.now-o.store.contact > o.p.Lease:
 	case o.unopposed():
 		if v := o.store.stored; o.view == nil {
 			o.warn("the processes of all %d members of epoch %d have exited; taking over", len(v.Members), v.Epoch)

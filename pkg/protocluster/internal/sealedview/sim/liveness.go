@@ -73,19 +73,10 @@ func (l *liveness) lostMajority() bool {
 	return !alive || !l.procs.majorityAlive(v.Voters(), nil) || !sealed && !l.procs.majorityAlive(v.Previous, nil)
 }
 
-// abandoned reports whether an intent is pending while every member is leaving. A drained member
-// cancels no intent, so recovery then needs the override. Only the Full profile allows for this,
-// because its waiting nodes declare many more intents.
-func (l *liveness) abandoned() bool {
-	v := l.store.view
-	active := func(m sealedview.Member) bool { return m.State == sealedview.Active }
-	return v != nil && v.Override != "" && !slices.ContainsFunc(v.Members, active)
-}
-
 // check periodically checks the progress of recovery.
 func (l *liveness) check() {
 	since := l.now - l.plan.faultPhase
-	l.lost = l.lost || l.lostMajority() || l.plan.profile == Full && l.abandoned()
+	l.lost = l.lost || l.lostMajority()
 	if l.agreed < 0 && l.agree() {
 		l.agreed = since
 	}
