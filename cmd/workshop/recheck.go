@@ -24,7 +24,7 @@ func usesProgress(command string) bool {
 func (rn *runner) recheck(ctx context.Context) error {
 	stale, err := rn.tracker.stale()
 	if err != nil || len(stale) == 0 {
-		return nil //nolint:nilerr // the command itself reports unreadable files
+		return nil // the command itself reports unreadable files
 	}
 	const notice = "The workshop has been updated. Rechecking the exercises you solved, which can take a few minutes. " +
 		"If you press Ctrl-C, the next command continues from there."
