@@ -168,7 +168,20 @@ func (x *exchange) awaitConnection(ctx context.Context) {
 func (x *exchange) slowDown(ctx context.Context) {
 	quick := func() bool { return kind(x.member.proxy.slow.Load())&x.kind == 0 }
 	x.slowed = !quick()
-	await(ctx, x.member.habits.patience(x.call)-time.Since(x.began), quick)
+	if !x.slowed {
+		return
+	}
+	x.member.proxy.slowed.Store(true)
+	await(ctx, time.Until(x.due()), quick)
+	if ctx.Err() != nil {
+		x.member.tooLate()
+	}
+}
+
+// due returns until when the call can be delayed without a timeout.
+func (x *exchange) due() time.Time {
+	timeout := x.member.habits.timeout(x.call)
+	return x.began.Add(max(timeout-x.member.margin, timeout/2))
 }
 
 // hold waits until the trap opens.
@@ -178,7 +191,7 @@ func (x *exchange) hold(ctx context.Context, text string) {
 	if t.hangUp {
 		held += ", connection broken"
 	} else if t.late {
-		t.due.Store(new(x.began.Add(m.habits.patience(x.call))))
+		t.due.Store(new(x.due()))
 	}
 	e := x.entry(text + " (" + held + ")")
 	e.Event, e.of, e.trapped = trace.Event{Lane: m.name, Text: e.Text}, "", true
@@ -204,9 +217,14 @@ func (x *exchange) hangUp() {
 
 // noteTimeout records that the member has given up on the call, unless the lab has made it do so.
 func (x *exchange) noteTimeout() {
-	if m := x.member; !m.killed.Load() && !m.impatient.Load() && m.ctx.Err() == nil {
-		m.habits.noteTimeout(x.call, time.Since(x.began))
-		m.proxy.timedOut.Store(true)
+	m := x.member
+	if m.killed.Load() || m.impatient.Load() || m.ctx.Err() != nil {
+		return
+	}
+	m.habits.noteTimeout(x.call, time.Since(x.began))
+	m.proxy.timedOut.Store(true)
+	if x.trap != nil && x.trap.late {
+		m.tooLate()
 	}
 }
 

@@ -3,13 +3,24 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
 )
 
-// margin is how long before the end of a member's lease or timeout the lab acts, so that a busy machine doesn't make it too late.
-const margin = 100 * time.Millisecond
+// margins are how long before the end of a member's lease or timeout the lab acts. If that turns out to be too late, the trial has
+// tested nothing, and starts over with the next one.
+var margins = []time.Duration{100 * time.Millisecond, 300 * time.Millisecond, 700 * time.Millisecond}
+
+var errTooLate = errors.New("the lab has acted too late")
+
+// tooLate ends the world, unless it already has the widest margin.
+func (w *world) tooLate() {
+	if w.margin < slices.Max(margins) {
+		w.end(errTooLate)
+	}
+}
 
 // timing is how long a member's promises last.
 type timing struct {
@@ -25,10 +36,10 @@ func (t timing) span() time.Duration { return max(t.lease, t.wait) + time.Second
 type habits struct {
 	mu         sync.Mutex
 	timing     timing
-	startup    time.Duration            // the shortest time that it has needed to listen
-	heartbeats []string                 // the shapes of the calls that an owner makes by itself, and not for a deposit
-	timeouts   map[string]time.Duration // for each shape, the longest time after which it has given up
-	ofKind     map[kind]time.Duration   // the same for each kind
+	startup    time.Duration              // the shortest time that it has needed to listen
+	heartbeats []string                   // the shapes of the calls that an owner makes by itself, and not for a deposit
+	timeouts   map[string][]time.Duration // for each shape, the times after which it has given up
+	ofKind     map[kind][]time.Duration   // the same for each kind
 }
 
 func (h *habits) noteStartup(d time.Duration) {
@@ -46,19 +57,27 @@ func (h *habits) startupTime() time.Duration {
 func (h *habits) noteTimeout(c call, d time.Duration) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.timeouts[c.shape] = max(h.timeouts[c.shape], d)
-	h.ofKind[c.kind&all] = max(h.ofKind[c.kind&all], d)
+	h.timeouts[c.shape] = append(h.timeouts[c.shape], d)
+	h.ofKind[c.kind&all] = append(h.ofKind[c.kind&all], d)
 }
 
-// patience returns how long c can be delayed without a timeout. If c has never timed out, it goes by the most similar calls that have.
-func (h *habits) patience(c call) time.Duration {
+// timeout returns how long the member waits for c. If c has never timed out, it goes by the most similar calls that have.
+func (h *habits) timeout(c call) time.Duration {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	timeout := cmp.Or(h.timeouts[c.shape], h.ofKind[c.kind&all])
+	timeout := cmp.Or(median(h.timeouts[c.shape]), median(h.ofKind[c.kind&all]))
 	if c.kind&(read|other) != 0 {
-		timeout = cmp.Or(timeout, h.ofKind[write])
+		timeout = cmp.Or(timeout, median(h.ofKind[write]))
 	}
-	return cmp.Or(timeout, forever) - margin
+	return cmp.Or(timeout, forever)
+}
+
+// median returns a typical sample, which a stall of the machine doesn't change, or 0 if there is none.
+func median(samples []time.Duration) time.Duration {
+	if len(samples) == 0 {
+		return 0
+	}
+	return slices.Sorted(slices.Values(samples))[(len(samples)-1)/2]
 }
 
 func (h *habits) isHeartbeat(c call) bool {
@@ -75,7 +94,8 @@ func (l *lab) measure(ctx context.Context) {
 		worlds.Go(func() {
 			for range 3 {
 				w := l.newWorld(ctx, "measure")
-				if _ = w.run(script); !w.wasBusy() {
+				_ = w.run(script)
+				if !w.wasBusy() {
 					return
 				}
 			}

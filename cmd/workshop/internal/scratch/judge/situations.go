@@ -92,7 +92,7 @@ func (w *world) beginPair() (owner, other *member) {
 // that its next calls are those of a request.
 func (w *world) expireCopies(owner *member) {
 	if w.tryRead(w.others(owner)[0]) {
-		sleep(w.ctx, w.measured().lease+margin)
+		sleep(w.ctx, w.measured().lease+retryDelay)
 	} else {
 		w.awaitHeartbeat(owner)
 	}
@@ -173,7 +173,7 @@ func reachTakeover(w *world, t *trap) *member { return lastDeposits{slow: write}
 func readAtTheLastMoment(w *world, _ *member, t *trap) {
 	w.linger(t)
 	w.postAll(balance)
-	sleep(w.ctx, margin/2)
+	sleep(w.ctx, retryDelay/2)
 	w.release(t)
 	w.readAll()
 	w.deposit(d10)
@@ -247,7 +247,7 @@ func (l lastDeposits) play(w *world, t *trap) *member {
 	w.handOver(old, t)
 	served := w.askAll(balance)
 	ready := func() bool { return served.Load() != nil || t != nil && t.caught.Load() }
-	await(w.ctx, w.measured().lease-margin, ready)
+	early := await(w.ctx, w.measured().lease-w.margin, ready)
 
 	if l.reload {
 		old.proxy.trap.Store(&trap{fault: lostRequest, kind: write, exceptLocks: true})
@@ -266,6 +266,9 @@ func (l lastDeposits) play(w *world, t *trap) *member {
 		sleep(w.ctx, pollInterval)
 	}
 	await(w.ctx, w.measured().span(), ready)
+	if !early && !old.proxy.slowed.Load() { // its lease had ended
+		w.tooLate()
+	}
 	w.disarm(next)
 
 	next.proxy.cut(read | watch) // a poll or a blocking query must not tell it of the deposits

@@ -71,10 +71,14 @@ func historyTrials() []*trial {
 			script(w)
 		}
 	}
+	prompt := func(w *world) {
+		old, _ := w.beginPair()
+		w.replacePromptly(old)
+	}
 	const again = "A member takes over for the second time"
 	const remembers = "Does a member wait, load and fence at every takeover, or only at its first?"
 	return []*trial{
-		sweepTrial(again+", and the client reads from the old owner.", remembers, after(swapped, promptLock), "second-term", "wait"),
+		sweepTrial(again+", and the client reads from the old owner.", remembers, after(swapped, prompt), "second-term", "wait"),
 		sweepTrial(again+", during the old owner's last deposits.", remembers,
 			after(swapped, lastDeposits{slow: write}.script), "second-term", "fence"),
 		sweepTrial("An owner gets its very first requests while it is being replaced.",

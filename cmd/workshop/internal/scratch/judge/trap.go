@@ -135,7 +135,7 @@ func (w *world) catchNext(m *member, t *trap) {
 
 // linger waits until a lease has passed, or until just before t releases itself.
 func (w *world) linger(t *trap) {
-	await(w.ctx, w.measured().span(), func() bool { return t.opensWithin(margin) })
+	await(w.ctx, w.measured().span(), func() bool { return t.opensWithin(retryDelay) })
 }
 
 // release lets a trapped call continue, and gives the member a moment to handle the response.
