@@ -37,7 +37,7 @@ func (m *member) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 				m.name, x.stray, m.prefix),
 		})
 	}
-	if err != nil || x.stray != "" || !sleep(ctx, m.proxy.pace()) {
+	if err != nil || x.stray != "" || !m.proxy.pace(ctx) {
 		panic(http.ErrAbortHandler)
 	}
 	if m.habits.isHeartbeat(x.call) {

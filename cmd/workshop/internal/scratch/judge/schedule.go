@@ -45,9 +45,9 @@ type scheduler struct {
 // playAll plays trials, which are in the order of their stages, and reports whether all have passed. The outcome of a trial that doesn't
 // pass is never doubtful, unless it was played alone.
 func (s *scheduler) playAll(ctx context.Context, title string, trials []*trial) bool {
-	for {
+	for width := s.width; ; width = max(width/2, 1) {
 		open := slices.DeleteFunc(slices.Clone(trials), func(t *trial) bool { return t.outcome.Passes() })
-		s.playTogether(ctx, title, open, len(trials))
+		s.playTogether(ctx, title, open, len(trials), width)
 		first := decisive(open)
 		if first == nil {
 			return ctx.Err() == nil
@@ -65,7 +65,6 @@ func (s *scheduler) playAll(ctx context.Context, title string, trials []*trial) 
 			}
 			return false
 		}
-		s.width = max(s.width/2, 1)
 	}
 }
 
@@ -82,8 +81,9 @@ func decisive(trials []*trial) (first *trial) {
 	return first
 }
 
-// playTogether plays trials concurrently. Once one doesn't pass, it skips the later stages, and after a grace period the rest of that one.
-func (s *scheduler) playTogether(ctx context.Context, title string, trials []*trial, total int) {
+// playTogether plays trials concurrently. Once one fails, it skips the later stages, and after a grace period the rest of that one.
+// If the machine is too busy, it continues at half the width, and gives up if that doesn't help.
+func (s *scheduler) playTogether(ctx context.Context, title string, trials []*trial, total, width int) {
 	order := func(t *trial) int { return map[bool]int{true: 0, false: t.Stage}[t.Stage == s.current] }
 	queue := slices.SortedStableFunc(slices.Values(trials), func(a, b *trial) int { return cmp.Compare(order(a), order(b)) })
 	for _, t := range queue {
@@ -91,10 +91,11 @@ func (s *scheduler) playTogether(ctx context.Context, title string, trials []*tr
 	}
 	running, done := map[*trial]context.CancelCauseFunc{}, make(chan *trial)
 	passed, failure, next := total-len(trials), "", time.Now()
+	limit, unjudged := width, 0 // since the last pass
 	for len(running) > 0 || len(queue) > 0 && ctx.Err() == nil {
 		s.status.Store(new(fmt.Sprintf("%s: %d of %d trials pass%s", title, passed, total, failure)))
 		var ready <-chan time.Time
-		if len(queue) > 0 && len(running) < s.width && ctx.Err() == nil {
+		if len(queue) > 0 && len(running) < limit && ctx.Err() == nil {
 			ready = time.After(time.Until(next))
 		}
 		select {
@@ -110,8 +111,11 @@ func (s *scheduler) playTogether(ctx context.Context, title string, trials []*tr
 		case t := <-done:
 			delete(running, t)
 			if t.outcome.Passes() {
-				passed++
-			} else if t.outcome != scratch.Skipped {
+				passed, unjudged = passed+1, 0
+			} else if t.outcome == scratch.Unjudged {
+				limit, unjudged = max(width/2, 1), unjudged+1
+			}
+			if t.outcome == scratch.Failed || t.outcome == scratch.Unjudged && unjudged > width {
 				queue = slices.DeleteFunc(queue, func(each *trial) bool { return each.Stage >= t.Stage })
 				skipAfter(t, running)
 			}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -115,4 +116,15 @@ func TestScheduler_ReportsOnlyTheDoubtThatItHasConfirmed(t *testing.T) {
 		play{stage: 1, takes: time.Minute, got: failed, want: skipped, doubtful: true},
 		play{stage: 1, takes: time.Minute, got: failed, want: failed})
 	assert.Equal(t, time.Minute, h.took, "a certain failure needs no replay")
+}
+
+func TestScheduler_AStallCostsOnlyTheTrialsThatItHit(t *testing.T) {
+	h := schedule(t, &scheduler{width: 8}, 0,
+		play{stage: 3, takes: time.Second, got: unjudged, want: passed, doubtful: true, capacity: 1},
+		play{stage: 4, takes: time.Minute, got: passed, want: passed})
+	assert.Len(t, h.stages, 3)
+
+	plays := slices.Repeat([]play{{stage: 4, takes: time.Minute, got: unjudged, want: skipped, doubtful: true}}, 100)
+	plays[0].want = unjudged
+	assert.Less(t, schedule(t, &scheduler{width: 8}, 0, plays...).took, 4*time.Minute, "it must give up on a machine that stays busy")
 }

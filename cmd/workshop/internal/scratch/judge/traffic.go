@@ -28,7 +28,7 @@ func (w *world) askAll(d request) *atomic.Pointer[member] {
 		delay := time.Duration((i+w.turn)%len(live)) * retryDelay
 		w.tasks.Go(func() {
 			for ; sleep(w.ctx, delay) && server.Load() == nil; delay = retryDelay {
-				if m.ask(w.ctx, d) {
+				if m.askWhile(d, func() bool { return server.Load() == nil }) {
 					server.CompareAndSwap(nil, m)
 				}
 			}
@@ -89,10 +89,10 @@ func (w *world) neverServes(d request, live []*member) *failure {
 	return f
 }
 
-// post sends m one request without waiting. The reply is audited however late it comes, and the channel then tells whether it was a 200.
+// post sends m one request without waiting. The reply is audited even if it is late, and the channel then tells whether it was a 200.
 func (w *world) post(m *member, d request) <-chan bool {
 	served := make(chan bool, 1)
-	w.tasks.Go(func() { served <- m.ask(w.ctx, d) })
+	w.tasks.Go(func() { served <- m.askWhile(d, func() bool { return false }) })
 	return served
 }
 
