@@ -186,3 +186,20 @@ func TestFullView_DrainedMonitorCancelsIntent(t *testing.T) {
 		})
 	}
 }
+
+func TestFullView_SkipsUnreachableJoiner(t *testing.T) {
+	s := newFullStage(t, "a", "b", "c")
+	s.queue("x")
+	s.advance(3 * time.Second)
+	delete(s.kinds, "y") // small enough to fit
+	s.cut([]string{"y"}, "a", "b", "c")
+	s.queue("y")
+	s.applied = func(string) { s.wantMembers("a, b, c") }
+	s.advance(3 * time.Second)
+}
+
+func TestFullView_IgnoresLateRejection(t *testing.T) {
+	s := newFullStage(t, "a")
+	s.event(s.player("a"), sealedview.Wrote{Nonce: "abandoned", Err: sealedview.ErrTooLarge})
+	s.wantMembers("a")
+}
