@@ -20,7 +20,7 @@ func hint(_ context.Context, a *app, args []string) error {
 	var level, stage int
 	names, err := flags("hint", args, func(f *flag.FlagSet) {
 		f.IntVar(&level, "level", 0, "show the hint at this `level` (1 to 3); 0 means the next hint")
-		f.IntVar(&stage, "stage", 0, "in From scratch, show a hint for this `stage`; 0 means the one that failed last")
+		f.IntVar(&stage, "stage", 0, "in From scratch, show a hint for this `stage`; 0 means the one that you are working on")
 	})
 	if err != nil {
 		return err

@@ -69,7 +69,7 @@ func labScratch(ctx context.Context, a *app, args []string) error {
 // labOptions returns the default options for judging an exercise.
 func (rn *runner) labOptions() *scratch.Options {
 	o := &scratch.Options{Images: lab.ConsulImages(), Command: scratchCommand}
-	o.Previous, _ = lastFailure(rn.course.Root)
+	o.Previous, o.Best = earlierRuns(rn.course.Root)
 	seconds := 0
 	o.Progress = func(line string) {
 		const logInterval = 5 // seconds
@@ -83,28 +83,32 @@ func (rn *runner) labOptions() *scratch.Options {
 	return o
 }
 
-// lastFailure returns the scenario or trial that failed in the saved verdict of From scratch, or "", and whether that verdict is a pass.
-func lastFailure(root string) (name string, passed bool) {
+// earlierRuns returns the scenario or trial that failed in the saved verdict of From scratch, or "", and the most stages that have passed.
+func earlierRuns(root string) (failed string, best int) {
 	var v verdict.Verdict
 	text, err := os.ReadFile(filepath.Join(root, progress.Dir, verdict.File(scratch.Exercise)))
 	if err != nil || json.Unmarshal(text, &v) != nil {
-		return "", false
+		return "", 0
+	}
+	if v.Passed {
+		return "", len(scratch.Stages)
 	}
 	for _, s := range v.Scenarios {
 		if s.State == verdict.Failing {
-			return cmp.Or(s.Trial, s.Name), false
+			return cmp.Or(s.Trial, s.Name), v.BestStages
 		}
 	}
-	return "", v.Passed
+	return "", v.BestStages
 }
 
-// lastStage returns the stage of From scratch that failed in its saved verdict, one more than the last stage after a pass, and otherwise 0.
+// lastStage returns the stage of From scratch that the learner is working on, even if that work has broken an earlier one. It returns
+// one more than the last stage after a pass, and 0 if the lab has judged nothing.
 func lastStage(root string) int {
-	name, passed := lastFailure(root)
-	if passed {
-		return len(scratch.Stages) + 1
+	failed, best := earlierRuns(root)
+	if brokeAPass := best == len(scratch.Stages) && failed != ""; best == 0 || brokeAPass {
+		return scratch.StageOf(failed)
 	}
-	return scratch.StageOf(name)
+	return best + 1
 }
 
 func parseScratchOptions(o *scratch.Options, args []string) (showTrace bool, err error) {
@@ -129,7 +133,7 @@ func parseScratchOptions(o *scratch.Options, args []string) (showTrace bool, err
 		}
 	}
 	if o.Program != "" {
-		o.Previous = ""
+		o.Previous, o.Best = "", 0
 		o.Command += " -program " + strconv.Quote(o.Program)
 	}
 	if o.Consul != "" {

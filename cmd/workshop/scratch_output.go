@@ -97,13 +97,14 @@ func outcomeMark(term *terminal, o scratch.Outcome) string {
 	return term.paint(faint, "-   ")
 }
 
-// setback returns a sentence if the previous run failed at a later stage, and otherwise "".
+// setback returns a sentence if work on a later stage has broken the one that fails, and otherwise "". After a whole pass, a stricter
+// lab may be the cause.
 func setback(run *scratch.Run) string {
 	stage := run.Featured().Scenario.Stage
-	if stage >= scratch.StageOf(run.Options.Previous) {
+	if best := run.Options.Best; stage > best || best == len(scratch.Stages) {
 		return ""
 	}
-	return fmt.Sprintf("Stage %d passed in your previous run. What have you changed since?", stage)
+	return fmt.Sprintf("Stage %d passed earlier, so look at what you have changed for stage %d.", stage, run.Options.Best+1)
 }
 
 // explainScenario prints what happened in the first scenario that has failed.
@@ -132,6 +133,7 @@ func printDetails(term *terminal, s scratch.Result) {
 // explainStages adds the scoreboard of From scratch to v, for the book. Until all stages pass, one that has passed gets a single line.
 func (rn *runner) explainStages(v *verdict.Verdict, r *suite.Result) error {
 	featured := r.Lab.Featured()
+	v.BestStages = max(v.BestStages, r.Lab.PassedStages())
 	for stage := 1; stage <= featured.Scenario.Stage; stage++ {
 		results := r.Lab.Stage(stage)
 		if !r.Solved() && stage <= r.Lab.PassedStages() {

@@ -65,17 +65,17 @@ func TestStages_ListOnlyTheStageThatFails(t *testing.T) {
 
 func TestStages_KeepTheCauseOnASmallScreen(t *testing.T) {
 	r := stagesWith(map[string]scratch.Outcome{"kill": scratch.Failed})
-	r.Lab.Options.Previous = "memory"
+	r.Lab.Options.Best = 1
 	long := scratch.Step{Text: "0.2s n1: PUT " + strings.Repeat("x", 150) + " -> ok, but the index is unchanged", Importance: scratch.Cause}
 	r.Lab.Results[2].Timeline = append(scratch.Timeline{long}, slices.Repeat(scratch.Timeline{{Text: "0.3s a renewal"}}, 21)...)
 	for _, size := range [][2]int{{80, 17}, {110, 38}} {
 		text := fitStages(&terminal{width: size[0], height: size[1]}, r, size[1], "A notice.\n")
 		assert.LessOrEqual(t, height(strings.Split(strings.TrimSpace(text), "\n"), size[0]), size[1])
-		output{t, "the screen", text}.has("0 of 4 stages pass", "FAIL  Stage 1", "Stage 1 passed in your previous run", "Detail of kill.",
+		output{t, "the screen", text}.has("0 of 4 stages pass", "FAIL  Stage 1", "Stage 1 passed earlier", "Detail of kill.",
 			"Are the balance and", "… -> ok, but the index is unchanged", "a renewal", "A notice.")
 	}
-	r.Lab.Options.Previous = "crowd"
-	showStages(t, r).excludes("previous run")
+	r.Lab.Options.Best = 0
+	showStages(t, r).excludes("passed earlier")
 }
 
 func TestStages_InTheBook_APassedStageHasOneLine(t *testing.T) {
@@ -90,6 +90,11 @@ func TestStages_InTheBook_APassedStageHasOneLine(t *testing.T) {
 	assert.Equal(t, []string{"Stage 1", "Stage 2", "Stage 3", "fence", "late-load", "sweep"}, names)
 	require.NoError(t, rn.storeVerdict(scratch.Exercise, v, func() error { return nil }))
 	assert.Equal(t, "sweep.all.ended", rn.labOptions().Previous, "the next run must start with that trial")
+
+	v = &verdict.Verdict{BestStages: rn.labOptions().Best}
+	require.NoError(t, rn.explainStages(v, stagesWith(map[string]scratch.Outcome{"kill": scratch.Failed})))
+	require.NoError(t, rn.storeVerdict(scratch.Exercise, v, func() error { return nil }))
+	assert.Equal(t, 4, lastStage(rn.course.Root), "breaking an earlier stage must not change the hints")
 }
 
 func TestStages_AnEarlierPassIsToldThatTheLabIsStricter(t *testing.T) {

@@ -40,6 +40,9 @@ type Verdict struct {
 	Tests     []Test     `json:"tests,omitempty"`
 	Scenarios []Scenario `json:"scenarios,omitempty"`
 
+	// BestStages is the most stages of From scratch that have passed, in this run or an earlier one.
+	BestStages int `json:"bestStages,omitempty"`
+
 	// Awaits is set if a lab's score is as good as it can be so far. It has the IDs of the lab's exercises that had yet
 	// to pass, in the order of the course. Together they repair every failure.
 	Awaits []string `json:"awaits,omitempty"`

@@ -24,6 +24,7 @@ type Options struct {
 	TraceDir  string
 	Command   string // runs the same program on the same Consul
 	Previous  string // the scenario or trial that failed in the previous run, if any; its stage is played first
+	Best      int    // the most stages that an earlier run has passed
 
 	// Progress, unless it is nil, is called every second with a line about what the lab is doing.
 	Progress func(line string) `json:"-"`

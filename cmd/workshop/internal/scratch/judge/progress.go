@@ -2,8 +2,11 @@ package main
 
 import (
 	"fmt"
+	"strings"
 	"sync"
 	"time"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 )
 
 // notableWait is longer than a usual takeover. After this, the learner is told what the lab is waiting for.
@@ -43,9 +46,9 @@ func (s *waits) longest() (longest *world, d request) {
 func (l *lab) progress() string {
 	status := *l.scheduler.status.Load()
 	w, d := l.waits.longest()
-	if w == nil || w.waited() < notableWait {
+	if w == nil || w.waited() < notableWait || strings.HasPrefix(w.title, scratch.Sweep) { // long waits are usual in the sweep
 		return status
 	}
-	return fmt.Sprintf("%s. Waiting for a member to serve (%.0f of %.0f s): %v in %s. %s",
-		status, w.waited().Seconds(), serveWithin.Seconds(), d, w.title, w.record.lastTrouble())
+	return fmt.Sprintf("Waiting for a member to serve %v (%.0f of %.0f s) in %s. %s. %s",
+		d, w.waited().Seconds(), serveWithin.Seconds(), w.title, status, w.record.lastTrouble())
 }

@@ -72,7 +72,7 @@ func (w *world) neverServes(d request, live []*member) *failure {
 	f := &failure{
 		member: slowest, summary: "never serves", timed: true, responsive: slowest.replies.Load() > promptly,
 		detail:   fmt.Sprintf("No member has served %v for %v, although Consul works.", d, serveWithin),
-		question: "What is the member waiting for, and does it start over after a failed call or an ended session?",
+		question: "What is the member waiting for? Does it keep trying for the lock, and start over after an error or an ended session?",
 	}
 	if slowest.replies.Load() == 0 {
 		f.detail += fmt.Sprintf(" %s has not replied at all.", slowest.name)
