@@ -128,7 +128,7 @@ func (w *world) probe(m *member, d request) (served bool) {
 	return served
 }
 
-// press sends every running member reads and deposits of its own for a while. A read comes first, because a deposit may repair a stale copy.
+// press sends every running member reads and deposits of its own for a while. A read comes first, since a deposit may repair a stale copy.
 // A member that is cut off from all calls gets no deposits, which would only block its reads.
 func (w *world) press(duration time.Duration) {
 	const pause = 5 * retryDelay // after a deposit
@@ -157,7 +157,7 @@ func (w *world) keepReading(m *member) {
 	})
 }
 
-// prompt waits up to limit for called to be true. It sends m a read now and then, because some members call Consul only when they are asked.
+// prompt waits up to limit for called to be true. It sends m a read now and then, because some members call Consul only when asked.
 func (w *world) prompt(m *member, limit time.Duration, called func() bool) {
 	for end := time.Now().Add(limit); !await(w.ctx, 3*retryDelay, called) && time.Now().Before(end); {
 		w.check(nil)
