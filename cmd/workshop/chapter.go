@@ -97,9 +97,11 @@ func (a *app) testInChapter(ctx context.Context, run *chapterRun, e *course.Exer
 		}
 		return nil
 	}
-	r, err := a.runner.attemptWithProgress(ctx, e, o, len(modified) == 0, func(r *suite.Result) bool {
+	stopClock := a.term.showElapsed(ctx)
+	r, err := a.runner.attempt(ctx, e, o, len(modified) == 0, func(r *suite.Result) bool {
 		return r.Solved() || explained || before == passed
 	})
+	stopClock()
 	if err != nil {
 		return err
 	}
@@ -116,18 +118,6 @@ func (a *app) testInChapter(ctx context.Context, run *chapterRun, e *course.Exer
 	}
 	run.unraced = cmp.Or(run.unraced, a.runner.raceSkipReason)
 	return nil
-}
-
-// attemptWithProgress is like [runner.attempt], but reports its progress every few seconds, also without a terminal.
-func (rn *runner) attemptWithProgress(ctx context.Context, e *course.Exercise, o suite.Options, intact bool,
-	counts func(*suite.Result) bool,
-) (*suite.Result, error) {
-	defer rn.term.showElapsed(ctx)()
-	if e.Judged {
-		o.Lab = rn.labOptions()
-		o.Lab.Progress = rn.term.note // or a pipe would get two series of lines
-	}
-	return rn.attempt(ctx, e, o, intact, counts)
 }
 
 // buildsOn returns the first of the unsolved exercises whose code e's tests run, or nil.

@@ -68,18 +68,8 @@ func labScratch(ctx context.Context, a *app, args []string) error {
 
 // labOptions returns the default options for judging an exercise.
 func (rn *runner) labOptions() *scratch.Options {
-	o := &scratch.Options{Images: lab.ConsulImages(), Command: scratchCommand}
+	o := &scratch.Options{Images: lab.ConsulImages(), Command: scratchCommand, Progress: rn.term.note}
 	o.Previous, o.Best = earlierRuns(rn.course.Root)
-	seconds := 0
-	o.Progress = func(line string) {
-		const logInterval = 5 // seconds
-		seconds++
-		if rn.term.screen {
-			rn.term.note(line)
-		} else if seconds%logInterval == 0 {
-			fmt.Fprintln(rn.term.stderr, line)
-		}
-	}
 	return o
 }
 

@@ -4,11 +4,14 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
 // A statusLine describes the work that the learner is waiting for.
 type statusLine struct {
+	timed atomic.Bool // showElapsed is running
+
 	mu      sync.Mutex // also held while the line is written
 	text    string     // "" between two steps of the work
 	elapsed string     // precedes text; "" unless the work is timed
@@ -43,8 +46,11 @@ func (t *terminal) drawStatus(text string) {
 const statusInterval = 3 * time.Second
 
 // showElapsed repeats the status message with the elapsed time until stop is called.
-// Without a terminal, it writes those lines to stderr.
+// Without a terminal, it writes those lines to stderr. A nested call has no effect.
 func (t *terminal) showElapsed(ctx context.Context) (stop func()) {
+	if t.status.timed.Swap(true) {
+		return func() {}
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	began := time.Now()
 	var clock sync.WaitGroup
@@ -61,6 +67,7 @@ func (t *terminal) showElapsed(ctx context.Context) (stop func()) {
 	return func() {
 		cancel()
 		clock.Wait()
+		t.status.timed.Store(false)
 		t.status.mu.Lock()
 		defer t.status.mu.Unlock()
 		t.status.elapsed = ""

@@ -23,8 +23,10 @@ func TestShowElapsed_RepeatsTheCurrentStatus(t *testing.T) {
 			term := &terminal{out: &out, stderr: &stderr, screen: row.screen}
 			wait := func() { <-time.After(statusInterval + time.Millisecond) }
 			stop := term.showElapsed(t.Context())
+			stopNested := term.showElapsed(t.Context())
 			term.note("Testing")
 			wait()
+			stopNested()
 			term.note("Checking")
 			wait()
 			term.erase()
