@@ -86,29 +86,33 @@ func (h *habits) isHeartbeat(c call) bool {
 	return slices.Contains(h.heartbeats, c.shape)
 }
 
-// measure observes single members in worlds of their own. It leaves any failure there to the scenarios.
+// measure observes single members in worlds of their own. It leaves the verdict on any failure there to the scenarios.
 func (l *lab) measure(ctx context.Context) {
 	defer close(l.hasMeasured)
-	var worlds sync.WaitGroup
-	for _, script := range []func(*world){measureLease, measureTimeout} {
-		worlds.Go(func() {
-			for range 3 {
-				w := l.newWorld(ctx, "measure")
-				_ = w.run(script)
-				if !w.wasBusy() {
-					return
-				}
-			}
-		})
-	}
-	worlds.Wait()
+	lease := make(chan error)
+	go func() { lease <- l.observe(ctx, measureLease) }()
+	l.unmeasured = cmp.Or(l.observe(ctx, measureTimeout), <-lease)
 }
 
-// measured waits until the member has been measured.
+// observe plays a script until it has finished without a stall, or gives up.
+func (l *lab) observe(ctx context.Context, script func(*world)) (cause error) {
+	for range 5 {
+		w := l.newWorld(ctx, "measure")
+		if cause = w.run(script); w.wasBusy() {
+			cause = errBusy
+		} else if errors.Is(cause, errFinished) {
+			return nil
+		}
+	}
+	return errors.New("the lab could not measure the member: " + cause.Error()) // not wrapped, because it is no trial's failure
+}
+
+// measured waits until the member has been measured. If that fails, it ends the world, whose faults would come at the wrong times.
 func (w *world) measured() timing {
 	w.startMeasuring()
 	select {
 	case <-w.hasMeasured:
+		w.check(w.unmeasured)
 	case <-w.ctx.Done():
 	}
 	w.check(nil)
@@ -127,11 +131,6 @@ func measureLease(w *world) {
 	m.proxy.trap.Store(idle)
 	w.awaitHeartbeat(m)
 	heartbeats := without(shapes(idle.calls()), shapes(w.catch(m, d10, new(trap)).calls())...)
-	defer func() { // even if the member exits
-		w.habits.mu.Lock()
-		defer w.habits.mu.Unlock()
-		w.habits.timing, w.habits.heartbeats = t, heartbeats
-	}()
 	w.awaitHeartbeat(m)
 	w.isolate(m, all)
 	began = time.Now()
@@ -140,6 +139,9 @@ func measureLease(w *world) {
 		sleep(w.ctx, pollInterval)
 	}
 	await(w.ctx, t.span()-time.Since(began), m.proxy.timedOut.Load)
+	w.habits.mu.Lock()
+	defer w.habits.mu.Unlock()
+	w.habits.timing, w.habits.heartbeats = t, heartbeats
 }
 
 // measureTimeout holds a deposit's write. A timeout that is much longer than a takeover is as good as none.

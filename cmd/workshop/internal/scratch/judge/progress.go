@@ -49,6 +49,7 @@ func (l *lab) progress() string {
 	if w == nil || w.waited() < notableWait || strings.HasPrefix(w.title, scratch.Sweep) { // long waits are usual in the sweep
 		return status
 	}
-	return fmt.Sprintf("Waiting for a member to serve %v (%.0f of %.0f s) in %s. %s. %s",
-		d, w.waited().Seconds(), serveWithin.Seconds(), w.title, status, w.record.lastTrouble())
+	// The call comes early, because a terminal shows only the start of the line.
+	return fmt.Sprintf("Waiting for a 200. %s (%v has waited %.0f of %.0f s)",
+		w.record.lastTrouble(), d, w.waited().Seconds(), serveWithin.Seconds())
 }

@@ -32,6 +32,8 @@ type trial struct {
 
 func (t *trial) sameAs(other *trial) bool { return t.Name == other.Name }
 
+func (t *trial) failedForCertain() bool { return t.outcome == scratch.Failed && !t.doubtful }
+
 // A scheduler decides how many trials are played at once, and which.
 type scheduler struct {
 	width    int                  // the most at once
@@ -46,9 +48,9 @@ type scheduler struct {
 // pass is never doubtful, unless it was played alone.
 func (s *scheduler) playAll(ctx context.Context, title string, trials []*trial) bool {
 	for width := s.width; ; width = max(width/2, 1) {
-		open := slices.DeleteFunc(slices.Clone(trials), func(t *trial) bool { return t.outcome.Passes() })
-		s.playTogether(ctx, title, open, len(trials), width)
-		first := decisive(open)
+		open := unsettled(trials)
+		s.playTogether(ctx, title, open, countPasses(trials), width)
+		first := decisive(trials)
 		if first == nil {
 			return ctx.Err() == nil
 		}
@@ -68,6 +70,18 @@ func (s *scheduler) playAll(ctx context.Context, title string, trials []*trial) 
 	}
 }
 
+func countPasses(trials []*trial) int {
+	return len(slices.DeleteFunc(slices.Clone(trials), func(t *trial) bool { return !t.outcome.Passes() }))
+}
+
+// unsettled returns the trials that could still change the verdict. A certain failure settles its own stage and the later ones.
+func unsettled(trials []*trial) []*trial {
+	failure := slices.IndexFunc(trials, (*trial).failedForCertain)
+	return slices.DeleteFunc(slices.Clone(trials), func(t *trial) bool {
+		return t.outcome.Passes() || failure >= 0 && t.Stage >= trials[failure].Stage
+	})
+}
+
 // decisive returns the trial that keeps the earliest stage from passing, preferably one that isn't doubtful, or else nil.
 func decisive(trials []*trial) (first *trial) {
 	for _, t := range trials {
@@ -83,14 +97,14 @@ func decisive(trials []*trial) (first *trial) {
 
 // playTogether plays trials concurrently. Once one fails, it skips the later stages, and after a grace period the rest of that one.
 // If the machine is too busy, it continues at half the width, and gives up if that doesn't help.
-func (s *scheduler) playTogether(ctx context.Context, title string, trials []*trial, total, width int) {
+func (s *scheduler) playTogether(ctx context.Context, title string, trials []*trial, passed, width int) {
 	order := func(t *trial) int { return map[bool]int{true: 0, false: t.Stage}[t.Stage == s.current] }
 	queue := slices.SortedStableFunc(slices.Values(trials), func(a, b *trial) int { return cmp.Compare(order(a), order(b)) })
 	for _, t := range queue {
 		t.outcome, t.doubtful = scratch.Skipped, false
 	}
 	running, done := map[*trial]context.CancelCauseFunc{}, make(chan *trial)
-	passed, failure, next := total-len(trials), "", time.Now()
+	total, failure, next := passed+len(trials), "", time.Now()
 	limit, unjudged := width, 0 // since the last pass
 	for len(running) > 0 || len(queue) > 0 && ctx.Err() == nil {
 		s.status.Store(new(fmt.Sprintf("%s: %d of %d trials pass%s", title, passed, total, failure)))
@@ -119,7 +133,7 @@ func (s *scheduler) playTogether(ctx context.Context, title string, trials []*tr
 				queue = slices.DeleteFunc(queue, func(each *trial) bool { return each.Stage >= t.Stage })
 				skipAfter(t, running)
 			}
-			if t.outcome == scratch.Failed && !t.doubtful {
+			if t.failedForCertain() {
 				failure = ", and " + t.Name + " fails"
 			}
 		}

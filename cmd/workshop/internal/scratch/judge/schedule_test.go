@@ -4,11 +4,13 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 )
@@ -127,4 +129,62 @@ func TestScheduler_AStallCostsOnlyTheTrialsThatItHit(t *testing.T) {
 	plays := slices.Repeat([]play{{stage: 4, takes: time.Minute, got: unjudged, want: skipped, doubtful: true}}, 100)
 	plays[0].want = unjudged
 	assert.Less(t, schedule(t, &scheduler{width: 8}, 0, plays...).took, 4*time.Minute, "it must give up on a machine that stays busy")
+}
+
+// Each of three trials ends its first two plays in every possible way, and passes any later one.
+func TestScheduler_EveryHistory(t *testing.T) {
+	histories := [][]error{{}, {new(failure)}}
+	for _, doubt := range []error{errBusy, &failure{timed: true}} {
+		for _, second := range []error{errFinished, errBusy, &failure{timed: true}, new(failure)} {
+			histories = append(histories, []error{doubt, second})
+		}
+	}
+	n := len(histories)
+	synctest.Test(t, func(t *testing.T) {
+		for _, stages := range [][]int{{1, 1, 1}, {1, 1, 2}, {1, 2, 2}, {1, 2, 3}} {
+			for i := range n * n * n {
+				for _, width := range []int{1, 3} {
+					checkHistory(t, &scheduler{width: width, current: 2}, stages, histories[i%n], histories[i/n%n], histories[i/n/n])
+				}
+			}
+		}
+	})
+}
+
+// checkHistory plays trials of the given stages, whose plays end with the given causes, and checks the verdict.
+func checkHistory(t *testing.T, s *scheduler, stages []int, causes ...[]error) {
+	t.Helper()
+	var trials []*trial
+	for _, stage := range stages {
+		trials = append(trials, &trial{Scenario: scratch.Scenario{Stage: stage}})
+	}
+	var running atomic.Int32
+	var proven atomic.Bool
+	plays, alone := make([]int, len(trials)), make([]bool, len(trials))
+	s.interval = func() time.Duration { return 0 }
+	s.play = func(ctx context.Context, each *trial) {
+		i := slices.Index(trials, each)
+		running.Add(1)
+		defer running.Add(-1)
+		sleep(t.Context(), time.Millisecond)
+		alone[i], each.cause = running.Load() == 1, errFinished
+		if !sleep(ctx, time.Duration(len(trials)-i)*time.Second) {
+			each.cause = errSkipped
+		} else if plays[i]++; plays[i] <= len(causes[i]) {
+			each.cause = causes[i][plays[i]-1]
+		}
+		each.judge(false, false)
+		proven.CompareAndSwap(false, each.failedForCertain())
+	}
+	allPass := s.playAll(t.Context(), "", trials)
+	require.Equal(t, countPasses(trials) == len(trials), allPass)
+	require.Equal(t, allPass, decisive(trials) == nil, "a run that doesn't pass needs a reason")
+	hasFailure := false
+	for i, each := range trials {
+		if each.outcome == failed {
+			hasFailure = true
+			require.True(t, !each.doubtful || alone[i], "a doubtful failure counts only if it was played alone")
+		}
+	}
+	require.True(t, hasFailure || !proven.Load(), "a certain failure must fail the run")
 }

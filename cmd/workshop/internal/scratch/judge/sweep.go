@@ -81,12 +81,29 @@ func historyTrials() []*trial {
 		sweepTrial(again+", and the client reads from the old owner.", remembers, after(swapped, prompt), "second-term", "wait"),
 		sweepTrial(again+", during the old owner's last deposits.", remembers,
 			after(swapped, lastDeposits{slow: write}.script), "second-term", "fence"),
+		sweepTrial(again+", and only then gets an answer from its first term.", "Under which session was this wallet loaded?",
+			answerFromAnEarlierTerm, "second-term", "late-answer"),
 		sweepTrial("An owner gets its very first requests while it is being replaced.",
 			"Is the lease still valid once the wallet is loaded?",
 			after(unused, lastDeposits{slow: read | write}.script), "owner", "unused"),
 		sweepTrial("Every call of every member fails for over half a minute.", "Does a member keep trying, and often enough?",
 			longOutage, "all", "outage"),
 	}
+}
+
+// answerFromAnEarlierTerm holds the answer to a fence until its member has lost the wallet and won it again.
+func answerFromAnEarlierTerm(w *world) {
+	m, other := w.beginPair()
+	w.catch(m, d10, &trap{kind: write, fault: lostRequest}) // which makes most members load and fence again
+	t := &trap{kind: write, fault: lostAnswer, exceptLocks: true}
+	w.catchNext(m, t)
+	w.isolate(m, all)
+	w.deposit(d100)
+	w.kill(other)
+	w.reconnect(m)
+	sleep(w.ctx, w.measured().span())
+	w.release(t)
+	w.read()
 }
 
 // survey returns a trial that plays s without a fault, and stores the member's calls.
