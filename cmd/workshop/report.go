@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/checksum"
@@ -83,6 +84,9 @@ func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise, note 
 		if before[e], err = takeFingerprints(e); err != nil {
 			return nil, err
 		}
+	}
+	if slices.ContainsFunc(exercises, func(e *course.Exercise) bool { return e.Judged }) {
+		defer rn.term.showElapsed(ctx)()
 	}
 	rn.term.note(note)
 	results, err := suite.Run(ctx, rn.course.Root, exercises, suite.Options{Passed: rn.tracker, Lab: rn.labOptions()})
