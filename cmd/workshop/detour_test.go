@@ -75,3 +75,21 @@ func TestDetour_FromScratchAfterTheWalletLab(t *testing.T) {
 		printed.has("You are on Failover.")
 	}
 }
+
+func TestDetour_StaysOnATrackUntilItsEnd(t *testing.T) {
+	w := newWalker(t)
+	all := w.course.Exercises()
+	i := slices.IndexFunc(all, (*course.Exercise).InTrack)
+	w.pass(all[i].ID, true)
+	at, _ := w.next()
+	assert.Equal(t, all[i+1].ID, at.way.Ahead().ID)
+	assert.Equal(t, all[i+1].Page(), at.way.Next(at.way.At(all[i].Page())).Page)
+}
+
+func TestDetour_OnAnAgenda_ReturnsToTheClass(t *testing.T) {
+	w := newWalker(t)
+	w.progress.Agenda.IDs = []string{"4.3", "4.17", "4.6", "5.1"}
+	w.pass("4.17", true)
+	at, _ := w.next()
+	assert.Equal(t, "Failover", at.way.Next(at.way.At("chapters/chapter4/18_scratch/README.md")).Title)
+}

@@ -56,7 +56,7 @@ func diff(ctx context.Context, a *app, args []string) error {
 	}
 	others = alignFiles(mine, others)
 	if e.Judged && !withStub && haveLittleInCommon(mine, others) {
-		printFilesToRead(a.term, e, lastStage(a.course.Root))
+		printFilesToRead(a.term, e, furthestStage(a.course.Root))
 		return nil
 	}
 	same := true
@@ -117,14 +117,14 @@ func (a *app) references(e *course.Exercise, withStub bool) (map[string][]byte, 
 		return variant.Stubs(e)
 	}
 	if e.Judged {
-		dir, _ := stageReference(e, lastStage(a.course.Root))
+		dir, _ := stageReference(e, furthestStage(a.course.Root))
 		return e.Read(dir)
 	}
 	return variant.Reference(e)
 }
 
 // stageReference returns the directory of a solution that passes a stage of From scratch, and the files to read there. For any other
-// result of [lastStage], it returns the whole reference solution.
+// result of [furthestStage], it returns the whole reference solution.
 func stageReference(e *course.Exercise, stage int) (dir string, files []string) {
 	switch stage {
 	case 1, 2:
@@ -155,7 +155,7 @@ func haveLittleInCommon(mine, others map[string][]byte) bool {
 // printFilesToRead lists the reference's files for a stage of From scratch.
 func printFilesToRead(term *terminal, e *course.Exercise, stage int) {
 	solution := "the reference solution"
-	if stage >= 1 && stage <= len(scratch.Stages) {
+	if stage <= len(scratch.Stages) {
 		solution = fmt.Sprint("our solution to stage ", stage)
 	}
 	term.println(term.wrap("Your code has too few lines in common with ours for a diff to help. Read "+solution+" instead:", ""))

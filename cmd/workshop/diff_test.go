@@ -10,6 +10,7 @@ func TestDiff_FollowsTheStageThatFails(t *testing.T) {
 	const mine, ours = "chapters/chapter4/18_scratch/main.go", "solutions/chapter4/18_scratch/"
 	l := atFromScratch(t)
 	fixture.Write(t, l.root, mine, "package main\n")
+	l.run(0, "", "diff", "-yes", "from-scratch").has(ours + "stage1/main.go")
 	for i, file := range []string{"stage1/main.go", "stage2/main.go", "lease.go", "wallet.go", "main.go"} {
 		l.reachStage(i + 1)
 		l.run(0, "", "diff", "-yes", "from-scratch").has(ours + file).excludes("@@")

@@ -20,7 +20,7 @@ func hint(_ context.Context, a *app, args []string) error {
 	var level, stage int
 	names, err := flags("hint", args, func(f *flag.FlagSet) {
 		f.IntVar(&level, "level", 0, "show the hint at this `level` (1 to 3); 0 means the next hint")
-		f.IntVar(&stage, "stage", 0, "in From scratch, show a hint for this `stage`; 0 means the one that you are working on")
+		f.IntVar(&stage, "stage", 0, "in From scratch, show a hint for this `stage`; 0 means the one that fails")
 	})
 	if err != nil {
 		return err
@@ -60,6 +60,7 @@ func hint(_ context.Context, a *app, args []string) error {
 type hintTopic struct {
 	exercise *course.Exercise
 	stage    int // 0 for a whole exercise
+	furthest int // the result of [furthestStage]
 }
 
 // hintTopic returns the topic that the flag -stage selects in e.
@@ -70,9 +71,9 @@ func (a *app) hintTopic(e *course.Exercise, stage int) (hintTopic, error) {
 	case stage < 0 || stage > len(scratch.Stages):
 		return hintTopic{}, &usageError{fmt.Sprintf("-stage must be from 1 to %d, got %d", len(scratch.Stages), stage)}
 	case e.Judged && stage == 0:
-		stage = min(max(lastStage(a.course.Root), 1), len(scratch.Stages))
+		stage = failingStage(a.course.Root)
 	}
-	return hintTopic{exercise: e, stage: stage}, nil
+	return hintTopic{exercise: e, stage: stage, furthest: furthestStage(a.course.Root)}, nil
 }
 
 // shown returns the highest level that the learner has seen.
@@ -112,7 +113,11 @@ func (t hintTopic) print(term *terminal, page string, level int) {
 	} else {
 		term.printf("That was the last hint. If you're still stuck, compare with the solution:\n  go tool workshop diff %s\n", name)
 	}
-	if t.stage > 0 {
+	switch {
+	case t.stage == 0:
+	case t.stage < t.furthest && t.furthest <= len(scratch.Stages):
+		term.printf("If the mistake is in your work on stage %d, get its hints:\n  go tool workshop hint -stage %[1]d %s\n", t.furthest, name)
+	default:
 		term.printf("The mistake may belong to another stage. For its hints, use -stage 1 to %d.\n", len(scratch.Stages))
 	}
 }

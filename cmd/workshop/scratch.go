@@ -46,8 +46,7 @@ func labScratch(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	if counts && r.Lab != nil && !r.Solved() {
-		const prompt = 2 // rows
-		a.term.printf("%s", fitStages(a.term, r, a.term.height-prompt, a.runner.changeNotice(e, "")))
+		a.runner.printFailedStage(r)
 	} else if err := printResult(a.term, r, ""); err != nil {
 		return err
 	}
@@ -85,20 +84,22 @@ func earlierRuns(root string) (failed string, best int) {
 	}
 	for _, s := range v.Scenarios {
 		if s.State == verdict.Failing {
-			return cmp.Or(s.Trial, s.Name), v.BestStages
+			return cmp.Or(s.Trial, s.Name), max(v.BestStages, scratch.StageOf(s.Name)-1) // v0.11.0 saved no BestStages
 		}
 	}
 	return "", v.BestStages
 }
 
-// lastStage returns the stage of From scratch that the learner is working on, even if that work has broken an earlier one. It returns
-// one more than the last stage after a pass, and 0 if the lab has judged nothing.
-func lastStage(root string) int {
-	failed, best := earlierRuns(root)
-	if brokeAPass := best == len(scratch.Stages) && failed != ""; best == 0 || brokeAPass {
-		return scratch.StageOf(failed)
-	}
+// furthestStage returns the first stage of From scratch that has never passed, or one more than the last.
+func furthestStage(root string) int {
+	_, best := earlierRuns(root)
 	return best + 1
+}
+
+// failingStage returns the stage that fails in the saved verdict of From scratch, or else the furthest one.
+func failingStage(root string) int {
+	failed, best := earlierRuns(root)
+	return cmp.Or(scratch.StageOf(failed), min(best+1, len(scratch.Stages)))
 }
 
 func parseScratchOptions(o *scratch.Options, args []string) (showTrace bool, err error) {

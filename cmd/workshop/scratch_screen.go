@@ -6,6 +6,12 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
+// printFailedStage prints a failure of From scratch so that the shell's prompt doesn't push its cause off the screen.
+func (rn *runner) printFailedStage(r *suite.Result) {
+	const prompt = 2 // rows
+	rn.term.printf("%s", fitStages(rn.term, r, rn.term.height-prompt, rn.changeNotice(r.Exercise, "")))
+}
+
 // fitStages returns the report of a run of From scratch, shortened if it needs more than the given number of rows. It keeps the stage,
 // the result and the question of a failure, and as much of its timeline as fits. The postscript follows in any case.
 func fitStages(term *terminal, r *suite.Result, rows int, postscript string) string {
@@ -36,12 +42,13 @@ func printBriefly(term *terminal, r *suite.Result, rows int) {
 	term.printf("%s %s\n", term.paint(bold, title(r.Exercise)+":"), stagesSummary(r))
 	term.printf("  %s  %s\n", outcomeMark(term, failure.Outcome), stageHeading(failure.Scenario.Stage))
 	explainScenario(term, r.Lab)
-	printed := failure.Output[max(0, len(failure.Output)-max(0, rows-minTimeline)/2):]
+	outputRows := max(0, (rows-minTimeline)/2, rows-len(failure.Timeline))
+	printed := failure.Output[max(0, len(failure.Output)-outputRows):]
 	for _, line := range failure.Timeline.Shorten(rows - len(printed)).Lines() {
 		term.println(elide(line, term.width))
 	}
 	for _, line := range printed {
-		term.println(elide(failure.Member+" printed: "+line, term.width))
+		term.println(term.clip(failure.Member + " printed: " + line))
 	}
 }
 

@@ -94,7 +94,7 @@ func TestStages_InTheBook_APassedStageHasOneLine(t *testing.T) {
 	v = &verdict.Verdict{BestStages: rn.labOptions().Best}
 	require.NoError(t, rn.explainStages(v, stagesWith(map[string]scratch.Outcome{"kill": scratch.Failed})))
 	require.NoError(t, rn.storeVerdict(scratch.Exercise, v, func() error { return nil }))
-	assert.Equal(t, 4, lastStage(rn.course.Root), "breaking an earlier stage must not change the hints")
+	assert.Equal(t, 4, furthestStage(rn.course.Root), "breaking an earlier stage must not change the diff")
 }
 
 func TestStages_AnEarlierPassIsToldThatTheLabIsStricter(t *testing.T) {
@@ -204,4 +204,47 @@ func TestScratch_FromTheStubToAPass(t *testing.T) {
 		l.run(0, "", "report", "from-scratch").has("unjudged", "0/4", "could not start")
 		l.run(1, "", "lab", "scratch").has("add -consul fake")
 	}
+}
+
+func TestStages_WatchKeepsTheCause(t *testing.T) {
+	w := &watcher{app: atFromScratch(t).app()}
+	w.term.width, w.term.height = 80, 24
+	e, err := w.course.Exercise(scratch.Exercise)
+	require.NoError(t, err)
+	r := stagesWith(map[string]scratch.Outcome{"kill": scratch.Failed})
+	r.Lab.Results[2].Timeline = slices.Repeat(scratch.Timeline{{Text: "0.3s n1: GET kv/a -> " + strings.Repeat("x", 90)}}, 22)
+	for want, r := range map[string]*suite.Result{
+		`(?s)FAIL  Stage 1.*Detail of kill.*Are the balance.*a log line`: r, `all 4 stages pass\n$`: stagesWith(nil),
+	} {
+		r.Exercise = e
+		text, err := w.fitReport(r, 21)
+		require.NoError(t, err)
+		assert.Regexp(t, want, text)
+		assert.LessOrEqual(t, height(strings.Split(strings.TrimSpace(text), "\n"), 80), 21)
+	}
+	assert.Contains(t, fitStages(new(terminal), r, 0, ""), "What led to it", "a pipe gets the whole report")
+}
+
+func TestStages_RememberTheBestRun(t *testing.T) {
+	l := atFromScratch(t)
+	fixture.Write(t, l.root, "chapters/chapter4/18_scratch/main.go", "package main\n")
+	a := l.app()
+	e, err := a.course.Exercise(scratch.Exercise)
+	require.NoError(t, err)
+	fail := func(scenario string) (notes string) {
+		r := stagesWith(map[string]scratch.Outcome{scenario: scratch.Failed})
+		r.Exercise, r.Lab.Options = e, *a.runner.labOptions()
+		require.NoError(t, a.runner.writeVerdict(r, true))
+		var v verdict.Verdict
+		require.NoError(t, json.Unmarshal([]byte(fixture.Read(t, l.root, ".workshop/"+verdict.File(e.ID))), &v))
+		return strings.Join(v.Notes, " ")
+	}
+	fail("memory")
+	for range 2 {
+		assert.Contains(t, fail("kill"), "Stage 1 passed earlier")
+		l.run(0, "", "hint", "from-scratch").has("stage 1, hint", "hint -stage 2 from-scratch")
+	}
+	l.reachStage(5)
+	assert.NotContains(t, fail("kill"), "stage 5")
+	assert.Equal(t, 1, failingStage(l.root))
 }

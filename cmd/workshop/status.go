@@ -34,12 +34,17 @@ func (t *terminal) erase() {
 }
 
 func (t *terminal) drawStatus(text string) {
-	if letters := []rune(text); t.width > 1 && len(letters) >= t.width {
-		text = string(letters[:t.width-2]) + "…"
-	}
 	if t.screen {
-		fmt.Fprint(t.out, "\r\x1b[2K"+t.paint(faint, text))
+		fmt.Fprint(t.out, "\r\x1b[2K"+t.paint(faint, t.clip(text)))
 	}
+}
+
+// clip cuts off the end of text if it doesn't fit in one row.
+func (t *terminal) clip(text string) string {
+	if letters := []rune(text); t.width > 1 && len(letters) >= t.width {
+		return string(letters[:t.width-2]) + "…"
+	}
+	return text
 }
 
 // statusInterval is how often showElapsed repeats the status message.

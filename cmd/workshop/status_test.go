@@ -39,3 +39,11 @@ func TestShowElapsed_RepeatsTheCurrentStatus(t *testing.T) {
 		})
 	}
 }
+
+func TestStatus_ShowsTheLabsProgressInOneRow(t *testing.T) {
+	var out strings.Builder
+	a := atFromScratch(t).app()
+	a.term.out, a.term.screen, a.term.width = &out, true, 13
+	a.runner.labOptions().Progress("Waiting for a member")
+	assert.Equal(t, "\r\x1b[2KWaiting for…", out.String())
+}

@@ -52,6 +52,10 @@ func test(ctx context.Context, a *app, args []string) error {
 		a.term.printf("To finish the exercise, run them all: go tool workshop test %s\n", e.Name())
 		return nil
 	}
+	if r.Lab != nil && !r.Solved() {
+		a.runner.printFailedStage(r)
+		return errFailed
+	}
 	if err := printResult(a.term, r, a.runner.raceSkipReason); err != nil {
 		return err
 	}

@@ -48,7 +48,7 @@ func (rn *runner) writeVerdict(r *suite.Result, intact bool) error {
 	if t := tracedTest(r); t != nil && t.Ended != suite.Passed && !isUnwritten(r) {
 		trace = t.TraceFile
 	}
-	if e.Judged { // even if it didn't compile
+	if e.Judged && !v.Untouched { // even if it didn't compile
 		_, v.BestStages = earlierRuns(rn.course.Root)
 	}
 	if r.Lab != nil {
