@@ -14,7 +14,6 @@ import (
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 // Start reading here. Three requests to user/1 must take 1 lookup and 3 deliveries.
@@ -563,7 +562,7 @@ func TestLimitation_LateLookupCachesStalePID(t *testing.T) {
 		}
 		var caller sync.WaitGroup
 		caller.Go(func() { _, _ = w.request(defaultTimeout) })
-		testkit.Advance(time.Millisecond)
+		story.Advance(time.Millisecond)
 		s.Note("", "n%d leaves: RemoveMember", departed)
 		go w.cache.RemoveMember(at(departed, "").Address)
 		w.settle()

@@ -7,7 +7,6 @@ import (
 
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/internal/trace"
-	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 // Start reading here. Every deposit is 10, and w checks each reply.
@@ -69,7 +68,7 @@ func (w *World) tell(s *story.Story) {
 	w.locked(func() { w.closed = true })
 	began := time.Now()
 	for _, e := range w.entries {
-		if testkit.Advance(e.event.At - time.Since(began)); e.row == "" {
+		if story.Advance(e.event.At - time.Since(began)); e.row == "" {
 			s.Draw(e.event)
 		} else {
 			s.NoteAs(e.event, "", "%s", e.row)
