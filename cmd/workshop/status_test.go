@@ -1,12 +1,17 @@
 package main
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
 func TestShowElapsed_RepeatsTheCurrentStatus(t *testing.T) {
@@ -46,4 +51,37 @@ func TestStatus_ShowsTheLabsProgressInOneRow(t *testing.T) {
 	a.term.out, a.term.screen, a.term.width = &out, true, 13
 	a.runner.labOptions().Progress("Waiting for a member")
 	assert.Equal(t, "\r\x1b[2KWaiting for…", out.String())
+}
+
+type writerFunc func([]byte)
+
+func (f writerFunc) Write(p []byte) (int, error) {
+	f(p)
+	return len(p), nil
+}
+
+func TestShowElapsed_CoversLongRuns(t *testing.T) {
+	l := workshop(t)
+	fixture.Write(t, l.root, progress.Dir+"/progress.json", `{"exercises": {"9.1": {"passed": "old"}}}`)
+	a := l.app()
+	lab := *a.course.Exercises()[0]
+	lab.Judged = true
+	for name, work := range map[string]func(context.Context){
+		"chapter": func(ctx context.Context) { _ = a.testChapter(ctx, a.course.Chapters[0], suite.Options{}) },
+		"recheck": func(ctx context.Context) { _ = a.runner.recheck(ctx) },
+		"lab":     func(ctx context.Context) { _, _ = a.runner.run(ctx, &lab, suite.Options{}) },
+	} {
+		ctx, cancel := context.WithCancel(t.Context())
+		timed := false
+		a.term.screen, a.term.out = true, writerFunc(func(p []byte) {
+			if strings.HasPrefix(string(p), "\r\x1b[2KCompiling") {
+				timed = a.term.status.timed.Load()
+				cancel() // so that nothing is compiled
+			}
+		})
+		work(ctx)
+		cancel()
+		assert.True(t, timed, "%s must show the elapsed time", name)
+		assert.False(t, a.term.status.timed.Load(), "%s must free the clock for the next run", name)
+	}
 }

@@ -1,6 +1,7 @@
 package trace_test
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"testing"
@@ -37,5 +38,20 @@ func TestSave_FollowsEnvironment(t *testing.T) {
 		file, err := new(trace.Trace).Save(t.TempDir(), "a")
 		require.NoError(t, err)
 		assert.Equal(t, want, file)
+	}
+}
+
+func TestWriteFile_IncludesTheViewer(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "a.html")
+	require.NoError(t, new(trace.Trace).WriteFile(file))
+	page, err := os.ReadFile(file)
+	require.NoError(t, err)
+	parts, err := filepath.Glob("viewer/*.*s") // scripts and styles
+	require.NoError(t, err)
+	require.NotEmpty(t, parts)
+	for _, part := range parts {
+		text, err := os.ReadFile(part)
+		require.NoError(t, err)
+		assert.Equal(t, 1, bytes.Count(page, text), "copies of %s", part)
 	}
 }

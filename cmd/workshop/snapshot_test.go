@@ -1,0 +1,29 @@
+package main
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+)
+
+func TestSnapshot_SharedCodeChangesEveryExercise(t *testing.T) {
+	l := workshop(t)
+	exercises := l.app().course.Exercises()
+	for _, dir := range []string{"exercises_test/internal", "exercises_test/chapter9/internal"} {
+		before, err := takeSnapshot(exercises)
+		require.NoError(t, err)
+		fixture.Write(t, l.root, dir+"/shared/shared.go", "package shared\n")
+		now, err := takeSnapshot(exercises)
+		require.NoError(t, err)
+		for _, e := range exercises {
+			alone, err := progress.Fingerprint(e)
+			require.NoError(t, err)
+			assert.Equal(t, alone, now[e], "%s alone and with the others", e.ID)
+			assert.NotEqual(t, before[e], now[e], "%s after a change in %s", e.ID, dir)
+		}
+	}
+}
