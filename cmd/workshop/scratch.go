@@ -84,7 +84,10 @@ func earlierRuns(root string) (failed string, best int) {
 	}
 	for _, s := range v.Scenarios {
 		if s.State == verdict.Failing {
-			return cmp.Or(s.Trial, s.Name), max(v.BestStages, scratch.StageOf(s.Name)-1) // v0.11.0 saved no BestStages
+			if s.Trial == "" { // v0.11.0 saved neither that nor BestStages
+				return s.Name, max(scratch.StageOf(s.Name)-1, 0)
+			}
+			return s.Trial, v.BestStages
 		}
 	}
 	return "", v.BestStages

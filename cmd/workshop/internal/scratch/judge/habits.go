@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"slices"
 	"sync"
@@ -86,39 +85,39 @@ func (h *habits) isHeartbeat(c call) bool {
 	return slices.Contains(h.heartbeats, c.shape)
 }
 
-// measure observes single members in worlds of their own. It leaves the verdict on any failure there to the scenarios.
-func (l *lab) measure(ctx context.Context) {
-	defer close(l.hasMeasured)
-	lease := make(chan error)
-	go func() { lease <- l.observe(ctx, measureLease) }()
-	l.unmeasured = cmp.Or(l.observe(ctx, measureTimeout), <-lease)
-}
-
-// observe plays a script until it has finished without a stall, or gives up.
-func (l *lab) observe(ctx context.Context, script func(*world)) (cause error) {
-	for range 5 {
-		w := l.newWorld(ctx, "measure")
-		if cause = w.run(script); w.wasBusy() {
-			cause = errBusy
-		} else if errors.Is(cause, errFinished) {
-			return nil
-		}
-	}
-	return errors.New("the lab could not measure the member: " + cause.Error()) // not wrapped, because it is no trial's failure
-}
-
-// measured waits until the member has been measured. If that fails, it ends the world, whose faults would come at the wrong times.
+// measured returns the member's timing. The first trial that needs it measures it, while the others wait. If that fails, so does that
+// trial, and the next one tries again.
 func (w *world) measured() timing {
-	w.startMeasuring()
 	select {
-	case <-w.hasMeasured:
-		w.check(w.unmeasured)
+	case w.measuring <- struct{}{}:
+		defer func() { <-w.measuring }()
 	case <-w.ctx.Done():
 	}
 	w.check(nil)
+	if !w.hasMeasured {
+		lease := make(chan error)
+		go func() { lease <- w.observe(measureLease) }()
+		w.check(cmp.Or(w.observe(measureTimeout), <-lease))
+		w.hasMeasured = true
+	}
 	w.habits.mu.Lock()
 	defer w.habits.mu.Unlock()
 	return w.habits.timing
+}
+
+// measuringStory replaces the story of a trial whose member has failed while it was measured.
+const measuringStory = "One member runs alone and takes a deposit, and then Consul stops answering it."
+
+// observe plays a script in a world of its own, and returns nil if it has finished without a stall.
+func (w *world) observe(script func(*world)) error {
+	own := w.newWorld(w.ctx, w.title)
+	if cause := own.run(script); !errors.Is(cause, errFinished) {
+		return cause
+	}
+	if own.wasBusy() {
+		return errBusy
+	}
+	return nil
 }
 
 // measureLease cuts a member off after a heartbeat, and reads until it stops serving.

@@ -76,6 +76,7 @@ func (w *world) beginPair() (owner, other *member) {
 		sleep(w.ctx, w.measured().span())
 		return owner, w.start(nil)
 	}
+	w.tasks.Go(func() { w.measured() }) // while the members start
 	first := w.beginWith(2)
 	w.measured()
 	if w.history == swapped {
@@ -156,15 +157,20 @@ func reachDeposit(w *world, t *trap) *member {
 
 func reachRetry(w *world, t *trap) *member {
 	m, _ := w.beginPair()
-	w.awaitHeartbeat(m)
-	m.proxy.next.Store(t) // the member may recover before it replies
-	m.proxy.trap.Store(&trap{fault: brokenAnswer, kind: write})
-	w.noteSending(m, d10)
-	w.probe(m, d10)
+	w.breakDeposit(m, brokenAnswer, t)
 	served := w.askAll(d10)
 	await(w.ctx, 2*w.measured().span(), func() bool { return t.caught.Load() || served.Load() != nil })
 	w.disarm(m)
 	return m
+}
+
+// breakDeposit sends m a deposit whose write suffers a fault, and sets a trap for the calls with which it recovers.
+func (w *world) breakDeposit(m *member, f fault, t *trap) {
+	w.awaitHeartbeat(m)
+	m.proxy.next.Store(t) // the member may recover before it replies
+	m.proxy.trap.Store(&trap{fault: f, kind: write})
+	w.noteSending(m, d10)
+	w.probe(m, d10)
 }
 
 func reachTakeover(w *world, t *trap) *member { return lastDeposits{slow: write}.play(w, t) }

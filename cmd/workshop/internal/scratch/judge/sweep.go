@@ -94,9 +94,10 @@ func historyTrials() []*trial {
 // answerFromAnEarlierTerm holds the answer to a fence until its member has lost the wallet and won it again.
 func answerFromAnEarlierTerm(w *world) {
 	m, other := w.beginPair()
-	w.catch(m, d10, &trap{kind: write, fault: lostRequest}) // which makes most members load and fence again
 	t := &trap{kind: write, fault: lostAnswer, exceptLocks: true}
-	w.catchNext(m, t)
+	w.breakDeposit(m, lostRequest, t) // which makes most members load and fence again
+	w.prompt(m, w.measured().span(), t.caught.Load)
+	w.disarm(m)
 	w.isolate(m, all)
 	w.deposit(d100)
 	w.kill(other)
