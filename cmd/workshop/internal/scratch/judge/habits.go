@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 )
 
 // margins are how long before the end of a member's lease or timeout the lab acts. If that turns out to be too late, the trial has
@@ -108,16 +110,14 @@ func (w *world) measured() timing {
 // measuringStory replaces the story of a trial whose member has failed while it was measured.
 const measuringStory = "One member runs alone and takes a deposit, and then Consul stops answering it."
 
-// observe plays a script in a world of its own, and returns nil if it has finished without a stall.
+// observe plays a script in a world of its own, and judges it like a trial that tests the lease. It returns nil for a pass.
 func (w *world) observe(script func(*world)) error {
 	own := w.newWorld(w.ctx, w.title)
-	if cause := own.run(script); !errors.Is(cause, errFinished) {
-		return cause
+	t := trial{Scenario: scratch.Scenario{Stage: leaseStage}, cause: own.run(script)}
+	if t.judge(own.wasBusy(), false); t.outcome.Passes() {
+		return nil
 	}
-	if own.wasBusy() {
-		return errBusy
-	}
-	return nil
+	return t.cause
 }
 
 // measureLease cuts a member off after a heartbeat, and reads until it stops serving.

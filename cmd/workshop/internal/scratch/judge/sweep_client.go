@@ -38,6 +38,7 @@ func lateRepeat(w *world) {
 }
 
 func readsFirst(w *world) {
+	w.measured() // or verify would pause for it
 	w.echo.Store(true)
 	for range names {
 		w.start(nil)

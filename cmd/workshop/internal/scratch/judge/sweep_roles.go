@@ -136,6 +136,7 @@ func (r role) suffer(w *world, m mishap) (name string) {
 
 // longOutage outlasts the members' sessions, and the time that rule 4 allows.
 func longOutage(w *world) {
+	w.measured() // or verify would pause for it
 	owner := w.begin()
 	w.echo.Store(true)
 	failCalls(w, w.running())
