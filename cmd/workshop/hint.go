@@ -116,7 +116,7 @@ func (t hintTopic) print(term *terminal, page string, level int) {
 	switch {
 	case t.stage == 0:
 	case t.stage < t.furthest && t.furthest <= len(scratch.Stages):
-		term.printf("If the mistake is in your work on stage %d, get its hints:\n  go tool workshop hint -stage %[1]d %s\n", t.furthest, name)
+		term.printf("If your work on stage %d broke it, get those hints:\n  go tool workshop hint -stage %[1]d %s\n", t.furthest, name)
 	default:
 		term.printf("The mistake may belong to another stage. For its hints, use -stage 1 to %d.\n", len(scratch.Stages))
 	}
