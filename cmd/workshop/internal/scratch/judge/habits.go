@@ -88,7 +88,7 @@ func (h *habits) isHeartbeat(c call) bool {
 }
 
 // measured returns the member's timing. The first trial that needs it measures it, while the others wait. If that fails, so does that
-// trial, and the next one tries again.
+// trial, and the next trial retries the measurement.
 func (w *world) measured() timing {
 	select {
 	case w.measuring <- struct{}{}:
