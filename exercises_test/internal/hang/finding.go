@@ -13,6 +13,7 @@ type Finding struct {
 
 	urgent  bool // the current test can never end
 	channel bool // the holder of the mutex is blocked on a channel
+	calling bool // another goroutine is waiting for a call to the test's code, and may hold the mutex
 }
 
 // Cause is the reason why the learner's code is waiting for a mutex.
@@ -56,7 +57,8 @@ func Examine(snapshot string, keep func(goroutine string) bool) Finding {
 		root := fmt.Sprintf("%s, and %s. It holds a mutex meanwhile.", strings.TrimSuffix(holder.String(), "."), holder.unmatched())
 		return Finding{Cause: cause, Evidence: root + " " + describe(waiters), urgent: urgent, channel: true}
 	}
-	return Finding{Cause: cause, Evidence: describe(waiters) + " " + why, urgent: urgent}
+	calling := slices.ContainsFunc(others, func(c call) bool { return c.callback })
+	return Finding{Cause: cause, Evidence: describe(waiters) + " " + why, urgent: urgent, calling: calling}
 }
 
 // findHolder explains why waiters can't lock their mutex. It also returns the call that holds one, if that is known.

@@ -127,8 +127,10 @@ func hang(stack stack, busy bool, lines []string) *Diagnosis {
 		return &Diagnosis{Kind: Hang, TimedOut: true, Where: deep.where(),
 			Message: "The tests timed out while your code was deep in a recursion."}
 	}
-	channel, send := evidence(lines, "channel"), blockedSend(stack)
+	clock, channel, send := evidence(lines, "clock"), evidence(lines, "channel"), blockedSend(stack)
 	switch state := stack[0].state; {
+	case clock != "":
+		v.Kind, v.Message = Stalled, clock
 	case stack[0].locked() && channel != "":
 		root, _, _ := strings.Cut(channel, ", and ")
 		v.Kind, v.Where = Deadlock, stack.startingWith(func(f frame) bool { return strings.HasSuffix(root, " "+f.line()) }).where()

@@ -36,6 +36,7 @@ const (
 	Untested  Kind = "untested"  // the tests are missing, or a shared package does not compile
 	Panic     Kind = "panic"
 	Deadlock  Kind = "deadlock" // the learner's code is blocked forever
+	Stalled   Kind = "stalled"  // a wait for a mutex has stopped the virtual clock, although the code may be correct
 	Leak      Kind = "leak"     // a goroutine outlived its test
 	Hang      Kind = "hang"     // the tests timed out for another reason
 	Race      Kind = "race"
@@ -51,6 +52,8 @@ func (k Kind) Title() string {
 		return "code not found"
 	case Untested:
 		return "workshop files are missing or broken"
+	case Stalled:
+		return "a mutex has stopped the tests' clock"
 	case Leak:
 		return "goroutine leak"
 	case Hang:

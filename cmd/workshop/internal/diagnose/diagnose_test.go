@@ -27,6 +27,9 @@ const aName = "NAME"
 
 const good = "func F() int { return 1 }\n"
 
+// advised begins a program whose tests allow a mutex to be held during a wait.
+const advised = "import (\n\t\"sync\"\n\t\"time\"\n)\n\nvar mu sync.Mutex\n\n"
+
 func rows() []row {
 	return []row{
 		{name: "good", code: good},
@@ -44,6 +47,8 @@ func rows() []row {
 		{name: "mutex locked twice", code: "import \"sync\"\n\nvar mu sync.Mutex\n\nfunc F() int {\n\tmu.Lock()\n\tmu.Lock()\n\treturn 1\n}\n", want: diagnose.Deadlock, contains: []string{"waiting for a mutex", "F already holds a mutex", "p.go:9 in F"}},
 		{name: "mutex left locked", code: "import \"sync\"\n\nvar mu sync.Mutex\n\nfunc g() {\n\tmu.Lock()\n}\n\nfunc F() int {\n\tvar w sync.WaitGroup\n\tfor range 50 {\n\t\tw.Go(g)\n\t}\n\tw.Wait()\n\treturn 1\n}\n", want: diagnose.Deadlock, contains: []string{"g is waiting for a mutex at p.go:8", "Check g, which can return at p.go:9 with mu locked"}},
 		{name: "send with a mutex held", code: "import \"sync\"\n\nvar mu sync.Mutex\n\nfunc F() int {\n\tmu.Lock()\n\tdefer mu.Unlock()\n\tgo func() {\n\t\tmu.Lock()\n\t\tdefer mu.Unlock()\n\t}()\n\tmake(chan int) <- 1\n\treturn 1\n}\n", want: diagnose.Deadlock, contains: []string{"F is waiting to send on a channel at p.go:14, and nothing is receiving from it. It holds a mutex", "buffer has room"}},
+		{name: "sleep with a mutex held", code: advised + "func F() int {\n\tgo slow()\n\tslow()\n\treturn 1\n}\n\nfunc slow() {\n\tmu.Lock()\n\tdefer mu.Unlock()\n\ttime.Sleep(time.Second)\n}\n", want: diagnose.Stalled, contains: []string{"slow holds a mutex while it is blocked at p.go:", "Use a channel."}},
+		{name: "real deadlock despite advice", code: advised + "func F() int {\n\ttime.Sleep(1)\n\tmu.Lock()\n\tmu.Lock()\n\treturn 1\n}\n", want: diagnose.Deadlock, contains: []string{"F already holds a mutex"}},
 		{name: "send without a receiver", code: "func F() int {\n\tmake(chan int) <- 1\n\treturn 1\n}\n", want: diagnose.Deadlock, contains: []string{"F is waiting to send on a channel at p.go:4, and nothing is receiving"}},
 		{name: "waits for a loop", code: "func F() int {\n\tc := make(chan int)\n\tgo func() {\n\t\tfor {\n\t\t}\n\t}()\n\treturn <-c\n}\n", want: diagnose.Hang, contains: []string{"was still running", "in F.func1"}},
 		{name: "deadlock in a bubble", code: "func F() int {\n\t<-make(chan int)\n\treturn 1\n}\n", want: diagnose.Deadlock, contains: []string{"All goroutines are blocked"}},
@@ -62,7 +67,7 @@ import (
 	"testing/synctest"
 
 	p "github.com/protocluster/workshop/chapters/chapter9/%[1]s"
-	_ "github.com/protocluster/workshop/exercises_test/internal/hang"
+	"github.com/protocluster/workshop/exercises_test/internal/hang"
 )
 
 func TestF(t *testing.T) {
@@ -70,6 +75,9 @@ func TestF(t *testing.T) {
 		if got := p.F(); got != 1 {
 			t.Errorf("F = %%d, want 1", got)
 		}
+	}
+	if %[3]v {
+		hang.Advise("Use a channel.")
 	}
 	if %[2]v {
 		synctest.Test(t, check)
@@ -93,7 +101,8 @@ func workshop(t *testing.T, rows []row) *course.Course {
 		if r.extra != "" {
 			files["chapters/chapter9/"+dir+"/extra.go"] = r.extra
 		}
-		files["exercises_test/chapter9/"+dir+"/p_test.go"] = fmt.Sprintf(tests, dir, r.want == diagnose.Deadlock || r.want == diagnose.Leak)
+		inBubble := r.want == diagnose.Deadlock || r.want == diagnose.Stalled || r.want == diagnose.Leak
+		files["exercises_test/chapter9/"+dir+"/p_test.go"] = fmt.Sprintf(tests, dir, inBubble, strings.HasPrefix(r.code, advised))
 	}
 	c, err := course.Load(fixture.Workshop(t, exercises, files))
 	if err != nil {

@@ -16,6 +16,7 @@ var endings = []struct {
 }{
 	{diagnose.Panic, "a panic", "Which of your lines is nearest the top of the stack trace?"},
 	{diagnose.Deadlock, "a deadlock", "Which goroutine is waiting for which?"},
+	{diagnose.Stalled, "a mutex that stops the virtual clock", "What does the holder of the mutex wait for?"},
 	{diagnose.Leak, "a goroutine leak", "What is supposed to stop that goroutine?"},
 	{diagnose.Hang, "a hang", "What is the code waiting for, or what should end the loop?"},
 	{diagnose.Race, "a data race", "Which other goroutine accesses that memory?"},
