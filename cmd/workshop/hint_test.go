@@ -19,8 +19,14 @@ import (
 // atFromScratch returns a learner in a copy of the course that has what hint and diff need for From scratch.
 func atFromScratch(t *testing.T) *learner {
 	t.Helper()
+	return atCopyOfCourse(t, "solutions/chapter4/18_scratch")
+}
+
+// atCopyOfCourse returns a learner in a copy of the lessons, the stubs and the given directories.
+func atCopyOfCourse(t *testing.T, dirs ...string) *learner {
+	t.Helper()
 	l := &learner{t: t, root: t.TempDir()}
-	for _, dir := range []string{"chapters", "solutions/chapter4/18_scratch", "exercises_test/testdata/stubs"} {
+	for _, dir := range append(dirs, "chapters", "exercises_test/testdata/stubs") {
 		require.NoError(t, os.CopyFS(filepath.Join(l.root, dir), os.DirFS("../../"+dir)))
 	}
 	fixture.Write(t, l.root, "go.mod", fixture.Read(t, "../..", "go.mod"))

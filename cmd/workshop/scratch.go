@@ -3,11 +3,9 @@ package main
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
@@ -15,7 +13,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
-	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/internal/verdict"
@@ -74,11 +71,7 @@ func (rn *runner) labOptions() *scratch.Options {
 
 // earlierRuns returns the scenario or trial that failed in the saved verdict of From scratch, or "", and the most stages that have passed.
 func earlierRuns(root string) (failed string, best int) {
-	var v verdict.Verdict
-	text, err := os.ReadFile(filepath.Join(root, progress.Dir, verdict.File(scratch.Exercise)))
-	if err != nil || json.Unmarshal(text, &v) != nil {
-		return "", 0
-	}
+	v := savedVerdict(root, scratch.Exercise)
 	if v.Passed {
 		return "", len(scratch.Stages)
 	}

@@ -40,7 +40,7 @@ type Verdict struct {
 	Tests     []Test     `json:"tests,omitempty"`
 	Scenarios []Scenario `json:"scenarios,omitempty"`
 
-	// BestStages is the most stages of From scratch that have passed, in this run or an earlier one.
+	// BestStages is the most stages of From scratch, or rounds of Whole cluster, that have passed, in this run or an earlier one.
 	BestStages int `json:"bestStages,omitempty"`
 
 	// Awaits is set if a lab's score is as good as it can be so far. It has the IDs of the lab's exercises that had yet

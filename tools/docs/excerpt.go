@@ -12,7 +12,7 @@ import (
 func excerptFaults(root fs.FS, d document) []Fault {
 	var faults []Fault
 	for _, f := range d.fences {
-		if f.source == "" {
+		if f.source == "" || f.language == "diff" {
 			continue
 		}
 		text, err := fs.ReadFile(root, path.Join(path.Dir(d.file), f.source))

@@ -3,6 +3,7 @@ package docs
 import (
 	"encoding/json"
 	"fmt"
+	"path"
 	"strings"
 )
 
@@ -65,6 +66,9 @@ func opensFence(line string) bool {
 func languageFaults(d document) []Fault {
 	var faults []Fault
 	for _, f := range d.fences {
+		if f.language == "diff" && path.Base(d.file) == "ROUNDS.md" {
+			continue // go tool workshop verify applies these
+		}
 		switch f.language {
 		case "go", "sh": // gocode.go, commands.go
 		case "text": // output

@@ -82,7 +82,7 @@ type Record struct {
 	Last          time.Time     `json:"last,omitzero"`    // time of the last activity
 	Predictions   []Prediction  `json:"predictions,omitempty"`
 
-	StageHints map[int]int `json:"stageHints,omitempty"` // like Hints, for each stage of From scratch
+	StageHints map[int]int `json:"stageHints,omitempty"` // like Hints, for each stage of From scratch or round of Whole cluster
 }
 
 // Prediction records how well a learner predicted the test results. Score is the mean

@@ -48,6 +48,9 @@ func (p *Checker) right(ctx context.Context) (Result, error) {
 			if err := p.unfinished(ctx, &f); err != nil {
 				return f, err
 			}
+			if err := p.rounds(ctx, &f); err != nil {
+				return f, err
+			}
 			f.Summary = fmt.Sprintf("passed with %d seeds: %s with an alternative design%s",
 				seeds, plural(count, "solution"), p.Sample.suffix())
 			return f, nil
