@@ -1,0 +1,30 @@
+#!/usr/bin/env bash
+# Usage: lint-tagged.sh LINTER TAGS RELEASE
+#
+# Lints the lines that have changed since RELEASE in the files that a plain build leaves out, because
+# they need one of TAGS or another system. It loads only the packages that have such files.
+set -euo pipefail
+linter=$1 tags=$2 go=${GO:-go}
+base=$("$(dirname "$0")/commit-of.sh" "$3")
+
+# files prints the Go files of this module that are in the given fields of go list, relative to its root.
+files() {
+	local field format=''
+	for field; do format+="{{range .$field}}{{\$.Dir}}/{{.}}{{\"\\n\"}}{{end}}"; done
+	"$go" list -e -find -f "$format" ./... | cut -c "$(($(pwd | wc -c) + 1))-" | sort
+}
+
+changed=$({ git diff --name-only "$base" -- '*.go' && git ls-files -o --exclude-standard -- '*.go'; } | sort)
+left=$(comm -12 <(echo "$changed") <(files IgnoredGoFiles))
+status=0
+for system in "$("$go" env GOOS)" linux windows darwin; do
+	[ -n "$left" ] || break
+	built=$(GOOS=$system GOFLAGS="${GOFLAGS:-} -tags=$tags" files GoFiles TestGoFiles XTestGoFiles)
+	packages=$(comm -12 <(echo "$left") <(echo "$built") | sed 's|^|./|; s|/[^/]*$||' | sort -u)
+	left=$(comm -23 <(echo "$left") <(echo "$built"))
+	[ -n "$packages" ] || continue
+	# shellcheck disable=SC2086 # one argument for each package
+	GOOS=$system "$linter" run --build-tags="$tags" --new-from-rev="$base" $packages || status=1
+done
+[ -z "$left" ] || echo "Not linted, because none of those builds includes them:" $left
+exit "$status"
