@@ -63,7 +63,7 @@ func TestHelp_FitsTheRound(t *testing.T) {
 	failRound(t, l, e, 0)
 	l.run(0, "", "hint", "-level", "1", "whole-cluster").has("round 4, hint 1 of 3")
 	failRound(t, l, e, 1)
-	l.run(0, "", "hint", "whole-cluster").has("round 1, hint 2 of 3", "hint -round 4 whole-cluster")
+	l.run(0, "", "hint", "whole-cluster").has("round 4, hint 3 of 3", "use -round 1 to 6")
 	l.run(0, "", "diff", "-yes", "whole-cluster").has("+func (m *Member) mayHost")
 
 	fixture.Write(t, l.root, e.LearnerDir()+"/whole.go", "package whole\n")

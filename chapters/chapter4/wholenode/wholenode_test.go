@@ -129,7 +129,7 @@ func TestMistakes_GetOneLineWithTheFix(t *testing.T) {
 		want string
 	}{
 		"no Consul":     {[]string{"-consul", freeAddresses(t, 1)[0]}, "go run ./chapters/chapter4/fakeconsul"},
-		"port in use":   {[]string{"-consul", consul, "-listen", consul}, "a free port with -listen"},
+		"port in use":   {[]string{"-consul", consul, "-listen", consul}, "a free port, as in -listen"},
 		"unsolved stub": {[]string{"-consul", consul, "123"}, "go tool workshop test whole-cluster"},
 		"late flag":     {[]string{"-consul", consul, "123", "-listen", "127.0.0.1:0"}, "put the flags first"},
 	} {
