@@ -69,6 +69,13 @@ func TestHelp_FitsTheRound(t *testing.T) {
 	fixture.Write(t, l.root, e.LearnerDir()+"/whole.go", "package whole\n")
 	l.run(0, "", "diff", "-yes", "whole-cluster").has("solution to round 4", "solutions/chapter4/19_whole/ROUNDS.md")
 	l.run(2, "", "hint", "-round", "7", "whole-cluster").has("-round must be from 1 to 6")
+	l.run(2, "", "hint", "-round", "-1", "whole-cluster").has("-round must be from 1 to 6")
+
+	failRound(t, l, e, 7)
+	l.run(0, "", "hint", "whole-cluster").has("round 6, hint")
+	l.run(0, "", "diff", "-yes", "whole-cluster").has("solutions/chapter4/19_whole\n")
+	failRound(t, l, e, 2)
+	l.run(0, "", "hint", "whole-cluster").has("round 2, hint")
 }
 
 func TestHint_EveryRoundHasEveryLevel(t *testing.T) {

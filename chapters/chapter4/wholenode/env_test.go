@@ -1,0 +1,69 @@
+//go:build !quick
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/http/httptest"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/chapters/chapter4/wholenode/whole"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul/consultest"
+)
+
+func TestRegistry_EachEpochHasOneView(t *testing.T) {
+	fake := httptest.NewServer(consultest.NewServer())
+	defer fake.Close()
+	var joins sync.WaitGroup
+	epochs, lost := make([]int, 8), make(chan error, 1)
+	var last *registry
+	for i := range epochs {
+		r, err := openRegistry(fake.Listener.Addr().String(), fmt.Sprint("n", i), lost)
+		require.NoError(t, err)
+		last = r
+		joins.Go(func() {
+			view, err := r.Heartbeat([]string{"user"})
+			assert.NoError(t, err)
+			epochs[i] = view.Epoch
+		})
+	}
+	joins.Wait()
+	assert.ElementsMatch(t, []int{1, 2, 3, 4, 5, 6, 7, 8}, epochs)
+
+	_, err := last.kv.Delete(key, nil)
+	require.NoError(t, err)
+	_, err = last.Heartbeat([]string{"user"})
+	require.ErrorIs(t, err, errViewLost)
+	assert.Len(t, lost, 1)
+}
+
+func TestSend_IsNotDeliveredOnlyIfNothingArrived(t *testing.T) {
+	address := freeAddresses(t, 1)[0]
+	_, err := network{}.Send(t.Context(), address, whole.Request{})
+	require.ErrorIs(t, err, whole.ErrNotDelivered)
+
+	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", address)
+	require.NoError(t, err)
+	defer listener.Close()
+	ctx, giveUp := context.WithCancel(t.Context())
+	defer giveUp()
+	served := make(chan struct{})
+	go func() {
+		_ = serve(listener, func(ctx context.Context, _ whole.Request) (none whole.Reply) {
+			giveUp()
+			<-ctx.Done()
+			close(served)
+			return none
+		})
+	}()
+	_, err = network{}.Send(ctx, address, whole.Request{})
+	require.Error(t, err)
+	assert.NotErrorIs(t, err, whole.ErrNotDelivered)
+	<-served
+}
