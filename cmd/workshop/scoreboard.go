@@ -128,7 +128,7 @@ func (b *scoreboard) print(results []wallet.Result) {
 		b.term.println("\nNow take one repair away, and predict which lines turn red:")
 		b.term.printf("  run      %s -without version\n  read     %s\n", b.options.Command, walletPage)
 		if e, err := b.course.Exercise(scratch.Exercise); err == nil {
-			b.term.printf("\nOr write the whole member yourself, in the optional %s:\n  read     %s\n", title(e), e.Page())
+			b.term.printf("\nOr write the wallet's member yourself, in the optional %s:\n  read     %s\n", title(e), e.Page())
 		}
 	}
 }

@@ -6,6 +6,10 @@
 set -euo pipefail
 linter=$1 tags=$2 go=${GO:-go}
 base=$("$(dirname "$0")/commit-of.sh" "$3")
+if ! git cat-file -e "$base" 2>/dev/null; then
+	echo "Cannot compare with $3. If this is a shallow clone, run: git fetch --unshallow" >&2
+	exit 1
+fi
 
 # files prints the Go files of this module that are in the given fields of go list, relative to its root.
 files() {

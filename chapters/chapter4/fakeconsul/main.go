@@ -17,7 +17,7 @@ func main() {
 	flag.Parse()
 	listener, err := new(net.ListenConfig).Listen(context.Background(), "tcp", *listen)
 	if err != nil {
-		log.Fatalf("%v; if Consul is running there, you need no fake, and otherwise choose another address with -listen", err)
+		log.Fatalf("%v; unless Consul is already running, choose a free port, as in -listen 127.0.0.1:8510", err)
 	}
 	log.Printf("starting a fake Consul on %s; press Ctrl-C to stop it", *listen)
 	log.Fatal(http.Serve(listener, consultest.NewServer()))
