@@ -15,7 +15,7 @@ type worklist struct {
 	queue []*course.Exercise // the exercises that are owed a verdict on their current code, each once
 
 	// visiting is set if only a save has led to shown, out of order. That exercise becomes the learner's place if it fails,
-	// but not if it passes at once, as a pasted answer does.
+	// but not if it passes at once, as a pasted answer does. Returning to an earlier exercise that has never passed is no visit.
 	visiting bool
 
 	// The stages of a project share their code, so a save doesn't tell which stage it is for.
@@ -90,7 +90,9 @@ func (w worklist) saved(at *position, changed []*course.Exercise) worklist {
 		return w
 	}
 	w = w.show(edited[len(edited)-1])
-	w.visiting = !w.shown.SharesCode() && w.shown != at.current()
+	i := slices.Index(at.route, w.shown)
+	catchesUp := at.Exercises[w.shown.ID].Passed == "" && 0 <= i && i < slices.Index(at.route, at.current())
+	w.visiting = !w.shown.SharesCode() && w.shown != at.current() && !catchesUp
 	return w
 }
 

@@ -414,6 +414,25 @@ func TestWorklist_KeepsThePlace(t *testing.T) {
 	require.Equal(t, adversary, s.position().current(), "after work on another exercise")
 }
 
+func TestWorklist_ReturnsFromAnEarlyEdit(t *testing.T) {
+	c := newWalker(t).course
+	exercises, err := selectExercises(c, []string{"kinds", "placement", "adversary"})
+	require.NoError(t, err)
+	kinds, placement, adversary := exercises[0], exercises[1], exercises[2]
+	s := newSession(t, c, kinds)
+	work := func(d draft, e *course.Exercise) string {
+		s.save(d, e)
+		s.settle()
+		return s.position().current().Title
+	}
+	work(draft{}, placement)
+	require.Equal(t, "Adversary", work(draft{}, adversary))
+	require.Equal(t, "Placement", work(draft{passes: 1}, kinds), "after the first pass of an earlier exercise")
+
+	require.Equal(t, "Adversary", work(draft{}, adversary))
+	require.Equal(t, "Adversary", work(draft{passes: 1}, kinds), "after polishing an earlier exercise")
+}
+
 func TestWorklist_LabKeepsTheScreenOnlyForARepair(t *testing.T) {
 	c := newWalker(t).course
 	exercises, err := selectExercises(c, []string{"lookup", "drain", "docker-lab"})
