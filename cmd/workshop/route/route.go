@@ -98,14 +98,26 @@ func (r *Route) LeadsTo(s *Stop) bool { return slices.Contains(r.led, s) }
 
 // Next returns the stop after s, or nil at the end. From a stop that r doesn't lead to, it continues along that stop's track, if any,
 // and then returns to the route. A detour skips nothing: it ends at the first open required exercise of its chapter, or at
-// that exercise's introduction.
+// that exercise's introduction. While that exercise is open, Next passes over its chapter's track, or it would go in a circle.
 func (r *Route) Next(s *Stop) *Stop {
 	next := r.neighbor(s, +1)
+	if s.track() == nil && r.entersDetour(next) {
+		for track := next.track(); next != nil && next.track() == track; {
+			next = r.neighbor(next, +1)
+		}
+	}
 	staysOnTrack := next != nil && next.track() != nil && next.track() == s.track()
 	if e := r.afterDetour(s.Exercise); e != nil && !staysOnTrack {
 		return r.entrance(e)
 	}
 	return next
+}
+
+// entersDetour reports whether s, which may be nil, is on a track that ends with a return to an open required exercise.
+func (r *Route) entersDetour(s *Stop) bool {
+	return s != nil && s.track() != nil && slices.ContainsFunc(s.Chapter.Exercises, func(e *Exercise) bool {
+		return e.Section() == s.track() && r.afterDetour(e) != nil && !r.onAgenda
+	})
 }
 
 // Previous returns the stop before s on the route, or on the track of s. It returns nil at the start.
@@ -135,6 +147,9 @@ func (r *Route) Offers(from *Stop) []*Stop {
 		end = slices.Index(r.all, next)
 	}
 	offers := filter(r.all[begin:end], func(s *Stop) bool { return s.opensTrack() || s.Kind == Lesson && s.track() == from.track() })
+	if from.track() == nil && r.entersDetour(next) {
+		offers = append(offers, next)
+	}
 	onward := r.Next(from)
 	leavesChapter := onward == nil || onward.Chapter != from.Chapter
 	if from.Chapter != nil && from.Chapter.Main && leavesChapter {
@@ -153,7 +168,7 @@ func (r *Route) Approach(e *Exercise) (introductions, offers []*Stop) {
 		introductions = slices.Insert(introductions, 0, s)
 		offers = append(r.Offers(s), offers...)
 	}
-	return introductions, append(r.Offers(s), offers...)
+	return introductions, filter(append(r.Offers(s), offers...), func(s *Stop) bool { return !slices.Contains(introductions, s) })
 }
 
 func filter(stops []*Stop, keep func(*Stop) bool) []*Stop {
