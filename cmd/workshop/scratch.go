@@ -42,9 +42,15 @@ func labScratch(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	if counts && r.Lab != nil && !r.Solved() {
+	switch {
+	case !counts || r.Lab == nil:
+		err = printResult(a.term, r, "")
+	case r.Solved():
+		err = a.printPassedStages(r)
+	default:
 		a.runner.printFailedStage(r)
-	} else if err := printResult(a.term, r, ""); err != nil {
+	}
+	if err != nil {
 		return err
 	}
 	if showTrace && r.Lab != nil && r.Lab.Featured().Trace != "" {
@@ -53,11 +59,8 @@ func labScratch(ctx context.Context, a *app, args []string) error {
 	if counts {
 		a.notifyRoom(ctx, r)
 	}
-	switch {
-	case !r.Solved():
+	if !r.Solved() {
 		return errFailed
-	case counts:
-		return a.solved(e)
 	}
 	return nil
 }

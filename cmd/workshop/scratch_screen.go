@@ -6,10 +6,34 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
+// promptRows is the room that the shell's prompt takes after a command.
+const promptRows = 2
+
+// printPassedStages prints a pass of From scratch, and what follows it. If the verdict scrolls off the screen, it is repeated at the end.
+func (a *app) printPassedStages(r *suite.Result) error {
+	term := a.term
+	text, err := term.capture(func() error {
+		printStages(term, r)
+		return a.solved(r.Exercise)
+	})
+	term.printf("%s", text)
+	if term.width > 0 && term.height > 0 && rowsOf(text, term.width) > term.height-promptRows {
+		term.printf("\n%s\n", passLine(term, r))
+	}
+	return err
+}
+
+func passLine(term *terminal, r *suite.Result) string {
+	return term.paint(bold, title(r.Exercise)+":") + " " + term.paint(green, stagesSummary(r))
+}
+
+func rowsOf(text string, columns int) int {
+	return height(strings.Split(strings.TrimSuffix(text, "\n"), "\n"), columns)
+}
+
 // printFailedStage prints a failure of From scratch so that the shell's prompt doesn't push its cause off the screen.
 func (rn *runner) printFailedStage(r *suite.Result) {
-	const prompt = 2 // rows
-	rn.term.printf("%s", fitStages(rn.term, r, rn.term.height-prompt, rn.changeNotice(r.Exercise, "")))
+	rn.term.printf("%s", fitStages(rn.term, r, rn.term.height-promptRows, rn.changeNotice(r.Exercise, "")))
 }
 
 // fitStages returns the report of a run of From scratch, shortened if it needs more than the given number of rows. It keeps the stage,
@@ -21,14 +45,14 @@ func fitStages(term *terminal, r *suite.Result, rows int, postscript string) str
 			term.printf("%s", postscript)
 			return nil
 		})
-		return text, rows - height(strings.Split(strings.TrimSuffix(text, "\n"), "\n"), max(term.width, 1))
+		return text, rows - rowsOf(text, max(term.width, 1))
 	}
 	report, spare := render(func() { printStages(term, r) })
 	switch {
 	case spare >= 0, term.height == 0, term.width == 0:
 		return report
 	case r.Solved():
-		return term.paint(bold, title(r.Exercise)+":") + " " + term.paint(green, stagesSummary(r)) + "\n"
+		return passLine(term, r) + "\n"
 	}
 	_, spare = render(func() { printBriefly(term, r, 0) })
 	report, _ = render(func() { printBriefly(term, r, spare) })
@@ -37,7 +61,7 @@ func fitStages(term *terminal, r *suite.Result, rows int, postscript string) str
 
 // printBriefly explains the failure of r without the scoreboard, and with the given number of rows for its details.
 func printBriefly(term *terminal, r *suite.Result, rows int) {
-	const minTimeline = 10 // rows before the member's output gets any
+	const minTimeline = 11 // rows before the member's output gets any
 	failure := r.Lab.Featured()
 	term.printf("%s %s\n", term.paint(bold, title(r.Exercise)+":"), stagesSummary(r))
 	term.printf("  %s  %s\n", outcomeMark(term, failure.Outcome), stageHeading(failure.Scenario.Stage))

@@ -52,7 +52,10 @@ func test(ctx context.Context, a *app, args []string) error {
 		a.term.printf("To finish the exercise, run them all: go tool workshop test %s\n", e.Name())
 		return nil
 	}
-	if r.Lab != nil && !r.Solved() {
+	if r.Lab != nil {
+		if r.Solved() {
+			return a.printPassedStages(r)
+		}
 		a.runner.printFailedStage(r)
 		return errFailed
 	}
