@@ -55,14 +55,18 @@ func (m *member) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if x.trap == nil {
 		x.slowDown(ctx)
 	} else if !x.trap.response {
-		x.hold(ctx, x.text)
+		x.hold(ctx, x.entry(x.text))
 	}
 	answer := x.forward(ctx, r, body)
 	e := x.describe(ctx, answer)
 	if x.trap == nil {
 		x.awaitConnection(ctx)
 	} else if x.trap.response {
-		x.hold(ctx, e.Text)
+		held := x.entry(e.Text)
+		if x.kind&write != 0 && !x.saves() { // a lock changes hands when Consul answers, and not when the answer arrives
+			held.effect, e.effect = e.effect, 0
+		}
+		x.hold(ctx, held)
 	}
 	if x.kind&watch == 0 {
 		m.proxy.answers.Add(1)
@@ -100,6 +104,8 @@ func (x *exchange) entry(text string) entry {
 	e := entry{Event: trace.Event{Lane: name, To: consulLane, Kind: trace.Message, Text: text}, line: name + ": " + text, of: name}
 	if x.saves() {
 		e.effect = unknown
+	} else if x.locks {
+		e.effect = lockUnknown
 	}
 	return e
 }
@@ -108,22 +114,26 @@ func (x *exchange) entry(text string) entry {
 func (x *exchange) describe(ctx context.Context, answer response) entry {
 	outcome, failed := x.describeAnswer(answer)
 	accepted := outcome != "false" && answer.status == http.StatusOK
-	var did effect
+	var result effect
 	switch {
 	case x.kind&read != 0 && x.kind&heartbeat == 0:
-		did = loaded
-	case x.locks && accepted:
-		did = locked
+		result = loaded
+	case x.kind&renewal != 0:
+		result = renewed
+	case x.kind&write != 0 && !x.saves() && accepted:
+		result = locked
+	case x.locks:
+		result = lockRefused
 	case !x.saves():
 	case !accepted:
-		did = refused
+		result = refused
 	case x.keptIndex(ctx):
-		did, outcome = unchanged, outcome+", but the index is unchanged"
+		result, outcome = unchanged, outcome+", but the index is unchanged"
 	default:
-		did = changed
+		result = changed
 	}
 	e := x.entry(x.text + " -> " + outcome)
-	e.effect, e.notable = did, failed || did != 0
+	e.effect, e.notable = result, failed || result != 0 && result != renewed && result != lockRefused
 	e.Failed, e.Routine = failed, !e.notable
 	if x.trap != nil || x.slowed {
 		e.Key, e.Routine, e.trapped, e.of, e.line = "Delayed call", false, true, "", e.line+" (late)"
@@ -184,8 +194,8 @@ func (x *exchange) due() time.Time {
 	return x.began.Add(max(timeout-x.member.margin, timeout/2))
 }
 
-// hold waits until the trap opens.
-func (x *exchange) hold(ctx context.Context, text string) {
+// hold records e as being held, and waits until the trap opens.
+func (x *exchange) hold(ctx context.Context, e entry) {
 	m, t := x.member, x.trap
 	held := map[bool]string{false: "request held", true: "answer held"}[t.response]
 	if t.hangUp {
@@ -193,8 +203,8 @@ func (x *exchange) hold(ctx context.Context, text string) {
 	} else if t.late {
 		t.due.Store(new(x.due()))
 	}
-	e := x.entry(text + " (" + held + ")")
-	e.Event, e.of, e.trapped = trace.Event{Lane: m.name, Text: e.Text}, "", true
+	held = " (" + held + ")"
+	e.Event, e.line, e.of, e.trapped = trace.Event{Lane: m.name, Text: e.Text + held}, e.line+held, "", true
 	m.add(e)
 	if t.hangUp {
 		x.hangUp()

@@ -45,10 +45,9 @@ func (l *lab) sweep(ctx context.Context, selection []string) []*trial {
 	return append(first, rest...)
 }
 
-func sweepTrial(story, question string, script func(*world), name ...string) *trial {
-	return &trial{script: script, Scenario: scratch.Scenario{
-		Name: scratch.Sweep + "." + strings.Join(name, "."), Stage: len(scratch.Stages), Story: story, Question: question,
-	}}
+func sweepTrial(story string, script func(*world), name ...string) *trial {
+	full := scratch.Sweep + "." + strings.Join(name, ".")
+	return &trial{script: script, Scenario: scratch.Scenario{Name: full, Stage: len(scratch.Stages), Story: story}}
 }
 
 // fixedTrials returns the trials that don't depend on the member's calls.
@@ -57,7 +56,7 @@ func fixedTrials() []*trial {
 	for _, r := range roles {
 		for _, m := range r.mishaps {
 			script := func(w *world) { w.verify(r.suffer(w, m), nil) }
-			trials = append(trials, sweepTrial(fmt.Sprintf(m.story, r.subject), m.question, script, r.name, m.name))
+			trials = append(trials, sweepTrial(fmt.Sprintf(m.story, r.subject), script, r.name, m.name))
 		}
 	}
 	return trials
@@ -76,18 +75,13 @@ func historyTrials() []*trial {
 		w.replacePromptly(old)
 	}
 	const again = "A member takes over for the second time"
-	const remembers = "Does a member wait, load and fence at every takeover, or only at its first?"
 	return []*trial{
-		sweepTrial(again+", and the client reads from the old owner.", remembers, after(swapped, prompt), "second-term", "wait"),
-		sweepTrial(again+", during the old owner's last deposits.", remembers,
-			after(swapped, lastDeposits{slow: write}.script), "second-term", "fence"),
-		sweepTrial(again+", and only then gets an answer from its first term.", "Under which session was this wallet loaded?",
-			answerFromAnEarlierTerm, "second-term", "late-answer"),
+		sweepTrial(again+", and the client reads from the old owner.", after(swapped, prompt), "second-term", "wait"),
+		sweepTrial(again+", during the old owner's last deposits.", after(swapped, lastDeposits{slow: write}.script), "second-term", "fence"),
+		sweepTrial(again+", and only then gets an answer from its first term.", answerFromAnEarlierTerm, "second-term", "late-answer"),
 		sweepTrial("An owner gets its very first requests while it is being replaced.",
-			"Is the lease still valid once the wallet is loaded?",
 			after(unused, lastDeposits{slow: read | write}.script), "owner", "unused"),
-		sweepTrial("Every call of every member fails for over half a minute.", "Does a member keep trying, and often enough?",
-			longOutage, "all", "outage"),
+		sweepTrial("Every call of every member fails for over half a minute.", longOutage, "all", "outage"),
 	}
 }
 
@@ -109,7 +103,7 @@ func answerFromAnEarlierTerm(w *world) {
 
 // survey returns a trial that plays s without a fault, and stores the member's calls.
 func (s situation) survey(calls *[]call) *trial {
-	return sweepTrial(s.story, "Which member could know the balance at that moment, and how?", func(w *world) {
+	return sweepTrial(s.story, func(w *world) {
 		t := new(trap)
 		s.play(w, t)
 		*calls = t.calls()
@@ -130,7 +124,7 @@ func (s situation) trials(calls []call) (trials []*trial) {
 		}
 		targets++
 		for _, f := range s.faults {
-			if needsEffect := f == brokenAnswer || f == strayRequest; !needsEffect || c.kind&write != 0 {
+			if !f.writesOnly || c.kind&write != 0 {
 				trials = append(trials, s.trial(c.shape, skip, f))
 			}
 		}
@@ -143,7 +137,7 @@ func (s situation) trial(shape string, skip int, f fault) *trial {
 	if skip > 0 {
 		target, subject = shape+strconv.Itoa(skip+1), strings.Replace(subject, "Its", "Its second", 1)
 	}
-	return sweepTrial(s.story+" "+fmt.Sprintf(f.story, subject), f.question, func(w *world) {
+	return sweepTrial(s.story+" "+fmt.Sprintf(f.story, subject), func(w *world) {
 		t := &trap{fault: f, kind: all, shape: shape, skip: skip}
 		if m := s.play(w, t); t.taken.Load() {
 			w.verify(m.name, t)
@@ -192,7 +186,7 @@ func (w *world) verify(name string, t *trap) {
 	}
 	w.read()
 	w.deposit(w.newDeposit())
-	if t != nil && t.fault == lostRequest {
+	if t != nil && t.releasedLast {
 		w.release(t)
 	}
 	w.restart(1)

@@ -11,20 +11,16 @@ import (
 
 // clientTrials returns the part of the sweep that uses everything that the contract allows the client. The longest trial comes first.
 func clientTrials() []*trial {
-	const abandoned = "If the client has given up, does the member still finish a deposit, or else forget all of it?"
 	return []*trial{
-		sweepTrial("The client repeats a deposit after a quiet minute.", "What expires while the members get no requests?",
-			lateRepeat, "client", "late-repeat"),
-		sweepTrial("The client sends 100 deposits, ten at a time, and repeats them before and after a restart.",
-			"Does anything depend on the number, the order or the amounts of the deposits, or on how often a write is refused?",
-			hundred, "client", "hundred"),
+		sweepTrial("The client repeats a deposit after a quiet minute.", lateRepeat, "client", "late-repeat"),
+		sweepTrial("The client sends 100 deposits, ten at a time, and repeats them before and after a restart.", hundred, "client", "hundred"),
 		sweepTrial("The client reads the empty wallet, and later sends overlapping deposits to every member.",
-			"Can any path acknowledge a deposit while a copy without it is still in use?", readsFirst, "client", "reads-first"),
-		sweepTrial("The client gives up on a deposit while its write is on its way, and repeats it.", abandoned,
+			readsFirst, "client", "reads-first"),
+		sweepTrial("The client gives up on a deposit while its write is on its way, and repeats it.",
 			giveUp(fault{}, true), "client", "gives-up-early"),
-		sweepTrial("The client gives up on a deposit while the answer to its write is on its way, and repeats it.", abandoned,
+		sweepTrial("The client gives up on a deposit while the answer to its write is on its way, and repeats it.",
 			giveUp(fault{response: true}, true), "client", "gives-up"),
-		sweepTrial("The client gives up on a deposit just after its write, and repeats it.", abandoned,
+		sweepTrial("The client gives up on a deposit just after its write, and repeats it.",
 			giveUp(fault{response: true}, false), "client", "gives-up-late"),
 	}
 }

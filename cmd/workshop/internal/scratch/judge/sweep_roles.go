@@ -57,52 +57,34 @@ func reachAll(w *world) []*member {
 
 // A mishap is a fault of whole members.
 type mishap struct {
-	name, story, question string // the story has a verb for the role's subject
-	strike                func(w *world, members []*member)
+	name, story string // the story has a verb for the role's subject
+	strike      func(w *world, members []*member)
 }
 
 var plainMishaps = []mishap{
-	{
-		"ended", "Consul ends the sessions of %s.",
-		"What does a member keep from a session that has ended: its lock, its wait, its wallet?",
-		func(w *world, members []*member) {
-			for _, m := range members {
-				w.endSessions(m)
-			}
-		},
-	},
-	{
-		"restart", "The lab kills and restarts %s.",
-		"What does a member that starts assume about the previous owner, and about the wallet?",
-		func(w *world, members []*member) {
-			w.kill(members...)
-			for range members {
-				w.start(nil)
-			}
-		},
-	},
-	{"cut-off", "The lab cuts off %s.", "What does a member conclude from silence, and what does it still trust afterward?", cutOff(all)},
+	{"ended", "Consul ends the sessions of %s.", func(w *world, members []*member) {
+		for _, m := range members {
+			w.endSessions(m)
+		}
+	}},
+	{"restart", "The lab kills and restarts %s.", func(w *world, members []*member) {
+		w.kill(members...)
+		for range members {
+			w.start(nil)
+		}
+	}},
+	{"cut-off", "The lab cuts off %s.", cutOff(all)},
 }
 
 var allMishaps = slices.Concat(plainMishaps, []mishap{
-	{
-		"no-heartbeats", "Only loads and saves reach Consul from %s.",
-		"The old owner can still load and save. Until when may it, and does the next owner load and fence only after that?",
-		cutOff(ownership),
-	},
-	{"no-reads", "No reads reach Consul from %s.", "What does a member do when it can write, but not read?", cutOff(read | watch)},
-	{"no-writes", "No writes reach Consul from %s.", "What does a member do when it can read, but not write?", cutOff(write)},
-	{
-		"failing", "For a while, every call fails for %s.", "What does a member do when a call fails again and again, and afterward?",
-		failCalls,
-	},
-	{
-		"failing-ended", "The sessions end, and every call fails at once, for %s.", "Does an error from Consul count as good news?",
-		func(w *world, members []*member) {
-			failCalls(w, members)
-			cutOff(all)(w, members)
-		},
-	},
+	{"no-heartbeats", "Only loads and saves reach Consul from %s.", cutOff(ownership)},
+	{"no-reads", "No reads reach Consul from %s.", cutOff(read | watch)},
+	{"no-writes", "No writes reach Consul from %s.", cutOff(write)},
+	{"failing", "For a while, every call fails for %s.", failCalls},
+	{"failing-ended", "The sessions end, and every call fails at once, for %s.", func(w *world, members []*member) {
+		failCalls(w, members)
+		cutOff(all)(w, members)
+	}},
 })
 
 func failCalls(w *world, members []*member) {

@@ -16,34 +16,23 @@ type fault struct {
 	hangUp   bool // also break the member's connection
 	late     bool // it arrives while it still matters, which for a member that waits is just before its timeout at the latest
 
-	name, story, question string // for the sweep; the story has a verb for the call
+	// These are for the sweep.
+	name, story  string // the story has a verb for the call
+	writesOnly   bool   // for any other call, it is the same as another fault
+	releasedLast bool   // the call continues only after the members have recovered
 }
 
 // The faults that the contract allows for one call. The member learns of a loss from silence or from a broken connection.
 var (
-	lostRequest = fault{
-		name: "lost-request", hangUp: true, story: "%s fails, and reaches Consul only at the very end.",
-		question: "What does the member do when this call fails, and what if Consul still gets it much later?",
-	}
-	lostAnswer = fault{
-		name: "lost-answer", response: true, story: "%s reaches Consul, but the answer is lost.",
-		question: "Does this call time out, and what does the member then know about the state in Consul?",
-	}
+	lostRequest  = fault{name: "lost-request", hangUp: true, releasedLast: true, story: "%s fails, and reaches Consul only at the very end."}
+	lostAnswer   = fault{name: "lost-answer", response: true, story: "%s reaches Consul, but the answer is lost."}
+	lateRequest  = fault{name: "late-request", late: true, story: "%s reaches Consul late."}
+	lateAnswer   = fault{name: "late-answer", response: true, late: true, story: "%s gets its answer late."}
 	brokenAnswer = fault{
-		name: "broken-answer", response: true, hangUp: true, story: "%s reaches Consul, but the connection then breaks.",
-		question: "After this call has failed, what does the member know about the state in Consul?",
-	}
-	lateRequest = fault{
-		name: "late-request", late: true, story: "%s reaches Consul late.",
-		question: "What has changed since the member sent this call, and does a wait count from before Consul got it?",
-	}
-	lateAnswer = fault{
-		name: "late-answer", response: true, late: true, story: "%s gets its answer late.",
-		question: "What has changed since Consul answered this call, and does the member treat that answer as new?",
+		name: "broken-answer", response: true, hangUp: true, writesOnly: true, story: "%s reaches Consul, but the connection then breaks.",
 	}
 	strayRequest = fault{
-		name: "stray-request", hangUp: true, late: true, story: "%s fails, but reaches Consul a little later.",
-		question: "A call that has failed can still take effect. What stops this one, or makes the members notice it?",
+		name: "stray-request", hangUp: true, late: true, writesOnly: true, story: "%s fails, but reaches Consul a little later.",
 	}
 )
 

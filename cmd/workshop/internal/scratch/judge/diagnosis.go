@@ -1,0 +1,102 @@
+package main
+
+import (
+	"fmt"
+	"time"
+)
+
+// A diagnosis is what the record shows about a wrong balance. A field is "" if the record doesn't support one.
+type diagnosis struct{ facts, question string }
+
+// between returns the time from one entry to another.
+func (p past) between(from, to int) time.Duration { return p[to].At - p[from].At }
+
+func (p past) seconds(from, to int) string {
+	return fmt.Sprintf("%.1f s", p.between(from, to).Seconds())
+}
+
+func (p past) is(i int, effects ...effect) bool { return i >= 0 && did(effects...)(p[i]) }
+
+// lacksLock reports whether t began with an attempt that had failed.
+func (v evidence) lacksLock(t tenure) bool {
+	return t.served >= 0 && v.is(t.attempt, lockRefused, lockUnknown)
+}
+
+func (v evidence) whyDoubled() diagnosis {
+	if v.overlap < 0 {
+		return diagnosis{}
+	}
+	return diagnosis{
+		fmt.Sprintf("Two attempts of that deposit were in progress on %s at once.", v.acker.name),
+		"What does the second attempt find, if the first has not been saved yet?",
+	}
+}
+
+func (v evidence) whyLost() diagnosis {
+	d := diagnosis{facts: v.whyDoubled().facts}
+	switch name := v.acker.name; {
+	case v.is(v.save, refused):
+		d.question = fmt.Sprintf("Consul refused the write, but %s acknowledged the deposit. What must it do when a CAS returns false?", name)
+	case v.is(v.save, unknown):
+		d.question = fmt.Sprintf("The write had not succeeded when %s acknowledged the deposit. How did it know that it was saved?", name)
+	case v.ack >= 0 && v.lastBefore(v.ack, "", did(changed)) < 0:
+		d.question = "Is a deposit in Consul before any request can get a 200 for it?"
+	}
+	return d
+}
+
+func (v evidence) whyStale() diagnosis {
+	stale, acker := v.failing, v.acker
+	for _, t := range []tenure{stale, acker} {
+		if v.lacksLock(t) {
+			outcome := map[effect]string{lockRefused: "was refused", lockUnknown: "got no answer"}[v.past[t.attempt].effect]
+			return diagnosis{
+				fmt.Sprintf("%s began to serve, although its last attempt at the lock %s.", t.name, outcome),
+				"Which result of that call shows that a member has the lock?",
+			}
+		}
+	}
+	bothLocked := v.is(stale.attempt, locked) && v.is(acker.attempt, locked)
+	switch {
+	case v.ack < 0:
+		return diagnosis{}
+	case stale.name == acker.name:
+		return diagnosis{question: "Does every deposit reach memory, even a retry, and can a failed or late load replace it?"}
+	case bothLocked && stale.attempt < acker.attempt:
+		return diagnosis{facts: fmt.Sprintf("%s served %s after it got the lock, while %s was still answering.",
+			acker.name, v.seconds(acker.attempt, acker.served), stale.name)}
+	case bothLocked && v.load < stale.attempt:
+		return diagnosis{stale.name + " has not loaded the wallet since it got the lock.", "When does a new owner load the wallet?"}
+	case v.load < 0 || v.save < v.load:
+		return diagnosis{}
+	case bothLocked:
+		return v.whyMissedAtTakeover()
+	}
+	return diagnosis{facts: fmt.Sprintf("%s last loaded the wallet %s before that reply. %s acknowledged the deposit %s after its write.",
+		stale.name, v.seconds(v.load, v.reply), acker.name, v.seconds(v.save, v.ack))}
+}
+
+// whyMissedAtTakeover explains why the old owner could save a deposit after the new one had loaded the wallet.
+func (v evidence) whyMissedAtTakeover() diagnosis {
+	next, old := v.failing, v.acker.name
+	loads := fmt.Sprintf("%s loaded the wallet %s after it got the lock", next.name, v.seconds(next.attempt, v.load))
+	waitedAfterLoad := v.save < next.served && v.between(v.load, next.served) > max(v.between(next.attempt, v.load), time.Second)
+	switch {
+	case v.change > v.load && v.is(v.change, refused, unknown):
+		return diagnosis{loads + ", and served although its write had not succeeded.", "What does a member know after a write has failed?"}
+	case waitedAfterLoad:
+		return diagnosis{
+			fmt.Sprintf("%s, and served that copy %s later. %s wrote in between.", loads, v.seconds(v.load, next.served), old),
+			"What can the old owner still do while the new one waits?",
+		}
+	case v.change < next.attempt:
+		return diagnosis{loads + ", and served without a write.", "What makes Consul refuse a write that the old owner has already sent?"}
+	case v.is(v.change, unchanged):
+		return diagnosis{loads + ". Its write changed nothing.", "What must differ, so that Consul refuses the old owner's write?"}
+	case v.basis > v.change:
+		return diagnosis{
+			fmt.Sprintf("%s, and wrote it. %s then loaded it again, and saved.", loads, old), "What stops an old owner that loads again?",
+		}
+	}
+	return diagnosis{facts: loads + "."}
+}

@@ -1,0 +1,131 @@
+package main
+
+import (
+	"slices"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
+	"github.com/protocluster/workshop/internal/trace"
+)
+
+// A past is the entries of a record. Its searches return an index, or -1. They cover one lane, or all if that is "".
+type past []entry
+
+func (p past) lastBefore(end int, lane string, matches func(entry) bool) int {
+	for i, e := range slices.Backward(p[:max(end, 0)]) {
+		if (lane == "" || e.Lane == lane) && matches(e) {
+			return i
+		}
+	}
+	return -1
+}
+
+func (p past) firstBetween(start, end int, lane string, matches func(entry) bool) int {
+	for i := start + 1; i < end; i++ {
+		if p[i].Lane == lane && matches(p[i]) {
+			return i
+		}
+	}
+	return -1
+}
+
+func did(effects ...effect) func(entry) bool {
+	return func(e entry) bool { return slices.Contains(effects, e.effect) }
+}
+
+// A tenure is how a member came to serve. It has the indexes of entries, or -1 for the steps that the member didn't take.
+type tenure struct {
+	name                string
+	attempt             int // at the lock: the one that won it, or a later one that failed before the member began to serve
+	load, write, served int // the first of each after that attempt
+}
+
+// tenure returns the latest tenure of the named member before end.
+func (p past) tenure(name string, end int) tenure {
+	start := p.lastBefore(end, name, func(e entry) bool { return e.Text == started })
+	held := p.lastBefore(end, name, did(locked))
+	rivals := p.lastBefore(held, "", func(e entry) bool { return e.effect == locked && e.Lane != name })
+	t := tenure{name: name, attempt: p.firstBetween(max(start, rivals), held+1, name, did(locked))} // some members renew by locking again
+
+	resumed := p.firstBetween(max(start, p.lastBefore(end, name, entry.isRefusal)), end, name, entry.isService)
+	if resumed < 0 {
+		resumed = end
+	}
+	if failed := p.lastBefore(resumed, name, did(lockRefused, lockUnknown)); failed > max(start, held) {
+		t.attempt = failed
+	}
+	first := func(matches func(entry) bool) int { return p.firstBetween(max(start, t.attempt), end, name, matches) }
+	t.load, t.write, t.served = first(did(loaded)), first(entry.isWrite), first(entry.isService)
+	return t
+}
+
+// evidence has the indexes of the entries that explain a failure best, or -1 for those that don't exist.
+type evidence struct {
+	past
+
+	failing, acker tenure // of the member that failed, and of the one that sent ack; they may be the same
+
+	reply   int // the failing member's last
+	load    int // its last read before that
+	change  int // its last write before that
+	ack     int // the first 200 for the miscounted deposit
+	save    int // the last write before that, by the member that sent it
+	basis   int // that member's last read before save
+	overlap int // when that member got a second attempt of the deposit during the first, before ack
+}
+
+func findEvidence(p past, f *failure) evidence {
+	name, end := f.member.name, len(p)
+	v := evidence{past: p, reply: p.lastBefore(end, name, func(e entry) bool { return e.To == clientLane }), save: -1}
+	if f.about != balance {
+		end = v.reply + 1
+	}
+	v.failing, v.load, v.change = p.tenure(name, end), p.lastBefore(end, name, did(loaded)), p.lastBefore(end, name, entry.isWrite)
+	v.acker, v.ack = v.failing, slices.IndexFunc(p, func(e entry) bool { return f.about != balance && e.acks == f.about })
+	if v.ack >= 0 {
+		end = v.ack + 1
+		v.acker, v.save = p.tenure(p[v.ack].Lane, end), p.lastBefore(end, p[v.ack].Lane, entry.isWrite)
+	}
+	v.basis = p.lastBefore(v.save, v.acker.name, did(loaded))
+	v.overlap = p.lastBefore(end, clientLane, func(e entry) bool { return f.about != balance && e.repeats == f.about && e.To == v.acker.name })
+	return v
+}
+
+// highlight returns the entries, with the importance of each, and with the attempts at the lock among the trace's key steps.
+func (v evidence) highlight() past {
+	p := slices.Clone(v.past)
+	mark := func(importance scratch.Importance, indexes ...int) {
+		for _, i := range indexes {
+			if i >= 0 {
+				p[i].importance, p[i].Routine = max(p[i].importance, importance), false
+			}
+		}
+	}
+	impaired := map[string]bool{}
+	for i, e := range p {
+		involved := e.Lane == v.failing.name || e.Lane == v.acker.name || e.Lane == clientLane
+		if endsFault := e.Kind == trace.Recover && impaired[e.Lane]; e.trapped || involved && (e.isFault() || endsFault) {
+			mark(scratch.Cause, i)
+		} else if e.isFault() || endsFault {
+			mark(scratch.Context, i)
+		}
+		impaired[e.Lane] = impaired[e.Lane] || e.isFault()
+	}
+	for _, t := range []tenure{v.failing, v.acker} {
+		mark(scratch.Cause, t.attempt)
+		mark(scratch.Context, t.load, t.write, t.served)
+		if isLatest := t.attempt >= 0 && t.attempt == max(v.failing.attempt, v.acker.attempt); isLatest || v.lacksLock(t) {
+			mark(scratch.Cause, t.load, t.write, t.served)
+		}
+		if t.attempt >= 0 {
+			p[t.attempt].Key = "Attempt at the lock"
+		}
+		if t.served >= 0 {
+			p[t.served].line = v.past[t.served].line + " (begins to serve)"
+		}
+	}
+	last := func(matches func(entry) bool) int { return p.lastBefore(len(p), v.failing.name, matches) }
+	mark(scratch.Context, last(did(renewed, locked)), last(func(e entry) bool { return e.Lost }), v.load, v.change, v.basis)
+	mark(scratch.Cause, last(func(e entry) bool { return e.Failed }), v.save, v.overlap)
+	mark(scratch.Proof, v.reply, v.ack)
+	return p
+}
