@@ -133,6 +133,8 @@ func TestHandler_OffersTrackUntilItIsBegun(t *testing.T) {
 	const offered, next = "Optional, now or later: <a " + link, `rel="next" ` + link
 	check(t, get(t, clone, lesson+"index.html").Body.String(), offered, next)
 	put(t, clone, ".workshop/progress.json", `{"exercises": {"1.2": {"passed": "x"}}}`)
+	check(t, get(t, clone, lesson+"index.html").Body.String(), offered, next) // the track would lead back to this lesson
+	put(t, clone, ".workshop/progress.json", `{"exercises": {"1.1": {"passed": "x"}, "1.2": {"passed": "x"}}}`)
 	check(t, get(t, clone, lesson+"index.html").Body.String(), next, offered)
 }
 
