@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 )
@@ -45,14 +46,15 @@ func (v evidence) whyLost() diagnosis {
 	return d
 }
 
-func (v evidence) whyStale() diagnosis {
+// whyStale asks aboutLease, unless that is "", if two owners have served at once.
+func (v evidence) whyStale(aboutLease string) diagnosis {
 	stale, acker := v.failing, v.acker
 	for _, t := range []tenure{stale, acker} {
 		if v.lacksLock(t) {
 			outcome := map[effect]string{lockRefused: "was refused", lockUnknown: "got no answer"}[v.past[t.attempt].effect]
 			return diagnosis{
 				fmt.Sprintf("%s began to serve, although its last attempt at the lock %s.", t.name, outcome),
-				"Which result of that call shows that a member has the lock?",
+				"Which answer shows that a member's current session has the lock?",
 			}
 		}
 	}
@@ -63,8 +65,11 @@ func (v evidence) whyStale() diagnosis {
 	case stale.name == acker.name:
 		return diagnosis{question: "Does every deposit reach memory, even a retry, and can a failed or late load replace it?"}
 	case bothLocked && stale.attempt < acker.attempt:
-		return diagnosis{facts: fmt.Sprintf("%s served %s after it got the lock, while %s was still answering.",
-			acker.name, v.seconds(acker.attempt, acker.served), stale.name)}
+		wait := v.seconds(acker.attempt, acker.served)
+		return diagnosis{
+			fmt.Sprintf("%s served %s after it got the lock, while %s was still answering.", acker.name, wait, stale.name),
+			cmp.Or(aboutLease, "When does the old owner stop, and does the new one wait that long?"),
+		}
 	case bothLocked && v.load < stale.attempt:
 		return diagnosis{stale.name + " has not loaded the wallet since it got the lock.", "When does a new owner load the wallet?"}
 	case v.load < 0 || v.save < v.load:

@@ -36,7 +36,7 @@ func evidenceOf(steps string) (evidence, *failure) {
 }
 
 func TestDiagnosis_StatesOnlyWhatTheRecordShows(t *testing.T) {
-	stale, lost, doubled := evidence.whyStale, evidence.whyLost, evidence.whyDoubled
+	stale, lost, doubled := func(v evidence) diagnosis { return v.whyStale("") }, evidence.whyLost, evidence.whyDoubled
 	const takeover = "n1 locks, n1 serves, n2 locks, "
 	for _, row := range []struct {
 		why                    func(evidence) diagnosis
@@ -55,8 +55,8 @@ func TestDiagnosis_StatesOnlyWhatTheRecordShows(t *testing.T) {
 		{stale, "n2 loads, n1 writes, n1 acks, n2 serves", "n2 last loaded the wallet 1.5 s before", ""},
 		{stale, "n1 locks, n1 acks, n2 is-denied, n2 serves", "n2 began to serve, although its last attempt at the lock was refused", "has the lock"},
 		{stale, takeover + "n1 refuses, n1 asks-in-vain, n2 serves, n1 acks, n2 serves", "n1 began to serve, although", "has the lock"},
-		{stale, "n2 locks, n2 serves, n1 locks, n2 is-denied, n1 acks, n2 serves", "n1 served 1.0 s after it got the lock, while n2", ""},
-		{stale, "n2 locks, n2 serves, n1 locks, n1 locks, n1 locks, n1 acks, n2 serves", "n1 served 1.5 s after", ""},
+		{stale, "n2 locks, n2 serves, n1 locks, n2 is-denied, n1 acks, n2 serves", "n1 served 1.0 s after it got the lock, while n2", "wait that long"},
+		{stale, "n2 locks, n2 serves, n1 locks, n1 locks, n1 locks, n1 acks, n2 serves", "n1 served 1.5 s after", "wait that long"},
 		{stale, "n2 is-denied, n2 restarts, n1 acks, n2 serves", "", ""},
 		{stale, "n2 loads, " + takeover + "n1 writes, n1 acks, n2 serves", "not loaded the wallet since it got the lock", "When does"},
 		{stale, takeover + "n2 loads, n1 writes, n1 acks, n2 renews, n2 serves", "served that copy 2.0 s later", "while the new one waits"},
