@@ -83,3 +83,9 @@ func TestTimeline_KeepsTheCauseAndTheEndOfAFault(t *testing.T) {
 	assert.Regexp(t, `(?s)n1 is-cut-off.*n2 locks.*n1 asks-in-vain.*n1 recovers.*n1 loads.*n1 writes.*n1 acks.*n2 serves$`, steps(8))
 	assert.Regexp(t, `(?s)n2 locks.*n2 loads.*n2 writes.*n2 serves \(begins to serve\)`, steps(timelineLines))
 }
+
+func TestEvidence_FindsTheWrongReplyAmongLaterOnes(t *testing.T) {
+	found, f := evidenceOf("n1 acks, n2 serves, n2 serves")
+	found.past[1].Text, f.reply = "$1 for a read", "$1 for a read"
+	assert.Equal(t, 1, findEvidence(found.past, f).reply)
+}

@@ -64,7 +64,7 @@ type evidence struct {
 
 	failing, acker tenure // of the member that failed, and of the one that sent ack; they may be the same
 
-	reply   int // the failing member's last
+	reply   int // the wrong one, or else the failing member's last
 	load    int // its last read before that
 	change  int // its last write before that
 	ack     int // the first 200 for the miscounted deposit
@@ -75,7 +75,8 @@ type evidence struct {
 
 func findEvidence(p past, f *failure) evidence {
 	name, end := f.member.name, len(p)
-	v := evidence{past: p, reply: p.lastBefore(end, name, func(e entry) bool { return e.To == clientLane }), save: -1}
+	isReply := func(e entry) bool { return e.To == clientLane && (f.reply == "" || e.Text == f.reply) }
+	v := evidence{past: p, reply: p.lastBefore(end, name, isReply), save: -1}
 	if f.about != balance {
 		end = v.reply + 1
 	}

@@ -63,8 +63,8 @@ func (m *member) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		x.awaitConnection(ctx)
 	} else if x.trap.response {
 		held := x.entry(e.Text)
-		if x.kind&write != 0 && !x.saves() { // a lock changes hands when Consul answers, and not when the answer arrives
-			held.effect, e.effect = e.effect, 0
+		if e.effect == locked { // a lock changes hands when Consul answers, and not when the answer arrives
+			held.effect, e.effect = locked, 0
 		}
 		x.hold(ctx, held)
 	}
