@@ -42,6 +42,7 @@ var situations = []situation{
 	waiting,
 	takingOver,
 	{"race", "The owner is killed, and two members compete for the wallet.", delays, reachRace, compete},
+	{"race-ended", "Two members compete for the wallet, and the session of one ends.", []fault{lateAnswer}, reachRace, competeAnew},
 	{"start", "The first member starts, and may be replaced.", allFaults, reachStart, replace},
 	{"start-over", "The owner's session ends, and it starts over.", allFaults, reachStartOver, compete},
 }
@@ -235,6 +236,12 @@ func replace(w *world, m *member, t *trap) {
 func compete(w *world, _ *member, t *trap) {
 	w.press(w.measured().span())
 	w.release(t)
+}
+
+// competeAnew is like compete, but first ends the session under which m has made the call.
+func competeAnew(w *world, m *member, t *trap) {
+	w.endSessions(m)
+	compete(w, m, t)
 }
 
 // lastDeposits is a takeover during which the old owner gets the latest deposits that it can still acknowledge. They are sent just before
