@@ -37,7 +37,7 @@ func (v evidence) whyLost() diagnosis {
 	d := diagnosis{facts: v.whyDoubled().facts}
 	switch name := v.acker.name; {
 	case v.is(v.save, refused):
-		d.question = fmt.Sprintf("Consul refused the write, but %s acknowledged the deposit. What must it do when a CAS returns false?", name)
+		d.question = fmt.Sprintf("Consul refused the write, but %s acknowledged the deposit. What if a CAS returns false?", name)
 	case v.is(v.save, unknown):
 		d.question = fmt.Sprintf("The write had not succeeded when %s acknowledged the deposit. How did it know that it was saved?", name)
 	case v.ack >= 0 && v.lastBefore(v.ack, "", did(changed)) < 0:

@@ -19,7 +19,7 @@ func evidenceOf(steps string) (evidence, *failure) {
 		"serves": {Event: trace.Event{To: clientLane}}, "acks": {Event: trace.Event{To: clientLane}, acks: d10},
 		"refuses": {Event: trace.Event{To: clientLane}, of: "n"}, "repeats": {Event: trace.Event{To: "n2"}, repeats: d10},
 		"is-cut-off": {Event: trace.Event{Kind: trace.Fault}}, "recovers": {Event: trace.Event{Kind: trace.Recover}},
-		"restarts": {Event: trace.Event{Kind: trace.Recover, Text: started}},
+		"restarts": {Event: trace.Event{Kind: trace.Recover, Text: started}}, "expires": {Event: trace.Event{Kind: trace.Fault, Text: sessionEnds}},
 	}
 	var p past
 	for step := range strings.SplitSeq(steps, ", ") {
@@ -57,6 +57,7 @@ func TestDiagnosis_StatesOnlyWhatTheRecordShows(t *testing.T) {
 		{stale, takeover + "n1 refuses, n1 asks-in-vain, n2 serves, n1 acks, n2 serves", "n1 began to serve, although", "has the lock"},
 		{stale, "n2 locks, n2 serves, n1 locks, n2 is-denied, n1 acks, n2 serves", "n1 served 1.0 s after it got the lock, while n2", "wait that long"},
 		{stale, "n2 locks, n2 serves, n1 locks, n1 locks, n1 locks, n1 acks, n2 serves", "n1 served 1.5 s after", "wait that long"},
+		{stale, "n2 locks, n2 serves, n1 locks, n1 expires, n1 locks, n1 acks, n2 serves", "n1 served 0.5 s after", "wait that long"},
 		{stale, "n2 is-denied, n2 restarts, n1 acks, n2 serves", "", ""},
 		{stale, "n2 loads, " + takeover + "n1 writes, n1 acks, n2 serves", "not loaded the wallet since it got the lock", "When does"},
 		{stale, takeover + "n2 loads, n1 writes, n1 acks, n2 renews, n2 serves", "served that copy 2.0 s later", "while the new one waits"},

@@ -2,6 +2,7 @@ package main
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/internal/trace"
@@ -43,8 +44,10 @@ type tenure struct {
 func (p past) tenure(name string, end int) tenure {
 	start := p.lastBefore(end, name, func(e entry) bool { return e.Text == started })
 	held := p.lastBefore(end, name, did(locked))
-	rivals := p.lastBefore(held, "", func(e entry) bool { return e.effect == locked && e.Lane != name })
-	t := tenure{name: name, attempt: p.firstBetween(max(start, rivals), held+1, name, did(locked))} // some members renew by locking again
+	lost := p.lastBefore(held, "", func(e entry) bool {
+		return e.Lane != name && e.effect == locked || e.Lane == name && e.Kind == trace.Fault && strings.HasSuffix(e.Text, sessionEnds)
+	})
+	t := tenure{name: name, attempt: p.firstBetween(max(start, lost), held+1, name, did(locked))} // some members renew by locking again
 
 	resumed := p.firstBetween(max(start, p.lastBefore(end, name, entry.isRefusal)), end, name, entry.isService)
 	if resumed < 0 {
@@ -87,7 +90,8 @@ func findEvidence(p past, f *failure) evidence {
 		v.acker, v.save = p.tenure(p[v.ack].Lane, end), p.lastBefore(end, p[v.ack].Lane, entry.isWrite)
 	}
 	v.basis = p.lastBefore(v.save, v.acker.name, did(loaded))
-	v.overlap = p.lastBefore(end, clientLane, func(e entry) bool { return f.about != balance && e.repeats == f.about && e.To == v.acker.name })
+	overlaps := func(e entry) bool { return f.about != balance && e.repeats == f.about && e.To == v.acker.name }
+	v.overlap = p.lastBefore(end, clientLane, overlaps)
 	return v
 }
 
@@ -125,7 +129,10 @@ func (v evidence) highlight() past {
 		}
 	}
 	last := func(matches func(entry) bool) int { return p.lastBefore(len(p), v.failing.name, matches) }
-	mark(scratch.Context, last(did(renewed, locked)), last(func(e entry) bool { return e.Lost }), v.load, v.change, v.basis)
+	if v.failing.attempt < v.acker.attempt { // its lease counts from here
+		mark(scratch.Cause, p.lastBefore(v.acker.attempt, v.failing.name, did(renewed, locked)))
+	}
+	mark(scratch.Context, last(func(e entry) bool { return e.Lost }), v.load, v.change, v.basis)
 	mark(scratch.Cause, last(func(e entry) bool { return e.Failed }), v.save, v.overlap)
 	mark(scratch.Proof, v.reply, v.ack)
 	return p

@@ -77,7 +77,8 @@ func historyTrials() []*trial {
 	const again = "A member takes over for the second time"
 	return []*trial{
 		sweepTrial(again+", and the client reads from the old owner.", after(swapped, prompt), "second-term", "wait"),
-		sweepTrial(again+", during the old owner's last deposits.", after(swapped, lastDeposits{slow: write}.script), "second-term", "fence"),
+		sweepTrial(again+", during the old owner's last deposits.",
+			after(swapped, lastDeposits{slow: write}.script), "second-term", "fence"),
 		sweepTrial(again+", and only then gets an answer from its first term.", answerFromAnEarlierTerm, "second-term", "late-answer"),
 		sweepTrial("An owner gets its very first requests while it is being replaced.",
 			after(unused, lastDeposits{slow: read | write}.script), "owner", "unused"),

@@ -13,7 +13,8 @@ import (
 func clientTrials() []*trial {
 	return []*trial{
 		sweepTrial("The client repeats a deposit after a quiet minute.", lateRepeat, "client", "late-repeat"),
-		sweepTrial("The client sends 100 deposits, ten at a time, and repeats them before and after a restart.", hundred, "client", "hundred"),
+		sweepTrial("The client sends 100 deposits, ten at a time, and repeats them before and after a restart.",
+			hundred, "client", "hundred"),
 		sweepTrial("The client reads the empty wallet, and later sends overlapping deposits to every member.",
 			readsFirst, "client", "reads-first"),
 		sweepTrial("The client gives up on a deposit while its write is on its way, and repeats it.",

@@ -24,10 +24,12 @@ type fault struct {
 
 // The faults that the contract allows for one call. The member learns of a loss from silence or from a broken connection.
 var (
-	lostRequest  = fault{name: "lost-request", hangUp: true, releasedLast: true, story: "%s fails, and reaches Consul only at the very end."}
-	lostAnswer   = fault{name: "lost-answer", response: true, story: "%s reaches Consul, but the answer is lost."}
-	lateRequest  = fault{name: "late-request", late: true, story: "%s reaches Consul late."}
-	lateAnswer   = fault{name: "late-answer", response: true, late: true, story: "%s gets its answer late."}
+	lostAnswer  = fault{name: "lost-answer", response: true, story: "%s reaches Consul, but the answer is lost."}
+	lateRequest = fault{name: "late-request", late: true, story: "%s reaches Consul late."}
+	lateAnswer  = fault{name: "late-answer", response: true, late: true, story: "%s gets its answer late."}
+	lostRequest = fault{
+		name: "lost-request", hangUp: true, releasedLast: true, story: "%s fails, and reaches Consul only at the very end.",
+	}
 	brokenAnswer = fault{
 		name: "broken-answer", response: true, hangUp: true, writesOnly: true, story: "%s reaches Consul, but the connection then breaks.",
 	}
