@@ -43,7 +43,8 @@ func verify(ctx context.Context, a *app, args []string) error {
 	}
 	red := false
 	for _, one := range p.All() {
-		if some && !*chosen[one.Name] || !some && one.Slow {
+		hasNothingToRun := len(p.Exercises) == 0 && one.Name != "texts" // a lab judges all that were selected
+		if some && !*chosen[one.Name] || !some && one.Slow || hasNothingToRun {
 			continue
 		}
 		ok, err := runCheck(ctx, a.term, one)
