@@ -42,7 +42,7 @@ var situations = []situation{
 	waiting,
 	takingOver,
 	{"race", "The owner is killed, and two members compete for the wallet.", delays, reachRace, compete},
-	{"race-ended", "Two members compete for the wallet, and the session of one ends.", []fault{lateAnswer}, reachRace, competeAnew},
+	{"race-ended", "Two members compete for the wallet, and the session of one ends.", []fault{lateAnswer}, reachLead, competeAnew},
 	{"start", "The first member starts, and may be replaced.", allFaults, reachStart, replace},
 	{"start-over", "The owner's session ends, and it starts over.", allFaults, reachStartOver, compete},
 }
@@ -111,6 +111,19 @@ func reachRace(w *world, t *trap) *member {
 		w.disarm(m)
 	}
 	return cmp.Or(t.victim.Load(), w.running()[0])
+}
+
+// reachLead is like reachRace, but one member is certain to win, because the other can't write yet.
+func reachLead(w *world, t *trap) *member {
+	span := w.measured().span()
+	old := w.begin()
+	rival, m := w.others(old)[0], w.others(old)[1]
+	w.isolate(rival, write)
+	w.handOver(old, t)
+	w.kill(old)
+	w.prompt(m, span, t.caught.Load)
+	w.disarm(m)
+	return m
 }
 
 func reachStart(w *world, t *trap) *member {
@@ -238,9 +251,10 @@ func compete(w *world, _ *member, t *trap) {
 	w.release(t)
 }
 
-// competeAnew is like compete, but first ends the session under which m has made the call.
+// competeAnew is like compete, but first ends the session under which m has made the call, and lets the other member write.
 func competeAnew(w *world, m *member, t *trap) {
 	w.endSessions(m)
+	w.reconnect(without(w.running(), m)[0])
 	compete(w, m, t)
 }
 
