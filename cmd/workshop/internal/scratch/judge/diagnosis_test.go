@@ -61,6 +61,7 @@ func TestDiagnosis_StatesOnlyWhatTheRecordShows(t *testing.T) {
 		{stale, "n2 is-denied, n2 restarts, n1 acks, n2 serves", "", ""},
 		{stale, "n2 loads, " + takeover + "n1 writes, n1 acks, n2 serves", "not loaded the wallet since it got the lock", "When does"},
 		{stale, takeover + "n2 loads, n1 writes, n1 acks, n2 renews, n2 serves", "served that copy 2.0 s later", "while the new one waits"},
+		{stale, takeover + "n2 loads, n1 writes, n1 acks, n2 loads, n2 serves", "served that copy 2.0 s later", "while the new one waits"},
 		{stale, takeover + "n2 loads, n2 serves, n1 writes, n1 acks, n2 serves", "served without a write", "already sent"},
 		{stale, takeover + "n2 loads, n2 rewrites, n2 serves, n1 writes, n1 acks, n2 serves", "changed nothing", "must differ"},
 		{stale, takeover + "n2 loads, n1 writes, n2 conflicts, n1 acks, n2 serves", "its write had not succeeded", "has failed"},

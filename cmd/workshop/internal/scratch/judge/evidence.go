@@ -68,8 +68,8 @@ type evidence struct {
 	failing, acker tenure // of the member that failed, and of the one that sent ack; they may be the same
 
 	reply   int // the wrong one, or else the failing member's last
-	load    int // its last read before that
-	change  int // its last write before that
+	load    int // the read on which that is based
+	change  int // its last write before that reply
 	ack     int // the first 200 for the miscounted deposit
 	save    int // the last write before that, by the member that sent it
 	basis   int // that member's last read before save
@@ -88,6 +88,9 @@ func findEvidence(p past, f *failure) evidence {
 	if v.ack >= 0 {
 		end = v.ack + 1
 		v.acker, v.save = p.tenure(p[v.ack].Lane, end), p.lastBefore(end, p[v.ack].Lane, entry.isWrite)
+	}
+	if t := v.failing; t.attempt >= 0 && t.served == v.reply && 0 <= t.load && t.load < v.save {
+		v.load = t.load // a later one can't be the source of its first reply, which lacks the deposit
 	}
 	v.basis = p.lastBefore(v.save, v.acker.name, did(loaded))
 	overlaps := func(e entry) bool { return f.about != balance && e.repeats == f.about && e.To == v.acker.name }
