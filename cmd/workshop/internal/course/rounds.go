@@ -19,7 +19,7 @@ func (e *Exercise) Rounds() ([]Edit, error) {
 	for i, m := range patchBlock.FindAllStringSubmatch(page, -1) {
 		file, ok := strings.CutPrefix(m[1], fmt.Sprintf("round-%d/", i+1))
 		if !ok {
-			return nil, fmt.Errorf("%s has the patch %s, want round-%d/FILE; give each round one patch, in order", e.RoundsPage(), m[1], i+1)
+			return nil, fmt.Errorf("%s has the patch %s, want round-%d/FILE; give each round one, in order", e.RoundsPage(), m[1], i+1)
 		}
 		edits = append(edits, Edit{File: file, Patch: m[2]})
 	}
