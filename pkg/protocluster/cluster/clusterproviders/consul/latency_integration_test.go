@@ -12,32 +12,24 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul/consultest"
 )
 
-// TestLive_Latency logs the latency of the calls that make up a view change, for views of
+// BenchmarkViewChange reports the latency of the calls that make up a view change, for views of
 // 3 and 1,000 members.
-func TestLive_Latency(t *testing.T) {
-	for _, mode := range []string{"in memory", "on disk"} {
-		var config consultest.Config
-		if mode == "on disk" {
-			config.Dir = t.TempDir()
-		}
-		agent := consultest.Start(t, config)
+func BenchmarkViewChange(b *testing.B) {
+	for mode, config := range map[string]consultest.Config{"memory": {}, "disk": {Dir: b.TempDir()}} {
+		agent := consultest.Start(b, config)
 		for _, members := range []int{3, 1000} {
-			latency(t, agent, mode, members)
+			b.Run(fmt.Sprintf("%s/members=%d", mode, members), func(b *testing.B) { benchmarkViewChange(b, agent, members) })
 		}
 	}
 }
 
-func latency(t *testing.T, agent *consultest.Agent, mode string, members int) {
-	t.Helper()
-	rounds := 200
-	if members > 100 {
-		rounds = 50
-	}
-	writer, watcher := goLive(t, agent), goLive(t, agent)
+func benchmarkViewChange(b *testing.B, agent *consultest.Agent, members int) {
+	b.Helper()
+	writer, watcher := goLive(b, agent), goLive(b, agent)
 	var writes, reads, watches []time.Duration
 	data := strings.Repeat("x", 200*members)
 	version := writer.read().Version
-	for i := range rounds {
+	for b.Loop() {
 		since := watcher.read()
 		noticed, errs := make(chan time.Time, 1), make(chan error, 1)
 		go func() {
@@ -46,19 +38,21 @@ func latency(t *testing.T, agent *consultest.Agent, mode string, members int) {
 		}()
 		<-time.After(15 * time.Millisecond) // let the watch start
 		begin := time.Now()
-		version = writer.write(fmt.Sprint(i, data), version)
+		version = writer.write(fmt.Sprint(version, data), version)
 		done := time.Now()
 		if err := <-errs; err != nil {
-			t.Fatal(err)
+			b.Fatal(err)
 		}
 		writes, watches = append(writes, done.Sub(begin)), append(watches, (<-noticed).Sub(begin))
 		begin = time.Now()
 		writer.read()
 		reads = append(reads, time.Since(begin))
 	}
-	for name, all := range map[string][]time.Duration{"write": writes, "consistent read": reads, "write to end of wait": watches} {
+	b.ReportMetric(0, "ns/op") // it would be mostly the wait for the watch to start
+	for name, all := range map[string][]time.Duration{"write": writes, "read": reads, "watch": watches} {
 		slices.Sort(all)
-		at := func(share int) time.Duration { return all[(len(all)-1)*share/100].Round(10 * time.Microsecond) }
-		t.Logf("%s, %4d members, %-20s p50 %v, p90 %v, p99 %v", mode, members, name, at(50), at(90), at(99))
+		for _, share := range []int{50, 90, 99} {
+			b.ReportMetric(all[(len(all)-1)*share/100].Seconds()*1000, fmt.Sprintf("%s-p%d-ms", name, share))
+		}
 	}
 }
