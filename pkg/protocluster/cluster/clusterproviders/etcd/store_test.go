@@ -2,7 +2,9 @@ package etcd_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"net/http"
 	"testing"
 	"time"
 
@@ -11,6 +13,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/etcd"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/storetest"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/viewstore"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -152,4 +155,15 @@ func TestStore_TooLarge(t *testing.T) {
 			assert.ErrorContains(t, err, "--max-request-bytes", limit)
 		}
 	})
+}
+
+func TestStore_TooLargeForAProxy(t *testing.T) {
+	for status, tooLarge := range map[int]bool{http.StatusRequestEntityTooLarge: true, http.StatusInternalServerError: false} {
+		inBubble(t, func(t *testing.T, b *fixture) {
+			storetest.ServeProxyError(t, b.network.Host("proxy"), ":80", status)
+			_, err := b.store.Write(b.within(time.Second), []byte("view"), 1)
+			require.Error(t, err)
+			assert.Equal(t, tooLarge, errors.Is(err, viewstore.ErrTooLarge), "status %d: %v", status, err)
+		}, etcd.WithEndpoints("proxy:80"))
+	}
 }

@@ -2,6 +2,7 @@ package kubernetes_test
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/storetest"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/viewstore"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/kubernetes"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -195,4 +197,15 @@ func TestStore_TooLarge(t *testing.T) {
 		require.ErrorIs(t, err, viewstore.ErrTooLarge)
 		assert.ErrorContains(t, err, "1 MiB")
 	})
+}
+
+func TestStore_TooLargeForAProxy(t *testing.T) {
+	for status, tooLarge := range map[int]bool{http.StatusRequestEntityTooLarge: true, http.StatusInternalServerError: false} {
+		inBubble(t, func(t *testing.T, b *fixture) {
+			storetest.ServeProxyError(t, b.network.Host("proxy"), ":80", status)
+			_, err := b.store.Write(b.within(time.Second), []byte("view"), 1)
+			require.Error(t, err)
+			assert.Equal(t, tooLarge, errors.Is(err, viewstore.ErrTooLarge), "status %d: %v", status, err)
+		}, kubernetes.WithConfig(kubernetes.Config{Server: "http://proxy"}))
+	}
 }
