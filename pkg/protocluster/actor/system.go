@@ -40,8 +40,10 @@ type System struct {
 	serial     atomic.Uint64 // counter for generated names
 	attachment atomic.Pointer[attachment]
 
-	missing       names.Fallbacks[Envelope]
-	cancellations cancellations
+	missing names.Fallbacks[Envelope]
+
+	onRemoteTerminated atomic.Pointer[func(who *PID)] // see internals.OnRemoteTerminated
+	cancellations      cancellations
 
 	mu           sync.Mutex
 	stopping     bool
