@@ -265,3 +265,23 @@ func TestGroup_StartsAnotherBatchOnlyBesideSlowOrDistantOnes(t *testing.T) {
 		})
 	}
 }
+
+func TestGroup_GapGrowsWithTheBatch(t *testing.T) {
+	for took, want := range map[time.Duration]time.Duration{10 * time.Millisecond: time.Millisecond, time.Second: 20 * time.Millisecond} {
+		synctest.Test(t, func(t *testing.T) {
+			g := group.Group[int, int, int]{MaxBatch: 1, Parallel: 1, Timeout: time.Minute, Gap: time.Millisecond,
+				Run: func(context.Context, []*group.Call[int, int, int]) error { <-time.After(took); return nil }}
+			defer g.Close()
+			began := time.Now()
+			var calls sync.WaitGroup
+			for key := range 2 {
+				calls.Go(func() {
+					_, err := g.Do(t.Context(), key, 0)
+					assert.NoError(t, err)
+				})
+			}
+			calls.Wait()
+			assert.Equal(t, want, time.Since(began)-2*took)
+		})
+	}
+}
