@@ -67,7 +67,8 @@ func TestOnStop_IsRetriedWhileThereIsTime(t *testing.T) {
 				assert.GreaterOrEqual(t, saved, row.minSaved)
 				assert.LessOrEqual(t, saved, row.maxSaved)
 				assert.Equal(t, accounts-saved, p.logged.Load(), "warnings about lost saves")
-			}, testkit.WithKinds(kind), testkit.WithLookup(partition.New()), testkit.WithClusterLogger(slog.New(slog.NewTextHandler(p, nil))))
+			}, testkit.WithKinds(kind), testkit.WithLookup(partition.New()),
+				testkit.WithClusterLogger(slog.New(slog.NewTextHandler(p, nil))))
 		})
 	}
 }

@@ -4,6 +4,7 @@
 //
 // The package's goroutines all belong to [Config.Tasks]. They ask previous owners to
 // release identities, send barriers and staying lists, and reconcile with returning members.
+// The exceptions are a client's requests for a view (clientview.go), which [Sealed.Keep] waits for.
 //
 // Read the files in this order:
 //

@@ -57,16 +57,20 @@ func (r *request) pacing() storecall.Pacing {
 	return p
 }
 
-// pacingOf describes the save of a batch. One unattended step is enough, because a failure would lose it.
-func pacingOf(entries []*entry) (p storecall.Pacing) {
-	replies := false
+// pacingOf returns the context and the pacing for the save of a batch. One unattended step is enough to pace it, because a failure
+// would lose that step. The context is then that step's, so that the deadline of another step's caller doesn't end the wait.
+func pacingOf(entries []*entry) (ctx actor.Context, p storecall.Pacing) {
+	ctx, replies := entries[len(entries)-1].ctx, false
 	for _, e := range entries {
 		own := e.results[0].request // any further results are outputs for other callers
-		if p.Turn == nil {
+		if own.unattended {
+			ctx = e.ctx
+		}
+		if p.Turn == nil { // only the first step can have waited for a place
 			p = own.pacing()
 		}
 		replies = replies || !own.unattended || len(e.results) > 1
 	}
 	p.Replies = replies && p.Turn != nil
-	return p
+	return ctx, p
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
@@ -65,10 +66,10 @@ func TestPacing_RetriesOnlyWhileTheStoreMakesProgress(t *testing.T) {
 					require.NoError(t, cluster.Send(t.Context(), node, id, 1))
 				}
 				if row.asking {
-					ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+					ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second) // ends before the save times out
 					defer cancel()
 					_, err := cluster.Request[string](ctx, node, id, 1)
-					assert.Equal(t, row.want > 1, err == nil, "error: %v", err)
+					require.ErrorIs(t, err, actor.ErrUnknownOutcome)
 				}
 				testkit.Advance(time.Minute)
 				var account statefixture.Account
