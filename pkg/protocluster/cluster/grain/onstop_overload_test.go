@@ -28,7 +28,7 @@ func TestOnStop_IsRetriedWhileThereIsTime(t *testing.T) {
 	const accounts, idle = 300, time.Minute // their saves take six seconds
 	leave := func(limit time.Duration) func(*testing.T, *testkit.Cluster, *plant) {
 		return func(t *testing.T, c *testkit.Cluster, _ *plant) {
-			require.NoError(t, c.Node(0).Cluster.Leave(within(t, limit)))
+			require.NoError(t, c.Node(0).Leave(within(t, limit)))
 		}
 	}
 	for _, row := range []struct {
@@ -43,7 +43,7 @@ func TestOnStop_IsRetriedWhileThereIsTime(t *testing.T) {
 			p.perSave.Store(0)
 			p.Slow(time.Hour)
 			began := time.Now()
-			require.NoError(t, c.Node(0).Cluster.Leave(within(t, 30*time.Second)))
+			require.NoError(t, c.Node(0).Leave(within(t, 30*time.Second)))
 			assert.Less(t, time.Since(began), 5*time.Second)
 			p.Slow(0)
 		}, 0, 0},
