@@ -1,3 +1,5 @@
+//go:build !quick
+
 package wallet_test
 
 import (
@@ -15,7 +17,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
-	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/internal/trace"
 )
 
@@ -50,7 +51,6 @@ var table = []row{
 const versionCheck = "return next.Version == stored.Version+1"
 
 func TestTable_FirstAndLastRowsOnTheFake(t *testing.T) {
-	quick.Skip(t, "runs the go command")
 	checkRows(t, labproc.Fake, table[0], table[len(table)-1])
 }
 

@@ -1,3 +1,5 @@
+//go:build !quick
+
 // Package accounting_test sends jobs to every sort of kind in every way, while activations are evicted, panic or stop, and while
 // members join, leave or crash. It checks that:
 //
@@ -18,7 +20,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
@@ -143,7 +144,6 @@ func (w *world) fault(j *job) string {
 }
 
 func TestEveryMessageIsAccountedFor_Slow(t *testing.T) {
-	quick.Skip(t, "sends thousands of messages")
 	turn := soak.Turn(t)
 	for e, event := range events {
 		for i, work := range []time.Duration{quickJob, slowJob} {

@@ -1,3 +1,5 @@
+//go:build !quick
+
 package accounting_test
 
 import (

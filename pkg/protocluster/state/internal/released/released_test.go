@@ -1,3 +1,5 @@
+//go:build !quick
+
 // Package released_test checks that the databases written by each release still open.
 //
 // The files in testdata are dumps of what TestWrite stored when it ran on a release. To add
@@ -26,7 +28,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/test"
@@ -251,7 +252,6 @@ func restoreSQLite(t *testing.T, path, dump string) {
 }
 
 func TestSQLite(t *testing.T) {
-	quick.Skip(t, "opens a dump of every release in real time")
 	t.Parallel()
 	eachDump(t, "*.sqlite.sql", func(t *testing.T, dump string) {
 		checkCopies(t, dump, func(t *testing.T) opener {
@@ -281,7 +281,6 @@ func TestPostgres(t *testing.T) {
 // TestWrite creates the databases for new dumps if the flags name them. Otherwise it checks
 // that this version reads its own data in the same way.
 func TestWrite(t *testing.T) {
-	quick.Skip(t, "fills a database in real time")
 	t.Parallel()
 	writeAll := func(store state.Store) {
 		t.Run("write", func(t *testing.T) {
