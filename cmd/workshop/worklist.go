@@ -15,7 +15,7 @@ type worklist struct {
 	queue []*course.Exercise // the exercises that are owed a verdict on their current code, each once
 
 	// visiting is set if only a save has led to shown, out of order. That exercise becomes the learner's place if it fails,
-	// but not if it passes at once, as a pasted answer does. Returning to an earlier exercise that has never passed is no visit.
+	// but not if it passes at once, as a pasted answer does. Returning to a skipped exercise is no visit; see hasSkipped.
 	visiting bool
 
 	// The stages of a project share their code, so a save doesn't tell which stage it is for.
@@ -90,10 +90,16 @@ func (w worklist) saved(at *position, changed []*course.Exercise) worklist {
 		return w
 	}
 	w = w.show(edited[len(edited)-1])
-	i := slices.Index(at.route, w.shown)
-	catchesUp := at.Exercises[w.shown.ID].Passed == "" && 0 <= i && i < slices.Index(at.route, at.current())
-	w.visiting = !w.shown.SharesCode() && w.shown != at.current() && !catchesUp
+	w.visiting = !w.shown.SharesCode() && w.shown != at.current() && !at.hasSkipped(w.shown)
 	return w
+}
+
+// hasSkipped reports whether e is an earlier required exercise of the current chapter that has never passed. With an agenda,
+// such an exercise is a leftover, after which the learner wants to return to the class.
+func (at *position) hasSkipped(e *course.Exercise) bool {
+	current := at.current()
+	isEarlier := e.Chapter() == current.Chapter() && slices.Index(at.all, e) < slices.Index(at.all, current)
+	return isEarlier && e.Level == course.Core && at.Exercises[e.ID].Passed == "" && at.Agenda.IsZero()
 }
 
 // savedStage returns the stage to test after a save of a project's stages. That is the one being worked on or, if it has passed,

@@ -433,6 +433,21 @@ func TestWorklist_ReturnsFromAnEarlyEdit(t *testing.T) {
 	require.Equal(t, "Adversary", work(draft{passes: 1}, kinds), "after polishing an earlier exercise")
 }
 
+func TestWorklist_ALeftoverKeepsThePlace(t *testing.T) {
+	c := newWalker(t).course
+	for leftover, agenda := range map[string][]string{"counter": nil, "members": nil, "kinds": {"4.1", "4.3", "4.4"}} {
+		exercises, err := selectExercises(c, []string{leftover, "lookup"})
+		require.NoError(t, err)
+		s := newSession(t, c, exercises[1])
+		if agenda != nil {
+			s.progress.Agenda.Name, s.progress.Agenda.IDs = "short", agenda
+		}
+		s.save(draft{passes: 1}, exercises[0])
+		s.settle()
+		require.Equal(t, "Lookup", s.position().current().Title, leftover)
+	}
+}
+
 func TestWorklist_LabKeepsTheScreenOnlyForARepair(t *testing.T) {
 	c := newWalker(t).course
 	exercises, err := selectExercises(c, []string{"lookup", "drain", "docker-lab"})
