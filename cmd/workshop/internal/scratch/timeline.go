@@ -17,7 +17,7 @@ type Importance int
 // The degrees of importance.
 const (
 	Background Importance = iota
-	Context               // how a member came to serve, or a fault of a member that isn't involved
+	Context               // how a member came to serve
 	Cause                 // a fault, or a call that bears directly on the failure
 	Proof                 // the wrong reply, or the one that it contradicts
 )

@@ -18,23 +18,15 @@ func (p past) seconds(from, to int) string {
 
 func (p past) is(i int, effects ...effect) bool { return i >= 0 && did(effects...)(p[i]) }
 
-// lacksLock reports whether t began with an attempt that had failed.
-func (v evidence) lacksLock(t tenure) bool {
-	return t.served >= 0 && v.is(t.attempt, lockRefused, lockUnknown)
-}
-
 func (v evidence) whyDoubled() diagnosis {
 	if v.overlap < 0 {
 		return diagnosis{}
 	}
-	return diagnosis{
-		fmt.Sprintf("Two attempts of that deposit were in progress on %s at once.", v.acker.name),
-		"What does the second attempt find, if the first has not been saved yet?",
-	}
+	return diagnosis{facts: fmt.Sprintf("Two attempts of that deposit were in progress on %s at once.", v.acker.name)}
 }
 
 func (v evidence) whyLost() diagnosis {
-	d := diagnosis{facts: v.whyDoubled().facts}
+	var d diagnosis
 	switch name := v.acker.name; {
 	case v.is(v.save, refused):
 		d.question = fmt.Sprintf("Consul refused the write, but %s acknowledged the deposit. What if a CAS returns false?", name)
@@ -50,7 +42,7 @@ func (v evidence) whyLost() diagnosis {
 func (v evidence) whyStale(aboutLease string) diagnosis {
 	stale, acker := v.failing, v.acker
 	for _, t := range []tenure{stale, acker} {
-		if v.lacksLock(t) {
+		if t.served >= 0 && v.is(t.attempt, lockRefused, lockUnknown) {
 			outcome := map[effect]string{lockRefused: "was refused", lockUnknown: "got no answer"}[v.past[t.attempt].effect]
 			return diagnosis{
 				fmt.Sprintf("%s began to serve, although its last attempt at the lock %s.", t.name, outcome),
@@ -60,17 +52,15 @@ func (v evidence) whyStale(aboutLease string) diagnosis {
 	}
 	bothLocked := v.is(stale.attempt, locked) && v.is(acker.attempt, locked)
 	switch {
-	case v.ack < 0:
-		return diagnosis{}
 	case stale.name == acker.name:
 		return diagnosis{question: "Does every deposit reach memory, even a retry, and can a failed or late load replace it?"}
 	case bothLocked && stale.attempt < acker.attempt:
-		wait := v.seconds(acker.attempt, acker.served)
+		wait, overlap := v.seconds(acker.attempt, acker.served), v.seconds(acker.served, v.reply)
 		return diagnosis{
-			fmt.Sprintf("%s served %s after it got the lock, while %s was still answering.", acker.name, wait, stale.name),
+			fmt.Sprintf("%s served %s after it got the lock, and %s answered %s later.", acker.name, wait, stale.name, overlap),
 			cmp.Or(aboutLease, "When does the old owner stop, and does the new one wait that long?"),
 		}
-	case bothLocked && v.load < stale.attempt:
+	case bothLocked && v.save >= 0 && v.load < stale.attempt: // without a save, the wallet's key is unknown
 		return diagnosis{stale.name + " has not loaded the wallet since it got the lock.", "When does a new owner load the wallet?"}
 	case v.load < 0 || v.save < v.load:
 		return diagnosis{}
@@ -98,10 +88,6 @@ func (v evidence) whyMissedAtTakeover() diagnosis {
 		return diagnosis{loads + ", and served without a write.", "What makes Consul refuse a write that the old owner has already sent?"}
 	case v.is(v.change, unchanged):
 		return diagnosis{loads + ". Its write changed nothing.", "What must differ, so that Consul refuses the old owner's write?"}
-	case v.basis > v.change:
-		return diagnosis{
-			fmt.Sprintf("%s, and wrote it. %s then loaded it again, and saved.", loads, old), "What stops an old owner that loads again?",
-		}
 	}
 	return diagnosis{facts: loads + "."}
 }

@@ -28,7 +28,7 @@ func evidenceOf(steps string) (evidence, *failure) {
 		if !ok {
 			panic("unknown step " + step)
 		}
-		e.Lane, e.At, e.line = lane, time.Duration(len(p))*time.Second/2, step
+		e.Lane, e.At, e.line, e.keys = lane, time.Duration(len(p))*time.Second/2, step, []string{"wallet"}
 		p = append(p, e)
 	}
 	f := &failure{member: &member{name: "n2"}, about: d10}
@@ -47,7 +47,7 @@ func TestDiagnosis_StatesOnlyWhatTheRecordShows(t *testing.T) {
 		{lost, "n1 acks, n2 serves", "", "in Consul before"},
 		{lost, "n1 conflicts, n1 writes, n1 acks, n2 serves", "", ""},
 
-		{doubled, "client repeats, n2 writes, n2 serves", "in progress on n2 at once", "second attempt"},
+		{doubled, "client repeats, n2 writes, n2 serves", "in progress on n2 at once", ""},
 		{doubled, "n2 writes, n2 acks, client repeats, n2 serves", "", ""},
 
 		{stale, "n2 acks, n2 serves", "", "reach memory"},
@@ -55,7 +55,9 @@ func TestDiagnosis_StatesOnlyWhatTheRecordShows(t *testing.T) {
 		{stale, "n2 loads, n1 writes, n1 acks, n2 serves", "n2 last loaded the wallet 1.5 s before", ""},
 		{stale, "n1 locks, n1 acks, n2 is-denied, n2 serves", "n2 began to serve, although its last attempt at the lock was refused", "has the lock"},
 		{stale, takeover + "n1 refuses, n1 asks-in-vain, n2 serves, n1 acks, n2 serves", "n1 began to serve, although", "has the lock"},
-		{stale, "n2 locks, n2 serves, n1 locks, n2 is-denied, n1 acks, n2 serves", "n1 served 1.0 s after it got the lock, while n2", "wait that long"},
+		{stale, "n2 locks, n2 serves, n1 locks, n2 is-denied, n1 acks, n2 serves", "n1 served 1.0 s after it got the lock", "wait that long"},
+		{stale, "n2 locks, n1 locks, n1 serves, n2 serves, n1 acks, n2 serves", "and n2 answered 1.5 s later", "wait that long"},
+		{stale, takeover + "n2 loads, n1 acks, n2 serves", "", ""},
 		{stale, "n2 locks, n2 serves, n1 locks, n1 locks, n1 locks, n1 acks, n2 serves", "n1 served 1.5 s after", "wait that long"},
 		{stale, "n2 locks, n2 serves, n1 locks, n1 expires, n1 locks, n1 acks, n2 serves", "n1 served 0.5 s after", "wait that long"},
 		{stale, "n2 is-denied, n2 restarts, n1 acks, n2 serves", "", ""},
@@ -65,7 +67,7 @@ func TestDiagnosis_StatesOnlyWhatTheRecordShows(t *testing.T) {
 		{stale, takeover + "n2 loads, n2 serves, n1 writes, n1 acks, n2 serves", "served without a write", "already sent"},
 		{stale, takeover + "n2 loads, n2 rewrites, n2 serves, n1 writes, n1 acks, n2 serves", "changed nothing", "must differ"},
 		{stale, takeover + "n2 loads, n1 writes, n2 conflicts, n1 acks, n2 serves", "its write had not succeeded", "has failed"},
-		{stale, takeover + "n2 loads, n2 writes, n2 serves, n1 loads, n1 writes, n1 acks, n2 serves", "n1 then loaded it again", "loads again"},
+		{stale, takeover + "n2 loads, n2 writes, n2 serves, n1 loads, n1 writes, n1 acks, n2 serves", "n2 loaded the wallet 0.5 s after", ""},
 		{stale, takeover + "n2 loads, n2 writes, n2 serves, n1 writes, n1 acks, n2 serves", "n2 loaded the wallet 0.5 s after", ""},
 	} {
 		found, _ := evidenceOf(row.steps)

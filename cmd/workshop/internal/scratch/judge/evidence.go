@@ -33,10 +33,18 @@ func did(effects ...effect) func(entry) bool {
 	return func(e entry) bool { return slices.Contains(effects, e.effect) }
 }
 
+// isLoad reports whether e has read a key that any member writes. A read of the lock or of a session is no load.
+func (p past) isLoad(e entry) bool {
+	wasRead := func(key string) bool {
+		return slices.ContainsFunc(e.keys, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
+	}
+	return e.effect == loaded && slices.ContainsFunc(p, func(w entry) bool { return w.isWrite() && slices.ContainsFunc(w.keys, wasRead) })
+}
+
 // A tenure is how a member came to serve. It has the indexes of entries, or -1 for the steps that the member didn't take.
 type tenure struct {
 	name                string
-	attempt             int // at the lock: the one that won it, or a later one that failed before the member began to serve
+	attempt             int // at the lock: the one that won it, or one that was sent later, and failed before the member began to serve
 	load, write, served int // the first of each after that attempt
 }
 
@@ -53,11 +61,14 @@ func (p past) tenure(name string, end int) tenure {
 	if resumed < 0 {
 		resumed = end
 	}
-	if failed := p.lastBefore(resumed, name, did(lockRefused, lockUnknown)); failed > max(start, held) {
+	failsLater := func(e entry) bool {
+		return did(lockRefused, lockUnknown)(e) && (held < 0 || !e.sent.Before(p[held].sent))
+	}
+	if failed := p.lastBefore(resumed, name, failsLater); failed > max(start, held) {
 		t.attempt = failed
 	}
 	first := func(matches func(entry) bool) int { return p.firstBetween(max(start, t.attempt), end, name, matches) }
-	t.load, t.write, t.served = first(did(loaded)), first(entry.isWrite), first(entry.isService)
+	t.load, t.write, t.served = first(p.isLoad), first(entry.isWrite), first(entry.isService)
 	return t
 }
 
@@ -72,7 +83,6 @@ type evidence struct {
 	change  int // its last write before that reply
 	ack     int // the first 200 for the miscounted deposit
 	save    int // the last write before that, by the member that sent it
-	basis   int // that member's last read before save
 	overlap int // when that member got a second attempt of the deposit during the first, before ack
 }
 
@@ -83,7 +93,7 @@ func findEvidence(p past, f *failure) evidence {
 	if f.about != balance {
 		end = v.reply + 1
 	}
-	v.failing, v.load, v.change = p.tenure(name, end), p.lastBefore(end, name, did(loaded)), p.lastBefore(end, name, entry.isWrite)
+	v.failing, v.load, v.change = p.tenure(name, end), p.lastBefore(end, name, p.isLoad), p.lastBefore(end, name, entry.isWrite)
 	v.acker, v.ack = v.failing, slices.IndexFunc(p, func(e entry) bool { return f.about != balance && e.acks == f.about })
 	if v.ack >= 0 {
 		end = v.ack + 1
@@ -92,13 +102,12 @@ func findEvidence(p past, f *failure) evidence {
 	if t := v.failing; t.attempt >= 0 && t.served == v.reply && 0 <= t.load && t.load < v.save {
 		v.load = t.load // a later one can't be the source of its first reply, which lacks the deposit
 	}
-	v.basis = p.lastBefore(v.save, v.acker.name, did(loaded))
 	overlaps := func(e entry) bool { return f.about != balance && e.repeats == f.about && e.To == v.acker.name }
 	v.overlap = p.lastBefore(end, clientLane, overlaps)
 	return v
 }
 
-// highlight returns the entries, with the importance of each, and with the attempts at the lock among the trace's key steps.
+// highlight returns the entries, with the importance of each.
 func (v evidence) highlight() past {
 	p := slices.Clone(v.past)
 	mark := func(importance scratch.Importance, indexes ...int) {
@@ -108,24 +117,18 @@ func (v evidence) highlight() past {
 			}
 		}
 	}
-	impaired := map[string]bool{}
 	for i, e := range p {
 		involved := e.Lane == v.failing.name || e.Lane == v.acker.name || e.Lane == clientLane
-		if endsFault := e.Kind == trace.Recover && impaired[e.Lane]; e.trapped || involved && (e.isFault() || endsFault) {
+		endsFault := e.Kind == trace.Recover && p.lastBefore(i, e.Lane, entry.isFault) >= 0
+		if e.trapped || involved && (e.isFault() || endsFault) {
 			mark(scratch.Cause, i)
-		} else if e.isFault() || endsFault {
-			mark(scratch.Context, i)
 		}
-		impaired[e.Lane] = impaired[e.Lane] || e.isFault()
 	}
 	for _, t := range []tenure{v.failing, v.acker} {
 		mark(scratch.Cause, t.attempt)
 		mark(scratch.Context, t.load, t.write, t.served)
-		if isLatest := t.attempt >= 0 && t.attempt == max(v.failing.attempt, v.acker.attempt); isLatest || v.lacksLock(t) {
+		if isLatest := t.attempt >= 0 && t.attempt == max(v.failing.attempt, v.acker.attempt); isLatest {
 			mark(scratch.Cause, t.load, t.write, t.served)
-		}
-		if t.attempt >= 0 {
-			p[t.attempt].Key = "Attempt at the lock"
 		}
 		if t.served >= 0 {
 			p[t.served].line = v.past[t.served].line + " (begins to serve)"
@@ -135,7 +138,7 @@ func (v evidence) highlight() past {
 	if v.failing.attempt < v.acker.attempt { // its lease counts from here
 		mark(scratch.Cause, p.lastBefore(v.acker.attempt, v.failing.name, did(renewed, locked)))
 	}
-	mark(scratch.Context, last(func(e entry) bool { return e.Lost }), v.load, v.change, v.basis)
+	mark(scratch.Context, last(func(e entry) bool { return e.Lost }), v.load, v.change, p.lastBefore(v.save, v.acker.name, p.isLoad))
 	mark(scratch.Cause, last(func(e entry) bool { return e.Failed }), v.save, v.overlap)
 	mark(scratch.Proof, v.reply, v.ack)
 	return p

@@ -102,6 +102,7 @@ func (x *exchange) forward(ctx context.Context, r *http.Request, body []byte) re
 func (x *exchange) entry(text string) entry {
 	name := x.member.name
 	e := entry{Event: trace.Event{Lane: name, To: consulLane, Kind: trace.Message, Text: text}, line: name + ": " + text, of: name}
+	e.keys, e.sent = x.keys, x.began
 	if x.saves() {
 		e.effect = unknown
 	} else if x.locks {
