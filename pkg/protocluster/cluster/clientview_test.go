@@ -74,3 +74,20 @@ func TestClient_IsReadyWhileItReachesTheStoreOrAMember(t *testing.T) {
 		assert.NoError(t, client.Ready(), "once the store is back")
 	})
 }
+
+func TestClient_GetsViewsOverASlowLink(t *testing.T) {
+	withClientWithoutStore(t, func(t *testing.T, c *testkit.Cluster, client *testkit.Node) {
+		var routes []testkit.Route
+		for _, member := range []string{"10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.5"} {
+			r := testkit.Route{From: "10.0.0.4", To: member}
+			routes = append(routes, r, r.Back())
+		}
+		c.Network.Shape(testkit.Link{Latency: 550 * time.Millisecond}, routes...)
+		c.Leave(1)
+		for range 40 {
+			testkit.Advance(250 * time.Millisecond)
+			require.NoError(t, client.Ready())
+		}
+		assert.Equal(t, c.Node(0).View().Epoch, client.View().Epoch)
+	})
+}
