@@ -5,6 +5,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/admission"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
@@ -33,15 +34,55 @@ func (t *throttle) pace(ctx actor.Context) (turn *admission.Turn, ok bool) {
 
 // paceTick is like pace for a tick. Other messages may overtake a tick, so it waits outside the mailbox, and the grain carries on.
 func (t *throttle) paceTick(ctx actor.Context, tick *grains.Tick) (turn *admission.Turn, ok bool) {
-	window := &t.client.Queues().Window
-	if hasWaited := tick.Turn != nil; tick.Saved && !hasWaited && window.Full() {
+	if hasWaited := tick.Turn != nil; tick.Saved && !hasWaited && t.client.Queues().Window.Full() {
 		tick.Turn = new(admission.Turn)
-		if window.Join(tick.Turn, false, func() bool { return ctx.System().Internal(bridge.Key{}).ResendTick(ctx, tick) }) {
+		if t.setAside(ctx, actor.Envelope{Message: tick}, tick.Turn) {
 			return nil, false
 		}
 	}
 	turn, tick.Turn, tick.Saved = tick.Turn, nil, false
 	return turn, true
+}
+
+// A waitingReminder is an occurrence of a reminder that has been set aside.
+type waitingReminder struct {
+	turn    admission.Turn
+	attempt *statepb.Reminder // the scheduler's latest, which is the only one that it still waits for
+}
+
+// paceReminder is like paceTick for a reminder. If the activation ends meanwhile, the scheduler's attempt times out and is repeated.
+func (t *throttle) paceReminder(ctx actor.Context, m *statepb.Reminder) (turn *admission.Turn, ok bool) {
+	w := t.reminders[m.GetId()]
+	if w == nil {
+		if !t.competes(ctx) || !t.client.Queues().Window.Full() {
+			return nil, true
+		}
+		if t.reminders == nil {
+			t.reminders = make(map[string]*waitingReminder)
+		}
+		w = new(waitingReminder)
+		t.reminders[m.GetId()] = w
+	}
+	if hasWaited := w.attempt == m; !hasWaited {
+		w.attempt = m
+		if t.setAside(ctx, ctx.Envelope(), &w.turn) {
+			return nil, false
+		}
+	}
+	delete(t.reminders, m.GetId())
+	return &w.turn, true
+}
+
+// setAside puts turn in line, and returns e to the mailbox once it has a place. It returns false if there is no need to wait.
+func (t *throttle) setAside(ctx actor.Context, e actor.Envelope, turn *admission.Turn) bool {
+	return t.client.Queues().Window.Join(turn, false, func() bool { return ctx.System().Internal(bridge.Key{}).Resend(ctx, e) })
+}
+
+// cancel gives up turn, which may be nil, because its message has nothing to save.
+func (t *throttle) cancel(turn *admission.Turn) {
+	if turn != nil {
+		t.client.Queues().Window.Cancel(turn)
+	}
 }
 
 // pacing describes a save of r.
