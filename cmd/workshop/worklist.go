@@ -15,7 +15,7 @@ type worklist struct {
 	queue []*course.Exercise // the exercises that are owed a verdict on their current code, each once
 
 	// visiting is set if only a save has led to shown, out of order. That exercise becomes the learner's place if it fails,
-	// but not if it passes at once, as a pasted answer does. Returning to a skipped exercise is no visit; see hasSkipped.
+	// but not if it passes at once, as a pasted answer does. For an exception, see wouldSkipWork.
 	visiting bool
 
 	// The stages of a project share their code, so a save doesn't tell which stage it is for.
@@ -90,16 +90,16 @@ func (w worklist) saved(at *position, changed []*course.Exercise) worklist {
 		return w
 	}
 	w = w.show(edited[len(edited)-1])
-	w.visiting = !w.shown.SharesCode() && w.shown != at.current() && !at.hasSkipped(w.shown)
+	w.visiting = !w.shown.SharesCode() && w.shown != at.current() && !at.wouldSkipWork(w.shown)
 	return w
 }
 
-// hasSkipped reports whether e is an earlier required exercise of the current chapter that has never passed. With an agenda,
-// such an exercise is a leftover, after which the learner wants to return to the class.
-func (at *position) hasSkipped(e *course.Exercise) bool {
-	current := at.current()
-	isEarlier := e.Chapter() == current.Chapter() && slices.Index(at.all, e) < slices.Index(at.all, current)
-	return isEarlier && e.Level == course.Core && at.Exercises[e.ID].Passed == "" && at.Agenda.IsZero()
+// wouldSkipWork reports whether e has never passed, and returning from it to the current exercise would skip a required one that the
+// learner has begun. With an agenda, those are leftovers, and the learner wants to return to the class.
+func (at *position) wouldSkipWork(e *course.Exercise) bool {
+	from, to := slices.Index(at.all, e), slices.Index(at.all, at.current())
+	isBegun := func(other *course.Exercise) bool { return other.Level == course.Core && at.unfinished(other) }
+	return at.Agenda.IsZero() && at.Exercises[e.ID].Passed == "" && from < to && slices.ContainsFunc(at.all[from+1:to], isBegun)
 }
 
 // savedStage returns the stage to test after a save of a project's stages. That is the one being worked on or, if it has passed,

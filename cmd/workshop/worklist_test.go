@@ -433,6 +433,34 @@ func TestWorklist_ReturnsFromAnEarlyEdit(t *testing.T) {
 	require.Equal(t, "Adversary", work(draft{passes: 1}, kinds), "after polishing an earlier exercise")
 }
 
+// For every three required exercises: the learner fails the last and perhaps the middle one, and then passes the first at once.
+func TestWorklist_SkipsNoBegunExercise(t *testing.T) {
+	c := newWalker(t).course
+	all, err := selectExercises(c, []string{"counter", "mailbox", "bank", "kinds", "placement", "adversary", "probe"})
+	require.NoError(t, err)
+	for i, first := range all {
+		for j, middle := range all[i+1:] {
+			for _, last := range all[i+j+2:] {
+				for _, begun := range [][]*course.Exercise{{last}, {middle, last}} {
+					s := newSession(t, c, first)
+					for _, e := range begun {
+						s.save(draft{}, e)
+						s.settle()
+					}
+					s.save(draft{passes: 1}, first)
+					s.settle()
+					at := s.position()
+					if len(begun) == 1 {
+						require.Equal(t, last.Title, at.current().Title, s.history)
+					} else {
+						require.LessOrEqual(t, slices.Index(at.all, at.current()), slices.Index(at.all, middle), s.history)
+					}
+				}
+			}
+		}
+	}
+}
+
 func TestWorklist_ALeftoverKeepsThePlace(t *testing.T) {
 	c := newWalker(t).course
 	for leftover, agenda := range map[string][]string{"counter": nil, "members": nil, "kinds": {"4.1", "4.3", "4.4"}} {
