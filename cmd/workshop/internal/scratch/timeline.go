@@ -19,7 +19,7 @@ const (
 	Background Importance = iota
 	Context               // how a member came to serve
 	Cause                 // a fault, or a call that bears directly on the failure
-	Proof                 // the wrong reply, the one that it contradicts, a trapped call or the end of a session
+	Proof                 // the wrong reply, the one that it contradicts, or the end of a session
 )
 
 // A Timeline has the steps that led to a failure, with their Consul calls.

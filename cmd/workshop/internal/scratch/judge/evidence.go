@@ -120,9 +120,9 @@ func (v evidence) highlight() past {
 	for i, e := range p {
 		involved := e.Lane == v.failing.name || e.Lane == v.acker.name || e.Lane == clientLane
 		endsFault := e.Kind == trace.Recover && p.lastBefore(i, e.Lane, entry.isFault) >= 0
-		if e.trapped || involved && e.isFault() && strings.HasSuffix(e.Text, sessionEnds) {
-			mark(scratch.Proof, i) // the story names these, and being early, they would be the first to go
-		} else if involved && (e.isFault() || endsFault) {
+		if involved && e.isFault() && strings.HasSuffix(e.Text, sessionEnds) {
+			mark(scratch.Proof, i) // it shows whose session ended, and being early, it would be the first to go
+		} else if e.trapped || involved && (e.isFault() || endsFault) {
 			mark(scratch.Cause, i)
 		}
 	}
