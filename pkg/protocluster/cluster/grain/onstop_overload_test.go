@@ -72,3 +72,23 @@ func TestOnStop_IsRetriedWhileThereIsTime(t *testing.T) {
 		})
 	}
 }
+
+func TestOnStop_IsRetriedDuringAMove(t *testing.T) {
+	const accounts = 300 // about half of them move, and their saves take six seconds
+	p := &plant{Store: memory.New()}
+	p.perSave.Store(int64(40 * time.Millisecond))
+	kind := bankpb.NewAccountFeesKind(func() bankpb.AccountFeesGrain { return closingAccount{} },
+		state.Durable(p, state.Type[banktest.Savings]{}))
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		p.turn = make(chan struct{}, 1)
+		for i := range accounts {
+			_, err := bankpb.NewAccountGrainClient(c.Node(0).Cluster, strconv.Itoa(i)).Balance(t.Context(), nil)
+			require.NoError(t, err)
+		}
+		c.Add()
+		testkit.Advance(30 * time.Second)
+		assert.Greater(t, p.saves.Load(), int64(110), "saves, of which 100 fit into the first four seconds")
+		assert.Zero(t, p.logged.Load(), "warnings about lost saves")
+		p.perSave.Store(0)
+	}, testkit.WithKinds(kind), testkit.WithLookup(partition.New()), testkit.WithClusterLogger(slog.New(slog.NewTextHandler(p, nil))))
+}

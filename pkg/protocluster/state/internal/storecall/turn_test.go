@@ -1,0 +1,198 @@
+package storecall_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// withClient runs f with the client of an identity, in virtual time.
+func withClient(t *testing.T, f func(t *testing.T, client *storecall.Client)) {
+	t.Helper()
+	var client storecall.Client
+	kind := cluster.NewKind("account", actor.PropsFromFunc(func(ctx actor.Context) {
+		if _, ok := ctx.Message().(*actor.Started); ok {
+			var err error
+			client, err = new(storecall.Backend).ForActor(ctx, nil)
+			assert.NoError(t, err)
+		}
+	}), state.Durable(memory.New(), state.Type[int]{}))
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		_, err := c.Node(0).Locate(t.Context(), kind.ID("ada"))
+		require.NoError(t, err)
+		testkit.Advance(time.Second)
+		f(t, &client)
+	}, testkit.WithKinds(kind), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
+}
+
+// A write is one attempt to save.
+type write = func(ctx context.Context) error
+
+// hangs returns a write that times out with err.
+func hangs(err error) write {
+	return func(ctx context.Context) error { <-ctx.Done(); return err }
+}
+
+// takes returns a write that returns err after d, whatever its timeout.
+func takes(d time.Duration, err error) write {
+	return func(context.Context) error { <-time.After(d); return err }
+}
+
+// needs returns a write that succeeds if it has d to do so.
+func needs(d time.Duration) write {
+	return func(ctx context.Context) error {
+		background.Sleep(ctx, d)
+		return ctx.Err()
+	}
+}
+
+// A host allows the last save of an activation to wait, or forbids it.
+type host bool
+
+func (h host) MayFinish(time.Duration) bool { return bool(h) }
+
+func TestWriteInTurn_WhileOtherSavesMakeProgress(t *testing.T) {
+	const round = storecall.Timeout
+	unknown, unsent := errors.New("no response"), fmt.Errorf("%w: no connection", actor.ErrNotDelivered)
+	for _, row := range []struct {
+		name     string
+		rounds   []write // the attempts that begin in each period of storecall.Timeout; the last repeats
+		stopping *host
+		want     error
+		took     time.Duration
+	}{
+		{name: "timeouts", rounds: []write{hangs(unknown), hangs(unsent), needs(0)}, took: 2 * round},
+		{name: "a long queue", rounds: []write{needs(3 * time.Second)}, took: round + 3*time.Second},
+		{name: "never sent", rounds: []write{hangs(unsent), takes(0, unsent)}, want: unsent, took: 2 * round},
+		{name: "unknown at first", rounds: []write{hangs(unknown), takes(0, unsent)}, want: unknown, took: 2 * round},
+		{name: "unknown later", rounds: []write{hangs(unsent), hangs(unknown), takes(0, unsent)}, want: unknown, took: 3 * round},
+		{name: "quick failures", rounds: []write{takes(0, unsent)}, want: unsent, took: round},
+		{name: "a slow refusal", rounds: []write{takes(2*time.Second, driver.ErrRefused)}, want: driver.ErrRefused, took: 2 * time.Second},
+		{name: "a locked row", rounds: []write{hangs(unknown)}, want: unknown, took: 21 * round},
+		{name: "a graceful stop", rounds: []write{hangs(unknown)}, stopping: new(host(true)), want: unknown, took: 3 * round},
+		{name: "any other stop", rounds: []write{hangs(unknown)}, stopping: new(host(false)), want: unknown, took: round},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			withClient(t, func(t *testing.T, client *storecall.Client) {
+				ctx, began := t.Context(), time.Now()
+				if row.stopping != nil {
+					ctx = context.WithValue(ctx, grains.ActivationKey{}, *row.stopping)
+				}
+				pacing := storecall.Pacing{Turn: new(storecall.Turn), Stopping: row.stopping != nil}
+				err := client.WriteInTurn(ctx, pacing, func(ctx context.Context) error {
+					client.Queues().Window.Served(time.Second)
+					return row.rounds[min(int(time.Since(began)/round), len(row.rounds)-1)](ctx)
+				})
+				require.ErrorIs(t, err, row.want)
+				assert.Equal(t, errors.Is(row.want, actor.ErrNotDelivered), errors.Is(err, actor.ErrNotDelivered), "matches ErrNotDelivered")
+				assert.InDelta(t, row.took.Seconds(), time.Since(began).Seconds(), 0.25)
+			})
+		})
+	}
+}
+
+// backlog starts n saves at a store that completes four a second. It returns a write to that store, and a function that waits for
+// the saves and checks that they have succeeded.
+func backlog(t *testing.T, client *storecall.Client, n int) (save write, wait func()) {
+	t.Helper()
+	disk := make(chan struct{}, 1)
+	save = func(ctx context.Context) error {
+		select {
+		case disk <- struct{}{}:
+			<-time.After(250 * time.Millisecond)
+			<-disk
+			return nil
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	var saves sync.WaitGroup
+	errs := make([]error, n)
+	for i := range n {
+		saves.Go(func() { errs[i] = client.WriteInTurn(t.Context(), storecall.Pacing{Turn: new(storecall.Turn)}, save) })
+	}
+	return save, func() {
+		saves.Wait()
+		assert.Zero(t, len(slices.DeleteFunc(errs, func(err error) bool { return err == nil })), "saves that have failed")
+	}
+}
+
+func TestWriteInTurn_WaitsAsLongAsTheLineAdvances(t *testing.T) {
+	withClient(t, func(t *testing.T, client *storecall.Client) {
+		began := time.Now()
+		_, wait := backlog(t, client, 600)
+		wait()
+		assert.Equal(t, 150*time.Second, time.Since(began).Round(time.Second))
+	})
+}
+
+func TestWriteInTurn_PassesTheLineIfSomethingWaits(t *testing.T) {
+	for _, row := range []struct {
+		name         string
+		pacing       storecall.Pacing
+		timesOut     bool // its first attempt
+		canceled     bool // after a second
+		least, limit time.Duration
+	}{
+		{name: "nothing waits", least: 30 * time.Second, limit: time.Minute},
+		{name: "a reply", pacing: storecall.Pacing{Replies: true}, limit: 3 * time.Second},
+		{name: "a reply after a timeout", pacing: storecall.Pacing{Replies: true}, timesOut: true, limit: 7 * time.Second},
+		{name: "the next activation", pacing: storecall.Pacing{Stopping: true}, limit: 3 * time.Second},
+		{name: "the actor is stopped", canceled: true, limit: 4 * time.Second},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			withClient(t, func(t *testing.T, client *storecall.Client) {
+				save, wait := backlog(t, client, 200)
+				defer wait()
+				testkit.Advance(10 * time.Second)
+				ctx, cancel := context.WithCancel(context.WithValue(t.Context(), grains.ActivationKey{}, host(true)))
+				defer cancel()
+				if row.canceled {
+					time.AfterFunc(time.Second, cancel)
+				}
+				began, pacing := time.Now(), row.pacing
+				pacing.Turn = new(storecall.Turn)
+				require.NoError(t, client.WriteInTurn(ctx, pacing, func(ctx context.Context) error {
+					if row.timesOut && time.Since(began) < storecall.Timeout {
+						return needs(time.Hour)(ctx)
+					}
+					return save(ctx)
+				}))
+				assert.WithinRange(t, time.Now(), began.Add(row.least), began.Add(row.limit))
+			})
+		})
+	}
+}
+
+// A member whose saves wait behind those of other members would otherwise see no progress.
+func TestWriteInTurn_MakesALongAttemptAfterWaiting(t *testing.T) {
+	withClient(t, func(t *testing.T, client *storecall.Client) {
+		_, wait := backlog(t, client, 200)
+		defer wait()
+		testkit.Advance(10 * time.Second)
+		attempts := 0
+		require.NoError(t, client.WriteInTurn(t.Context(), storecall.Pacing{Turn: new(storecall.Turn)}, func(ctx context.Context) error {
+			attempts++
+			return needs(3900 * time.Millisecond)(ctx)
+		}))
+		assert.Equal(t, 1, attempts)
+	})
+}
