@@ -84,6 +84,9 @@ func (l *Lifetime) stop(how uint64) {
 	}
 }
 
+// Stopped reports whether Stop or Kill has been called.
+func (l *Lifetime) Stopped() bool { return l.state.Load()&stopped != 0 }
+
 // Killed reports whether Kill has been called.
 func (l *Lifetime) Killed() bool { return l.state.Load()&killed != 0 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
@@ -149,25 +150,19 @@ func TestWriteInTurn_PassesTheLineIfSomethingWaits(t *testing.T) {
 		name         string
 		pacing       storecall.Pacing
 		timesOut     bool // its first attempt
-		canceled     bool // after a second
 		least, limit time.Duration
 	}{
 		{name: "nothing waits", least: 30 * time.Second, limit: time.Minute},
 		{name: "a reply", pacing: storecall.Pacing{Replies: true}, limit: 3 * time.Second},
 		{name: "a reply after a timeout", pacing: storecall.Pacing{Replies: true}, timesOut: true, limit: 7 * time.Second},
 		{name: "the next activation", pacing: storecall.Pacing{Stopping: true}, limit: 3 * time.Second},
-		{name: "the actor is stopped", canceled: true, limit: 4 * time.Second},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			withClient(t, func(t *testing.T, client *storecall.Client) {
 				save, wait := backlog(t, client, 200)
 				defer wait()
 				testkit.Advance(10 * time.Second)
-				ctx, cancel := context.WithCancel(context.WithValue(t.Context(), grains.ActivationKey{}, host(true)))
-				defer cancel()
-				if row.canceled {
-					time.AfterFunc(time.Second, cancel)
-				}
+				ctx := context.WithValue(t.Context(), grains.ActivationKey{}, host(true))
 				began, pacing := time.Now(), row.pacing
 				pacing.Turn = new(storecall.Turn)
 				require.NoError(t, client.WriteInTurn(ctx, pacing, func(ctx context.Context) error {
@@ -177,6 +172,41 @@ func TestWriteInTurn_PassesTheLineIfSomethingWaits(t *testing.T) {
 					return save(ctx)
 				}))
 				assert.WithinRange(t, time.Now(), began.Add(row.least), began.Add(row.limit))
+			})
+		})
+	}
+}
+
+func TestWriteInTurn_LeavesTheLineOnlyForAStop(t *testing.T) {
+	const suspendAt, stopAt = time.Second, 10*time.Second + time.Millisecond
+	for _, row := range []struct {
+		name      string
+		suspended bool
+		late      time.Duration // how long it may take to notice the stop
+	}{
+		{name: "running"},
+		{name: "suspended", suspended: true, late: time.Second},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			withClient(t, func(t *testing.T, client *storecall.Client) {
+				save, wait := backlog(t, client, 200)
+				defer wait()
+				testkit.Advance(10 * time.Second)
+				system, began, attempted := client.Node().System(), time.Now(), make(chan time.Time, 1)
+				pid := system.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+					if ctx.Message() == "save" {
+						assert.NoError(t, client.WriteInTurn(ctx, storecall.Pacing{Turn: new(storecall.Turn)}, func(ctx context.Context) error {
+							attempted <- time.Now()
+							return save(ctx)
+						}))
+					}
+				}))
+				system.Send(pid, "save")
+				if row.suspended {
+					time.AfterFunc(suspendAt, func() { system.Internal(bridge.Key{}).Suspend(pid) })
+				}
+				time.AfterFunc(stopAt, func() { system.Stop(pid) })
+				assert.WithinRange(t, <-attempted, began.Add(stopAt), began.Add(stopAt+row.late))
 			})
 		})
 	}
