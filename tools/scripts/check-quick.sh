@@ -10,6 +10,10 @@ costly=$("$go" list -tags=quick -test -deps -f '{{.ForTest}} {{.ImportPath}}' "$
 [ -n "$costly" ] || exit 0
 while read -r package builds; do
 	files=$("$go" list -tags=quick -f '{{join .TestGoFiles ", "}}' "$package")
-	echo "The in-package tests of $package make \"make test\" compile $builds packages again. Add //go:build !quick to $files."
+	imports=$("$go" list -tags=quick -test -f '{{if .ForTest}}{{join .Imports "\n"}}{{end}}' "$package" |
+		awk -v tested="$package" 'NF == 2 && $1 != tested { print "\t" $1 }')
+	echo "\"make test\" compiles $builds packages again for the in-package tests of $package, because its external tests import:"
+	echo "$imports"
+	echo "Remove those imports if the tests can do without them. Otherwise add //go:build !quick to $files, which leaves them to make test-race."
 done <<<"$costly"
 exit 1

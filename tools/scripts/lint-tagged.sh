@@ -19,7 +19,9 @@ files() {
 }
 
 changed=$({ git diff --name-only "$base" -- '*.go' && git ls-files -o --exclude-standard -- '*.go'; } | sort)
-left=$(comm -12 <(echo "$changed") <(files IgnoredGoFiles))
+plain=$(files GoFiles TestGoFiles XTestGoFiles)
+all=$(GOFLAGS="${GOFLAGS:-} -tags=$tags" files GoFiles TestGoFiles XTestGoFiles IgnoredGoFiles) # a package may have only tagged files
+left=$(comm -12 <(echo "$changed") <(echo "$all") | comm -23 - <(echo "$plain"))
 status=0
 for system in "$("$go" env GOOS)" linux windows darwin; do
 	[ -n "$left" ] || break

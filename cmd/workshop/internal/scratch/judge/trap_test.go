@@ -56,7 +56,11 @@ func TestTrap_AppliesEachFault(t *testing.T) {
 			assert.Equal(t, want.appliedWhileHeld, applied())
 			assert.Equal(t, want.releasesItself, held.due.Load() != nil)
 
-			held.released.Store(true)
+			if want.releasesItself {
+				held.due.Store(new(time.Now()))
+			} else {
+				held.released.Store(true)
+			}
 			require.True(t, await(ctx, forever, held.done.Load))
 			assert.True(t, applied(), "the call must outlive its connection")
 			assert.Equal(t, want.breaks, <-outcome != nil)
