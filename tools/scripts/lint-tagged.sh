@@ -7,15 +7,16 @@ set -euo pipefail
 linter=$1 tags=$2 go=${GO:-go}
 base=$("$(dirname "$0")/commit-of.sh" "$3")
 if ! git cat-file -e "$base" 2>/dev/null; then
-	echo "Cannot compare with $3. If this is a shallow clone, run: git fetch --unshallow" >&2
-	exit 1
+	echo "The files with build tags were not linted, because $3 is not in the history. In a shallow clone, run: git fetch --unshallow" >&2
+	[ "${CI:-}" != true ]
+	exit
 fi
 
 # files prints the Go files of this module that are in the given fields of go list, relative to its root.
 files() {
 	local field format=''
 	for field; do format+="{{range .$field}}{{\$.Dir}}/{{.}}{{\"\\n\"}}{{end}}"; done
-	"$go" list -e -find -f "$format" ./... | cut -c "$(($(pwd | wc -c) + 1))-" | sort
+	"$go" list -e -find -f "$format" ./... | cut -b "$(($(pwd | wc -c) + 1))-" | sort
 }
 
 changed=$({ git diff --name-only "$base" -- '*.go' && git ls-files -o --exclude-standard -- '*.go'; } | sort)
@@ -23,8 +24,9 @@ plain=$(files GoFiles TestGoFiles XTestGoFiles)
 all=$(GOFLAGS="${GOFLAGS:-} -tags=$tags" files GoFiles TestGoFiles XTestGoFiles IgnoredGoFiles) # a package may have only tagged files
 left=$(comm -12 <(echo "$changed") <(echo "$all") | comm -23 - <(echo "$plain"))
 status=0
-for system in "$("$go" env GOOS)" linux windows darwin; do
+for system in "$("$go" env GOOS)" linux darwin windows; do
 	[ -n "$left" ] || break
+	[ "$system" != windows ] || tags='' # the tagged tests send signals
 	built=$(GOOS=$system GOFLAGS="${GOFLAGS:-} -tags=$tags" files GoFiles TestGoFiles XTestGoFiles)
 	packages=$(comm -12 <(echo "$left") <(echo "$built") | sed 's|^|./|; s|/[^/]*$||' | sort -u)
 	left=$(comm -23 <(echo "$left") <(echo "$built"))
