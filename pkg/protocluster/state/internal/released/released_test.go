@@ -18,8 +18,10 @@ import (
 	"context"
 	"database/sql"
 	"flag"
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -167,17 +169,31 @@ func openPostgres(t *testing.T, url string) state.Store {
 	return store
 }
 
-// eachDump runs f as a subtest for each file in testdata that matches pattern.
+// eachDump runs f as a subtest for each file in testdata that matches pattern. A short test uses only the oldest release, which needs
+// every migration, and the latest.
 func eachDump(t *testing.T, pattern string, f func(t *testing.T, dump string)) {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join("testdata", pattern))
 	require.NoError(t, err)
 	require.NotEmpty(t, files)
+	if testing.Short() {
+		byVersion := func(a, b string) int { return slices.Compare(versionOf(t, a), versionOf(t, b)) }
+		files = []string{slices.MinFunc(files, byVersion), slices.MaxFunc(files, byVersion)}
+	}
 	for _, file := range files {
 		dump, err := os.ReadFile(file)
 		require.NoError(t, err)
 		t.Run(filepath.Base(file), func(t *testing.T) { f(t, string(dump)) })
 	}
+}
+
+// versionOf returns the major, minor and patch numbers of the release that wrote a dump.
+func versionOf(t *testing.T, file string) []int {
+	t.Helper()
+	v := make([]int, 3)
+	_, err := fmt.Sscanf(filepath.Base(file), "v%d.%d.%d", &v[0], &v[1], &v[2])
+	require.NoError(t, err)
+	return v
 }
 
 // checkDump verifies the data that the release behind dump was able to store.
