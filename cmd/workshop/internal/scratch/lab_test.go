@@ -138,12 +138,24 @@ func (m member) check(t *testing.T, program string, consul labproc.Source, selec
 		}
 	}
 	require.Equal(t, m.stage > 0, len(failed) > 0, describe(results))
-	if m.scenario != "" {
+	wasSkipped := func(r scratch.Result) bool { return r.Scenario.Name == m.scenario && r.Outcome == scratch.Skipped }
+	if m.scenario != "" && slices.ContainsFunc(results, wasSkipped) { // on a busy machine, another scenario can expose the mistake first
+		m.checkAlone(t, program, consul)
+	} else if m.scenario != "" {
 		require.Contains(t, failed, m.scenario, describe(results))
 	}
 	if testing.Verbose() {
 		t.Log(describe(results))
 	}
+}
+
+// checkAlone requires the scenario that m names to fail it when no other is played.
+func (m member) checkAlone(t *testing.T, program string, consul labproc.Source) {
+	t.Helper()
+	results := judged(t, scratch.Options{Program: program, Consul: consul, Scenarios: []string{m.scenario}})
+	found := results[slices.IndexFunc(results, func(r scratch.Result) bool { return r.Scenario.Name == m.scenario })]
+	require.Equal(t, scratch.Failed, found.Outcome, describe(results))
+	require.Contains(t, found.Summary, m.summary, describe(results))
 }
 
 func TestLab_OnTheFake_Slow(t *testing.T) {
