@@ -74,7 +74,7 @@ func (s *Store) createTables(ctx context.Context, create bool, first, file strin
 	}
 	if err == nil && !exist {
 		if _, err = tx.ExecContext(ctx, file); err == nil {
-			err = tx.Commit()
+			err = txError(ctx, tx.Commit())
 		}
 	}
 	if err != nil {

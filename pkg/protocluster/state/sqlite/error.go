@@ -1,6 +1,8 @@
 package sqlite
 
 import (
+	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 
@@ -52,9 +54,21 @@ func (s *Store) notApplied(err error) error {
 	return fmt.Errorf("%w: %w", actor.ErrNotDelivered, s.explain(err))
 }
 
+// txError returns the reason why a step of a transaction has failed with err. Package sql rolls a transaction
+// back once its ctx is done, and then reports only that it "has already been committed or rolled back".
+func txError(ctx context.Context, err error) error {
+	if errors.Is(err, sql.ErrTxDone) && ctx.Err() != nil {
+		return fmt.Errorf("the transaction was rolled back: %w", context.Cause(ctx))
+	}
+	return err
+}
+
 // commitError classifies the error of a commit. After an I/O error, the outcome is
 // unknown.
-func (s *Store) commitError(err error) error {
+func (s *Store) commitError(ctx context.Context, err error) error {
+	if errors.Is(err, sql.ErrTxDone) { // the commit never began
+		return s.notApplied(txError(ctx, err))
+	}
 	if code(err) == codeIO || code(err) == 0 {
 		return s.explain(err)
 	}

@@ -173,7 +173,7 @@ func (s *Store) migrate(ctx context.Context, create bool) error {
 			return fmt.Errorf("create tables: %w", err)
 		}
 	}
-	return tx.Commit()
+	return txError(ctx, tx.Commit())
 }
 
 // version returns the schema version, or 0 if there are no tables.

@@ -81,11 +81,11 @@ func (s *Store) write(ctx context.Context, batch []*group.Call[*op, op, driver.R
 		// The transaction has the lock, so no statement can block. A cancelable context would cost
 		// one goroutine per statement.
 		if c.Out, c.Err = c.In(uncancelable, transaction{tx, ready}); c.Err != nil && !errors.Is(c.Err, driver.ErrStale) {
-			return s.notApplied(c.Err)
+			return s.notApplied(txError(ctx, c.Err))
 		}
 	}
 	if err := tx.Commit(); err != nil {
-		return s.commitError(err)
+		return s.commitError(ctx, err)
 	}
 	return s.files.check() // if a file was lost in the meantime, the outcome is unknown
 }
