@@ -398,7 +398,7 @@ func (l *lab) compose(t *testing.T, args ...string) {
 	}
 	command.Args = append(append(command.Args, "--project-name", project), args...)
 	command.Dir = l.root
-	command.Env = append(os.Environ(), fmt.Sprint("LAB_PORT=", l.port),
+	command.Env = append(command.Environ(), fmt.Sprint("LAB_PORT=", l.port),
 		"CONSUL_IMAGE="+l.engine.image(t, "CONSUL_IMAGE"), "POSTGRES_IMAGE="+l.engine.image(t, "POSTGRES_IMAGE"))
 	began := time.Now()
 	out, err := command.CombinedOutput()

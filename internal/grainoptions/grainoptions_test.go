@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/reflect/protoregistry"
 	"google.golang.org/protobuf/runtime/protoimpl"
 
 	"github.com/protocluster/workshop/internal/grainoptions"
@@ -16,7 +17,8 @@ func TestMethod_WorksInAMinimalBinary(t *testing.T) {
 	}
 	method := field(1, "Ping") + field(2, ".M") + field(3, ".M") + field(4, "") // rpc Ping(M) returns (M) {}
 	file := field(1, "ping.proto") + field(4, field(1, "M")) + field(6, field(1, "Pinger")+field(2, method))
-	ping := protoimpl.DescBuilder{RawDescriptor: []byte(file)}.Build().File.Services().Get(0).Methods().Get(0)
+	builder := protoimpl.DescBuilder{RawDescriptor: []byte(file), FileRegistry: new(protoregistry.Files)} // the global one accepts a file only once
+	ping := builder.Build().File.Services().Get(0).Methods().Get(0)
 	if got := grainoptions.Method(ping); got != "Ping" {
 		t.Errorf("Method = %q, want Ping", got)
 	}

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/protocluster/workshop/internal/testenv"
 	"github.com/protocluster/workshop/slides/book"
 )
 
@@ -127,9 +128,11 @@ func TestExport_ReplacesOnlyItsOwnFiles(t *testing.T) {
 	}
 }
 
+// commit commits all files of clone. For the rest of the test, Git ignores the user's settings.
 func commit(t *testing.T, clone *os.Root) {
 	t.Helper()
-	for _, args := range []string{"init", "add .", "-c user.name=A -c user.email=a@example.com -c commit.gpgsign=false commit -m A"} {
+	t.Cleanup(testenv.IsolateGit())
+	for _, args := range []string{"init", "add .", "-c user.name=A -c user.email=a@example.com commit -m A"} {
 		git := exec.CommandContext(t.Context(), "git", strings.Fields(args)...)
 		git.Dir = clone.Name()
 		if out, err := git.CombinedOutput(); err != nil {

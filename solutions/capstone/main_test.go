@@ -23,7 +23,8 @@ func TestBoxOffice_KeepsBookingAfterKillAndHidesSteps(t *testing.T) {
 	dir := t.TempDir()
 	for _, want := range []string{`"HELD"`, "seat 7 is taken"} {
 		program := exec.CommandContext(t.Context(), os.Args[0], "-api", "127.0.0.1:0")
-		program.Dir, program.Env = dir, append(os.Environ(), "RUN_BOX_OFFICE=1")
+		program.Dir = dir
+		program.Env = append(program.Environ(), "RUN_BOX_OFFICE=1")
 		log, _ := program.StderrPipe() // fails only if the program has started
 		program.Stdout = program.Stderr
 		if err := program.Start(); err != nil {

@@ -21,7 +21,7 @@ replaced=
 for grain in $(git ls-files 'benchmarks/*_grain.pb.go'); do
 	copy=$old/${grain//\//_}.txt
 	git show "$commit:$grain" >"$copy" 2>/dev/null || cp "$grain" "$copy"
-	replaced+="${replaced:+, }\"$PWD/$grain\": \"$copy\""
+	replaced+="${replaced:+, }\"${grain#benchmarks/}\": \"$copy\"" # relative, because go -C resolves symlinks
 done
 printf '{"Replace": {%s}}\n' "$replaced" >"$old/overlay.json"
 

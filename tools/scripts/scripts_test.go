@@ -97,7 +97,7 @@ func TestTagReleases(t *testing.T) {
 		{`echo v0.3.0 1234567 >list && "$TAG" list`, "--unshallow", false},
 	} {
 		cmd := exec.CommandContext(t.Context(), "sh", "-c", step.command)
-		cmd.Dir, cmd.Env = dir, []string{"TAG=" + script, "PATH=" + os.Getenv("PATH")}
+		cmd.Dir, cmd.Env = dir, []string{"TAG=" + script, "GIT_CONFIG_NOSYSTEM=1", "PATH=" + os.Getenv("PATH")}
 		out, err := cmd.CombinedOutput()
 		require.Equal(t, step.passes, err == nil, "%s: %s", step.command, out)
 		assert.Regexp(t, step.want, string(out), step.command)

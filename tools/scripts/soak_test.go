@@ -49,7 +49,7 @@ func (c checkout) write(name, text string) {
 
 func (c checkout) run(command string, env ...string) (output string, ok bool) {
 	cmd := exec.CommandContext(c.Context(), "sh", "-c", command)
-	cmd.Dir, cmd.Env = c.dir, append(env, "PATH="+c.dir+"/fakes:"+os.Getenv("PATH"))
+	cmd.Dir, cmd.Env = c.dir, append(env, "GIT_CONFIG_NOSYSTEM=1", "PATH="+c.dir+"/fakes:"+os.Getenv("PATH"))
 	out, err := cmd.CombinedOutput()
 	return string(out), err == nil
 }

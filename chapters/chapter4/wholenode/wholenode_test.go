@@ -20,8 +20,14 @@ import (
 
 	"github.com/protocluster/workshop/internal/ports"
 	"github.com/protocluster/workshop/internal/process"
+	"github.com/protocluster/workshop/internal/testenv"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul/consultest"
 )
+
+func TestMain(m *testing.M) {
+	testenv.ForgetServers()
+	m.Run()
+}
 
 const root = "../../.."
 

@@ -26,9 +26,6 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
-// copyVariable makes the test binary run as a copy of a service.
-const copyVariable = "PROTOCLUSTER_TEST_COPY"
-
 // tokenVariable names a file from which a copy takes the database's password through WithDatabasePassword.
 const tokenVariable = "PROTOCLUSTER_TEST_TOKEN"
 
@@ -81,7 +78,8 @@ func startCopy(t *testing.T, dir string, env ...string) serviceCopy {
 	t.Helper()
 	api := unusedAddress(t)
 	cmd := exec.Command(os.Args[0], "-test.run=^TestCopy$")
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), copyVariable+"=1", "MEMBER_API="+api)
+	cmd.Dir = dir
+	cmd.Env = append(cmd.Environ(), copyVariable+"=1", "MEMBER_API="+api)
 	cmd.Env = append(cmd.Env, env...)
 	p, err := process.Start(cmd)
 	require.NoError(t, err)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"os/exec"
 	"strings"
 )
@@ -32,7 +31,7 @@ func (d *docker) pipe(ctx context.Context, in io.Reader, program string, args ..
 	command := exec.CommandContext(ctx, program, args...)
 	command.Stdin = in
 	command.Dir = d.dir
-	command.Env = append(os.Environ(), d.env...)
+	command.Env = append(command.Environ(), d.env...)
 	var out, stderr bytes.Buffer
 	command.Stdout, command.Stderr = &out, &stderr
 	err := command.Run()

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/protocluster/workshop/internal/testenv"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul/consultest"
@@ -26,7 +27,7 @@ const (
 func TestMain(m *testing.M) {
 	_ = os.Setenv("HTTP_PROXY", "http://proxy.example:3128")
 	_ = os.Setenv("NO_PROXY", "inside.example")
-	storetest.Forget("CONSUL_", "CONSUL_BIN")
+	testenv.ForgetServers()
 	os.Exit(m.Run())
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/testenv"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul/consultest"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/etcd"
@@ -25,7 +26,7 @@ const (
 // TestMain clears the etcdctl environment variables, so that tests cannot reach the
 // developer's etcd.
 func TestMain(m *testing.M) {
-	storetest.Forget("ETCDCTL_")
+	testenv.ForgetServers()
 	os.Exit(m.Run())
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/testenv"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul/consultest"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/storetest"
@@ -25,7 +26,7 @@ const (
 // TestMain clears the Kubernetes environment variables, so that tests cannot reach a real
 // cluster.
 func TestMain(m *testing.M) {
-	storetest.Forget("KUBERNETES_")
+	testenv.ForgetServers()
 	os.Exit(m.Run())
 }
 

@@ -5,8 +5,6 @@ package storetest
 import (
 	"bytes"
 	"log/slog"
-	"os"
-	"slices"
 	"strings"
 	"sync"
 
@@ -94,15 +92,5 @@ func Links(network func(node int) remote.Network) func(node int) *consultest.Lin
 			all[node] = &consultest.Link{Network: network(node)}
 		}
 		return all[node]
-	}
-}
-
-// Forget unsets the environment variables that start with prefix, except those listed in
-// but. It keeps tests from reaching the developer's own servers.
-func Forget(prefix string, but ...string) {
-	for _, entry := range os.Environ() {
-		if name, _, _ := strings.Cut(entry, "="); strings.HasPrefix(name, prefix) && !slices.Contains(but, name) {
-			_ = os.Unsetenv(name)
-		}
 	}
 }
