@@ -55,9 +55,9 @@ func (s *Store) notApplied(err error) error {
 }
 
 // txError returns the reason why a step of a transaction has failed with err. Package sql rolls a transaction
-// back once its ctx is done, and then reports only that it "has already been committed or rolled back".
+// back once its ctx is done, and then reports only that it "has already been committed or rolled back", or that a statement is closed.
 func txError(ctx context.Context, err error) error {
-	if errors.Is(err, sql.ErrTxDone) && ctx.Err() != nil {
+	if err != nil && code(err) == 0 && ctx.Err() != nil {
 		return fmt.Errorf("the transaction was rolled back: %w", context.Cause(ctx))
 	}
 	return err
