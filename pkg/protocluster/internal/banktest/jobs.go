@@ -62,6 +62,7 @@ func (j *Jobs) Run(t *testing.T, members int, f func(), opts ...cluster.KindOpti
 func (j *Jobs) RunKind(t *testing.T, members int, f func(), kind cluster.Kind) {
 	t.Helper()
 	testkit.Run(t, members, func(t *testing.T, c *testkit.Cluster) {
+		testkit.Advance(0) // until a member's background tasks have started, it suspects every call of having crashed it
 		j.T, j.Nodes = t, c
 		f()
 	}, testkit.WithKinds(kind), testkit.WithLookup(partition.New()), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))

@@ -310,6 +310,7 @@ func TestOverdue_WarnsOfACallThatHangsButNotOfASlowOne(t *testing.T) {
 				opts := append([]cluster.KindOption{state.Edition2026.Durable(j.Store, state.Type[banktest.Savings]{})}, limit...)
 				testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 					j.T, j.Nodes = t, c
+					testkit.Advance(0) // as in Jobs.RunKind
 					j.Order("1", "a")
 					testkit.Advance(after)
 				}, testkit.WithKinds(j.Kind(opts...)), testkit.WithClusterLogger(slog.New(slog.NewTextHandler(log, nil))))
