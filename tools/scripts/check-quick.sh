@@ -1,9 +1,17 @@
 #!/usr/bin/env bash
 # Usage: check-quick.sh PACKAGES
 #
-# Fails if a package's in-package tests make "make test" compile several other packages again. See internal/quick.
+# Fails if "make test" compiles an exercise, or if a package's in-package tests make it compile several other packages again.
+# See internal/quick.
 set -euo pipefail
 go=${GO:-go}
+exercises=$(printf '%s\n' exercises_test/testdata/stubs/*/* | sed "s|.*/stubs|$("$go" list -m)/chapters|")
+dependencies=$("$go" list -tags=quick -test -f '{{range .Deps}}{{$.ImportPath}} imports {{.}}{{"\n"}}{{end}}' "$@")
+if grep '^[^ ]*\.test imports ' <<<"$dependencies" | grep -wF "$exercises"; then
+	echo 'These tests fail while a learner is editing the exercise. Add //go:build !quick to their files, which leaves them to make test-race.'
+	exit 1
+fi
+
 # go list names such a build "PACKAGE [TESTED.test]".
 costly=$("$go" list -tags=quick -test -deps -f '{{.ForTest}} {{.ImportPath}}' "$@" |
 	awk 'NF == 3 && $2 != $1 && $2 != $1 "_test" { builds[$1]++ } END { for (p in builds) if (builds[p] > 1) print p, builds[p] }')

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Usage: BUILD=FLAGS repeat-changed.sh RELEASE COUNT PACKAGE...
+# Usage: BUILD=FLAGS repeat-changed.sh RELEASE PACKAGE...
 #
-# Runs the short tests of each test file that is new or has changed since RELEASE, COUNT times. It takes
+# Runs the short tests of each test file that is new or has changed since RELEASE, 25 times. It takes
 # whole files, because a changed helper or table changes the tests beside it. BUILD holds the flags for go build.
 set -euo pipefail
-export GO=${GO:-go} BUILD=${BUILD:-} COUNT=$2
+export GO=${GO:-go} BUILD=${BUILD:-}
 release=$1
-shift 2
+shift
 base=$("$(dirname "$0")/commit-of.sh" "$release")
 if ! git cat-file -e "$base" 2>/dev/null; then
 	echo "Cannot find the changed tests, because $release is not in the history. In a shallow clone, run: git fetch --unshallow" >&2
@@ -15,20 +15,21 @@ fi
 
 # repeat runs the tests that the files declare. Usage: repeat DIRECTORY FILE...
 repeat() {
-	local dir=$1 names binary=$WORK/$$.test log=$WORK/$$.log run
+	local dir=$1 names binary=$WORK/$$.test log=$WORK/$$.log
 	shift
 	names=$(sed -nE '/^func TestMain\(/d; s/^func ((Test|Example|Fuzz)[^(]*)\(.*/\1/p' "$@")
 	[ -n "$names" ] || return 0
 	# shellcheck disable=SC2086 # one argument for each flag
 	"$GO" test -c -vet=off -ldflags='-s -w' $BUILD -o "$binary" "./$dir" || return 1
 	passes() {
-		(cd "$dir" && "$binary" -test.short -test.timeout=20m -test.count="$1" -test.run="^(${names//$'\n'/|})\$") >"$log" 2>&1 && return
+		(cd "$dir" && "$binary" -test.short -test.timeout=10m -test.count=5 -test.shuffle="$1" -test.run="^(${names//$'\n'/|})\$") >"$log" 2>&1 &&
+			return
 		printf '%s\nFAIL\t%s\n' "$(<"$log")" "$dir"
 		return 1
 	}
-	passes "$COUNT" || return 1
+	for seed in {1..5}; do passes "$seed" || return 1; done # a process shuffles its tests only once
 	if names=$(grep ^Example <<<"$names"); then # the flag -count doesn't repeat examples
-		for ((run = 1; run < COUNT; run++)); do passes 1 || return 1; done
+		for seed in {6..25}; do passes "$seed" || return 1; done
 	fi
 	printf 'ok  \t%s\t%d s\n' "$dir" "$SECONDS"
 }
@@ -37,7 +38,7 @@ export -f repeat
 changed=$({ git diff --name-only "$base" -- '*_test.go' && git ls-files -o --exclude-standard -- '*_test.go'; } | sort)
 each='{{$.Dir}}/{{.}}{{"\n"}}{{end}}'
 # shellcheck disable=SC2086 # one argument for each flag
-built=$("$GO" list -e -find $BUILD -f "{{range .TestGoFiles}}$each{{range .XTestGoFiles}}$each" "$@" | cut -b "$(($(pwd | wc -c) + 1))-" | sort)
+built=$("$GO" list -find $BUILD -f "{{range .TestGoFiles}}$each{{range .XTestGoFiles}}$each" "$@" | cut -b "$(($(pwd | wc -c) + 1))-" | sort)
 files=$(comm -12 <(echo "$changed") <(echo "$built"))
 if [ -z "$files" ]; then
 	echo "No test has changed since $release."

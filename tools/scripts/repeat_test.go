@@ -45,7 +45,7 @@ func TestRepeatChanged(t *testing.T) {
 	for _, name := range []string{"Old", "Edited", "Deleted"} {
 		c.write("p/"+name+"_test.go", test(name, ""))
 	}
-	const repeat = `"$REPEAT" HEAD 3 ./...`
+	const repeat = `"$REPEAT" HEAD ./...`
 	out, ok := run("git init -q && git add . && git -c user.name=test -c user.email=test@example.com commit -qm first && " + repeat)
 	require.True(t, ok, out)
 	assert.Contains(t, out, "No test has changed")
@@ -55,7 +55,7 @@ func TestRepeatChanged(t *testing.T) {
 	c.write("p/slow_test.go", "//go:build !quick\n\n"+test("Slow", ""))
 	out, ok = run("rm p/Deleted_test.go && " + repeat + " && cat p/runs")
 	require.True(t, ok, out)
-	for name, want := range map[string]int{"TestEdited": 3, "TestNew": 3, "Example": 3, "TestOld": 0, "TestSlow": 0} {
+	for name, want := range map[string]int{"TestEdited": 25, "TestNew": 25, "Example": 25, "TestOld": 0, "TestSlow": 0} {
 		assert.Equal(t, want, strings.Count(out, name), "runs of %s", name)
 	}
 
@@ -64,7 +64,12 @@ func TestRepeatChanged(t *testing.T) {
 	assert.False(t, ok)
 	assert.Contains(t, out, "--- FAIL: TestFlaky")
 
-	out, ok = run(`"$REPEAT" 1234567 3 ./...`)
+	c.write("p/new_test.go", test("First", "runs++")+"func TestSecond(t *testing.T) { if runs == 0 { t.Fail() } }\n")
+	out, ok = run(repeat)
+	assert.False(t, ok)
+	assert.Contains(t, out, "--- FAIL: TestSecond")
+
+	out, ok = run(`"$REPEAT" 1234567 ./...`)
 	assert.False(t, ok)
 	assert.Contains(t, out, "--unshallow")
 }
