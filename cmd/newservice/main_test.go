@@ -8,7 +8,14 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/internal/testenv"
 )
+
+func TestMain(m *testing.M) {
+	testenv.ForgetServers()
+	m.Run()
+}
 
 func TestRun_RefusesAndChangesNothing(t *testing.T) {
 	t.Chdir(t.TempDir())

@@ -13,6 +13,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
+	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/internal/verdict"
 )
 
@@ -25,6 +26,7 @@ func atFromScratch(t *testing.T) *learner {
 // atCopyOfCourse returns a learner in a copy of the lessons, the stubs and the given directories.
 func atCopyOfCourse(t *testing.T, dirs ...string) *learner {
 	t.Helper()
+	quick.Skip(t, "copies the exercises, which a learner may have changed")
 	l := &learner{t: t, root: t.TempDir()}
 	for _, dir := range append(dirs, "chapters", "exercises_test/testdata/stubs") {
 		require.NoError(t, os.CopyFS(filepath.Join(l.root, dir), os.DirFS("../../"+dir)))

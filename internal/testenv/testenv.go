@@ -10,9 +10,8 @@ import (
 
 // ForgetServers unsets the variables that configure the user's own members, servers and tracing.
 func ForgetServers() {
-	forget("CONSUL_", "CONSUL_BIN")
-	for _, prefix := range []string{"ETCDCTL_", "KUBERNETES_", "MEMBER_", "OTEL_"} {
-		forget(prefix)
+	for _, prefix := range []string{"CONSUL_", "ETCDCTL_", "KUBERNETES_", "MEMBER_", "OTEL_", "PG"} {
+		forget(prefix, "CONSUL_BIN")
 	}
 }
 

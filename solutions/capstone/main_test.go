@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/protocluster/workshop/internal/testenv"
 )
 
 func TestMain(m *testing.M) {
@@ -16,6 +18,7 @@ func TestMain(m *testing.M) {
 		main()
 		return
 	}
+	testenv.ForgetServers()
 	m.Run()
 }
 

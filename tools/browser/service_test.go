@@ -14,6 +14,16 @@ import (
 	"time"
 )
 
+// TestMain keeps the services that the tests start away from the user's own database and cluster.
+func TestMain(m *testing.M) {
+	for _, entry := range os.Environ() {
+		if name, _, _ := strings.Cut(entry, "="); strings.HasPrefix(name, "MEMBER_") {
+			_ = os.Unsetenv(name)
+		}
+	}
+	m.Run()
+}
+
 // buildService builds a program that calls service.Main into a directory of its own, and returns its path.
 func buildService(t *testing.T, pkg string) string {
 	t.Helper()

@@ -17,7 +17,13 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
 	"github.com/protocluster/workshop/internal/ports"
+	"github.com/protocluster/workshop/internal/testenv"
 )
+
+func TestMain(m *testing.M) {
+	testenv.ForgetServers()
+	m.Run()
+}
 
 // fake is a lab whose PATH contains only Go and a shell script that stands in for docker.
 type fake struct {
@@ -70,8 +76,9 @@ func machine(t *testing.T, cases string) *fake {
 	t.Setenv("CONSUL_IMAGE", "")
 	t.Setenv("POSTGRES_IMAGE", "")
 	t.Setenv("POSTGRES_BIN", "/nowhere")
+	t.Setenv("FAKE_ROOT", f.root) // the script changes to it, so that the cases need not quote their paths
 	if cases != "" {
-		script := "#!/bin/sh\nPATH=/bin:/usr/bin\nROOT=" + f.root + "\necho \"$*\" >> $ROOT/calls\ncase \"$*\" in\n" + cases + defaultCases + "esac\n"
+		script := "#!/bin/sh\nPATH=/bin:/usr/bin\ncd \"$FAKE_ROOT\" || exit\nROOT=.\necho \"$*\" >> $ROOT/calls\ncase \"$*\" in\n" + cases + defaultCases + "esac\n"
 		if err := os.WriteFile(filepath.Join(f.bin, "docker"), []byte(script), 0o755); err != nil {
 			t.Fatal(err)
 		}

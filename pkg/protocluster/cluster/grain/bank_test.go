@@ -20,6 +20,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/emptypb"
 
+	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
@@ -35,7 +36,7 @@ import (
 func TestDurable_TransfersOnceUnderFaults(t *testing.T) {
 	var store state.Store
 	testkit.Explore(t, testkit.Scenario{
-		Runs:  exploredRuns(),
+		Runs:  exploredRuns(t),
 		Kinds: func(s state.Store) []cluster.Kind { store = s; return banktest.Accounts(banktest.Account{})(s) },
 		Run: func(ctx context.Context, client *cluster.Cluster) error {
 			retry := func(call func() error) error {
@@ -294,7 +295,7 @@ func TestSchedule_TakesEffectOnceUnderFaults(t *testing.T) {
 		return bankpb.AccountGrainSelf(ctx).ScheduleCredit(ctx, &bankpb.Money{Cents: 1}, time.Now().Add(time.Second), 0)
 	}
 	testkit.Explore(t, testkit.Scenario{
-		Runs: exploredRuns(),
+		Runs: exploredRuns(t),
 		Kinds: func(s state.Store) []cluster.Kind {
 			store = s
 			return banktest.Accounts(banktest.Account{Before: once})(s)
@@ -339,7 +340,9 @@ func TestSchedule_OnStartSkipsNoOccurrence(t *testing.T) {
 }
 
 // exploredRuns limits a search to a sample of every type of fault with -short.
-func exploredRuns() int {
+func exploredRuns(t *testing.T) int {
+	t.Helper()
+	quick.Skip(t, "is slow in full, and a sample prints a warning on the terminal")
 	if testing.Short() {
 		return 15
 	}

@@ -13,7 +13,14 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/internal/testenv"
 )
+
+func TestMain(m *testing.M) {
+	testenv.ForgetServers()
+	m.Run()
+}
 
 // dialSilent connects to a server that accepts a login, and then never responds.
 func dialSilent(context.Context, string, string) (net.Conn, error) {
