@@ -2,6 +2,7 @@ package sqlite
 
 import (
 	"context"
+	"errors"
 	"path/filepath"
 	"testing"
 	"testing/synctest"
@@ -39,4 +40,14 @@ func TestWrite_ReportsATimeout(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Package sql has no sentinel for a statement that the rollback has closed.
+func TestTxError_ExplainsAClosedStatement(t *testing.T) {
+	closed := errors.New("sql: statement is closed")
+	ctx, cancel := context.WithCancelCause(t.Context())
+	assert.Equal(t, closed, txError(ctx, closed))
+	cancel(context.DeadlineExceeded)
+	assert.ErrorIs(t, txError(ctx, closed), context.DeadlineExceeded)
+	assert.NoError(t, txError(ctx, nil))
 }
