@@ -6,8 +6,10 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/http"
 	"net/http/httptest"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -41,6 +43,29 @@ func TestRegistry_EachEpochHasOneView(t *testing.T) {
 	_, err = last.Heartbeat([]string{"user"})
 	require.ErrorIs(t, err, errViewLost)
 	assert.Len(t, lost, 1)
+}
+
+// After an election, Consul's old leader may answer any read that doesn't ask for consistency.
+func TestRegistry_IgnoresAnOldLeader(t *testing.T) {
+	leader, oldLeader := consultest.NewServer(), consultest.NewServer()
+	var elected atomic.Bool
+	agent := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if elected.Load() && r.Method == http.MethodGet && !r.URL.Query().Has("consistent") {
+			oldLeader.ServeHTTP(w, r)
+			return
+		}
+		leader.ServeHTTP(w, r)
+	}))
+	defer agent.Close()
+	r, err := openRegistry(agent.Listener.Addr().String(), "n1", make(chan error, 1))
+	require.NoError(t, err)
+	before, err := r.Heartbeat([]string{"user"})
+	require.NoError(t, err)
+
+	elected.Store(true)
+	after, err := r.Heartbeat([]string{"user"})
+	require.NoError(t, err)
+	assert.Equal(t, before, after)
 }
 
 func TestSend_IsNotDeliveredOnlyIfNothingArrived(t *testing.T) {
