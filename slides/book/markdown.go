@@ -106,6 +106,11 @@ func (d *document) image(n *ast.Image) {
 		return
 	}
 	n.Destination = []byte(d.page.refer(name))
+	if path.Ext(name) == ".svg" {
+		if svg, _ := d.page.site.files.text(name); strings.Contains(svg, `class="large-type"`) { // A missing figure is a broken image.
+			n.SetAttributeString("class", "large-type")
+		}
+	}
 	if parent := n.Parent(); parent.Kind() != ast.KindLink {
 		enlarge := ast.NewLink()
 		enlarge.Destination = n.Destination
@@ -122,8 +127,31 @@ func (d *document) takeHeadings() {
 		d.root.RemoveChild(d.root, h)
 	}
 	for _, h := range d.sections() {
-		d.page.Outline = append(d.page.Outline, link{d.plain(h), fragment(h)})
+		s := section{link{d.plain(h), fragment(h)}, d.roundsIn(h)}
+		d.page.Outline, d.page.Rounds = append(d.page.Outline, s), append(d.page.Rounds, s.Rounds...)
 	}
+}
+
+// roundsIn returns the third-level headings of a section, from the first that names a round to the last.
+func (d *document) roundsIn(section *ast.Heading) (rounds []link) {
+	end := 0
+	for n := section.NextSibling(); n != nil; n = n.NextSibling() {
+		h, ok := n.(*ast.Heading)
+		if !ok || h.Level > 3 {
+			continue
+		}
+		if h.Level < 3 {
+			break
+		}
+		isRound := strings.HasPrefix(d.plain(h), "Round ")
+		if isRound || len(rounds) > 0 {
+			rounds = append(rounds, link{d.plain(h), fragment(h)})
+		}
+		if isRound {
+			end = len(rounds)
+		}
+	}
+	return rounds[:end]
 }
 
 // takePager turns a last line of the form "Previous: … · Next: …" into the page's buttons.

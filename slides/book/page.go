@@ -20,7 +20,8 @@ type page struct {
 	Lesson         *lesson // nil unless it is a lesson's README
 	Source         bool    // the body is a source file
 	Body           template.HTML
-	Outline        []link // its sections
+	Outline        []section
+	Rounds         []link // the headings from its first round to its last
 	Parents        []link // the directories that contain it, unless it is Markdown
 	Files          []link
 	Previous, Next *link
@@ -30,6 +31,12 @@ type page struct {
 }
 
 type link struct{ Title, URL string }
+
+// A section is a second-level heading, with the rounds below it.
+type section struct {
+	link
+	Rounds []link
+}
 
 func (s *site) newPage(name string) *page {
 	return &page{

@@ -291,3 +291,20 @@ func must(t *testing.T, err error) {
 		t.Fatal(err)
 	}
 }
+
+func TestHandler_ListsTheRoundsOfALesson(t *testing.T) {
+	clone := newCourse(t)
+	put(t, clone, lesson+"README.md", "# Ask\n## Task\n### Rules\n### Round 1: a\n### Try it\n#### Aside\n### Round 2: b\n### Notes\n## End\n### More")
+	const rounds = `<div class="rounds"><a href="#round-1-a">Round 1: a</a><a href="#try-it">Try it</a><a href="#round-2-b">Round 2: b</a>`
+	contents, outline, _ := strings.Cut(get(t, clone, book.Address(lesson+"README.md")).Body.String(), "On this page")
+	check(t, contents, rounds+"</div>", `href="#notes">Notes`)
+	check(t, outline, `Task</a>`+rounds+`</div><a href="#end">`, "Rules")
+}
+
+func TestHandler_MarksFiguresInLargeType(t *testing.T) {
+	clone := newCourse(t)
+	put(t, clone, "large.svg", `<svg class="large-type"/>`)
+	put(t, clone, "small.svg", `<svg/>`)
+	put(t, clone, "a.md", "![a](large.svg) ![b](small.svg)")
+	check(t, get(t, clone, book.Address("a.md")).Body.String(), `alt="a" class="large-type"`, `alt="b" class`)
+}
