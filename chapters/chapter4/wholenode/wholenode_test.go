@@ -78,20 +78,28 @@ func await(t *testing.T, p *process.Process, pattern string) (match []string) {
 	return match
 }
 
+// argumentsIn returns what follows the address in the commands that start three members in a section of the lesson.
+func argumentsIn(t *testing.T, heading string) []string {
+	t.Helper()
+	_, section, _ := strings.Cut(read(t, "chapters/chapter4/19_whole/README.md"), "\n"+heading+"\n")
+	section, _, _ = strings.Cut(section, "\n#")
+	commands := regexp.MustCompile(`(?m)^go run \./chapters/chapter4/wholenode -listen \S+ (.*)`).FindAllStringSubmatch(section, -1)
+	require.Len(t, commands, 3)
+	return strings.Fields(commands[0][1])
+}
+
 // killAndRestart follows the lesson with the reference solution, on free ports. It returns how long the failover took.
 func killAndRestart(t *testing.T, consul string) time.Duration {
 	t.Helper()
 	for _, name := range []string{"whole.go", "host.go", "views.go", "env.go"} {
 		read(t, "solutions/chapter4/19_whole/"+name)
 	}
-	lesson := read(t, "chapters/chapter4/19_whole/README.md")
-	commands := regexp.MustCompile(`(?m)^go run \./chapters/chapter4/wholenode -listen \S+ (.*)`).FindAllStringSubmatch(lesson, -1)
-	require.Len(t, commands, 3)
+	args := argumentsIn(t, "## Run it for real")
 	program, members := build(t, "wholenode", "-tags=reference"), map[string]*process.Process{}
 	join := func(address string) {
-		members[address] = start(t, program, append([]string{"-consul", consul, "-listen", address}, strings.Fields(commands[0][1])...)...)
+		members[address] = start(t, program, append([]string{"-consul", consul, "-listen", address}, args...)...)
 	}
-	for _, address := range freeAddresses(t, len(commands)) {
+	for _, address := range freeAddresses(t, 3) {
 		join(address)
 	}
 	var host string
@@ -128,18 +136,22 @@ func TestMistakes_GetOneLineWithTheFix(t *testing.T) {
 	program := build(t, "wholenode", "-overlay="+stubOverlay(t))
 	fake := httptest.NewServer(consultest.NewServer())
 	defer fake.Close()
-	consul := fake.Listener.Addr().String()
+	consul, absent := fake.Listener.Addr().String(), freeAddresses(t, 1)[0]
 
 	for name, c := range map[string]struct {
 		args []string
 		want string
 	}{
-		"no Consul":     {[]string{"-consul", freeAddresses(t, 1)[0]}, "go run ./chapters/chapter4/fakeconsul"},
+		"no Consul":     {[]string{"-consul", absent}, "go run ./chapters/chapter4/fakeconsul"},
+		"the variable":  {nil, "no Consul answers at http://" + absent},
 		"port in use":   {[]string{"-consul", consul, "-listen", consul}, "a free port, as in -listen"},
 		"unsolved stub": {[]string{"-consul", consul, "123"}, "go tool workshop test whole-cluster"},
+		"bad pause":     {[]string{"-consul", consul, "-pause", "-1s"}, "as in -pause 10s"},
 		"late flag":     {[]string{"-consul", consul, "123", "-listen", "127.0.0.1:0"}, "put the flags first"},
 	} {
-		out, err := exec.CommandContext(t.Context(), program, c.args...).CombinedOutput()
+		cmd := exec.CommandContext(t.Context(), program, c.args...)
+		cmd.Env = append(os.Environ(), "CONSUL_HTTP_ADDR=http://"+absent) // -consul overrides it
+		out, err := cmd.CombinedOutput()
 		require.Error(t, err, name)
 		assert.Regexp(t, `^.*`+regexp.QuoteMeta(c.want)+`.*\n$`, string(out), name)
 	}
@@ -157,6 +169,12 @@ func stubOverlay(t *testing.T) string {
 	for _, name := range []string{"whole.go", "env.go"} {
 		replace[filepath.Join("../19_whole", name)] = filepath.Join(root, "exercises_test/testdata/stubs/chapter4/19_whole", name+".txt")
 	}
+	return overlay(t, replace)
+}
+
+// overlay returns a file for go build -overlay that replaces each key's file with its value's.
+func overlay(t *testing.T, replace map[string]string) string {
+	t.Helper()
 	text, err := json.Marshal(map[string]map[string]string{"Replace": replace})
 	require.NoError(t, err)
 	file := filepath.Join(t.TempDir(), "overlay.json")
