@@ -23,3 +23,15 @@ func TestDiff_FollowsTheStageThatFails(t *testing.T) {
 	l.reachStage(3)
 	l.run(0, "", "diff", "-yes", "from-scratch").has("stage 3", ours+"lease.go").excludes("@@")
 }
+
+func TestDiff_ShowsTheRoundToALearnerWithAnotherDesign(t *testing.T) {
+	l, e := atWholeCluster(t)
+	fixture.Write(t, l.root, e.LearnerDir()+"/whole.go", "package whole\n")
+	failRound(t, l, e, 1)
+	l.run(0, "", "diff", "-yes", "whole-cluster").has("round 1", "+func (m *Member) activate").excludes("Idle")
+
+	failRound(t, l, e, 4)
+	l.run(0, "", "diff", "-yes", "whole-cluster").
+		has("round 4", "+func (m *Member) mayHost", " func (m *Member) Call", "return \"\", ctx.Err()", "!errors.Is(err, ErrNotDelivered)").
+		excludes("func owner", "lease")
+}
