@@ -28,11 +28,13 @@ func readAgendas(file string, c *route.Course, chapters []*Deck) ([]*Deck, error
 		return nil, fmt.Errorf("slides: %w", err)
 	}
 	var decks []*Deck
-	for _, day := range route.ParseAgendas(c, string(text)) {
+	days := route.ParseAgendas(c, string(text))
+	for _, day := range days {
 		a := &agenda{name: day.Agenda, file: file, chapters: chapters}
+		way := routeOf(c, days, day.Agenda)
 		for i := range day.Rows {
 			a.add(&day.Rows[i])
-			a.checkLab(&day.Rows[i], day.Rows[i+1:])
+			a.checkLab(way, &day.Rows[i], day.Rows[i+1:])
 		}
 		decks = append(decks, a.finish(day))
 	}
@@ -40,6 +42,19 @@ func readAgendas(file string, c *route.Course, chapters []*Deck) ([]*Deck, error
 		return nil, fmt.Errorf("slides: no agendas in %s", file)
 	}
 	return decks, nil
+}
+
+// routeOf returns the route of a learner who follows the named agenda.
+func routeOf(c *route.Course, days []*route.Day, name string) *route.Route {
+	var ids []string
+	for _, day := range days {
+		for _, row := range day.Rows {
+			if day.Agenda == name && row.Exercise != nil {
+				ids = append(ids, row.Exercise.ID)
+			}
+		}
+	}
+	return route.New(c, route.Learner{Agenda: ids})
 }
 
 // An agenda is a day's deck while it is being assembled.
@@ -123,9 +138,9 @@ func (a *agenda) schedule(s Slide, from, until int) Slide {
 	return s
 }
 
-// checkLab reports an exercise that leads to a lab, unless one of the later rows gives the lab time before the next exercise.
-func (a *agenda) checkLab(row *route.Row, later []route.Row) {
-	if row.Exercise == nil || !row.Exercise.LeadsToLab() {
+// checkLab reports an exercise that way follows with a lab, unless one of the later rows gives the lab time before the next exercise.
+func (a *agenda) checkLab(way *route.Route, row *route.Row, later []route.Row) {
+	if row.Exercise == nil || !row.Exercise.LeadsToLab() || !way.LeadsTo(way.At(row.Exercise.Lab.Page)) {
 		return
 	}
 	if i := slices.IndexFunc(later, func(r route.Row) bool { return r.Lab || r.Exercise != nil }); i < 0 || !later[i].Lab {

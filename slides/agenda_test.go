@@ -76,7 +76,7 @@ func TestReadAgendas_TableSetsTheMinutes(t *testing.T) {
 
 func TestReadAgendas_Problems(t *testing.T) {
 	d := &Deck{Slides: []Slide{{Title: "A", Minutes: 3}, {Title: "Exercise 4.1: Kinds", Minutes: 20}, {Title: "B", Minutes: 4}}}
-	d.Slides = append(d.Slides, Slide{Title: "Exercise 4.16: Wallet", Minutes: 27})
+	d.Slides = append(d.Slides, Slide{Title: "Exercise 4.16: Wallet", Minutes: 27}, Slide{Title: "Exercise 4.14: Adversary", Minutes: 20})
 	const head = "### Short (30 minutes)\n\n| Start | Minutes | Activity |\n|---|---|---|\n"
 	rows := []struct{ name, text, want string }{
 		{"valid agenda", head + "| 0:00 | 3 | Slides *A* |\n| 0:03 | 20 | Exercise 4.1 |\n| 0:23 | 7 | questions |\n", ""},
@@ -97,6 +97,7 @@ func TestReadAgendas_Problems(t *testing.T) {
 		{"other slides", head + "| 0:00 | 20 | Slides from our sponsor |\n| 0:20 | 10 | Slide review |\n", ""},
 		{"lab", head + "| 0:00 | 27 | Exercise Wallet |\n| 0:27 | 3 | Lab *A* |\n", ""},
 		{"no time for the lab", head + "| 0:00 | 27 | Exercise Wallet |\n| 0:27 | 3 | Slides *A* |\n", "x.md:5: Wallet leads to a lab"},
+		{"lab that nothing repairs", head + "| 0:00 | 30 | Exercise Adversary |\n", ""},
 		{"no agenda", "# Title\n", "no agendas in x.md"},
 	}
 	c := course(t)

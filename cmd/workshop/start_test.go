@@ -8,7 +8,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/internal/quick"
 )
 
@@ -63,4 +65,15 @@ func TestStart_AllNamesWhatFailed(t *testing.T) {
 	fixture.Write(t, l.root, "tools/protogen/main.go", "not Go\n")
 	plan(t, l.root, "5 | Exercise One")
 	l.run(0, "", "start", "-all", "-agenda=short").has("Everything for the agenda short is downloaded").excludes("Failed")
+}
+
+func TestStart_OffersTheAfternoonOnlyToANewcomer(t *testing.T) {
+	const offer = "start -agenda whole-cluster"
+	l := workshop(t)
+	fixture.Write(t, l.root, agenda.Guide, "# Whole cluster\n| 0:00 | 1 | Exercise Two |\n")
+	l.run(0, "", "start").has(offer, "You are on One.")
+	l.run(0, "", "start", "-agenda=whole-cluster").has("You are on Two.").excludes(offer)
+
+	fixture.Write(t, l.root, progress.Dir+"/progress.json", `{"exercises": {}, "tested": "9.1"}`)
+	l.run(0, "", "start").excludes(offer)
 }

@@ -27,7 +27,7 @@ func (r *Route) entrance(e *Exercise) *Stop {
 // AwaitsLab reports whether e, which may be nil, has passed and leads to a lab that the learner has not run since.
 // Such a lab is the next step, but no exercise depends on it.
 func (r *Route) AwaitsLab(e *Exercise) bool {
-	return e != nil && e.Lab != nil && !r.learner.isOpen(e) && !r.learner.Passes[e.ID].RanLab
+	return e != nil && e.Lab != nil && !r.omitsLab(e) && !r.learner.isOpen(e) && !r.learner.Passes[e.ID].RanLab
 }
 
 // Current returns the exercise that was tested last, until it passes, and then [Route.Ahead].

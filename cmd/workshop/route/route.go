@@ -32,9 +32,23 @@ func New(c *Course, l Learner) *Route {
 		return s.Exercise == nil || r.Requires(s.Exercise)
 	})
 	for _, e := range agenda {
-		r.led = append(r.led, filter(r.all, func(s *Stop) bool { return s.Exercise == e })...)
+		r.led = append(r.led, filter(r.all, func(s *Stop) bool { return s.Exercise == e && (s.Kind != Lab || !r.omitsLab(e)) })...)
 	}
 	return r
+}
+
+// omitsLab reports whether e is on an agenda that leaves out the lab after it. The first run of a lab only shows
+// what the exercises before its later runs repair, so it is pointless on an agenda that has none of them.
+func (r *Route) omitsLab(e *Exercise) bool {
+	agenda := lookUp(r.course, r.learner.Agenda)
+	if !slices.Contains(agenda, e) || !e.LeadsToLab() {
+		return false
+	}
+	runs := slices.DeleteFunc(slices.Clone(e.Chapter().Exercises), func(other *Exercise) bool {
+		return other.Lab == nil || other.Lab.Command != e.Lab.Command
+	})
+	onAgenda := func(other *Exercise) bool { return slices.Contains(agenda, other) }
+	return len(runs) > 1 && runs[0] == e && !slices.ContainsFunc(runs[1:], onAgenda)
 }
 
 // lookUp returns the exercises with the given IDs, each once. It omits those that c lacks, because an instructor may have

@@ -25,7 +25,7 @@ func TestLoad_ReadsTheGuide(t *testing.T) {
 		assert.NotContains(t, a.IDs, "4.11", name)
 	}
 	_, err = agenda.Load(c, "week")
-	require.ErrorContains(t, err, "the agendas are capstone-day, from-scratch, half-day, one-day, two-days, all")
+	require.ErrorContains(t, err, "the agendas are capstone-day, from-scratch, half-day, one-day, two-days, whole-cluster, all")
 
 	foreign := agenda.Agenda{Name: "\x1b[2J", IDs: []string{"1.3", "8.1"}}
 	assert.Len(t, foreign.Exercises(c), 1)
