@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
+
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
@@ -34,4 +36,9 @@ func TestPrintTests_FoldsWhatDoesNotFit(t *testing.T) {
 			t.Errorf("with room for %d lines, got\n%swant %d lines that include case7 and end with %q", test.room, got, test.lines, test.last)
 		}
 	}
+}
+
+func TestBar_MovesWithTheFirstStep(t *testing.T) {
+	assert.Equal(t, "[....................]", bar(0, 1000))
+	assert.Equal(t, "[#...................]", bar(1, 1000))
 }

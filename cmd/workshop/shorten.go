@@ -25,7 +25,7 @@ const lateSteps = 4
 var (
 	escapeSequence = regexp.MustCompile("\x1b\\[[0-9;]*m")
 	listedLine     = regexp.MustCompile(`^  (ok|FAIL|skip|-|…)  |^    (trace|replay|hint):  |^Other exercises |` +
-		`^Step through a simulation |^  go tool workshop trace -run `)
+		`^Step through a simulation |^  (go tool workshop trace -run |(press|enter) s$)`)
 	pointerLine = regexp.MustCompile(`^    read:  |^Step through `)
 	tableHeader = regexp.MustCompile(`^ {6,}(step|time)  `)
 	valueLine   = regexp.MustCompile(`^    (got|want):`)

@@ -1,0 +1,123 @@
+package tty_test
+
+import (
+	"bufio"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"golang.org/x/sys/unix"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/tty"
+	"github.com/protocluster/workshop/internal/quick"
+)
+
+// TestMain also serves as a program that prints each key. It exits on q, and crashes on p.
+func TestMain(m *testing.M) {
+	if os.Getenv("TTY_TEST_READS") == "" {
+		os.Exit(m.Run())
+	}
+	terminal := tty.New(os.Stdin, os.Stdout)
+	tty.StopWithJob(terminal)
+	for {
+		switch key := terminal.Read(); key {
+		case "":
+			fmt.Println("idle")
+		case "q":
+			terminal.Restore()
+			return
+		case "p":
+			go panic("in another goroutine")
+		default:
+			fmt.Println("got", key)
+		}
+	}
+}
+
+// A session is a shell with job control on a pseudo-terminal.
+type session struct {
+	t      *testing.T
+	master *os.File
+	lines  *bufio.Scanner
+}
+
+// startShell runs script, in which $0 is the program of TestMain.
+func startShell(t *testing.T, script string) *session {
+	t.Helper()
+	quick.Skip(t, "needs sh and stty")
+	fd, err := unix.Open("/dev/ptmx", unix.O_RDWR|unix.O_NOCTTY|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
+	require.NoError(t, err)
+	master := os.NewFile(uintptr(fd), "master") //nolint:gosec // it is not negative
+	require.NoError(t, master.SetDeadline(time.Now().Add(time.Minute)))
+	require.NoError(t, unix.IoctlSetPointerInt(fd, unix.TIOCSPTLCK, 0))
+	number, err := unix.IoctlGetUint32(fd, unix.TIOCGPTN)
+	require.NoError(t, err)
+	device, err := os.OpenFile(fmt.Sprint("/dev/pts/", number), os.O_RDWR|unix.O_NOCTTY, 0)
+	require.NoError(t, err)
+	defer device.Close()
+
+	shell := exec.CommandContext(t.Context(), "sh", "-mc", `echo "mode $(stty -g)"; `+script, os.Args[0])
+	shell.Env = append(shell.Environ(), "TTY_TEST_READS=1")
+	shell.Stdin, shell.Stdout, shell.Stderr = device, device, device
+	shell.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
+	require.NoError(t, shell.Start())
+	t.Cleanup(func() {
+		_ = master.Close()
+		_ = shell.Wait()
+	})
+	return &session{t: t, master: master, lines: bufio.NewScanner(master)}
+}
+
+// await returns the rest of the next line that contains text.
+func (s *session) await(text string) string {
+	s.t.Helper()
+	for s.lines.Scan() {
+		if _, rest, found := strings.Cut(s.lines.Text(), text); found {
+			return rest
+		}
+	}
+	s.t.Fatalf("no line contains %q: %v", text, s.lines.Err())
+	return ""
+}
+
+func (s *session) press(key string) {
+	s.t.Helper()
+	_, err := s.master.WriteString(key)
+	require.NoError(s.t, err)
+}
+
+func TestTerminal_IsRestoredAtTheEnd(t *testing.T) {
+	for name, key := range map[string]string{"Restore": "q", "a panic": "p", "SIGQUIT": "\x1c"} {
+		t.Run(name, func(t *testing.T) {
+			s := startShell(t, `"$0"; echo "mode $(stty -g)"`)
+			before := s.await("mode ")
+			s.await("idle")
+			s.press("h")
+			assert.Equal(t, "h", s.await("got "))
+			s.press(key)
+			assert.Equal(t, before, s.await("mode "))
+		})
+	}
+}
+
+func TestStopWithJob_RestoresTheTerminalUntilTheJobIsInTheForeground(t *testing.T) {
+	// Like "go tool", the inner shell catches the signal.
+	s := startShell(t, `sh -c 'trap : TSTP; "$0"; :' "$0"; echo "mode $(stty -g)"; bg; read -r line; echo "mode $(stty -g)"; fg`)
+	before := s.await("mode ")
+	s.await("idle")
+	s.press("\x1a")
+	assert.Equal(t, before, s.await("mode "))
+	s.await("idle")
+	s.press("for the shell\n")
+	assert.Equal(t, before, s.await("mode "))
+	s.await("\x1b[?2004h")
+	s.press("h")
+	assert.Equal(t, "h", s.await("got "))
+	s.press("q")
+}

@@ -1,0 +1,64 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"regexp"
+	"strings"
+)
+
+// A shortcut is a key of watch that stands for a command that the screen suggests for its exercise.
+type shortcut struct {
+	key     string
+	label   string // a pattern for the text before the command
+	command string // a pattern for the command, without the exercise
+}
+
+var shortcuts = []shortcut{
+	{"t", "", "trace"},
+	{"s", "", `trace -run \S+`},
+	{"a", "replay:  ", `(?:replay|test) .*`},
+	{"f", "full report: ", "test"},
+	{"h", `hint:\s+`, "hint.*"},
+	{"d", "", "diff"},
+	{"p", "", "price"},
+}
+
+// withKeys replaces the commands in text with their keys, if a learner is at the terminal. It notes each command in w.screen.
+func (w *watcher) withKeys(text string) string {
+	if !w.term.typed {
+		return text
+	}
+	name := w.work.shown.Name()
+	for _, s := range shortcuts {
+		suggestion := regexp.MustCompile(`(?m)(` + s.label + `)go tool workshop (` + s.command + `) ` + regexp.QuoteMeta(name) + `$`)
+		if found := suggestion.FindStringSubmatch(text); found != nil {
+			if w.screen.offered == nil {
+				w.screen.offered = map[string][]string{}
+			}
+			w.screen.offered[s.key] = append(strings.Fields(found[2]), name)
+			text = suggestion.ReplaceAllString(text, "${1}"+w.keyVerb()+" "+s.key)
+		}
+	}
+	return text
+}
+
+// keyVerb returns what the learner does with a key.
+func (w *watcher) keyVerb() string {
+	if w.keyboard == nil {
+		return "enter"
+	}
+	return "press"
+}
+
+// runCommand runs a command line of this program. It prints any error, so that watch continues.
+func (w *watcher) runCommand(ctx context.Context, args ...string) {
+	for _, c := range commands() {
+		if c.name != args[0] {
+			continue
+		}
+		if err := c.run(ctx, w.app, args[1:]); err != nil && !errors.Is(err, errFailed) && ctx.Err() == nil {
+			w.term.println(w.term.wrap("workshop: "+err.Error(), ""))
+		}
+	}
+}

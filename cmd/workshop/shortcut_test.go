@@ -1,0 +1,43 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestShortcuts_ReplaceOnlyTheCommandsForTheExerciseOnTheScreen(t *testing.T) {
+	w := watcherAtTerminal(t)
+	for _, c := range []struct{ label, command, key string }{
+		{"Step through this failure: ", "trace one", "t"},
+		{"  ", "trace -run TestX one", "s"},
+		{"    replay:  ", "replay -run TestX 7 one", "a"},
+		{"    replay:  ", "test -race -run TestX one", "a"},
+		{"    hint:    ", "hint one", "h"},
+		{"get the next hint:\n  ", "hint -round 2 one", "h"},
+		{"Compare: ", "diff one", "d"},
+		{"get those hints:\n  ", "hint -round 3 one", ""},
+		{"Compare: ", "diff -stub one", ""},
+		{"Compare: ", "diff two", ""},
+		{"Compare: ", "diff one-more", ""},
+	} {
+		text := c.label + "go tool workshop " + c.command + "\n"
+		if c.key == "" {
+			assert.Equal(t, text, w.withKeys(text))
+			continue
+		}
+		assert.Equal(t, c.label+"press "+c.key+"\n", w.withKeys(text))
+		assert.Equal(t, strings.Fields(c.command), w.screen.offered[c.key])
+	}
+	w.term.typed = false
+	assert.Equal(t, "go tool workshop diff one", w.withKeys("go tool workshop diff one"), "a pipe gets the command")
+}
+
+func TestShortcuts_RunTheirCommandUntilTheScreenIsCleared(t *testing.T) {
+	w := watcherAtTerminal(t)
+	w.withKeys("replay:  go tool workshop replay 0 one")
+	pressKey(t, w, "a").has(`invalid seed "0"`)
+	w.takeScreen()
+	pressKey(t, w, "a").has("Unknown key")
+}
