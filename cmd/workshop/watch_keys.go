@@ -1,0 +1,145 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/room"
+)
+
+const (
+	runKey  = "r" // also stands for an empty line
+	quitKey = "q"
+
+	keysAfterPass = "n next, d diff" // they always work, but are offered only then
+	usualKeys     = "e edit, h hint, r run, l list, q quit"
+	allKeys       = "The keys are: " + keysAfterPass + ", " + usualKeys + ",\nt trace, f full report, p price."
+)
+
+// useKeyboard makes w take single keys from d, until stop is called. The quitKey calls quit at once, even during a run.
+func (w *watcher) useKeyboard(d device, quit func()) (stop func()) {
+	keys := make(chan string, 1)
+	w.keys = keys
+	w.keyboard = &keyboard{device: d, pressed: func(key string) {
+		if key == quitKey {
+			quit()
+			return
+		}
+		select {
+		case keys <- key:
+		default: // another key is waiting for the verdict
+		}
+	}}
+	w.keyboard.start()
+	return w.keyboard.stop
+}
+
+// press handles a key. Keys that only print something leave their output on the screen.
+func (w *watcher) press(ctx context.Context, key string) error {
+	if w.keyboard != nil {
+		w.term.println(key) // the terminal doesn't echo it
+	}
+	if w.screen.asking {
+		if w.screen.asking = false; !w.term.confirms(key) {
+			return nil
+		}
+		return diff(ctx, w.app, []string{"-yes", w.work.shown.ID})
+	}
+	switch e := w.work.shown; key {
+	case "n":
+		at, err := w.tracker.position()
+		if err != nil {
+			return err
+		}
+		if following := at.current(); at.open(following) {
+			w.work = w.work.show(following)
+		} else {
+			w.proceed(at) // nothing is left
+		}
+	case runKey:
+		w.work = w.work.show(e)
+	case "e":
+		if err := w.edit(ctx, e); err != nil {
+			w.term.println(w.term.wrap(fmt.Sprintf("Could not edit the file: %v.", err), "")) // keep watching
+		}
+	case "d":
+		return w.showSolution(ctx, e)
+	case "h":
+		return w.showHint(ctx, e)
+	case "t":
+		w.runCommand(ctx, "trace", e.ID)
+	case "p":
+		w.runCommand(ctx, "price", e.ID)
+	case "f":
+		return w.showFullReport()
+	case "l":
+		return list(ctx, w.app, []string{e.Chapter().ID}) // the full list would not fit on one screen
+	case "?":
+		if joined, err := room.Load(w.course.Root); err == nil && joined == nil {
+			w.term.println(allKeys)
+		} else if err := hand(ctx, w.app, nil); err != nil {
+			w.term.println(err) // keep watching
+		}
+	default:
+		if command := w.screen.offered[key]; command != nil {
+			w.runCommand(ctx, command...)
+		} else {
+			w.term.printf("Unknown key %q.\n%s\n", key, allKeys)
+		}
+	}
+	return nil
+}
+
+// edit opens e in the learner's editor, which gets the terminal as the shell left it.
+func (w *watcher) edit(ctx context.Context, e *course.Exercise) error {
+	file := fileToEdit(e)
+	w.term.printf("Opening %s…\n", file)
+	ed, err := findEditor()
+	if err != nil {
+		return err
+	}
+	if w.keyboard != nil && !ed.hasWindow() {
+		w.keyboard.stop()
+		defer w.keyboard.start()
+	}
+	return w.term.edit(ctx, ed, e.Path(file))
+}
+
+// showHint prints the next hint. If a run has erased the last one from the screen, it repeats that first.
+func (w *watcher) showHint(ctx context.Context, e *course.Exercise) error {
+	level := 0
+	if topic, err := newHintTopic(e, 0); err == nil && w.term.screen && !w.screen.hinted {
+		p, _ := w.tracker.progress() // hint reports any error
+		level = topic.shown(p.Exercises[e.ID])
+	}
+	w.screen.hinted = true
+	text, err := w.term.capture(func() error { return hint(ctx, w.app, []string{"-level", strconv.Itoa(level), e.ID}) })
+	w.term.printf("%s", w.withKeys(text))
+	return err
+}
+
+// showFullReport prints the report on the screen again, without shortening it.
+func (w *watcher) showFullReport() error {
+	if w.screen.result == nil {
+		w.term.println("There is no report.")
+		return nil
+	}
+	text, err := w.term.capture(func() error { return w.runner.printReport(w.screen.result) })
+	w.term.printf("%s", w.withKeys(text))
+	return err
+}
+
+// showSolution is like the diff command, but doesn't wait for the answer to its question, so that saves are still noticed.
+func (w *watcher) showSolution(ctx context.Context, e *course.Exercise) error {
+	question, err := w.questionBeforeSolution(e)
+	if err != nil {
+		return err
+	}
+	if w.screen.asking = question != ""; w.screen.asking {
+		w.term.pose(question)
+		return nil
+	}
+	return diff(ctx, w.app, []string{"-yes", e.ID})
+}
