@@ -1,0 +1,42 @@
+package docs
+
+import (
+	"encoding/json"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/protocluster/workshop/internal/quick"
+)
+
+// TestStreamReader runs the tests in testdata/stream_test.go on the function follow of the streams guide.
+func TestStreamReader(t *testing.T) {
+	quick.Skip(t, "builds and tests the code of a guide")
+	root, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	source := readFile(t, "testdata/stream_test.go")
+	for _, f := range parse("streams.md", string(readFile(t, filepath.Join(root, "docs/guides/streams.md")))).fences {
+		if strings.HasPrefix(f.text, "func follow(") {
+			source = append(source, f.text...)
+		}
+	}
+	const dir = "pkg/protocluster/cluster/grain/internal" // as in TestShop
+	temp := t.TempDir()
+	file, overlay := filepath.Join(temp, "stream_test.go"), filepath.Join(temp, "overlay.json")
+	encoded, err := json.Marshal(map[string]map[string]string{"Replace": {filepath.Join(root, dir, "stream_test.go"): file}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, file, source)
+	writeFile(t, overlay, encoded)
+	cmd := exec.CommandContext(t.Context(), "go",
+		slices.Concat([]string{"test"}, buildFlags(), []string{"-vet=off", "-overlay", overlay, "./" + dir})...)
+	cmd.Dir = root
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("go test: %v\n%s", err, out)
+	}
+}
