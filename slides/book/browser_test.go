@@ -94,6 +94,12 @@ func TestBrowser_ReadsExportOnPhone(t *testing.T) {
 	must(t, tab.Click("#Menu"))
 	must(t, tab.Click(`[data-id="4.3"]`))
 	await(t, tab, `$(".interactive iframe")?.style.scale < 1`)
+
+	must(t, tab.Load(url+"/prefix/chapters/chapter4/19_whole/index.html"))
+	await(t, tab, `all("article img").every((image) => image.naturalWidth && image.getBoundingClientRect().right <= page.clientWidth)`)
+	must(t, tab.Click("#Menu"))
+	must(t, tab.Click(`#Contents [href="#round-4-move"]`))
+	await(t, tab, `location.hash === "#round-4-move" && !$("#Contents").matches(":popover-open")`)
 }
 
 // newClone returns a copy of the course, and a function that runs the workshop command in it.
