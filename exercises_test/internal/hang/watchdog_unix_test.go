@@ -19,6 +19,10 @@ func TestWatchdog(t *testing.T) {
 	case "suspended":
 		shell("kill -STOP $PPID; sleep 1; kill -CONT $PPID; sleep 0.2")
 		return
+	case "recursion":
+		var recur func()
+		recur = func() { recur() }
+		recur()
 	case "progress":
 		for range 20 {
 			Progress()
@@ -26,7 +30,9 @@ func TestWatchdog(t *testing.T) {
 		}
 		return
 	}
-	for mode, want := range map[string]string{"deadlock": Message + "blocked for 500ms", "suspended": "PASS", "progress": "PASS"} {
+	for mode, want := range map[string]string{
+		"deadlock": Message + "blocked for 500ms", "suspended": "PASS", "progress": "PASS", "recursion": "stack exceeds 16777216-byte limit",
+	} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
 			cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestWatchdog$")
