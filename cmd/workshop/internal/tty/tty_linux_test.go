@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -104,6 +105,19 @@ func TestTerminal_IsRestoredAtTheEnd(t *testing.T) {
 			assert.Equal(t, before, s.await("mode "))
 		})
 	}
+}
+
+func TestTerminal_SetsTheModeAgainAfterSIGSTOP(t *testing.T) {
+	s := startShell(t, `mode=$(stty -g); sh -c 'echo "pid $$"; exec "$0"' "$0"; stty "$mode"; echo stopped; fg`)
+	pid, err := strconv.Atoi(s.await("pid "))
+	require.NoError(t, err)
+	s.await("idle")
+	require.NoError(t, unix.Kill(pid, unix.SIGSTOP))
+	s.await("stopped")
+	s.await("\x1b[?2004h")
+	s.press("h")
+	assert.Equal(t, "h", s.await("got "))
+	s.press("q")
 }
 
 func TestStopWithJob_RestoresTheTerminalUntilTheJobIsInTheForeground(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	tick = 100 * time.Millisecond // the unit of a terminal's read timeout
+	tick = 100 * time.Millisecond
 
 	// In between, the terminal puts escape sequences around pasted text, so that even one pasted letter differs from a key.
 	markPastes, unmarkPastes = "\x1b[?2004h", "\x1b[?2004l"
@@ -41,14 +41,19 @@ func New(in, out *os.File) *Terminal {
 func (t *Terminal) Read() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	var input [4096]byte
-	if t.inForeground() && t.enterKeyMode() == nil {
-		if n, err := unix.Read(t.fd, input[:]); err == nil {
-			return string(input[:n])
-		}
+	if !t.inForeground() || t.enterKeyMode() != nil {
+		time.Sleep(tick)
+		return ""
 	}
-	time.Sleep(tick)
-	return ""
+	// A read that waited itself would resume in the shell's mode after SIGSTOP. macOS can't poll a terminal.
+	var ready unix.FdSet
+	ready.Set(t.fd)
+	if n, _ := unix.Select(t.fd+1, &ready, nil, nil, new(unix.NsecToTimeval(int64(tick)))); n <= 0 || !t.inForeground() {
+		return ""
+	}
+	var input [4096]byte
+	n, _ := unix.Read(t.fd, input[:]) // if the terminal is gone, the next call waits
+	return string(input[:max(n, 0)])
 }
 
 // inForeground reports whether the terminal is this job's to use. Only a controlling terminal has a background.
@@ -72,7 +77,7 @@ func (t *Terminal) enterKeyMode() error {
 	}
 	keys := *t.lines
 	keys.Lflag &^= unix.ICANON | unix.ECHO
-	keys.Cc[unix.VMIN], keys.Cc[unix.VTIME] = 0, 1
+	keys.Cc[unix.VMIN], keys.Cc[unix.VTIME] = 0, 0 // a read never blocks, even if Ctrl-Z has discarded the input
 	_, _ = t.out.WriteString(markPastes)
 	return unix.IoctlSetTermios(t.fd, setMode, &keys)
 }
