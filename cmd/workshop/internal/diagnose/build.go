@@ -178,10 +178,11 @@ func parse(line string) (message, bool) {
 	return message{file: strings.ReplaceAll(m[1], `\`, "/"), line: m[2], text: m[3]}, true
 }
 
+// locations formats messages with their whole paths, which an editor can open.
 func locations(messages []message) []string {
 	var where []string
 	for _, m := range messages {
-		where = append(where, fmt.Sprintf("%s:%s: %s", path.Base(m.file), m.line, m.text))
+		where = append(where, fmt.Sprintf("%s:%s: %s", m.file, m.line, m.text))
 	}
 	return where
 }
