@@ -33,7 +33,7 @@ const advised = "import (\n\t\"sync\"\n\t\"time\"\n)\n\nvar mu sync.Mutex\n\n"
 func rows() []row {
 	return []row{
 		{name: "good", code: good},
-		{name: "does not compile", code: "func F() int {\n\treturn x\n}\n", want: diagnose.Compile, contains: []string{"p.go does not compile. See line 4", "chapters/chapter9/01_p/p.go:4: undefined: x"}},
+		{name: "does not compile", code: "func F() int {\n\treturn x\n}\n", want: diagnose.Compile, contains: []string{"p.go does not compile. See line 4", "chapters/chapter9/02_p/p.go:4: undefined: x"}},
 		{name: "unused todo import", code: "import \"github.com/protocluster/workshop/chapters/todo\"\n\nfunc F() int { return 0 }\n", want: diagnose.Compile, contains: []string{"Delete line 3 of p.go", "Only the stub needed that import"}},
 		{name: "syntax error", code: "func F( {\n", want: diagnose.Compile, contains: []string{"p.go does not compile. See line 3"}},
 		{name: "missing import", code: "import _ \"github.com/protocluster/workshop/nowhere\"\n\n" + good, want: diagnose.Compile, contains: []string{"imports github.com/protocluster/workshop/nowhere, which was not found", "already in go.mod"}},
