@@ -54,6 +54,9 @@ func Seeds(t *testing.T, n int, claim string, f func(t *testing.T, s *Story, r *
 	t.Attr("trace", hex.EncodeToString(all.Sum(nil)))
 }
 
+// InTurn returns one of the options, and the next one for the next seed. Unlike a random choice, it leaves none out.
+func InTurn[T any](s *Story, options ...T) T { return options[s.seed%uint64(len(options))] }
+
 // seeds returns the first and last seeds to run.
 func seeds(t testing.TB, n int) (first, last uint64) {
 	t.Helper()

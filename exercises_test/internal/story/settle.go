@@ -1,6 +1,7 @@
 package story
 
 import (
+	"context"
 	"runtime"
 	"slices"
 	"strings"
@@ -15,6 +16,17 @@ import (
 func Advance(d time.Duration) {
 	time.Sleep(d) //nolint:forbidigo // the clock is virtual
 	synctest.Wait()
+}
+
+// Sleep waits for d or until ctx is done, and reports whether ctx is still live. Unlike [Advance], any goroutine may call it.
+func Sleep(ctx context.Context, d time.Duration) bool {
+	if d > 0 {
+		select {
+		case <-time.After(d):
+		case <-ctx.Done():
+		}
+	}
+	return ctx.Err() == nil
 }
 
 // Settle waits until every other goroutine in the bubble is blocked, and ends the test
