@@ -31,6 +31,10 @@ func atWholeCluster(t *testing.T) (*learner, *course.Exercise) {
 // failRound saves the verdict of a run in which the rounds before round pass. If round is 0, the code doesn't compile.
 func failRound(t *testing.T, l *learner, e *course.Exercise, round int) {
 	t.Helper()
+	require.NoError(t, quietRunner(t, l).writeVerdict(resultInRound(e, round), true))
+}
+
+func resultInRound(e *course.Exercise, round int) *suite.Result {
 	r := &suite.Result{Exercise: e, Ended: suite.Broken}
 	for _, name := range e.Tests {
 		if of := course.RoundOf(name); of > 0 && of <= round {
@@ -40,11 +44,15 @@ func failRound(t *testing.T, l *learner, e *course.Exercise, round int) {
 			}
 		}
 	}
+	return r
+}
+
+func quietRunner(t *testing.T, l *learner) *runner {
+	t.Helper()
 	c, err := course.Load(l.root)
 	require.NoError(t, err)
-	tr := &tracker{course: c, store: progress.Open(l.root), stderr: t.Output()}
-	term := &terminal{out: io.Discard, stderr: io.Discard}
-	require.NoError(t, (&runner{course: c, term: term, tracker: tr}).writeVerdict(r, true))
+	tr := &tracker{course: c, store: progress.Open(l.root), stderr: t.Output(), detector: func() bool { return false }}
+	return &runner{course: c, term: &terminal{out: io.Discard, stderr: io.Discard, width: 200}, tracker: tr}
 }
 
 func TestHelp_FitsTheRound(t *testing.T) {

@@ -59,11 +59,10 @@ func test(ctx context.Context, a *app, args []string) error {
 		a.runner.printFailedStage(r)
 		return errFailed
 	}
-	if err := printResult(a.term, r, a.runner.raceSkipReason); err != nil {
+	if err := a.runner.printReport(r); err != nil {
 		return err
 	}
 	if !r.Solved() {
-		a.runner.printChanges(r)
 		return errFailed
 	}
 	if err := a.runner.recheckStages(ctx, e); err != nil {
@@ -103,8 +102,11 @@ func (a *app) solved(e *course.Exercise) error {
 	return nil
 }
 
-// printAfterword points to the debrief of a solved exercise, and to the commands for comparing solutions.
+// printAfterword points to the rest of a solved exercise's lesson, and to the commands for comparing solutions.
 func printAfterword(term *terminal, e *course.Exercise) {
+	if anchor := realRunAnchor(e); anchor != "" {
+		term.printf("\n%s\n  read   %s#%s\n", term.paint(bold, "One step remains. Run it for real:"), e.Page(), anchor)
+	}
 	printDebriefs(term, e)
 	if e.HasCode() {
 		term.printf("\nCompare with the reference solution: go tool workshop diff %s\n", e.Name())

@@ -20,7 +20,8 @@ import (
 	"github.com/protocluster/workshop/internal/trace"
 )
 
-// showTrace runs an exercise's tests, and opens the trace of the first failure in a browser.
+// showTrace opens the trace of an exercise's failure in a browser. It runs the tests first, unless
+// the learner has seen a simulation fail with the same code.
 func showTrace(ctx context.Context, a *app, args []string) error {
 	o, compare, open := suite.Options{Fresh: true}, true, true
 	var parsed *flag.FlagSet
@@ -41,12 +42,14 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 	if err := cmp.Or(needsTests(e), matches(e, o.Run)); err != nil {
 		return err
 	}
-	o.Trace = o.Run != ""
-	r, err := a.runner.try(ctx, e, o)
-	if err != nil {
-		return err
+	r, t := &suite.Result{Exercise: e}, a.runner.seenFailure(e)
+	if t == nil || t.TraceFile == "" || o.Run != "" || o.Seed != 0 {
+		o.Trace = o.Run != ""
+		if r, err = a.runner.try(ctx, e, o); err != nil {
+			return err
+		}
+		t = tracedTest(r)
 	}
-	t := tracedTest(r)
 	switch {
 	case t == nil && r.Ended == suite.Passed:
 		return fmt.Errorf("no test of %s failed; to see a passing test that has a timeline, name it with -run", title(e))
@@ -139,10 +142,11 @@ func (rn *runner) addReference(ctx context.Context, e *course.Exercise, t *suite
 	}
 	rn.term.note("Running the reference solution…")
 	defer rn.term.erase()
-	_, err = suite.Run(ctx, rn.course.Root, []*course.Exercise{e}, suite.Options{
-		Overlay: overlay, Run: "^" + t.Name + "$", Seed: own.Seed, Schedule: own.Schedule, Trace: true, TraceDir: dir, Fresh: true,
-	})
-	if err != nil {
+	o := suite.Options{Overlay: overlay, Run: "^" + t.Name + "$", Seed: own.Seed, Schedule: own.Schedule, Trace: true, TraceDir: dir, Fresh: true}
+	if own.Failure != nil {
+		o.Subject = own.Failure.Happened
+	}
+	if _, err := suite.Run(ctx, rn.course.Root, []*course.Exercise{e}, o); err != nil {
 		return err
 	}
 	if own.Reference, err = trace.ReadFile(filepath.Join(dir, filepath.Base(t.TraceFile))); err != nil {

@@ -43,6 +43,9 @@ type Verdict struct {
 	// BestStages is the most stages of From scratch, or rounds of Whole cluster, that have passed, in this run or an earlier one.
 	BestStages int `json:"bestStages,omitempty"`
 
+	// RealRun is set after a pass. It is the anchor of the section in which the learner runs their code outside the tests, if there is one.
+	RealRun string `json:"realRun,omitempty"`
+
 	// Awaits is set if a lab's score is as good as it can be so far. It has the IDs of the lab's exercises that had yet
 	// to pass, in the order of the course. Together they repair every failure.
 	Awaits []string `json:"awaits,omitempty"`

@@ -81,8 +81,17 @@ type Record struct {
 	Active        time.Duration `json:"active,omitempty"` // time spent, excluding breaks
 	Last          time.Time     `json:"last,omitzero"`    // time of the last activity
 	Predictions   []Prediction  `json:"predictions,omitempty"`
+	Seen          Failure       `json:"seen,omitzero"` // the latest failure of a simulation; a pass doesn't clear it
 
 	StageHints map[int]int `json:"stageHints,omitempty"` // like Hints, for each stage of From scratch or round of Whole cluster
+}
+
+// Failure identifies a failed test, and the code that it ran.
+type Failure struct {
+	Code   string `json:"code"`   // [Fingerprint]
+	Inputs string `json:"inputs"` // [InputsFingerprint]
+	Test   string `json:"test"`
+	Page   string `json:"page"` // the base name of its trace
 }
 
 // Prediction records how well a learner predicted the test results. Score is the mean

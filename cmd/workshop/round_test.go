@@ -1,0 +1,53 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+)
+
+func passingResult(e *course.Exercise) *suite.Result {
+	r := &suite.Result{Exercise: e, Ended: suite.Passed}
+	for _, name := range e.Tests {
+		r.Tests = append(r.Tests, &suite.Test{Name: name, Ended: suite.Passed})
+	}
+	return r
+}
+
+func TestVerdict_NamesTheRound(t *testing.T) {
+	l, e := atWholeCluster(t)
+	l.replace(e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
+	failRound(t, l, e, 4)
+	v := savedVerdict(l.root, e.ID)
+	assert.Contains(t, v.Summary, "round 4 of 6, ")
+	assert.NotContains(t, v.Output, "passed before")
+
+	failRound(t, l, e, 1)
+	v = savedVerdict(l.root, e.ID)
+	const notice = "Round 1 passed before, so your changes for round 4 have probably broken it."
+	assert.Contains(t, v.Output, "round 4 of 6, 0 of")
+	assert.Contains(t, v.Output, notice+"\nReread "+e.Page()+"#round-4-move\n")
+	assert.Contains(t, v.Notes, notice)
+	assert.Equal(t, "round-4-move", v.Report.Section)
+
+	failRound(t, l, e, 7)
+	failRound(t, l, e, 2)
+	v = savedVerdict(l.root, e.ID)
+	assert.Contains(t, v.Summary, "round 2 of 6, ", "after the last round, the learner works on whichever fails")
+	assert.NotContains(t, v.Output, "passed before")
+}
+
+func TestPass_LeadsToTheRealRun(t *testing.T) {
+	l, e := atWholeCluster(t)
+	var out strings.Builder
+	printAfterword(&terminal{out: &out}, e)
+	assert.Contains(t, out.String(), e.Page()+"#run-it-for-real\n")
+	require.NoError(t, quietRunner(t, l).writeVerdict(passingResult(e), true))
+	assert.Equal(t, "run-it-for-real", savedVerdict(l.root, e.ID).RealRun)
+	assert.Empty(t, realRunAnchor(e.Chapter().Exercises[0]))
+}
