@@ -11,17 +11,18 @@ import (
 type shortcut struct {
 	key     string
 	label   string // a pattern for the text before the command
-	command string // a pattern for the command, without the exercise
+	command string // a pattern for the command, in which NAME stands for the exercise
 }
 
 var shortcuts = []shortcut{
-	{"t", "", "trace"},
-	{"s", "", `trace -run \S+`},
-	{"a", "replay:  ", `(?:replay|test) .*`},
-	{"f", "full report: ", "test"},
-	{"h", `hint:\s+`, "hint.*"},
-	{"d", "", "diff"},
-	{"p", "", "price"},
+	{"t", "", "trace NAME"},
+	{"t", "", "lab scratch .*-trace.*"},
+	{"s", "", `trace -run \S+ NAME`},
+	{"a", "replay:  ", `(?:replay|test) .* NAME`},
+	{"f", "full report: ", "test NAME"},
+	{"h", `hint:\s+`, "hint.* NAME"},
+	{"d", "", "diff NAME"},
+	{"p", "", "price NAME"},
 }
 
 // withKeys replaces the commands in text with their keys, if a learner is at the terminal. It notes each command in w.screen.
@@ -29,14 +30,14 @@ func (w *watcher) withKeys(text string) string {
 	if !w.term.typed {
 		return text
 	}
-	name := w.work.shown.Name()
+	name := regexp.QuoteMeta(w.work.shown.Name())
 	for _, s := range shortcuts {
-		suggestion := regexp.MustCompile(`(?m)(` + s.label + `)go tool workshop (` + s.command + `) ` + regexp.QuoteMeta(name) + `$`)
+		suggestion := regexp.MustCompile(`(?m)(` + s.label + `)go tool workshop (` + strings.ReplaceAll(s.command, "NAME", name) + `)$`)
 		if found := suggestion.FindStringSubmatch(text); found != nil {
 			if w.screen.offered == nil {
 				w.screen.offered = map[string][]string{}
 			}
-			w.screen.offered[s.key] = append(strings.Fields(found[2]), name)
+			w.screen.offered[s.key] = strings.Fields(found[2])
 			text = suggestion.ReplaceAllString(text, "${1}"+w.keyVerb()+" "+s.key)
 		}
 	}

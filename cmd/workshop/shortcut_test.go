@@ -11,6 +11,7 @@ func TestShortcuts_ReplaceOnlyTheCommandsForTheExerciseOnTheScreen(t *testing.T)
 	w := watcherAtTerminal(t)
 	for _, c := range []struct{ label, command, key string }{
 		{"Step through this failure: ", "trace one", "t"},
+		{"  watch    ", "lab scratch -trace memory", "t"},
 		{"  ", "trace -run TestX one", "s"},
 		{"    replay:  ", "replay -run TestX 7 one", "a"},
 		{"    replay:  ", "test -race -run TestX one", "a"},

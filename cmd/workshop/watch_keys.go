@@ -69,7 +69,11 @@ func (w *watcher) press(ctx context.Context, key string) error {
 	case "h":
 		return w.showHint(ctx, e)
 	case "t":
-		w.runCommand(ctx, "trace", e.ID)
+		if command := w.screen.offered[key]; command != nil { // a lab has its own
+			w.runCommand(ctx, command...)
+		} else {
+			w.runCommand(ctx, "trace", e.ID)
+		}
 	case "p":
 		w.runCommand(ctx, "price", e.ID)
 	case "f":
