@@ -2,6 +2,7 @@ package tty_test
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -19,13 +20,25 @@ import (
 	"github.com/protocluster/workshop/internal/quick"
 )
 
-// TestMain also serves as a program that prints each key. It exits on q, and crashes on p.
+// TestMain also serves as a program that prints each key. It exits on q, and aborts on a. An argument selects another action.
 func TestMain(m *testing.M) {
 	if os.Getenv("TTY_TEST_READS") == "" {
 		os.Exit(m.Run())
 	}
 	terminal := tty.New(os.Stdin, os.Stdout)
-	tty.StopWithJob(terminal)
+	tty.HandleSignals(terminal)
+	switch os.Args[len(os.Args)-1] {
+	case "editor":
+		editor := exec.CommandContext(context.Background(), "stty", "sane")
+		editor.Stdin = os.Stdin
+		fmt.Println("edited", editor.Run())
+		return
+	case "line":
+		fmt.Println("reading")
+		line, _ := bufio.NewReader(tty.Lines(os.Stdin)).ReadString('\n')
+		fmt.Print("got ", line)
+		return
+	}
 	for {
 		switch key := terminal.Read(); key {
 		case "":
@@ -33,8 +46,8 @@ func TestMain(m *testing.M) {
 		case "q":
 			terminal.Restore()
 			return
-		case "p":
-			go panic("in another goroutine")
+		case "a":
+			_ = unix.Kill(os.Getpid(), unix.SIGABRT)
 		default:
 			fmt.Println("got", key)
 		}
@@ -64,7 +77,7 @@ func startShell(t *testing.T, script string) *session {
 	defer device.Close()
 
 	shell := exec.CommandContext(t.Context(), "sh", "-mc", `echo "mode $(stty -g)"; `+script, os.Args[0])
-	shell.Env = append(shell.Environ(), "TTY_TEST_READS=1")
+	shell.Env = append(shell.Environ(), "TTY_TEST_READS=1", "TTY_TEST_JOBS="+t.TempDir()+"/jobs")
 	shell.Stdin, shell.Stdout, shell.Stderr = device, device, device
 	shell.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
 	require.NoError(t, shell.Start())
@@ -94,7 +107,7 @@ func (s *session) press(key string) {
 }
 
 func TestTerminal_IsRestoredAtTheEnd(t *testing.T) {
-	for name, key := range map[string]string{"Restore": "q", "a panic": "p", "SIGQUIT": "\x1c"} {
+	for name, key := range map[string]string{"Restore": "q", "SIGABRT": "a", "SIGQUIT": "\x1c"} {
 		t.Run(name, func(t *testing.T) {
 			s := startShell(t, `"$0"; echo "mode $(stty -g)"`)
 			before := s.await("mode ")
@@ -120,7 +133,7 @@ func TestTerminal_SetsTheModeAgainAfterSIGSTOP(t *testing.T) {
 	s.press("q")
 }
 
-func TestStopWithJob_RestoresTheTerminalUntilTheJobIsInTheForeground(t *testing.T) {
+func TestHandleSignals_RestoresTheTerminalUntilTheJobIsInTheForeground(t *testing.T) {
 	// Like "go tool", the inner shell catches the signal.
 	s := startShell(t, `sh -c 'trap : TSTP; "$0"; :' "$0"; echo "mode $(stty -g)"; bg; read -r line; echo "mode $(stty -g)"; fg`)
 	before := s.await("mode ")
@@ -134,4 +147,20 @@ func TestStopWithJob_RestoresTheTerminalUntilTheJobIsInTheForeground(t *testing.
 	s.press("h")
 	assert.Equal(t, "h", s.await("got "))
 	s.press("q")
+}
+
+func TestHandleSignals_StopsTheJobIfAnEditorNeedsTheTerminal(t *testing.T) {
+	s := startShell(t, `sh -c 'trap : TTOU; "$0" editor; :' "$0" &
+		until jobs >"$TTY_TEST_JOBS"; grep Stopped "$TTY_TEST_JOBS"; do sleep 0.1; done; fg`)
+	s.await("Stopped")
+	assert.Equal(t, "<nil>", s.await("edited "))
+}
+
+func TestLines_WaitsUntilTheJobIsInTheForeground(t *testing.T) {
+	s := startShell(t, `"$0" line & read -r line; jobs; fg`)
+	s.await("reading")
+	s.press("for the shell\n")
+	s.await("Running")
+	s.press("yes\n")
+	assert.Equal(t, "yes", s.await("got "))
 }

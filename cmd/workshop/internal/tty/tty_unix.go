@@ -3,6 +3,7 @@
 package tty
 
 import (
+	"io"
 	"os"
 	"os/signal"
 	"sync"
@@ -23,9 +24,9 @@ type Terminal struct {
 	in, out *os.File
 	fd      int // of in
 
-	mu      sync.Mutex    // held during a read, so that the mode can't change under it
-	lines   *unix.Termios // the mode before the first read
-	unguard func()        // nil unless in key mode
+	mu    sync.Mutex    // held during a read, so that the mode can't change under it
+	lines *unix.Termios // the mode before the first read
+	keys  bool          // key mode has been set, and not restored
 }
 
 // New returns the terminal with the given input and output, or nil if in is not a terminal. It changes nothing.
@@ -45,15 +46,40 @@ func (t *Terminal) Read() string {
 		time.Sleep(tick)
 		return ""
 	}
-	// A read that waited itself would resume in the shell's mode after SIGSTOP. macOS can't poll a terminal.
-	var ready unix.FdSet
-	ready.Set(t.fd)
-	if n, _ := unix.Select(t.fd+1, &ready, nil, nil, new(unix.NsecToTimeval(int64(tick)))); n <= 0 || !t.inForeground() {
+	if !t.awaitInput() {
 		return ""
 	}
 	var input [4096]byte
 	n, _ := unix.Read(t.fd, input[:]) // if the terminal is gone, the next call waits
 	return string(input[:max(n, 0)])
+}
+
+// awaitInput reports whether input for this job has arrived within a tenth of a second. A read that waited itself would
+// resume in the background, or in the shell's mode, after the job has been stopped.
+func (t *Terminal) awaitInput() bool {
+	var ready unix.FdSet // macOS can't poll a terminal
+	ready.Set(t.fd)
+	n, _ := unix.Select(t.fd+1, &ready, nil, nil, new(unix.NsecToTimeval(int64(tick))))
+	return n > 0 && t.inForeground()
+}
+
+// Lines returns a reader of in that doesn't change its mode. If in is a terminal, it waits while the job is in the background.
+func Lines(in *os.File) io.Reader {
+	if t := New(in, nil); t != nil {
+		return lineReader{t}
+	}
+	return in
+}
+
+type lineReader struct{ t *Terminal }
+
+func (r lineReader) Read(p []byte) (int, error) {
+	for !r.t.awaitInput() {
+		if !r.t.inForeground() {
+			time.Sleep(tick)
+		}
+	}
+	return r.t.in.Read(p)
 }
 
 // inForeground reports whether the terminal is this job's to use. Only a controlling terminal has a background.
@@ -66,15 +92,13 @@ func (t *Terminal) inForeground() bool {
 // enterKeyMode sets the mode, unless it is still set. A shell resets it without notice when the job gets SIGSTOP.
 func (t *Terminal) enterKeyMode() error {
 	now, err := unix.IoctlGetTermios(t.fd, getMode)
-	if err != nil || t.unguard != nil && now.Lflag&unix.ICANON == 0 {
+	if err != nil || t.keys && now.Lflag&unix.ICANON == 0 {
 		return err
 	}
 	if t.lines == nil {
 		t.lines = now
 	}
-	if t.unguard == nil {
-		t.unguard = t.guard()
-	}
+	t.keys = true
 	keys := *t.lines
 	keys.Lflag &^= unix.ICANON | unix.ECHO
 	keys.Cc[unix.VMIN], keys.Cc[unix.VTIME] = 0, 0 // a read never blocks, even if Ctrl-Z has discarded the input
@@ -90,31 +114,45 @@ func (t *Terminal) Restore() {
 }
 
 func (t *Terminal) restore() {
-	if t.unguard == nil {
-		return
-	}
-	if t.inForeground() { // these fail only if the terminal is gone
+	if t.keys && t.inForeground() { // these fail only if the terminal is gone
 		_ = unix.IoctlSetTermios(t.fd, setMode, t.lines)
 		_, _ = t.out.WriteString(unmarkPastes)
 	}
-	t.unguard()
-	t.unguard = nil
+	t.keys = false
 }
 
-// StopWithJob makes Ctrl-Z restore t, which may be nil, and stop every process of the shell's job. "go tool" forwards
-// that signal instead of stopping, so the shell would otherwise wait forever, and even Ctrl-C would have no effect.
-func StopWithJob(t *Terminal) {
+// HandleSignals makes the signals that stop or abort this program restore t first, which may be nil.
+//
+// A signal that stops it then stops every process of the shell's job. "go tool" forwards signals instead of
+// stopping, so the shell would otherwise wait forever, and even Ctrl-C would have no effect.
+func HandleSignals(t *Terminal) {
 	if t == nil {
 		t = &Terminal{}
 	}
-	stops := make(chan os.Signal, 1)
+	stops, waits, aborts := make(chan os.Signal, 1), make(chan os.Signal, 1), make(chan os.Signal, 1)
 	signal.Notify(stops, unix.SIGTSTP)
+	signal.Notify(waits, unix.SIGTTIN, unix.SIGTTOU) // an editor needs the terminal
+	signal.Notify(aborts, unix.SIGQUIT, unix.SIGABRT, unix.SIGILL, unix.SIGTRAP, unix.SIGSYS, unix.SIGSEGV, unix.SIGBUS, unix.SIGFPE)
 	go func() {
-		for range stops {
-			if t.stopJob(); len(stops) > 0 {
-				<-stops // the forwarded copy
+		for {
+			select {
+			case <-stops:
+				if t.stopJob(); len(stops) > 0 {
+					<-stops // the forwarded copy
+				}
+			case <-waits:
+				if !t.inForeground() {
+					t.stopJob()
+				}
 			}
 		}
+	}()
+	go func() {
+		s := <-aborts
+		t.mu.Lock() // for good, so that no read sets the mode again
+		t.restore()
+		signal.Stop(aborts)
+		_ = unix.Kill(os.Getpid(), s.(unix.Signal))
 	}()
 }
 
@@ -127,12 +165,8 @@ func (t *Terminal) stopJob() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.restore()
-	continued := make(chan os.Signal, 1)
-	signal.Notify(continued, unix.SIGCONT)
-	defer signal.Stop(continued)
 	time.Sleep(tick) // for an editor to restore the terminal
-	if unix.Kill(0, unix.SIGSTOP) == nil {
-		<-continued
-		time.Sleep(tick) // for "go tool" to forward the signal, if it hadn't yet
-	}
+	_ = unix.Kill(0, unix.SIGSTOP)
+	time.Sleep(tick) // for that to take effect; SIGCONT would be no proof, because an editor's SIGTTOU discards it
+	time.Sleep(tick) // for "go tool" to forward the signal, if it hadn't yet
 }
