@@ -54,6 +54,9 @@ func (w *watcher) press(ctx context.Context, key string) error {
 			return err
 		}
 		if following := at.current(); at.open(following) {
+			if r := w.screen.result; following == e && r != nil && !r.Solved() {
+				w.heading = append(w.heading, "This exercise has to pass before you move on.")
+			}
 			w.work = w.work.show(following)
 		} else {
 			w.proceed(at) // nothing is left
