@@ -3,6 +3,9 @@ package main
 import (
 	"errors"
 	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
 	"io/fs"
 	"maps"
 	"os"
@@ -20,7 +23,7 @@ import (
 
 // replaceCode backs up the learner's code for e, replaces it with files, and prints how to undo that.
 func (a *app) replaceCode(e *course.Exercise, files map[string][]byte) error {
-	names, err := e.Sources(e.LearnerDir()) // includes files that the learner added
+	names, err := handwritten(e)
 	if err != nil {
 		return err
 	}
@@ -49,6 +52,23 @@ func (a *app) replaceCode(e *course.Exercise, files map[string][]byte) error {
 		}
 	}
 	return nil
+}
+
+// handwritten returns the names of the learner's files for e, including those that the learner added.
+// A file that is named like generated code counts unless it has a generator's header.
+func handwritten(e *course.Exercise) ([]string, error) {
+	names, err := e.Sources(e.LearnerDir())
+	if err != nil {
+		return nil, err
+	}
+	made, err := generatedOf(e)
+	for _, name := range made {
+		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.PackageClauseOnly|parser.ParseComments)
+		if err != nil || !ast.IsGenerated(file) {
+			names = append(names, filepath.Base(name))
+		}
+	}
+	return names, err
 }
 
 // windowsShell reports whether the learner uses cmd.exe or PowerShell. Git Bash sets MSYSTEM.
