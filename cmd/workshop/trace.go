@@ -142,7 +142,9 @@ func (rn *runner) addReference(ctx context.Context, e *course.Exercise, t *suite
 	}
 	rn.term.note("Running the reference solution…")
 	defer rn.term.erase()
-	o := suite.Options{Overlay: overlay, Run: "^" + t.Name + "$", Seed: own.Seed, Schedule: own.Schedule, Trace: true, TraceDir: dir, Fresh: true}
+	o := suite.Options{
+		Overlay: overlay, Run: "^" + t.Name + "$", Seed: own.Seed, Schedule: own.Schedule, Trace: true, TraceDir: dir, Fresh: true,
+	}
 	if own.Failure != nil {
 		o.Subject = own.Failure.Happened
 	}
