@@ -35,7 +35,7 @@ func TestPrice_RequiresPassingCode(t *testing.T) {
 	l.run(1, "", "price", "9.1").has("One must pass its tests", "go tool workshop test one")
 	l.run(0, "", "price", "9.2").has("Two has no cost metrics", "These exercises do: one.")
 	l.solve()
-	l.run(0, "", "test").has("all 1 tests pass", "See your solution's cost metrics:    go tool workshop price one").excludes("git checkout")
+	l.run(0, "", "test").has("all 1 tests pass", "See your solution's cost metrics: go tool workshop price one").excludes("git checkout")
 	l.run(0, "", "price").has("One: cost metrics", "The test calls Do.",
 		"yours  solution  minimum\n  calls  12,345    12,345        1\n", "minimum   one is enough.", "both      the others are for safety.")
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/price_test.go", tag+"\nvar broken int = \"\"\n")

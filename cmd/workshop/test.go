@@ -110,10 +110,10 @@ func printAfterword(term *terminal, e *course.Exercise) {
 	printDebriefs(term, e)
 	if e.HasCode() {
 		term.printf("\nCompare with the reference solution: go tool workshop diff %s\n", e.Name())
-		term.printf("Read the reference solution:         %s\n", mainFile(e, e.ReferenceDir()))
+		term.printf("Read the reference solution: %s\n", mainFile(e, e.ReferenceDir()))
 	}
 	if e.HasCostMetrics() {
-		term.printf("See your solution's cost metrics:    go tool workshop price %s\n", e.Name())
+		term.printf("See your solution's cost metrics: go tool workshop price %s\n", e.Name())
 	}
 }
 
