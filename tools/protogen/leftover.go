@@ -127,23 +127,25 @@ func (g *generator) fromHeader(code string) (string, bool) {
 	return "", false
 }
 
-// replaces reports whether this run generates the .proto file of l, or one of its declarations, into the same package.
+// replaces reports whether this run generates the .proto file of l, or all of its declarations, into the same package.
 func (g *generator) replaces(l *leftover) bool {
+	var old, current []string
+	for _, r := range l.registrations {
+		old = append(old, r.declarations()...)
+	}
 	for name, code := range g.output {
 		if filepath.Dir(name) != l.dir {
 			continue
 		}
 		for _, r := range registrations(name, code) {
-			conflicts := func(old registration) bool {
-				what, _ := r.conflict(old)
-				return what != ""
-			}
-			if r.descriptor.GetName() == l.source || slices.ContainsFunc(l.registrations, conflicts) {
+			if r.descriptor.GetName() == l.source {
 				return true
 			}
+			current = append(current, r.declarations()...)
 		}
 	}
-	return false
+	isMissing := func(name string) bool { return !slices.Contains(current, name) }
+	return len(old) > 0 && !slices.ContainsFunc(old, isMissing)
 }
 
 // writesTo reports whether this run produces a file in dir.

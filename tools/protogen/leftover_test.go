@@ -188,3 +188,12 @@ func TestRun_RemovesWhatItReplacesDespiteACopyOfTheSource(t *testing.T) {
 	require.NoError(t, generate(t, generator{includes: []string{"pb"}}, "pb"))
 	assert.NoFileExists(t, "pb/a.pb.go")
 }
+
+func TestRun_KeepsAnotherRunsFileThatSharesOneName(t *testing.T) {
+	project(t, files{"first/x.proto": schema("gen", "shop", "message Empty {} message Order {}")})
+	g := generator{module: "example.com/shop"}
+	require.NoError(t, generate(t, g, "first"))
+	write(t, files{"second/z.proto": schema("gen", "shop", "message Empty {}")})
+	require.ErrorContains(t, generate(t, g, "second"), "Empty")
+	assert.FileExists(t, "gen/x.pb.go")
+}
