@@ -120,6 +120,13 @@ func TestTerminal_IsRestoredAtTheEnd(t *testing.T) {
 	}
 }
 
+func TestTerminal_StopsMarkingPastes(t *testing.T) {
+	s := startShell(t, `"$0"; echo " done"`)
+	s.await("idle")
+	s.press("q")
+	assert.Equal(t, " done", s.await("\x1b[?2004l"))
+}
+
 func TestTerminal_SetsTheModeAgainAfterSIGSTOP(t *testing.T) {
 	s := startShell(t, `mode=$(stty -g); sh -c 'echo "pid $$"; exec "$0"' "$0"; stty "$mode"; echo stopped; fg`)
 	pid, err := strconv.Atoi(s.await("pid "))

@@ -19,6 +19,9 @@ const (
 	markPastes, unmarkPastes = "\x1b[?2004h", "\x1b[?2004l"
 )
 
+// awaitTick is for the changes that have no event, because other processes make them: the shell's, an editor's and those of "go tool".
+func awaitTick() { <-time.After(tick) }
+
 // A Terminal is in key mode from a call of Read until Restore: it needs no Enter and echoes nothing, but Ctrl-C and Ctrl-Z work.
 type Terminal struct {
 	in, out *os.File
@@ -43,7 +46,7 @@ func (t *Terminal) Read() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !t.inForeground() || t.enterKeyMode() != nil {
-		time.Sleep(tick)
+		awaitTick()
 		return ""
 	}
 	if !t.awaitInput() {
@@ -76,7 +79,7 @@ type lineReader struct{ t *Terminal }
 func (r lineReader) Read(p []byte) (int, error) {
 	for !r.t.awaitInput() {
 		if !r.t.inForeground() {
-			time.Sleep(tick)
+			awaitTick()
 		}
 	}
 	return r.t.in.Read(p)
@@ -165,8 +168,8 @@ func (t *Terminal) stopJob() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.restore()
-	time.Sleep(tick) // for an editor to restore the terminal
+	awaitTick() // for an editor to restore the terminal
 	_ = unix.Kill(0, unix.SIGSTOP)
-	time.Sleep(tick) // for that to take effect; SIGCONT would be no proof, because an editor's SIGTTOU discards it
-	time.Sleep(tick) // for "go tool" to forward the signal, if it hadn't yet
+	awaitTick() // for that to take effect; SIGCONT would be no proof, because an editor's SIGTTOU discards it
+	awaitTick() // for "go tool" to forward the signal, if it hadn't yet
 }
