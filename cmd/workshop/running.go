@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"os"
-	"sync"
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
@@ -14,9 +13,7 @@ import (
 // It ignores errors, because saving the verdict reports the same ones.
 func (rn *runner) markRunning(ctx context.Context, id string) (done func()) {
 	file := rn.savedFile(verdict.RunningFile(id))
-	ctx, cancel := context.WithCancel(ctx)
-	var heartbeat sync.WaitGroup
-	heartbeat.Go(func() {
+	return background(ctx, func(ctx context.Context) {
 		defer os.Remove(file)
 		for ctx.Err() == nil {
 			_ = atomicfile.Write(file, nil)
@@ -26,8 +23,4 @@ func (rn *runner) markRunning(ctx context.Context, id string) (done func()) {
 			}
 		}
 	})
-	return func() {
-		cancel()
-		heartbeat.Wait()
-	}
 }

@@ -56,10 +56,8 @@ func (t *terminal) showElapsed(ctx context.Context) (stop func()) {
 	if t.status.timed.Swap(true) {
 		return func() {}
 	}
-	ctx, cancel := context.WithCancel(ctx)
 	began := time.Now()
-	var clock sync.WaitGroup
-	clock.Go(func() {
+	stopClock := background(ctx, func(ctx context.Context) {
 		for {
 			select {
 			case <-ctx.Done():
@@ -70,8 +68,7 @@ func (t *terminal) showElapsed(ctx context.Context) (stop func()) {
 		}
 	})
 	return func() {
-		cancel()
-		clock.Wait()
+		stopClock()
 		t.status.timed.Store(false)
 		t.status.mu.Lock()
 		defer t.status.mu.Unlock()

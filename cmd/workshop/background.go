@@ -1,0 +1,34 @@
+package main
+
+import (
+	"context"
+	"sync"
+)
+
+// background runs work in a goroutine. The function stop cancels the context of work, and waits for work to return.
+func background(ctx context.Context, work func(context.Context)) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var worker sync.WaitGroup
+	worker.Go(func() {
+		defer restoreOnPanic(ctx)
+		work(ctx)
+	})
+	return func() {
+		cancel()
+		worker.Wait()
+	}
+}
+
+// restoreKey is the context key of a func() that restores the terminal's mode.
+type restoreKey struct{}
+
+// restoreOnPanic restores the terminal before a panic ends the program, which runs no deferred calls of
+// other goroutines. It must be deferred directly.
+func restoreOnPanic(ctx context.Context) {
+	if v := recover(); v != nil {
+		if restore, ok := ctx.Value(restoreKey{}).(func()); ok {
+			restore()
+		}
+		panic(v)
+	}
+}
