@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 		return
 	case "line":
 		fmt.Println("reading")
-		line, _ := bufio.NewReader(tty.Lines(os.Stdin)).ReadString('\n')
+		line, _ := bufio.NewReader(os.Stdin).ReadString('\n')
 		fmt.Print("got ", line)
 		return
 	}
@@ -163,11 +163,13 @@ func TestHandleSignals_StopsTheJobIfAnEditorNeedsTheTerminal(t *testing.T) {
 	assert.Equal(t, "<nil>", s.await("edited "))
 }
 
-func TestLines_WaitsUntilTheJobIsInTheForeground(t *testing.T) {
-	s := startShell(t, `"$0" line & read -r line; jobs; fg`)
+func TestHandleSignals_StopsTheJobIfItReadsALineInTheBackground(t *testing.T) {
+	s := startShell(t, `sh -c 'trap : TTIN; "$0" line; :' "$0" & read -r line; echo "shell got $line"
+		until jobs >"$TTY_TEST_JOBS"; grep Stopped "$TTY_TEST_JOBS"; do sleep 0.1; done; fg`)
 	s.await("reading")
-	s.press("for the shell\n")
-	s.await("Running")
+	s.press("this\n")
+	assert.Equal(t, "this", s.await("shell got "))
+	s.await("Stopped")
 	s.press("yes\n")
 	assert.Equal(t, "yes", s.await("got "))
 }

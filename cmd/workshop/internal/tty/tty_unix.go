@@ -3,7 +3,6 @@
 package tty
 
 import (
-	"io"
 	"os"
 	"os/signal"
 	"sync"
@@ -24,8 +23,8 @@ func awaitTick() { <-time.After(tick) }
 
 // A Terminal is in key mode from a call of Read until Restore: it needs no Enter and echoes nothing, but Ctrl-C and Ctrl-Z work.
 type Terminal struct {
-	in, out *os.File
-	fd      int // of in
+	fd  int // of the input
+	out *os.File
 
 	mu    sync.Mutex    // held during a read, so that the mode can't change under it
 	lines *unix.Termios // the mode before the first read
@@ -38,7 +37,7 @@ func New(in, out *os.File) *Terminal {
 	if _, err := unix.IoctlGetTermios(fd, getMode); err != nil {
 		return nil
 	}
-	return &Terminal{in: in, out: out, fd: fd}
+	return &Terminal{fd: fd, out: out}
 }
 
 // Read returns the input that has arrived, or "" after a tenth of a second. A job in the background gets none.
@@ -49,40 +48,15 @@ func (t *Terminal) Read() string {
 		awaitTick()
 		return ""
 	}
-	if !t.awaitInput() {
+	// A read that waited itself would resume in the background, or in the shell's mode, after the job has been stopped.
+	var ready unix.FdSet // macOS can't poll a terminal
+	ready.Set(t.fd)
+	if n, _ := unix.Select(t.fd+1, &ready, nil, nil, new(unix.NsecToTimeval(int64(tick)))); n <= 0 || !t.inForeground() {
 		return ""
 	}
 	var input [4096]byte
 	n, _ := unix.Read(t.fd, input[:]) // if the terminal is gone, the next call waits
 	return string(input[:max(n, 0)])
-}
-
-// awaitInput reports whether input for this job has arrived within a tenth of a second. A read that waited itself would
-// resume in the background, or in the shell's mode, after the job has been stopped.
-func (t *Terminal) awaitInput() bool {
-	var ready unix.FdSet // macOS can't poll a terminal
-	ready.Set(t.fd)
-	n, _ := unix.Select(t.fd+1, &ready, nil, nil, new(unix.NsecToTimeval(int64(tick))))
-	return n > 0 && t.inForeground()
-}
-
-// Lines returns a reader of in that doesn't change its mode. If in is a terminal, it waits while the job is in the background.
-func Lines(in *os.File) io.Reader {
-	if t := New(in, nil); t != nil {
-		return lineReader{t}
-	}
-	return in
-}
-
-type lineReader struct{ t *Terminal }
-
-func (r lineReader) Read(p []byte) (int, error) {
-	for !r.t.awaitInput() {
-		if !r.t.inForeground() {
-			awaitTick()
-		}
-	}
-	return r.t.in.Read(p)
 }
 
 // inForeground reports whether the terminal is this job's to use. Only a controlling terminal has a background.
@@ -134,7 +108,7 @@ func HandleSignals(t *Terminal) {
 	}
 	stops, waits, aborts := make(chan os.Signal, 1), make(chan os.Signal, 1), make(chan os.Signal, 1)
 	signal.Notify(stops, unix.SIGTSTP)
-	signal.Notify(waits, unix.SIGTTIN, unix.SIGTTOU) // an editor needs the terminal
+	signal.Notify(waits, unix.SIGTTIN, unix.SIGTTOU) // an editor, or a read of a line, needs the terminal
 	signal.Notify(aborts, unix.SIGQUIT, unix.SIGABRT, unix.SIGILL, unix.SIGTRAP, unix.SIGSYS, unix.SIGSEGV, unix.SIGBUS, unix.SIGFPE)
 	go func() {
 		for {
@@ -147,15 +121,13 @@ func HandleSignals(t *Terminal) {
 				if !t.inForeground() {
 					t.stopJob()
 				}
+			case s := <-aborts:
+				t.mu.Lock() // for good, so that no read sets the mode again
+				t.restore()
+				signal.Stop(aborts)
+				_ = unix.Kill(os.Getpid(), s.(unix.Signal))
 			}
 		}
-	}()
-	go func() {
-		s := <-aborts
-		t.mu.Lock() // for good, so that no read sets the mode again
-		t.restore()
-		signal.Stop(aborts)
-		_ = unix.Kill(os.Getpid(), s.(unix.Signal))
 	}()
 }
 
