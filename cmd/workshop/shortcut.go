@@ -3,7 +3,9 @@ package main
 import (
 	"context"
 	"errors"
+	"io"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -20,6 +22,7 @@ var shortcuts = []shortcut{
 	{"s", "", `trace -run \S+ NAME`},
 	{"a", "replay:  ", `(?:replay|test) .* NAME`},
 	{"f", "full report: ", "test NAME"},
+	{runKey, "(?:Run|run them all): ", "test NAME"},
 	{"h", `hint:\s+`, "hint.* NAME"},
 	{"d", "", "diff NAME"},
 	{"p", "", "price NAME"},
@@ -35,9 +38,9 @@ func (w *watcher) withKeys(text string) string {
 		suggestion := regexp.MustCompile(`(?m)(` + s.label + `)go tool workshop (` + strings.ReplaceAll(s.command, "NAME", name) + `)$`)
 		if found := suggestion.FindStringSubmatch(text); found != nil {
 			if w.screen.offered == nil {
-				w.screen.offered = map[string][]string{}
+				w.screen.offered = map[string]string{}
 			}
-			w.screen.offered[s.key] = strings.Fields(found[2])
+			w.screen.offered[s.key] = found[2]
 			text = suggestion.ReplaceAllString(text, "${1}"+w.keyVerb()+" "+s.key)
 		}
 	}
@@ -52,14 +55,23 @@ func (w *watcher) keyVerb() string {
 	return "press"
 }
 
-// runCommand runs a command line of this program. It prints any error, so that watch continues.
-func (w *watcher) runCommand(ctx context.Context, args ...string) {
-	for _, c := range commands() {
-		if c.name != args[0] {
-			continue
-		}
-		if err := c.run(ctx, w.app, args[1:]); err != nil && !errors.Is(err, errFailed) && ctx.Err() == nil {
-			w.term.println(w.term.wrap("workshop: "+err.Error(), ""))
-		}
+// A keyWriter passes text through [watcher.withKeys] as it is printed, so that status messages aren't delayed.
+type keyWriter struct {
+	w   *watcher
+	out io.Writer
+}
+
+func (k keyWriter) Write(text []byte) (int, error) {
+	_, err := io.WriteString(k.out, k.w.withKeys(string(text)))
+	return len(text), err
+}
+
+// runCommand runs a command line of this program, and offers keys in its output. It prints any error, so that watch continues.
+func (w *watcher) runCommand(ctx context.Context, line string) {
+	defer w.term.redirect(keyWriter{w, w.term.out})()
+	args, all := strings.Fields(line), commands()
+	c := all[slices.IndexFunc(all, func(c command) bool { return c.name == args[0] })]
+	if err := c.run(ctx, w.app, args[1:]); err != nil && !errors.Is(err, errFailed) && ctx.Err() == nil {
+		w.term.println(w.term.wrap("workshop: "+err.Error(), ""))
 	}
 }

@@ -1,10 +1,12 @@
 package main
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/internal/quick"
 )
 
 func TestShortcuts_ReplaceOnlyTheCommandsForTheExerciseOnTheScreen(t *testing.T) {
@@ -15,6 +17,7 @@ func TestShortcuts_ReplaceOnlyTheCommandsForTheExerciseOnTheScreen(t *testing.T)
 		{"  ", "trace -run TestX one", "s"},
 		{"    replay:  ", "replay -run TestX 7 one", "a"},
 		{"    replay:  ", "test -race -run TestX one", "a"},
+		{"To finish the exercise, run them all: ", "test one", "r"},
 		{"    hint:    ", "hint one", "h"},
 		{"get the next hint:\n  ", "hint -round 2 one", "h"},
 		{"Compare: ", "diff one", "d"},
@@ -29,7 +32,7 @@ func TestShortcuts_ReplaceOnlyTheCommandsForTheExerciseOnTheScreen(t *testing.T)
 			continue
 		}
 		assert.Equal(t, c.label+"press "+c.key+"\n", w.withKeys(text))
-		assert.Equal(t, strings.Fields(c.command), w.screen.offered[c.key])
+		assert.Equal(t, c.command, w.screen.offered[c.key])
 	}
 	w.term.typed = false
 	assert.Equal(t, "go tool workshop diff one", w.withKeys("go tool workshop diff one"), "a pipe gets the command")
@@ -41,4 +44,13 @@ func TestShortcuts_RunTheirCommandUntilTheScreenIsCleared(t *testing.T) {
 	pressKey(t, w, "a").has(`invalid seed "0"`)
 	w.takeScreen()
 	pressKey(t, w, "a").has("Unknown key")
+}
+
+func TestShortcuts_OfferKeysInTheirOwnOutput(t *testing.T) {
+	quick.Skip(t, "runs the go command")
+	w := watcherAtTerminal(t)
+	fixture.Write(t, w.course.Root, one, "package one\n\nfunc Do(int) error { panic(1) }\n")
+	pressKey(t, w, "t").has("Compiling and testing", "replay:  press a").excludes("go tool workshop")
+	assert.Equal(t, "replay -run TestDo_RejectsNegative 1 one", w.screen.offered["a"])
+	assert.Contains(t, savedVerdict(w.course.Root, "9.1").Output, "go tool workshop replay", "the book has no keys")
 }

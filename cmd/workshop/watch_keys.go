@@ -1,9 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"strconv"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
@@ -70,15 +70,11 @@ func (w *watcher) press(ctx context.Context, key string) error {
 	case "d":
 		return w.showSolution(ctx, e)
 	case "h":
-		return w.showHint(ctx, e)
+		w.showHint(ctx, e)
 	case "t":
-		if command := w.screen.offered[key]; command != nil { // a lab has its own
-			w.runCommand(ctx, command...)
-		} else {
-			w.runCommand(ctx, "trace", e.ID)
-		}
+		w.runCommand(ctx, cmp.Or(w.screen.offered[key], "trace "+e.ID)) // a lab has its own
 	case "p":
-		w.runCommand(ctx, "price", e.ID)
+		w.runCommand(ctx, "price "+e.ID)
 	case "f":
 		return w.showFullReport()
 	case "l":
@@ -90,8 +86,8 @@ func (w *watcher) press(ctx context.Context, key string) error {
 			w.term.println(err) // keep watching
 		}
 	default:
-		if command := w.screen.offered[key]; command != nil {
-			w.runCommand(ctx, command...)
+		if command := w.screen.offered[key]; command != "" {
+			w.runCommand(ctx, command)
 		} else {
 			w.term.printf("Unknown key %q.\n%s\n", key, allKeys)
 		}
@@ -115,16 +111,14 @@ func (w *watcher) edit(ctx context.Context, e *course.Exercise) error {
 }
 
 // showHint prints the next hint. If a run has erased the last one from the screen, it repeats that first.
-func (w *watcher) showHint(ctx context.Context, e *course.Exercise) error {
+func (w *watcher) showHint(ctx context.Context, e *course.Exercise) {
 	level := 0
 	if topic, err := newHintTopic(e, 0); err == nil && w.term.screen && !w.screen.hinted {
 		p, _ := w.tracker.progress() // hint reports any error
 		level = topic.shown(p.Exercises[e.ID])
 	}
 	w.screen.hinted = true
-	text, err := w.term.capture(func() error { return hint(ctx, w.app, []string{"-level", strconv.Itoa(level), e.ID}) })
-	w.term.printf("%s", w.withKeys(text))
-	return err
+	w.runCommand(ctx, fmt.Sprintf("hint -level %d %s", level, e.ID))
 }
 
 // showFullReport prints the report on the screen again, without shortening it.
