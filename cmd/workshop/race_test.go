@@ -1,11 +1,54 @@
 package main
 
 import (
+	"context"
 	"testing"
+	"testing/synctest"
+	"time"
 
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/internal/quick"
 )
+
+func TestPrepareRaces_BuildsOnlyBesideALongRun(t *testing.T) {
+	e := &course.Exercise{ID: "1.1"}
+	for testsTake, want := range map[time.Duration][]testBuild{briefRun / 2: nil, 2 * briefRun: {{exercise: e, race: true}}} {
+		synctest.Test(t, func(t *testing.T) {
+			var interrupted []testBuild
+			rn := &runner{detector: func() bool { return true }, compile: func(ctx context.Context, b testBuild) error {
+				<-ctx.Done()
+				interrupted = append(interrupted, b)
+				return ctx.Err()
+			}}
+			started, stop := rn.prepareRaces(t.Context(), e)
+			<-time.After(time.Minute) // the tests' own build
+			started <- struct{}{}
+			<-time.After(testsTake)
+			stop()
+			assert.Equal(t, want, interrupted, "tests that take %v", testsTake)
+		})
+	}
+}
+
+func TestPrepareRaces_LearnsWhetherTestsStarted(t *testing.T) {
+	quick.Skip(t, "compiles and runs exercises")
+	l := workshop(t)
+	c := l.app().course
+	starts := func() bool {
+		started := make(chan struct{}, 1)
+		_, err := suite.Run(t.Context(), c.Root, c.Exercises()[:1], suite.Options{Started: started})
+		require.NoError(t, err)
+		return len(started) > 0
+	}
+	assert.True(t, starts())
+	fixture.Write(t, l.root, one, "package one\n")
+	assert.False(t, starts(), "the build fails")
+}
 
 func TestLearner_DataRaceFails(t *testing.T) {
 	quick.Skip(t, "compiles and runs exercises")
