@@ -41,16 +41,26 @@ func (rn *runner) seenFailure(e *course.Exercise) *suite.Test {
 	return t
 }
 
-// printHistory follows the report of r with what earlier runs add to it.
-func (rn *runner) printHistory(r *suite.Result) {
-	e := r.Exercise
-	if notice, anchor := brokenRound(r); notice != "" {
-		rn.term.printf("\n%s\nReread %s#%s\n", rn.term.wrap(notice, ""), e.Page(), anchor)
+// A history is what earlier runs add to a result. It is read from several files, so read it once for a verdict.
+type history struct {
+	round roundStatus
+	seen  *suite.Test // the failure that preceded a pass of the same code, or nil
+}
+
+func (rn *runner) historyOf(r *suite.Result) history {
+	if r.Solved() {
+		return history{seen: rn.seenFailure(r.Exercise)}
 	}
-	if seen := rn.seenFailure(e); seen != nil && r.Solved() {
+	return history{round: roundStatusOf(r)}
+}
+
+// printHistory follows the report of r with h.
+func (rn *runner) printHistory(r *suite.Result, h history) {
+	h.round.printNotice(rn.term, r.Exercise)
+	if h.seen != nil {
 		rn.term.printf("\n%s\n", rn.term.wrap(passedByChance, ""))
-		if seen.TraceFile != "" {
-			rn.term.printf("Step through that failure: go tool workshop trace %s\n", e.Name())
+		if h.seen.TraceFile != "" {
+			rn.term.printf("Step through that failure: go tool workshop trace %s\n", r.Exercise.Name())
 		}
 	}
 	rn.printChanges(r)

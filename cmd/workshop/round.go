@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
@@ -15,6 +16,9 @@ type roundStatus struct {
 	rounds  int
 	current int // the one that the learner is working on
 	failing int // the first that fails; at most current
+
+	heading   string // of the current round in the lesson, or ""
+	interlude string // the heading of a section between that round and the one before, or ""
 }
 
 func roundStatusOf(r *suite.Result) roundStatus {
@@ -30,38 +34,69 @@ func roundStatusOf(r *suite.Result) roundStatus {
 	if s.current = s.failing; !at.finished() && !isUnwritten(r) {
 		s.current = max(s.failing, at.furthest)
 	}
+	all := headings(r.Exercise)
+	if i := slices.IndexFunc(all, opensRound(s.current)); i >= 0 {
+		s.heading = all[i]
+		if before := slices.IndexFunc(all, opensRound(s.current-1)); before >= 0 && before+1 < i {
+			s.interlude = all[before+1]
+		}
+	}
 	return s
 }
 
-// roundPrefix returns the start of r's summary, such as "round 4 of 6, ", or "".
-func roundPrefix(r *suite.Result) string {
-	if s := roundStatusOf(r); s.rounds > 0 {
-		return fmt.Sprintf("round %d of %d, ", s.current, s.rounds)
+func opensRound(round int) func(heading string) bool {
+	return func(heading string) bool { return strings.HasPrefix(heading, fmt.Sprintf("Round %d:", round)) }
+}
+
+// prefix returns the start of a summary, such as "round 4 of 6, ", or "".
+func (s roundStatus) prefix() string {
+	if s.rounds == 0 {
+		return ""
+	}
+	return fmt.Sprintf("round %d of %d, ", s.current, s.rounds)
+}
+
+// isBroken reports whether a round before the learner's has stopped passing. The report itself can't lead to
+// the learner's round, because the tests don't know how far the learner has come.
+func (s roundStatus) isBroken() bool { return s.failing < s.current }
+
+// notice returns what the learner should know about the rounds besides the failure, or "".
+func (s roundStatus) notice() string {
+	switch {
+	case s.isBroken():
+		return fmt.Sprintf("Round %d passed before, so your changes for round %d have probably broken it.", s.failing, s.current)
+	case s.interlude != "":
+		return fmt.Sprintf("Before round %d, follow the lesson's section %q.", s.current, s.interlude)
 	}
 	return ""
 }
 
-// brokenRound reports that a round before the learner's has stopped passing, and returns the anchor of the learner's
-// round. The report itself can't lead there, because the tests don't know how far the learner has come.
-func brokenRound(r *suite.Result) (notice, anchor string) {
-	s := roundStatusOf(r)
-	if s.failing == s.current {
-		return "", ""
+// printNotice is like notice, but gives the section's address in e's lesson.
+func (s roundStatus) printNotice(term *terminal, e *course.Exercise) {
+	switch {
+	case s.isBroken():
+		term.printf("\n%s\nReread %s#%s\n", term.wrap(s.notice(), ""), e.Page(), course.Anchor(s.heading))
+	case s.interlude != "":
+		term.printf("\nBefore round %d, follow %s#%s\n", s.current, e.Page(), course.Anchor(s.interlude))
 	}
-	return fmt.Sprintf("Round %d passed before, so your changes for round %d have probably broken it.", s.failing, s.current),
-		headingAnchor(r.Exercise, fmt.Sprintf("Round %d:", s.current))
 }
 
 // realRunAnchor returns the anchor of the section in which the learner runs their solution to e outside the tests, or "".
-func realRunAnchor(e *course.Exercise) string { return headingAnchor(e, "Run it for real") }
-
-// headingAnchor returns the anchor of the first heading in e's lesson that starts with prefix, or "". It supports only
-// headings whose punctuation is a colon.
-func headingAnchor(e *course.Exercise, prefix string) string {
-	text, _ := os.ReadFile(e.Path(e.Page())) // a missing lesson has no headings
-	m := regexp.MustCompile(`(?m)^#+ (` + regexp.QuoteMeta(prefix) + `[\w ]*)`).FindSubmatch(text)
-	if m == nil {
+func realRunAnchor(e *course.Exercise) string {
+	const heading = "Run it for real"
+	if !slices.Contains(headings(e), heading) {
 		return ""
 	}
-	return strings.NewReplacer(":", "", " ", "-").Replace(strings.ToLower(string(m[1])))
+	return course.Anchor(heading)
+}
+
+var headingLine = regexp.MustCompile(`(?m)^##+ (.*\S)`)
+
+// headings returns the headings of the sections in e's lesson.
+func headings(e *course.Exercise) (all []string) {
+	text, _ := os.ReadFile(e.Path(e.Page())) // a missing lesson has no headings
+	for _, m := range headingLine.FindAllStringSubmatch(string(text), -1) {
+		all = append(all, m[1])
+	}
+	return all
 }

@@ -42,11 +42,40 @@ func TestVerdict_NamesTheRound(t *testing.T) {
 	assert.NotContains(t, v.Output, "passed before")
 }
 
+func TestVerdict_LeadsToTheSectionBetweenRounds(t *testing.T) {
+	l, e := atWholeCluster(t)
+	for round := 1; round <= 6; round++ {
+		failRound(t, l, e, round)
+		v := savedVerdict(l.root, e.ID)
+		if round != 5 {
+			assert.NotContains(t, v.Output, "Before round")
+			continue
+		}
+		assert.Contains(t, v.Output, "Before round 5, follow "+e.Page()+"#see-a-zombie\n")
+		assert.Contains(t, v.Notes, `Before round 5, follow the lesson's section "See a zombie".`)
+	}
+}
+
+func TestFullReport_FitsASmallScreen(t *testing.T) {
+	const replay = "go tool workshop replay -run TestRound3_AnyMemberReachesAnyActor 1 whole-cluster"
+	l, e := atWholeCluster(t)
+	r := resultInRound(e, 3)
+	r.First().Output = []string{"    replay:  " + replay}
+	for width, want := range map[int]string{80: "    replay:\n" + replay, 100: "    replay:  " + replay, 0: "    replay:  " + replay} {
+		var out strings.Builder
+		rn := quietRunner(t, l)
+		rn.term = &terminal{out: &out, width: width}
+		require.NoError(t, rn.printFullReport(r))
+		assert.Contains(t, out.String(), want+"\n")
+		assert.Regexp(t, `\nWhole cluster: round 3 of 6, \d+ of \d+ tests pass\n$`, out.String())
+	}
+}
+
 func TestPass_LeadsToTheRealRun(t *testing.T) {
 	l, e := atWholeCluster(t)
 	var out strings.Builder
 	printAfterword(&terminal{out: &out}, e)
-	assert.Contains(t, out.String(), e.Page()+"#run-it-for-real\n")
+	assert.Contains(t, out.String(), "Now run it for real:\n  read   "+e.Page()+"#run-it-for-real\n")
 	require.NoError(t, quietRunner(t, l).writeVerdict(passingResult(e), true))
 	assert.Equal(t, "run-it-for-real", savedVerdict(l.root, e.ID).RealRun)
 	assert.Empty(t, realRunAnchor(e.Chapter().Exercises[0]))

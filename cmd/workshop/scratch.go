@@ -44,7 +44,7 @@ func labScratch(ctx context.Context, a *app, args []string) error {
 	}
 	switch {
 	case !counts || r.Lab == nil:
-		err = printResult(a.term, r, "")
+		err = printResult(a.term, r, roundStatus{}, "")
 	case r.Solved():
 		err = a.printPassedStages(r)
 	default:

@@ -59,7 +59,7 @@ func test(ctx context.Context, a *app, args []string) error {
 		a.runner.printFailedStage(r)
 		return errFailed
 	}
-	if err := a.runner.printReport(r); err != nil {
+	if err := a.runner.printFullReport(r); err != nil {
 		return err
 	}
 	if !r.Solved() {
@@ -69,6 +69,17 @@ func test(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	return a.solved(e)
+}
+
+// printFullReport prints the report of r, which may be longer than the screen. It therefore repeats the round at the end.
+func (rn *runner) printFullReport(r *suite.Result) error {
+	h := rn.historyOf(r)
+	report, err := rn.term.capture(func() error { return rn.printReportWith(r, h) })
+	rn.term.printf("%s", fitReplay(report, rn.term.width))
+	if h.round.rounds > 0 && !isUnwritten(r) {
+		rn.term.printf("\n%s %s\n", rn.term.paint(bold, title(r.Exercise)+":"), h.round.prefix()+countSummary(r))
+	}
+	return err
 }
 
 // matches returns a usage error if pattern matches none of e's tests.
@@ -105,7 +116,7 @@ func (a *app) solved(e *course.Exercise) error {
 // printAfterword points to the rest of a solved exercise's lesson, and to the commands for comparing solutions.
 func printAfterword(term *terminal, e *course.Exercise) {
 	if anchor := realRunAnchor(e); anchor != "" {
-		term.printf("\n%s\n  read   %s#%s\n", term.paint(bold, "One step remains. Run it for real:"), e.Page(), anchor)
+		term.printf("\n%s\n  read   %s#%s\n", term.paint(bold, "Now run it for real:"), e.Page(), anchor)
 	}
 	printDebriefs(term, e)
 	if e.HasCode() {
@@ -178,7 +189,7 @@ func replay(ctx context.Context, a *app, args []string) error {
 		}
 	}
 	if told == 0 {
-		if err := printResult(a.term, r, a.runner.raceSkipReason); err != nil {
+		if err := printResult(a.term, r, roundStatusOf(r), a.runner.raceSkipReason); err != nil {
 			return err
 		}
 	}

@@ -49,12 +49,14 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 			return err
 		}
 		t = tracedTest(r)
+	} else if err := removeReference(t.TraceFile); err != nil {
+		return err
 	}
 	switch {
 	case t == nil && r.Ended == suite.Passed:
 		return fmt.Errorf("no test of %s failed; to see a passing test that has a timeline, name it with -run", title(e))
 	case t == nil:
-		return errors.Join(printResult(a.term, r, a.runner.raceSkipReason),
+		return errors.Join(printResult(a.term, r, roundStatusOf(r), a.runner.raceSkipReason),
 			errors.New("there is no trace, because the tests stopped before they recorded a step"))
 	}
 	if compare && e.HasCode() && (!e.Puzzle || wasGiven(parsed, "compare")) {
@@ -155,6 +157,16 @@ func (rn *runner) addReference(ctx context.Context, e *course.Exercise, t *suite
 		return fmt.Errorf("its run left no trace: %w", err)
 	}
 	return own.WriteFile(t.TraceFile)
+}
+
+// removeReference undoes addReference on the trace in file.
+func removeReference(file string) error {
+	own, err := trace.ReadFile(file)
+	if err != nil || own.Reference == nil {
+		return err
+	}
+	own.Reference = nil
+	return own.WriteFile(file)
 }
 
 // browse opens file in $BROWSER, or else in the default browser. It does not wait for the browser.
