@@ -77,3 +77,11 @@ func TestStart_OffersTheAfternoonOnlyToANewcomer(t *testing.T) {
 	fixture.Write(t, l.root, progress.Dir+"/progress.json", `{"exercises": {}, "tested": "9.1"}`)
 	l.run(0, "", "start").excludes(offer)
 }
+
+func TestStart_ChecksDockerOnlyOnTheWayToItsLab(t *testing.T) {
+	l := workshop(t)
+	l.replace("chapters/chapter9/exercises.json", `"id": "9.2",`, `"id": "9.2", "lab": {"command": "up", "page": "lab.md", "why": "w"},`)
+	l.run(0, "", "start").has("Docker lab").excludes("you can run")
+	plan(t, l.root, "5 | Exercise One")
+	l.run(0, "", "start", "-agenda=short").excludes("Docker")
+}
