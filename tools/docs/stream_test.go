@@ -11,7 +11,7 @@ import (
 	"github.com/protocluster/workshop/internal/quick"
 )
 
-// TestStreamReader runs the tests in testdata/stream_test.go on the function follow of the streams guide.
+// TestStreamReader runs testdata/stream_test.go against the follow function in the streams guide.
 func TestStreamReader(t *testing.T) {
 	quick.Skip(t, "builds and tests the code of a guide")
 	root, err := filepath.Abs("../..")
