@@ -140,6 +140,7 @@ func (w *watcher) showSolution(ctx context.Context, e *course.Exercise) error {
 	}
 	if w.screen.asking = question != ""; w.screen.asking {
 		w.term.pose(question)
+		w.term.println() // a run's status line would erase a line that hasn't ended
 		return nil
 	}
 	return diff(ctx, w.app, []string{"-yes", e.ID})
