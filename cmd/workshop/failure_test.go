@@ -31,11 +31,22 @@ func TestSeenFailure_OutlastsALuckyPass(t *testing.T) {
 
 	// This copy of the course can't run its tests, so only the saved trace can be opened.
 	l.run(0, "", "trace", "-compare=false", "-open=false", "whole-cluster").has(words(failed.First().Name), "failure.html")
-	saved, err := trace.ReadFile(page)
+	require.NoError(t, (&trace.Trace{Seed: 3}).WriteFile(page)) // as a replay does that passes
+	saved, err := trace.ReadFile(rn.seenFailure(e).TraceFile)
 	require.NoError(t, err)
+	assert.NotNil(t, saved.Failure)
 	assert.Nil(t, saved.Reference, "an earlier trace command added it")
 	assert.Regexp(t, `(?s)failure still counts.*workshop trace whole-cluster`, finish(passingResult(e)))
+	assert.Contains(t, savedVerdict(l.root, e.ID).Notes[0], "still counts")
 	l.run(0, "", "trace", "-compare=false", "-open=false", "whole-cluster").has("failure.html")
+	l.run(1, "", "trace", "-seed", "2", "-open=false", "whole-cluster").excludes("failure.html")
+	l.run(1, "", "trace", "-run", "Round1", "-open=false", "whole-cluster").excludes("failure.html")
+
+	later := resultInRound(e, 6)
+	later.First().TraceFile = page
+	require.NoError(t, (&trace.Trace{Seed: 4, Failure: &trace.Failure{}}).WriteFile(page))
+	output{t, "a later round", finish(later)}.has(words(failed.First().Name), "still counts").excludes("that failure")
+	assert.Equal(t, later.First().Name, rn.seenFailure(e).Name)
 
 	l.replace(e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
 	assert.NotContains(t, finish(passingResult(e)), "still counts")

@@ -29,7 +29,7 @@ func TestVerdict_NamesTheRound(t *testing.T) {
 
 	failRound(t, l, e, 1)
 	v = savedVerdict(l.root, e.ID)
-	const notice = "Round 1 passed before, so your changes for round 4 have probably broken it."
+	const notice = "Round 1 passed before, so your changes for round 4 may have broken it."
 	assert.Contains(t, v.Output, "round 4 of 6, 0 of")
 	assert.Contains(t, v.Output, notice+"\nReread "+e.Page()+"#round-4-move\n")
 	assert.Contains(t, v.Notes, notice)
@@ -40,6 +40,22 @@ func TestVerdict_NamesTheRound(t *testing.T) {
 	v = savedVerdict(l.root, e.ID)
 	assert.Contains(t, v.Summary, "round 2 of 6, ", "after the last round, the learner works on whichever fails")
 	assert.NotContains(t, v.Output, "passed before")
+}
+
+func TestWatch_NamesTheRound(t *testing.T) {
+	l, e := atWholeCluster(t)
+	l.replace(e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
+	failRound(t, l, e, 4)
+	w := &watcher{app: l.app()}
+	w.term.width = 100
+	r := resultInRound(e, 1)
+	r.Earlier = &suite.Test{Name: e.Tests[1]}
+	report, err := w.fitReport(r, 100)
+	require.NoError(t, err)
+	output{t, "watch", report}.has("round 4 of 6, ", "Round 1 passed before", "still counts")
+
+	r.Partial = true
+	assert.NotContains(t, summarize(r, true), "round", "a pattern may have left out earlier rounds")
 }
 
 func TestVerdict_LeadsToTheSectionBetweenRounds(t *testing.T) {

@@ -73,11 +73,11 @@ func test(ctx context.Context, a *app, args []string) error {
 
 // printFullReport prints the report of r, which may be longer than the screen. It therefore repeats the round at the end.
 func (rn *runner) printFullReport(r *suite.Result) error {
-	h := rn.historyOf(r)
-	report, err := rn.term.capture(func() error { return rn.printReportWith(r, h) })
+	round := roundStatusOf(r)
+	report, err := rn.term.capture(func() error { return rn.printReportInRound(r, round) })
 	rn.term.printf("%s", fitReplay(report, rn.term.width))
-	if h.round.rounds > 0 && !isUnwritten(r) {
-		rn.term.printf("\n%s %s\n", rn.term.paint(bold, title(r.Exercise)+":"), h.round.prefix()+countSummary(r))
+	if round.rounds > 0 && !isUnwritten(r) {
+		rn.term.printf("\n%s %s\n", rn.term.paint(bold, title(r.Exercise)+":"), round.prefix()+countSummary(r))
 	}
 	return err
 }
@@ -193,6 +193,7 @@ func replay(ctx context.Context, a *app, args []string) error {
 			return err
 		}
 	}
+	printLuckNotice(a.term, r)
 	if r.Ended != suite.Passed {
 		return errFailed
 	}

@@ -22,6 +22,7 @@ type Result struct {
 	Cached   bool          // the result came from the go test cache
 	Partial  bool          // only the tests that match a pattern were run; [Run] leaves it to the caller
 	Causes   []string      // mistakes found in the source of a failing exercise; [Run] leaves it to the caller
+	Earlier  *Test         // a failure, with the same code, of a test that has now passed; [Run] leaves it to the caller
 
 	Lab      *scratch.Run // instead of Tests, if the exercise's lab judges it and has run
 	labError error        // why the lab could not run, although the build succeeded
