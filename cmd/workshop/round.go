@@ -64,7 +64,7 @@ func (s roundStatus) isBroken() bool { return s.failing < s.current }
 func (s roundStatus) notice() string {
 	switch {
 	case s.isBroken():
-		return fmt.Sprintf("Round %d passed before, so your changes for round %d may have broken it.", s.failing, s.current)
+		return fmt.Sprintf("Round %d passed before. Any changes for round %d are the likely cause.", s.failing, s.current)
 	case s.interlude != "":
 		return fmt.Sprintf("Before round %d, follow the lesson's section %q.", s.current, s.interlude)
 	}

@@ -29,7 +29,7 @@ func TestVerdict_NamesTheRound(t *testing.T) {
 
 	failRound(t, l, e, 1)
 	v = savedVerdict(l.root, e.ID)
-	const notice = "Round 1 passed before, so your changes for round 4 may have broken it."
+	const notice = "Round 1 passed before. Any changes for round 4 are the likely cause."
 	assert.Contains(t, v.Output, "round 4 of 6, 0 of")
 	assert.Contains(t, v.Output, notice+"\nReread "+e.Page()+"#round-4-move\n")
 	assert.Contains(t, v.Notes, notice)
