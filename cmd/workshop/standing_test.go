@@ -67,6 +67,7 @@ func TestHelp_FitsTheRound(t *testing.T) {
 	failRound(t, l, e, 4)
 	l.run(0, "", "hint", "-level", "3", "whole-cluster").has("round 4, hint 3 of 3", "waitEnd").excludes("lease", "previous view")
 	l.run(0, "", "diff", "-yes", "whole-cluster").has("+func (m *Member) mayHost").excludes("lease", "replaced")
+	l.run(0, "n\n", "diff", "whole-cluster").has("round 4 anyway?")
 
 	failRound(t, l, e, 0)
 	l.run(0, "", "hint", "-level", "1", "whole-cluster").has("round 4, hint 1 of 3")
