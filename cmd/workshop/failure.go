@@ -7,6 +7,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/internal/trace"
@@ -15,11 +16,21 @@ import (
 // A seed fixes a simulation's faults, but not the choices of select or the order of goroutines. The same code may therefore fail
 // differently, or pass, when it runs again, so the tool remembers the failure that the learner has seen.
 
+// failedSeededTest returns the simulation whose failure or crash r's report shows, or nil. A timeout may be due to the machine.
+func failedSeededTest(r *suite.Result) *suite.Test {
+	if crash := diagnose.Of(r); crash != nil && crash.In != nil && crash.In.Seed != 0 && !crash.TimedOut {
+		return crash.In
+	}
+	if t := tracedTest(r); failedSimulation(t) && t.Ended != suite.Passed {
+		return t
+	}
+	return nil
+}
+
 // recordSimulation remembers the failure that r's report shows, if it is that of a simulation and only the tested code can have caused it.
 func (rn *runner) recordSimulation(record *progress.Record, r *suite.Result, o suite.Options, tested fingerprints) {
-	hasOtherInputs := len(r.Exercise.Parts) > 0 || o.Faults != ""
-	t := tracedTest(r)
-	if hasOtherInputs || !failedSimulation(t) || t.Ended == suite.Passed {
+	t, hasOtherInputs := failedSeededTest(r), len(r.Exercise.Parts) > 0 || o.Faults != ""
+	if t == nil || hasOtherInputs {
 		return
 	}
 	record.Seen = progress.Failure{Code: tested.code, Inputs: tested.inputs, Test: t.Name, Page: filepath.Base(t.TraceFile)}
@@ -35,7 +46,7 @@ func (rn *runner) seenTrace(f progress.Failure) string {
 }
 
 // seenFailure returns the test in the latest recorded failure of e, or nil if the code has changed since. Its TraceFile is
-// empty if the trace has been removed.
+// empty if it left no trace, or that has been removed.
 func (rn *runner) seenFailure(e *course.Exercise) *suite.Test {
 	p, _ := rn.tracker.store.Load() // without progress, nothing has been seen
 	seen := p.Exercises[e.ID].Seen
@@ -68,7 +79,7 @@ func luckNotice(r *suite.Result) string {
 		return ""
 	}
 	return fmt.Sprintf("This code failed %q earlier, and hasn't changed. The failure still counts as a bug. "+
-		"Look for a race, or for a select that has several ready cases.", words(r.Earlier.Name))
+		"It may need a certain seed, a race, or a select that has several ready cases.", words(r.Earlier.Name))
 }
 
 func printLuckNotice(term *terminal, r *suite.Result) {

@@ -1,13 +1,16 @@
 package main
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/internal/trace"
 )
@@ -51,4 +54,42 @@ func TestSeenFailure_OutlastsALuckyPass(t *testing.T) {
 	l.replace(e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
 	assert.NotContains(t, finish(passingResult(e)), "still counts")
 	assert.Nil(t, rn.seenFailure(e))
+}
+
+// This enumerates the rule: the latest failure is remembered, and a run in which its test passes says that it still counts.
+func TestSeenFailure_AfterAnyTwoRuns(t *testing.T) {
+	l, e := atWholeCluster(t)
+	rn := quietRunner(t, l)
+	tested, err := takeFingerprints(e)
+	require.NoError(t, err)
+	page := filepath.Join(t.TempDir(), "failure.html")
+	require.NoError(t, (&trace.Trace{Seed: 3, Failure: &trace.Failure{}}).WriteFile(page))
+	const noRound, crashingRound = 7, 3
+	play := func(round int) *suite.Result {
+		r := resultInRound(e, round)
+		switch round {
+		case noRound:
+			r = passingResult(e)
+		case crashingRound:
+			r.Tests = r.Tests[:slices.Index(r.Tests, r.First())+1]
+			r.First().Seed, r.First().Output = 1, []string{"panic: close of closed channel"}
+		default:
+			r.First().TraceFile = page
+		}
+		rn.recordAttempt(r, suite.Options{}, true, tested)
+		return r
+	}
+	rounds := []int{2, crashingRound, 5, noRound}
+	for _, first := range rounds {
+		for _, second := range rounds {
+			rn.tracker.update(e, func(record *progress.Record) { *record = progress.Record{} })
+			before, after := play(first), play(second)
+			assert.Equal(t, first < second, luckNotice(after) != "", "rounds %d and %d", first, second)
+			latest, seen := cmp.Or(after.First(), before.First()), rn.seenFailure(e)
+			if assert.Equal(t, latest == nil, seen == nil) && seen != nil {
+				assert.Equal(t, latest.Name, seen.Name, "rounds %d and %d", first, second)
+				assert.Equal(t, latest.TraceFile == "", seen.TraceFile == "", "rounds %d and %d", first, second)
+			}
+		}
+	}
 }
