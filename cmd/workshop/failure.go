@@ -31,6 +31,7 @@ func failedSeededTest(r *suite.Result) *suite.Test {
 func (rn *runner) recordSimulation(record *progress.Record, r *suite.Result, o suite.Options, tested fingerprints) {
 	t, hasOtherInputs := failedSeededTest(r), len(r.Exercise.Parts) > 0 || o.Faults != ""
 	if t == nil || hasOtherInputs {
+		record.Seen.Page = "" // the learner has now seen another failure
 		return
 	}
 	record.Seen = progress.Failure{Code: tested.code, Inputs: tested.inputs, Test: t.Name, Page: filepath.Base(t.TraceFile)}
@@ -78,8 +79,15 @@ func luckNotice(r *suite.Result) string {
 	if r.Earlier == nil {
 		return ""
 	}
-	return fmt.Sprintf("This code failed %q earlier, and hasn't changed. The failure still counts as a bug. "+
-		"It may need a certain seed, a race, or a select that has several ready cases.", words(r.Earlier.Name))
+	return fmt.Sprintf("%s failed %q earlier, and your code hasn't changed. The failure still counts as a bug. "+
+		"It may need a certain seed, a race, or a select that has several ready cases.", title(r.Exercise), words(r.Earlier.Name))
+}
+
+// printLuckNotices ends every command, so it doesn't matter which one ran the tests.
+func (rn *runner) printLuckNotices() {
+	for _, r := range rn.lucky {
+		printLuckNotice(rn.term, r)
+	}
 }
 
 func printLuckNotice(term *terminal, r *suite.Result) {

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/internal/trace"
 )
 
@@ -23,7 +25,9 @@ func TestSeenFailure_OutlastsALuckyPass(t *testing.T) {
 		require.NoError(t, err)
 		rn.recordAttempt(r, suite.Options{}, true, tested)
 		require.NoError(t, rn.writeVerdict(r, true))
-		return savedVerdict(l.root, e.ID).Output
+		text, err := rn.term.capture(func() error { return rn.printReport(r) })
+		require.NoError(t, err)
+		return text
 	}
 	failed := resultInRound(e, 5)
 	page := rn.savedFile(filepath.Join("traces", "failure.html"))
@@ -56,7 +60,7 @@ func TestSeenFailure_OutlastsALuckyPass(t *testing.T) {
 	assert.Nil(t, rn.seenFailure(e))
 }
 
-// This enumerates the rule: the latest failure is remembered, and a run in which its test passes says that it still counts.
+// This enumerates the rule: only the latest failure's trace is reused, and a simulation that then passes gets a notice.
 func TestSeenFailure_AfterAnyTwoRuns(t *testing.T) {
 	l, e := atWholeCluster(t)
 	rn := quietRunner(t, l)
@@ -64,7 +68,7 @@ func TestSeenFailure_AfterAnyTwoRuns(t *testing.T) {
 	require.NoError(t, err)
 	page := filepath.Join(t.TempDir(), "failure.html")
 	require.NoError(t, (&trace.Trace{Seed: 3, Failure: &trace.Failure{}}).WriteFile(page))
-	const noRound, crashingRound = 7, 3
+	const noRound, crashingRound, unseededRound = 7, 3, 1
 	play := func(round int) *suite.Result {
 		r := resultInRound(e, round)
 		switch round {
@@ -73,23 +77,49 @@ func TestSeenFailure_AfterAnyTwoRuns(t *testing.T) {
 		case crashingRound:
 			r.Tests = r.Tests[:slices.Index(r.Tests, r.First())+1]
 			r.First().Seed, r.First().Output = 1, []string{"panic: close of closed channel"}
+		case unseededRound:
 		default:
 			r.First().TraceFile = page
 		}
 		rn.recordAttempt(r, suite.Options{}, true, tested)
 		return r
 	}
-	rounds := []int{2, crashingRound, 5, noRound}
+	rounds := []int{unseededRound, 2, crashingRound, 5, noRound}
 	for _, first := range rounds {
 		for _, second := range rounds {
 			rn.tracker.update(e, func(record *progress.Record) { *record = progress.Record{} })
 			before, after := play(first), play(second)
-			assert.Equal(t, first < second, luckNotice(after) != "", "rounds %d and %d", first, second)
-			latest, seen := cmp.Or(after.First(), before.First()), rn.seenFailure(e)
-			if assert.Equal(t, latest == nil, seen == nil) && seen != nil {
-				assert.Equal(t, latest.Name, seen.Name, "rounds %d and %d", first, second)
-				assert.Equal(t, latest.TraceFile == "", seen.TraceFile == "", "rounds %d and %d", first, second)
+			assert.Equal(t, first < second && first != unseededRound, luckNotice(after) != "", "rounds %d and %d", first, second)
+			var want, opens string
+			if latest := cmp.Or(after.First(), before.First()); latest != nil && latest.TraceFile != "" {
+				want = latest.Name
 			}
+			if seen := rn.seenFailure(e); seen != nil && seen.TraceFile != "" {
+				opens = seen.Name
+			}
+			assert.Equal(t, want, opens, "the saved trace after rounds %d and %d", first, second)
 		}
+	}
+}
+
+func TestLuckNotice_EndsEveryCommand(t *testing.T) {
+	quick.Skip(t, "compiles and runs exercises")
+	l := workshop(t)
+	const tests = "exercises_test/chapter9/01_one/one_test.go"
+	l.replace(tests, `"testing"`, `"math/rand/v2"; "testing"`)
+	l.replace(tests, "s := story.Begin(t,", "story.Seeds(t, 1,")
+	l.replace(tests, `terms.")`, `terms.", func(_ *testing.T, s *story.Story, _ *rand.Rand) {`)
+	l.replace(tests, "\t}\n}", "\t}})\n}")
+	l.run(0, "", "author", "stubs", "-compatible", "one")
+	l.solve()
+	l.replace(one, "n < 0", `n < 0 && os.Getenv("UNLUCKY") == ""`)
+	l.replace(one, `"errors"`, `("errors"; "os")`)
+	t.Setenv("UNLUCKY", "1")
+	l.run(1, "", "test", "one").excludes("still counts")
+	t.Setenv("UNLUCKY", "")
+	for _, command := range []string{"test chapter9", "test one", "test -run Do one", "replay 1 one", "trace -open=false -seed 1 one"} {
+		var out strings.Builder
+		run(t.Context(), strings.Fields(command), strings.NewReader(""), &out, &out)
+		assert.Equal(t, 1, strings.Count(out.String(), `One failed "Do: rejects negative" earlier`), "%s:\n%s", command, &out)
 	}
 }

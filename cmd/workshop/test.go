@@ -50,7 +50,6 @@ func test(ctx context.Context, a *app, args []string) error {
 		showPrinted(a.term, r, nil)
 		a.term.printf("%s %s\n", a.term.paint(bold, title(e)+":"), countSummary(r))
 		a.term.printf("To finish the exercise, run them all: go tool workshop test %s\n", e.Name())
-		printLuckNotice(a.term, r)
 		return nil
 	}
 	if r.Lab != nil {
@@ -194,7 +193,6 @@ func replay(ctx context.Context, a *app, args []string) error {
 			return err
 		}
 	}
-	printLuckNotice(a.term, r)
 	if r.Ended != suite.Passed {
 		return errFailed
 	}

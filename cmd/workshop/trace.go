@@ -70,7 +70,6 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 		a.term.println("Open this file in a browser.")
 	}
 	printSimulation(a.term, r, t)
-	printLuckNotice(a.term, r)
 	return ctx.Err()
 }
 
