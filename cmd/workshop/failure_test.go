@@ -122,4 +122,10 @@ func TestLuckNotice_EndsEveryCommand(t *testing.T) {
 		run(t.Context(), strings.Fields(command), strings.NewReader(""), &out, &out)
 		assert.Equal(t, 1, strings.Count(out.String(), `One failed "Do: rejects negative" earlier`), "%s:\n%s", command, &out)
 	}
+	w := &watcher{app: l.app()}
+	for range 2 {
+		text, err := w.term.capture(func() error { w.runCommand(t.Context(), "replay 1 one"); return nil })
+		require.NoError(t, err)
+		assert.Equal(t, 1, strings.Count(text, "One failed"), "a key of watch:\n%s", text)
+	}
 }
