@@ -93,7 +93,9 @@ func TestContext_Stash(t *testing.T) {
 		j.check(t, "it: Restarting, it: Started, it: b, it: c, it: d") // a restart unstashes
 
 		open = false
-		sends[any](s, pid, "b", "c", &actor.PoisonPill{}, "d")
+		queued := make(chan struct{}) // otherwise the actor may be gone before "d" is sent
+		sends[any](s, pid, do(func(actor.Context) { <-queued }), "b", "c", &actor.PoisonPill{}, "d")
+		close(queued)
 		j.check(t, "it: Stopping, it: Stopped, dead b: actor: not delivered: stopped, "+
 			"dead c: actor: not delivered: stopped, dead d: actor: not delivered: stopped")
 	})
