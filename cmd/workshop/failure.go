@@ -46,32 +46,39 @@ func (rn *runner) seenTrace(f progress.Failure) string {
 	return rn.savedFile(filepath.Join("traces", "seen", filepath.Base(f.Page)))
 }
 
-// seenFailure returns the test in the latest recorded failure of e, or nil if the code has changed since. Its TraceFile is
-// empty if it left no trace, or that has been removed.
+// seenFailure returns the test in the latest recorded failure of e, or nil if the code has changed since.
 func (rn *runner) seenFailure(e *course.Exercise) *suite.Test {
 	p, _ := rn.tracker.store.Load() // without progress, nothing has been seen
 	seen := p.Exercises[e.ID].Seen
 	if seen.Test == "" {
 		return nil
 	}
-	if now, err := takeFingerprints(e); err != nil || now.code != seen.Code || now.inputs != seen.Inputs {
+	now, err := takeFingerprints(e)
+	if err != nil {
 		return nil
 	}
-	t := &suite.Test{Name: seen.Test, Ended: suite.Failed, TraceFile: rn.seenTrace(seen)}
+	return rn.failedTest(seen, now)
+}
+
+// earlierFailure returns the test in seen if it passes in r, which ran the same code, or else nil.
+func (rn *runner) earlierFailure(r *suite.Result, seen progress.Failure, tested fingerprints) *suite.Test {
+	if t := r.Test(seen.Test); t == nil || t.Ended != suite.Passed {
+		return nil
+	}
+	return rn.failedTest(seen, tested)
+}
+
+// failedTest returns the test in f, or nil if it didn't run the code in now. Its TraceFile is
+// empty if it left no trace, or that has been removed.
+func (rn *runner) failedTest(f progress.Failure, now fingerprints) *suite.Test {
+	if now.code != f.Code || now.inputs != f.Inputs {
+		return nil
+	}
+	t := &suite.Test{Name: f.Test, Ended: suite.Failed, TraceFile: rn.seenTrace(f)}
 	if _, err := trace.ReadFile(t.TraceFile); err != nil {
 		t.TraceFile = ""
 	}
 	return t
-}
-
-// earlierFailure returns the seen failure of a test that passes in r, or nil. Call it before r is recorded.
-func (rn *runner) earlierFailure(r *suite.Result) *suite.Test {
-	if seen := rn.seenFailure(r.Exercise); seen != nil {
-		if t := r.Test(seen.Name); t != nil && t.Ended == suite.Passed {
-			return seen
-		}
-	}
-	return nil
 }
 
 // luckNotice says that the earlier failure of r still counts. It returns "" if there is none.
