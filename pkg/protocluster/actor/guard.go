@@ -25,9 +25,9 @@ import (
 // returns false. Otherwise, it is sent immediately and may overtake the handler's
 // replies.
 //
-// In a graceful stop, the actor waits for its held replies to be sent
-// before it stops. After [System.Stop], it calls Admit once more and drops the replies if the
-// result is false. Their callers get [ErrUnknownOutcome].
+// In a graceful stop, or if the actor stops itself with [Context.Stop], it waits up to 30 seconds
+// for its held replies to be sent. After [System.Stop], it calls Admit once more and drops the
+// replies if the result is false. Their callers get [ErrUnknownOutcome].
 //
 // Admit is called concurrently, twice per request. It must be fast and must not block or
 // panic. Children do not inherit their parent's guard.
@@ -70,6 +70,23 @@ func (c *cell) kill() {
 	c.postSystem(&Stop{})
 }
 
+// stopItself is like [System.Stop], except that the actor waits for its held replies between [Stopping] and [Stopped].
+// Any goroutine may call it.
+func (c *cell) stopItself() {
+	c.postSystem(inTurn(func() {
+		if c.phase >= stopping {
+			return
+		}
+		c.ensureExtras().awaitsGuard = true
+		c.noticeHeldReplies()
+		c.beginStop(nil)
+		if c.phase == stopping {
+			c.startFinishTimer()
+		}
+	}))
+	c.life.Stop()
+}
+
 // admitted prepares for the next message and reports whether the actor may handle it. The
 // context is renewed before the guard is consulted, so that a Suspend that follows the
 // guard's approval cancels this message's context.
@@ -87,6 +104,16 @@ func (c *cell) admitted() bool {
 // readmit unblocks the actor unless the guard still refuses.
 func (c *cell) readmit() {
 	c.held = c.guarded != nil && !c.guarded.replies.Release(c.guarded)
+	if c.phase == stopping {
+		c.settle()
+	}
+}
+
+// noticeHeldReplies blocks the actor if the guard is holding a reply that another goroutine has sent.
+func (c *cell) noticeHeldReplies() {
+	if c.guarded != nil && !c.held {
+		c.held = !c.guarded.replies.Release(c.guarded)
+	}
 }
 
 // keepsReplies reports whether the guard is holding replies until the next Resume.

@@ -135,6 +135,7 @@ func (c *cell) poisoned() {
 			child.poison()
 		}
 	}
+	c.noticeHeldReplies()
 	if !c.unfinished() {
 		c.beginStop(nil)
 		return
@@ -155,7 +156,7 @@ func (s *System) finishActor(pid *PID) {
 	}
 	c.postSystem(inTurn(func() {
 		switch c.phase {
-		case finishing: // already stopping soon
+		case finishing, stopping: // already stopping soon
 		case running:
 			c.poisoned()
 		default:

@@ -178,6 +178,70 @@ func TestGuard_RepliesOfStoppedActor(t *testing.T) {
 	}
 }
 
+// An actor that stops itself waits for the lease that lets it send its replies, unless something else ends that wait.
+func TestGuard_StoppingItselfKeepsReplies(t *testing.T) {
+	for name, c := range map[string]struct {
+		then     func(s *actor.System, l *lease, pid *actor.PID)
+		wantSent bool
+	}{
+		"lease returns": {func(s *actor.System, l *lease, pid *actor.PID) { l.renew(s, pid) }, true},
+		"stopped":       {func(s *actor.System, _ *lease, pid *actor.PID) { s.Stop(pid) }, false},
+		"killed":        {func(s *actor.System, _ *lease, pid *actor.PID) { s.Kill(pid) }, false},
+		"timeout":       {func(*actor.System, *lease, *actor.PID) { pass(30 * time.Second) }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
+				f := s.RequestFuture(pid, do(func(ctx actor.Context) {
+					l.expired.Store(true)
+					ctx.Respond("reply")
+					ctx.Stop(ctx.Self())
+				}), time.Minute)
+				sends(s, pid, "behind")
+				j.check(t, "it: Stopping")
+				s.Resume(pid) // too early
+				s.Finish(pid)
+				j.check(t, "")
+				if f.Completed() {
+					t.Errorf("Result without a lease = %v, want none yet", result(f))
+				}
+
+				c.then(s, l, pid)
+				j.check(t, "it: Stopped")
+				reply, err := f.Result()
+				if c.wantSent && reply != "reply" || !c.wantSent && !errors.Is(err, actor.ErrUnknownOutcome) {
+					t.Errorf("Result = %v, %v", reply, err)
+				}
+			})
+		})
+	}
+}
+
+// A stop also waits for a held reply that another goroutine has sent.
+func TestGuard_StopWaitsForALateReply(t *testing.T) {
+	for name, stop := range map[string]func(actor.Context){
+		"Finish":       func(ctx actor.Context) { ctx.System().Finish(ctx.Self()) },
+		"Context.Stop": func(ctx actor.Context) { ctx.Stop(ctx.Self()) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
+				var kept actor.Context
+				f := s.RequestFuture(pid, do(func(ctx actor.Context) { kept = ctx }), time.Minute)
+				synctest.Wait()
+				l.expired.Store(true)
+				kept.Respond("reply")
+				stop(kept)
+				synctest.Wait()
+
+				l.renew(s, pid)
+				j.check(t, "it: Stopping, it: Stopped")
+				if reply, err := f.Result(); reply != "reply" {
+					t.Errorf("Result = %v, %v, want the reply", reply, err)
+				}
+			})
+		})
+	}
+}
+
 // A finishing actor waits for the lease that lets it send its held replies.
 func TestGuard_FinishWaitsForHeldReplies(t *testing.T) {
 	guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
