@@ -1,0 +1,64 @@
+package activation
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/latest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+)
+
+// A stay's own timer and the drain's can end a stay at the same instant. Whichever gets there first, a request that is
+// waiting is interrupted on time.
+func TestAwaitStays_InterruptsAStayThatItsTimerIsEnding(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		system := actor.NewSystem()
+		defer system.Shutdown(t.Context())
+		tasks := background.NewTasks(t.Context())
+		defer func() { _ = tasks.Stop(t.Context()) }()
+		other := roster.Member{ID: "other", Status: roster.Up, Kinds: []string{"user"}}
+		members := roster.New(false, latest.New(&roster.View{Members: []roster.Member{other}}), nil, nil)
+		members.Become(roster.Leaving)
+		waits := actor.PropsFromFunc(func(ctx actor.Context) {
+			if ctx.Message() == "wait" {
+				ctx.ReenterAfter(system.NewFuture(0), func(any, error) {})
+				system.Internal(bridge.Key{}).AllowInterrupt(ctx, nil)
+			}
+		})
+		kind := &Kind{Name: "user", Props: waits, Strict: true}
+		table := NewTable(Config{System: system, Roster: members, Tasks: tasks, Counters: new(inspect.Counters),
+			Forget: func(Identity, *actor.PID) {}}, []*Kind{kind})
+
+		claim, err := table.Begin(Identity{"user", "ada"}, kind, table.Failures.Mark(), nil, actor.Token{})
+		require.NoError(t, err)
+		pid, err := claim.Await(t.Context())
+		require.NoError(t, err)
+		request := system.RequestFuture(pid, "wait", time.Minute)
+		synctest.Wait()
+		list := []*Activation{claim.Activation}
+
+		// The timer's call of EndStays is held between its two halves, while the drain runs out of time.
+		table.mu.Lock()
+		claim.Activation.life.advance(stayOver)
+		table.mu.Unlock()
+		began := time.Now()
+		drain, cancel := context.WithDeadline(t.Context(), began)
+		defer cancel()
+		table.awaitStays(drain, list)
+		table.beginFinish(list)
+
+		_, err = request.Result()
+		assert.ErrorIs(t, err, actor.ErrUnknownOutcome)
+		assert.Equal(t, grains.InterruptAfter, time.Since(began))
+	})
+}
