@@ -1,0 +1,126 @@
+package cluster_test
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// Each new view interrupts a member's lease for a round trip. The tests in this file check that this gap loses nothing.
+
+// awaitMembers returns at the instant at which node installs a view with n members.
+func awaitMembers(ctx context.Context, node *cluster.Cluster, n int) {
+	for view := range node.Views(ctx) {
+		if len(view.Members) == n {
+			return
+		}
+	}
+}
+
+func errorOf(f *actor.Future) error {
+	_, err := f.Result()
+	return err
+}
+
+// queuedKind returns a recording kind whose producer calls *wait, which stands for a wait in the run queue.
+func (l *recorder) queuedKind(wait *func()) cluster.Kind {
+	return cluster.NewKind("user", actor.PropsFromProducer(func() actor.Actor {
+		(*wait)()
+		return actor.ReceiveFunc(l.receive)
+	}), cluster.WithIdleTimeout(time.Second))
+}
+
+func TestLeaseGap_StartKeepsMessages(t *testing.T) {
+	l, wait := newRecorder(), func() {}
+	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
+		id := user("ada")
+		i := c.NodeOf(c.Node(0), id)
+		host, sender := c.Node(i), c.Node((i+1)%3)
+		pid, err := sender.Locate(t.Context(), id)
+		require.NoError(t, err)
+		c.Network.Shape(testkit.Link{Latency: time.Millisecond})
+		wait = func() { awaitMembers(t.Context(), host.Cluster, 4) }
+		testkit.Advance(2 * time.Second) // the actor is evicted
+
+		// The first two messages are parked, and the others go to the mailbox. Nothing retries a request to a PID.
+		sender.System().Send(pid, "1")
+		parked := sender.System().RequestFuture(pid, "2", time.Minute)
+		testkit.Advance(2 * time.Millisecond)
+		require.NoError(t, cluster.Send(t.Context(), sender.Cluster, id, "3"))
+		queued := sender.System().RequestFuture(pid, "4", time.Minute)
+		require.NoError(t, cluster.Send(t.Context(), sender.Cluster, id, "5"))
+		testkit.Advance(2 * time.Millisecond)
+
+		c.Add()
+		testkit.Advance(time.Second)
+		require.Equal(t, i, c.NodeOf(sender, id), "a move may change the order")
+		assert.NoError(t, errorOf(parked))
+		assert.NoError(t, errorOf(queued))
+		l.note(func(l *recorder) { assert.Equal(t, []any{"1", "2", "3", "4", "5"}, l.order) })
+	}, testkit.WithLookup(partition.New()), testkit.WithKinds(l.queuedKind(&wait)))
+}
+
+// A member that stays without a lease doesn't start the actor again. The messages wait until some member can handle them.
+func TestLeaseGap_StartAfterLosingTheLease(t *testing.T) {
+	l, wait := newRecorder(), func() {}
+	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
+		id, host := ownedBy(t, c, 2, users(60))[0], c.Node(2)
+		pid, err := host.Locate(t.Context(), id)
+		require.NoError(t, err)
+		var produced atomic.Int32
+		mayStart := make(chan struct{})
+		wait = func() {
+			produced.Add(1)
+			<-mayStart
+		}
+		testkit.Advance(2 * time.Second) // the actor is evicted
+
+		system := host.System()
+		system.Send(pid, "1")
+		testkit.Advance(time.Millisecond)
+		request := system.RequestFuture(pid, "2", time.Minute)
+		c.Pause(2)
+		testkit.Advance(5 * time.Second)
+		close(mayStart)
+		testkit.Advance(time.Millisecond)
+		system.Send(pid, "3")
+		testkit.Advance(20 * time.Second)
+		assert.EqualValues(t, 1, produced.Load(), "starts without a lease")
+
+		c.Resume(2)
+		testkit.Advance(10 * time.Second)
+		assert.NoError(t, errorOf(request))
+		l.note(func(l *recorder) { assert.Equal(t, []any{"1", "2", "3"}, l.order) })
+	}, testkit.WithLookup(partition.New()), testkit.WithKinds(l.queuedKind(&wait)))
+}
+
+func TestLeaseGap_RespondAndStop(t *testing.T) {
+	kind := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
+		if ctx.Message() == "close" {
+			awaitMembers(ctx, cluster.FromContext(ctx), 4)
+			ctx.Respond("closed")
+			ctx.Stop(ctx.Self())
+		}
+	}))
+	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
+		c.Network.Shape(testkit.Link{Latency: time.Millisecond})
+		caller := c.Node(0)
+		var calls sync.WaitGroup
+		for _, id := range users(20) { // some of them move
+			calls.Go(func() { assert.Equal(t, "closed", ask(t, caller, id, "close")) })
+		}
+		testkit.Advance(time.Second)
+		c.Add()
+		calls.Wait()
+	}, testkit.WithLookup(partition.New()), testkit.WithKinds(kind))
+}
