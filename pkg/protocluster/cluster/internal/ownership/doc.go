@@ -9,7 +9,7 @@
 // Read the files in this order:
 //
 //   - owners.go: the entry point, and the interface of the two protocols.
-//   - eventual.go: eventual kinds.
+//   - eventual.go, previous.go: eventual kinds.
 //   - absences.go, tracker.go: members that return after a pause or a partition.
 //   - sealed.go, incarnation.go: sealed views and leases, as package membership provides them.
 //   - strict.go, handoff.go: strict kinds, on the new owner. docs/protocol.md explains why they are safe.
