@@ -151,20 +151,41 @@ func TestEveryMessageIsAccountedFor_Slow(t *testing.T) {
 				t.Parallel()
 				w := newWorld(event, work, rand.New(rand.NewPCG(turn, uint64(2*e+i))))
 				w.run(t, (int(turn)+e+i)%2 == 1)
-				faults, handled := map[string][]*job{}, 0
-				for _, j := range w.jobs {
-					if fault := w.fault(j); fault != "" {
-						faults[fault+": "+j.way] = append(faults[fault+": "+j.way], j)
-					}
-					handled += int(min(j.done.Load(), 1))
-				}
-				for fault, jobs := range faults {
-					t.Errorf("%s: %d jobs, such as one for %v at %v, whose caller got %v", fault, len(jobs), jobs[0].id(), jobs[0].pid, jobs[0].err)
-				}
-				if handled < len(w.jobs)/2 { // a cluster that fails every request would account for them too
-					t.Errorf("only %d of %d jobs were handled", handled, len(w.jobs))
-				}
+				w.check(t)
 			})
 		}
+	}
+}
+
+// Package instants aims fewer sorts of calls at more instants.
+func TestEveryMessageIsAccountedFor_AtViewChanges_Slow(t *testing.T) {
+	turn := soak.Turn(t)
+	for e, event := range []string{"join", "leave", "replace", "kill"} {
+		t.Run(event, func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(event, time.Nanosecond, rand.New(rand.NewPCG(turn, uint64(e))))
+			w.atViews = true
+			w.run(t, (int(turn)+e)%2 == 1)
+			w.check(t)
+		})
+	}
+}
+
+// check reports the faults of all jobs.
+func (w *world) check(t *testing.T) {
+	t.Helper()
+	faults, handled := map[string][]*job{}, 0
+	for _, j := range w.jobs {
+		if fault := w.fault(j); fault != "" {
+			faults[fault+": "+j.way] = append(faults[fault+": "+j.way], j)
+		}
+		handled += int(min(j.done.Load(), 1))
+	}
+
+	for fault, jobs := range faults {
+		t.Errorf("%s: %d jobs, such as one for %v at %v, whose caller got %v", fault, len(jobs), jobs[0].id(), jobs[0].pid, jobs[0].err)
+	}
+	if handled < len(w.jobs)/2 { // a cluster that fails every request would account for them too
+		t.Errorf("only %d of %d jobs were handled", handled, len(w.jobs))
 	}
 }

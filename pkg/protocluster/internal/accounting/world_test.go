@@ -34,6 +34,7 @@ const span = 1200 * time.Millisecond
 type world struct {
 	event   string
 	work    time.Duration // how long a job takes
+	atViews bool          // the jobs that are due before the event wait for the instant at which their callers see a new view
 	random  *rand.Rand    // only the test's own goroutine uses it
 	targets []*target
 	jobs    []*job
@@ -140,7 +141,23 @@ func (w *world) sendJobs(nodes []*testkit.Node) {
 		if caller == victim && (isFatal(w.event) || j.front() == "actor") {
 			caller = 0
 		}
-		w.after(w.soon(), func() { j.err = j.send(nodes[caller].Cluster, actor.NewPID(front.Address, front.ID), n) })
+		node, due := nodes[caller].Cluster, w.soon()
+		w.after(due, func() {
+			if w.atViews && due < span/2 {
+				awaitView(node)
+			}
+			j.err = j.send(node, actor.NewPID(front.Address, front.ID), n)
+		})
+	}
+}
+
+// awaitView returns when node installs its next view, or has left.
+func awaitView(node *cluster.Cluster) {
+	epoch := node.View().Epoch
+	for view := range node.Views(context.Background()) {
+		if view.Epoch > epoch {
+			return
+		}
 	}
 }
 

@@ -1,0 +1,69 @@
+//go:build !quick
+
+package instants_test
+
+import (
+	"context"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// A watcher of an activation gets one Terminated, whether the activation stops, moves or dies.
+func TestWatches(t *testing.T) {
+	play(t, allSorts, func(s *scene) workload { return &watches{scene: s} })
+}
+
+type watches struct {
+	*scene
+	all []*watch
+}
+
+type watch struct {
+	pid        *actor.PID
+	terminated int
+}
+
+func (w *watches) kinds() []cluster.Kind { return []cluster.Kind{w.rawKind(func(actor.Context) {})} }
+
+func (w *watches) burst(t *testing.T, from *cluster.Cluster, random *rand.Rand) {
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
+	defer cancel()
+	pid, err := from.Locate(ctx, w.anyID(random))
+	if w.excuses(from, err) || !assert.NoError(t, err) {
+		return
+	}
+
+	record := &watch{pid: actor.NewPID(pid.Address, pid.ID)}
+	w.locked(func() { w.all = append(w.all, record) })
+	w.survivor().System().Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+		switch m := ctx.Message().(type) {
+		case *actor.Started:
+			ctx.Watch(record.pid)
+		case *actor.Terminated:
+			assert.True(t, m.Who.Equal(pid), "a watcher of %v was told of %v", pid, m.Who)
+			w.locked(func() { record.terminated++ })
+		}
+	}))
+}
+
+func (w *watches) check(t *testing.T) {
+	for i := range identities {
+		assert.NoError(t, cluster.Send(t.Context(), w.survivor(), w.id(i), wrapperspb.Bool(false)))
+	}
+	testkit.Advance(3 * time.Second) // a member that has left is disconnected after two
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	assert.NotEmpty(t, w.all)
+	for _, record := range w.all {
+		assert.Equal(t, 1, record.terminated, "notifications for a watcher of %v", record.pid)
+	}
+}
