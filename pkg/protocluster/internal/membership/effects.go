@@ -91,13 +91,17 @@ func (m *Membership) compare(v *sealedview.View) {
 // writeStore performs a WriteStore effect and feeds the result to the state machine.
 func (m *Membership) writeStore(ctx context.Context, o order, w sealedview.WriteStore) {
 	e := m.store.write(ctx, o.at, w)
+
+	// One critical section, or awaitLeave could find neither the write nor the view that it has stored.
 	m.mu.Lock()
+	var todo followUp
 	if o.node == m.node {
 		m.writing--
+		todo = m.advance(e)
 	}
 	m.mu.broadcast()
 	m.mu.Unlock()
-	m.answer(o, e)
+	m.do(todo)
 }
 
 // remains returns a log suffix that states how long the node can serve without the store.

@@ -1,6 +1,7 @@
 package membership_test
 
 import (
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -199,6 +200,45 @@ func TestLeave_DuringBootstrap(t *testing.T) {
 			w.converge(10*time.Second, b)
 		})
 	}
+}
+
+// watchedClock is a Clock that calls a function whenever it is read.
+type watchedClock struct {
+	sleeper
+	onNow atomic.Pointer[func()]
+}
+
+func (c *watchedClock) Now() time.Duration {
+	if f := c.onNow.Load(); f != nil {
+		(*f)()
+	}
+	return c.sleeper.Now()
+}
+
+// A node that is stopping waits until it has neither a view nor a write in flight. So the end of its first write must not wake it
+// before that view is installed, or it would exit as a member.
+func TestLeave_NotWokenBetweenAWriteAndItsView(t *testing.T) {
+	inWorld(t, func(w *world) {
+		clock := &watchedClock{sleeper: sleeper{start: time.Now()}}
+		a := w.start("a", func(c *membership.Config) {
+			c.Clock = clock
+			c.Store = adapter{Store: c.Store.(adapter).Store, late: 400 * time.Millisecond}
+		})
+		w.pass(300 * time.Millisecond) // a is now writing the first view
+
+		woken := a.Claim(nil, nil).Changed
+		clock.onNow.Store(new(func() {
+			select {
+			case <-woken:
+				if _, view := a.View(); view == nil {
+					t.Error("the waiters were woken before the view was installed")
+				}
+			default:
+			}
+		}))
+		defer clock.onNow.Store(nil)
+		w.converge(5*time.Second, a)
+	})
 }
 
 func TestRun_Twice(t *testing.T) {
