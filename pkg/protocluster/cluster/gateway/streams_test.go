@@ -71,6 +71,7 @@ func (s *stage) serveGRPC(t *testing.T, c *testkit.Cluster, limits gateway.Limit
 		stream, err := client.Watch(ctx, &counterpb.WatchRequest{})
 		require.NoError(t, err)
 		_, err = stream.Recv()
+		testkit.Advance(0) // a rejected stream frees its place after it has answered
 		return status.Code(err) != codes.Unavailable
 	}
 	s.add = func() bool {

@@ -121,7 +121,7 @@ func (s *scene) started(ctx actor.Context) {
 
 	for other, otherID := range s.active {
 		killed := other.Address == s.doomed || self.Address == s.doomed
-		if otherID == id && other != self && !killed {
+		if otherID == id && other != self && !killed && !s.closing {
 			s.t.Errorf("%v has started on %s while it is active on %s", id, self.Address, other.Address)
 		}
 	}

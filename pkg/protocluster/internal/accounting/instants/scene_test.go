@@ -51,6 +51,7 @@ type scene struct {
 
 	mu      sync.Mutex // guards the fields below, and the workload's records
 	open    bool       // bursts may start
+	closing bool       // the scene is over, and its nodes are closed without a handoff
 	bursts  uint64     // how many have started
 	spare   int        // how many more activations may start in this phase
 	active  map[*actor.PID]cluster.Identity
@@ -119,6 +120,7 @@ func (s *scene) run(t *testing.T, work workload) {
 		s.running.Wait()
 		testkit.Advance(time.Second)
 		work.check(t)
+		s.locked(func() { s.closing = true })
 	}, testkit.WithSharedMessages(), testkit.WithLookup(lookup), testkit.WithKinds(kinds...),
 		testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config {
 			c = c.With()
