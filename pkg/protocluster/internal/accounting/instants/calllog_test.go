@@ -99,15 +99,17 @@ func (l *callLog) checkOutcomes(t *testing.T) {
 		retried := l.sort.isDurable() && !c.oneWay
 		mayBeLost := (l.event == kill || c.interruptible) && !retried
 		unknown := errors.Is(c.err, actor.ErrUnknownOutcome)
+		mayFail := c.excused || unknown && mayBeLost
+		mayVanish := c.oneWay && mayBeLost
 
 		switch {
 		case effects > 1:
 			t.Errorf("%v took effect %d times", c, effects)
 		case c.err != nil && !unknown && effects > 0:
 			t.Errorf("%v took effect although it failed", c)
-		case c.err != nil && !c.excused && !(unknown && mayBeLost):
+		case c.err != nil && !mayFail:
 			t.Errorf("%v failed", c)
-		case c.err == nil && effects == 0 && !(c.oneWay && mayBeLost):
+		case c.err == nil && effects == 0 && !mayVanish:
 			t.Errorf("%v was lost; dead letters: %v", c, l.reasons(int64(n)))
 		case c.early && !l.hasMoved(c.id):
 			t.Errorf("%v overtook %v", c, c.previous)
