@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor/internal/outputgate"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
 // A Guard decides whether an actor may continue to run, typically by checking that its
@@ -25,9 +26,10 @@ import (
 // returns false. Otherwise, it is sent immediately and may overtake the handler's
 // replies.
 //
-// In a graceful stop, or if the actor stops itself with [Context.Stop], it waits up to 30 seconds
-// for its held replies to be sent. After [System.Stop], it calls Admit once more and drops the
-// replies if the result is false. Their callers get [ErrUnknownOutcome].
+// In a graceful stop, the actor waits for its held replies to be sent
+// before it stops. After [System.Stop], it calls Admit once more and drops the replies if the
+// result is false. Their callers get [ErrUnknownOutcome]. However it is stopped, a virtual actor
+// waits out the round trip for which a change of membership interrupts its lease.
 //
 // Admit is called concurrently, twice per request. It must be fast and must not block or
 // panic. Children do not inherit their parent's guard.
@@ -70,23 +72,6 @@ func (c *cell) kill() {
 	c.postSystem(&Stop{})
 }
 
-// stopItself is like [System.Stop], except that the actor waits for its held replies between [Stopping] and [Stopped].
-// Any goroutine may call it.
-func (c *cell) stopItself() {
-	c.postSystem(inTurn(func() {
-		if c.phase >= stopping {
-			return
-		}
-		c.ensureExtras().awaitsGuard = true
-		c.noticeHeldReplies()
-		c.beginStop(nil)
-		if c.phase == stopping {
-			c.startFinishTimer()
-		}
-	}))
-	c.life.Stop()
-}
-
 // admitted prepares for the next message and reports whether the actor may handle it. The
 // context is renewed before the guard is consulted, so that a Suspend that follows the
 // guard's approval cancels this message's context.
@@ -104,16 +89,22 @@ func (c *cell) admitted() bool {
 // readmit unblocks the actor unless the guard still refuses.
 func (c *cell) readmit() {
 	c.held = c.guarded != nil && !c.guarded.replies.Release(c.guarded)
-	if c.phase == stopping {
-		c.settle()
+	if c.phase == replying {
+		c.endAfterReplies()
 	}
 }
 
-// noticeHeldReplies blocks the actor if the guard is holding a reply that another goroutine has sent.
-func (c *cell) noticeHeldReplies() {
-	if c.guarded != nil && !c.held {
-		c.held = !c.guarded.replies.Release(c.guarded)
+// endAfterReplies ends an actor that has handled *Stopped, unless an interrupted lease is holding its replies. That is no reason to
+// drop them, so the actor is then resumed, and tries again. Meanwhile it keeps its name, and its member keeps the identity.
+func (c *cell) endAfterReplies() {
+	if lease, ok := c.guard.(grains.Lease); ok && !c.life.Killed() {
+		if sent := c.guarded.replies.End(c.guarded, c.life.Number()); !sent && lease.Unexpired() {
+			c.phase = replying
+			return
+		}
 	}
+	c.phase = ended
+	c.end()
 }
 
 // keepsReplies reports whether the guard is holding replies until the next Resume.

@@ -135,7 +135,6 @@ func (c *cell) poisoned() {
 			child.poison()
 		}
 	}
-	c.noticeHeldReplies()
 	if !c.unfinished() {
 		c.beginStop(nil)
 		return
@@ -156,7 +155,7 @@ func (s *System) finishActor(pid *PID) {
 	}
 	c.postSystem(inTurn(func() {
 		switch c.phase {
-		case finishing, stopping: // already stopping soon
+		case finishing: // already stopping soon
 		case running:
 			c.poisoned()
 		default:

@@ -2,6 +2,8 @@ package actor_test
 
 import (
 	"errors"
+	"fmt"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -178,67 +180,66 @@ func TestGuard_RepliesOfStoppedActor(t *testing.T) {
 	}
 }
 
-// An actor that stops itself waits for the lease that lets it send its replies, unless something else ends that wait.
-func TestGuard_StoppingItselfKeepsReplies(t *testing.T) {
-	for name, c := range map[string]struct {
-		then     func(s *actor.System, l *lease, pid *actor.PID)
-		wantSent bool
-	}{
-		"lease returns": {func(s *actor.System, l *lease, pid *actor.PID) { l.renew(s, pid) }, true},
-		"stopped":       {func(s *actor.System, _ *lease, pid *actor.PID) { s.Stop(pid) }, false},
-		"killed":        {func(s *actor.System, _ *lease, pid *actor.PID) { s.Kill(pid) }, false},
-		"timeout":       {func(*actor.System, *lease, *actor.PID) { pass(30 * time.Second) }, false},
-	} {
-		t.Run(name, func(t *testing.T) {
-			guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
-				f := s.RequestFuture(pid, do(func(ctx actor.Context) {
-					l.expired.Store(true)
-					ctx.Respond("reply")
-					ctx.Stop(ctx.Self())
-				}), time.Minute)
-				sends(s, pid, "behind")
-				j.check(t, "it: Stopping")
-				s.Resume(pid) // too early
-				s.Finish(pid)
-				j.check(t, "")
-				if f.Completed() {
-					t.Errorf("Result without a lease = %v, want none yet", result(f))
-				}
-
-				c.then(s, l, pid)
-				j.check(t, "it: Stopped")
-				reply, err := f.Result()
-				if c.wantSent && reply != "reply" || !c.wantSent && !errors.Is(err, actor.ErrUnknownOutcome) {
-					t.Errorf("Result = %v, %v", reply, err)
-				}
-			})
-		})
-	}
+// interruptible is a lease that tells an interruption from an expiry, as a member's does.
+type interruptible struct {
+	lease
+	lapsed atomic.Bool
 }
 
-// A stop also waits for a held reply that another goroutine has sent.
-func TestGuard_StopWaitsForALateReply(t *testing.T) {
-	for name, stop := range map[string]func(actor.Context){
-		"Finish":       func(ctx actor.Context) { ctx.System().Finish(ctx.Self()) },
-		"Context.Stop": func(ctx actor.Context) { ctx.Stop(ctx.Self()) },
-	} {
-		t.Run(name, func(t *testing.T) {
-			guarded(t, func(t *testing.T, s *actor.System, j *journal, l *lease, pid *actor.PID) {
-				var kept actor.Context
-				f := s.RequestFuture(pid, do(func(ctx actor.Context) { kept = ctx }), time.Minute)
-				synctest.Wait()
-				l.expired.Store(true)
-				kept.Respond("reply")
-				stop(kept)
-				synctest.Wait()
+func (l *interruptible) Unexpired() bool { return !l.lapsed.Load() }
 
-				l.renew(s, pid)
-				j.check(t, "it: Stopping, it: Stopped")
-				if reply, err := f.Result(); reply != "reply" {
-					t.Errorf("Result = %v, %v, want the reply", reply, err)
-				}
-			})
-		})
+// However an actor stops, and whenever it has replied, an interruption of its lease doesn't cost a reply. An expiry does.
+func TestGuard_StopWaitsForAnInterruptedLease(t *testing.T) {
+	stops := map[string]func(ctx actor.Context){
+		"Stop":             func(ctx actor.Context) { ctx.Stop(ctx.Self()) },
+		"Finish":           func(ctx actor.Context) { ctx.System().Finish(ctx.Self()) },
+		"Finish and panic": func(ctx actor.Context) { ctx.System().Finish(ctx.Self()); panic("oops") },
+	}
+	outcomes := map[string]func(s *actor.System, l *interruptible, pid *actor.PID){
+		"returns": func(s *actor.System, l *interruptible, pid *actor.PID) { l.renew(s, pid) },
+		"expires": func(s *actor.System, l *interruptible, pid *actor.PID) { l.lapsed.Store(true); s.Resume(pid) },
+		"killed":  func(s *actor.System, _ *interruptible, pid *actor.PID) { s.Kill(pid) },
+	}
+	for how, stop := range stops {
+		for _, repliesIn := range []string{"string", "*actor.Stopping", "*actor.Stopped"} {
+			for outcome, conclude := range outcomes {
+				t.Run(fmt.Sprint(how, "/", repliesIn, "/", outcome), func(t *testing.T) {
+					bubble(t, func(t *testing.T, s *actor.System) {
+						l := new(interruptible)
+						var kept actor.Context
+						var ended atomic.Bool
+						pid := s.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+							switch ctx.Message() {
+							case "keep":
+								kept = ctx
+								return
+							case "stop":
+								l.expired.Store(true)
+								defer stop(ctx)
+							}
+							if fmt.Sprintf("%T", ctx.Message()) == repliesIn {
+								kept.Respond("reply")
+							}
+						}, actor.WithGuard(l), actor.WithAfterStop(func(*actor.PID, error, bool, []actor.Envelope) { ended.Store(true) })))
+						f := s.RequestFuture(pid, "keep", time.Minute)
+						s.Send(pid, "stop")
+						synctest.Wait()
+						s.Resume(pid) // too early
+						synctest.Wait()
+						if f.Completed() || ended.Load() {
+							t.Errorf("without a lease, replied: %t, ended: %t, want neither", f.Completed(), ended.Load())
+						}
+
+						conclude(s, l, pid)
+						synctest.Wait()
+						reply, err := f.Result()
+						if sent := outcome == "returns"; sent && reply != "reply" || !sent && !errors.Is(err, actor.ErrUnknownOutcome) || !ended.Load() {
+							t.Errorf("Result = %v, %v, ended: %t", reply, err, ended.Load())
+						}
+					})
+				})
+			}
+		}
 	}
 }
 

@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -123,4 +124,137 @@ func TestLeaseGap_RespondAndStop(t *testing.T) {
 		c.Add()
 		calls.Wait()
 	}, testkit.WithLookup(partition.New()), testkit.WithKinds(kind))
+}
+
+// A move begins in the gap, and the actor may only then answer the requests that it has kept.
+func TestLeaseGap_AnswerWhileStopping(t *testing.T) {
+	kind := cluster.NewKind("user", actor.PropsFromProducer(func() actor.Actor {
+		var kept []actor.Context
+		return actor.ReceiveFunc(func(ctx actor.Context) {
+			switch ctx.Message().(type) {
+			case string:
+				kept = append(kept, ctx)
+			case *actor.Stopped:
+				for _, request := range kept {
+					request.Respond("stopped")
+				}
+			}
+		})
+	}), cluster.WithIdleTimeout(2*time.Second)) // for those that don't move
+	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
+		c.Network.Shape(testkit.Link{Latency: time.Millisecond})
+		caller := c.Node(0)
+		var calls sync.WaitGroup
+		for _, id := range users(20) {
+			calls.Go(func() { assert.Equal(t, "stopped", ask(t, caller, id, "poll")) })
+		}
+		testkit.Advance(time.Second)
+		c.Add()
+		calls.Wait()
+	}, testkit.WithLookup(partition.New()), testkit.WithKinds(kind))
+}
+
+// An actor waits out only the gap. If the lease has expired, its caller learns at once that the reply is lost.
+func TestLeaseGap_StopDoesNotWaitForAnExpiredLease(t *testing.T) {
+	moving := placedOnLast(t, 4, users(60))
+	stable := slices.DeleteFunc(users(60), func(id cluster.Identity) bool { return slices.Contains(moving, id) })
+	for name, expiresFirst := range map[string]bool{"in the gap": false, "after the expiry": true} {
+		t.Run(name, func(t *testing.T) {
+			var nodes *testkit.Cluster
+			kind := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
+				if ctx.Message() != "close" {
+					return
+				}
+				awaitMembers(ctx, cluster.FromContext(ctx), 4)
+				nodes.Pause(2)
+				if expiresFirst {
+					<-ctx.Done()
+				}
+				ctx.Respond("closed")
+				ctx.Stop(ctx.Self())
+			}))
+			testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
+				id := ownedBy(t, c, 2, stable)[0]
+				nodes = c
+				host, joiner := c.Node(2), c.New()
+				c.Network.Shape(testkit.Link{Latency: time.Millisecond})
+				var joining sync.WaitGroup
+				joining.Go(func() { assert.NoError(t, joiner.Join(t.Context())) })
+
+				began := time.Now()
+				_, err := host.Request(within(t, time.Minute), id, "close")
+				assert.ErrorIs(t, err, actor.ErrUnknownOutcome)
+				assert.Less(t, time.Since(began), 2*time.Second)
+				assert.Error(t, host.Ready())
+				joining.Wait()
+			}, testkit.WithLookup(partition.New()), testkit.WithKinds(kind))
+		})
+	}
+}
+
+func TestLeaseGap_MembersStayReady(t *testing.T) {
+	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
+		c.Network.Shape(testkit.Link{Latency: time.Millisecond})
+		testkit.Advance(time.Second)
+		var probes sync.WaitGroup
+		for _, n := range c.Nodes() {
+			probes.Go(func() {
+				awaitMembers(t.Context(), n.Cluster, 4)
+				assert.NoError(t, n.Ready())
+			})
+		}
+		c.Add()
+		probes.Wait()
+	}, testkit.WithLookup(partition.New()), testkit.WithKinds(newRecorder().kind("user")))
+}
+
+// A start that fails because a lapse has canceled its context is tried again, with its messages. Any other failure rejects them.
+func TestLapse_DuringStarted(t *testing.T) {
+	respond := func(ctx actor.Context) {
+		ctx.Respond(errGrain)
+		ctx.Stop(ctx.Self())
+	}
+	for name, test := range map[string]struct {
+		fail   func(actor.Context)
+		lapses bool
+		want   []any
+	}{
+		"error":    {respond, true, []any{"1", "2", "3"}},
+		"panic":    {func(ctx actor.Context) { panic(ctx.Err()) }, true, []any{"1", "2", "3"}},
+		"no lapse": {respond, false, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newRecorder()
+			var failNext atomic.Bool
+			kind := cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
+				if _, starts := ctx.Message().(*actor.Started); starts && failNext.Swap(false) {
+					select {
+					case <-ctx.Done():
+					case <-time.After(2 * time.Second):
+					}
+					test.fail(ctx)
+				}
+				l.receive(ctx)
+			}), cluster.WithIdleTimeout(time.Second))
+			testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
+				host := c.Node(c.NodeOf(c.Node(0), user("ada")))
+				pid, err := host.Locate(t.Context(), user("ada"))
+				require.NoError(t, err)
+				testkit.Advance(2 * time.Second) // the actor is evicted
+				failNext.Store(true)
+				for _, m := range []string{"1", "2", "3"} { // the first is parked, and the others go to the mailbox
+					host.System().Send(pid, m)
+					testkit.Advance(time.Millisecond)
+				}
+
+				if test.lapses { // the members still hear from each other, so none is removed
+					c.Network.Shape(testkit.Link{Latency: 550 * time.Millisecond})
+					testkit.Advance(time.Second)
+					c.Network.Shape(testkit.Link{})
+				}
+				testkit.Advance(5 * time.Second)
+				l.note(func(l *recorder) { assert.Equal(t, test.want, l.order) })
+			}, testkit.WithLookup(partition.New()), testkit.WithKinds(kind))
+		})
+	}
 }
