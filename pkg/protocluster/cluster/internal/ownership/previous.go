@@ -48,6 +48,19 @@ func (f *previousOwners) pendingAfter(handoff uint64) bool {
 	return len(f.left()) > 0 && f.latest() != handoff
 }
 
+// upTo returns the members that were last added in the given handoff or an earlier one.
+func (f *previousOwners) upTo(handoff uint64) map[string]bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	members := make(map[string]bool)
+	for id, added := range f.since {
+		if added.handoff <= handoff {
+			members[id] = true
+		}
+	}
+	return members
+}
+
 // released removes the members that confirmed a request sent in the given handoff. It keeps
 // any that were added again later, since the request did not cover the newer handoff.
 func (f *previousOwners) released(list map[string]bool, handoff uint64) {
