@@ -42,3 +42,8 @@ func (l *Lock) TakeWithElseIf() bool {
 func (l *Lock) TakeCorrectly() bool {
 	return l.holders.Add(1) == 1
 }
+
+// Step lets a test pass one site often.
+func (l *Lock) Step() int32 {
+	return l.holders.Add(1)
+}

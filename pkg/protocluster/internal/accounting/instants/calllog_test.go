@@ -25,7 +25,7 @@ type call struct {
 	runs    int
 	early   bool // it ran, and then the previous one did
 	err     error
-	excused bool // see scene.excuses
+	excused bool // it was meant to fail, or its node has left
 }
 
 func (c *call) String() string {
@@ -66,7 +66,7 @@ func (l *callLog) ran(n *number) *call {
 }
 
 func (l *callLog) returned(c *call, from *cluster.Cluster, err error) {
-	l.locked(func() { c.err, c.excused = err, l.excuses(from, err) })
+	l.locked(func() { c.err, c.excused = err, l.excuses(from, err) || c.then == "fail" })
 }
 
 // saved returns how often each call is in the ledgers.
@@ -98,14 +98,14 @@ func (l *callLog) checkOutcomes(t *testing.T) {
 		}
 		retried := l.sort.isDurable() && !c.oneWay
 		mayBeLost := (l.event == kill || c.interruptible) && !retried
-		unknown := errors.Is(c.err, actor.ErrUnknownOutcome)
-		mayFail := c.excused || unknown && mayBeLost
+		unsure := errors.Is(c.err, actor.ErrUnknownOutcome)
+		mayFail := c.excused || unsure && mayBeLost
 		mayVanish := c.oneWay && mayBeLost
 
 		switch {
 		case effects > 1:
 			t.Errorf("%v took effect %d times", c, effects)
-		case c.err != nil && !unknown && effects > 0:
+		case c.err != nil && !unsure && effects > 0:
 			t.Errorf("%v took effect although it failed", c)
 		case c.err != nil && !mayFail:
 			t.Errorf("%v failed", c)

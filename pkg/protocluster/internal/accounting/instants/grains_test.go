@@ -5,6 +5,7 @@ package instants_test
 import (
 	"context"
 	"math/rand/v2"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -16,10 +17,13 @@ import (
 
 // A typed grain's calls in Await take effect once, and its timer ticks only while it is active, one tick at a time.
 func TestGrains(t *testing.T) {
-	play(t, allSorts, func(s *scene) workload { return &grains{callLog{scene: s}} })
+	play(t, allSorts, func(s *scene) workload { return &grains{callLog: callLog{scene: s}} })
 }
 
-type grains struct{ callLog }
+type grains struct {
+	callLog
+	ticks atomic.Int32
+}
 
 // A worker is a grain with a timer.
 type worker struct {
@@ -34,11 +38,16 @@ func (w *grains) kinds() []cluster.Kind {
 	return []cluster.Kind{typedKind(w.scene, produce, grain.Handlers[*worker]{"Do": grain.Unary((*worker).do)})}
 }
 
-func (g *worker) OnStart(ctx grain.Context) error {
-	_, err := grain.Every(ctx, 5*beat, g.tick)
-	if err == nil && (g.event == start || g.event == eviction || g.event == panics) {
-		_, err = grain.Every(ctx, beat, func(grain.Context) error { return nil }) // it ticks at the instants of these events
+// interval returns the interval of the timers. They tick at the instants of the events that happen on the beat.
+func (w *grains) interval() time.Duration {
+	if w.event == start || w.event == eviction || w.event == panics {
+		return beat
 	}
+	return 5 * beat
+}
+
+func (g *worker) OnStart(ctx grain.Context) error {
+	_, err := grain.Every(ctx, g.interval(), g.tick)
 	return err
 }
 
@@ -49,7 +58,8 @@ func (g *worker) tick(ctx grain.Context) error {
 		g.t.Errorf("%v ticked during a tick (%t) or after OnStop (%t)", ctx.Identity(), g.ticking, g.ended)
 	}
 	g.ticking = true
-	_, err := grain.Await(ctx, sleep(beat), func(int, error) (*number, error) {
+	takes := time.Duration(g.ticks.Add(1)%3) * g.interval() // some ticks outlast the interval
+	_, err := grain.Await(ctx, sleep(takes), func(int, error) (*number, error) {
 		g.ticking = false
 		return nil, nil
 	})
@@ -118,4 +128,9 @@ func (w *grains) burst(t *testing.T, from *cluster.Cluster, random *rand.Rand) {
 	}
 }
 
-func (w *grains) check(t *testing.T) { w.checkOutcomes(t) }
+func (w *grains) check(t *testing.T) {
+	w.checkOutcomes(t)
+	if !w.evicts {
+		assert.Positive(t, w.ticks.Load(), "ticks")
+	}
+}

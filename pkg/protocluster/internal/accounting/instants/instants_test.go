@@ -53,6 +53,7 @@ var (
 	allSorts     = []sort{gossiped, eventual, strict, durable, batched, durableEventual}
 )
 
+func (s sort) isStrict() bool  { return s == strict || s == durable || s == batched }
 func (s sort) isDurable() bool { return s == durable || s == batched || s == durableEventual }
 
 // A workload is the work of one scene. It may use the scene's mutex.

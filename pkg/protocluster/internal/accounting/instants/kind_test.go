@@ -5,6 +5,7 @@ package instants_test
 import (
 	"context"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/types/known/emptypb"
@@ -71,7 +72,9 @@ func typedKind[G any](s *scene, produce func() G, handlers grain.Handlers[G], op
 func (s *scene) options() []cluster.KindOption {
 	opts := []cluster.KindOption{func(k *cluster.Kind) { k.Props = k.Props.With(actor.WithReceiverMiddleware(s.observe)) }}
 	if s.sort.isDurable() {
-		opts = append(opts, state.Edition2026.Durable(memory.New(), state.Type[Ledger]{}))
+		store := memory.New()
+		store.Slow(time.Duration(s.random.IntN(2)) * time.Millisecond)
+		opts = append(opts, state.Edition2026.Durable(store, state.Type[Ledger]{}))
 	}
 	if s.sort == batched {
 		opts = append(opts, state.BatchCommits())
@@ -79,15 +82,13 @@ func (s *scene) options() []cluster.KindOption {
 	if s.sort == eventual || s.sort == durableEventual {
 		opts = append(opts, cluster.Eventual())
 	}
-
-	// Actors are also evicted during half of the other events.
-	if s.event == eviction || s.random.IntN(2) == 0 {
+	if s.evicts {
 		opts = append(opts, cluster.WithIdleTimeout(beat), cluster.WithMaxActive(s.random.IntN(2)))
 	}
 	return opts
 }
 
-// observe is middleware that checks for a second activation, and starts a burst at each step of an actor's lifecycle.
+// observe is middleware that checks for a second activation and for a lease, and starts a burst at each step of an actor's lifecycle.
 func (s *scene) observe(next actor.ReceiveFunc) actor.ReceiveFunc {
 	return func(ctx actor.Context) {
 		switch ctx.Message().(type) {
@@ -99,8 +100,28 @@ func (s *scene) observe(next actor.ReceiveFunc) actor.ReceiveFunc {
 		case *actor.Stopped:
 			defer s.locked(func() { delete(s.active, ctx.Self()) })
 			s.lifecycleBurst()
+		default:
+			s.handling(ctx)
 		}
 		next(ctx)
+	}
+}
+
+// handling checks that a strict actor handles no message without a lease. The first message afterward marks the lease's return.
+func (s *scene) handling(ctx actor.Context) {
+	var lease leaseState
+	s.locked(func() {
+		lease = s.lease
+		if lease == returning {
+			s.lease = unknown
+		}
+	})
+
+	if lease == expired && s.sort.isStrict() {
+		s.t.Errorf("%v handled a %T without a lease", ctx.Self(), ctx.Message())
+	}
+	if lease == returning {
+		s.wave()
 	}
 }
 

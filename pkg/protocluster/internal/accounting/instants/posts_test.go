@@ -31,6 +31,7 @@ func TestPosts(t *testing.T) {
 type posts struct {
 	callLog
 	reminded map[string]bool // by the reminder's name, which is the number of its order
+	due      time.Time       // of every schedule and reminder: the instant of the event
 }
 
 const (
@@ -62,9 +63,9 @@ func (g poster) order(ctx grain.Context, n *number) (*number, error) {
 	deliver := grain.Method{Name: "Deliver"}
 	switch c.then {
 	case schedule:
-		return n, grain.Schedule(ctx, grain.NewClient(ctx.Cluster(), c.id.Kind, c.id.Identity), deliver, n, time.Time{}, 0)
+		return n, grain.Schedule(ctx, grain.NewClient(ctx.Cluster(), c.id.Kind, c.id.Identity), deliver, n, g.due, 0)
 	case remind:
-		state.Remind(ctx, state.Reminder{Name: fmt.Sprint(n.GetValue()), At: time.Now().Add(beat)})
+		state.Remind(ctx, state.Reminder{Name: fmt.Sprint(n.GetValue()), At: g.due})
 		return n, nil
 	}
 	to := g.receiver(n.GetValue())
@@ -89,14 +90,25 @@ func (g poster) OnMessage(ctx grain.Context) {
 	g.typed.OnMessage(ctx)
 }
 
+// setUp places the orders that are due at the instant of the event. That takes some notice, or they could be a second late.
+func (w *posts) setUp(t *testing.T) {
+	w.due = time.Now().Add(2500 * time.Millisecond)
+	for i := range identities {
+		w.place(t, w.survivor(), &call{id: w.id(i), then: schedule})
+		w.place(t, w.survivor(), &call{id: w.id(i), then: remind})
+	}
+	testkit.Advance(time.Until(w.due) - leadIn*beat)
+}
+
 func (w *posts) burst(t *testing.T, from *cluster.Cluster, random *rand.Rand) {
+	thens := []string{post, post, postAwait, schedule, remind}
+	w.place(t, from, &call{id: w.anyID(random), then: thens[random.IntN(len(thens))]})
+}
+
+func (w *posts) place(t *testing.T, from *cluster.Cluster, c *call) {
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
-	id := w.anyID(random)
-	thens := []string{post, post, postAwait, schedule, remind}
-
-	c := &call{id: id, then: thens[random.IntN(len(thens))]}
-	_, err := grain.Call[*number](ctx, grain.NewClient(from, id.Kind, id.Identity), grain.Method{Name: "Order"}, w.add(c))
+	_, err := grain.Call[*number](ctx, grain.NewClient(from, c.id.Kind, c.id.Identity), grain.Method{Name: "Order"}, w.add(c))
 	w.returned(c, from, err)
 }
 

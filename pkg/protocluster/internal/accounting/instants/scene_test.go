@@ -28,10 +28,21 @@ const (
 
 	// beat is the idle timeout, and the time between the bursts that no event starts. The two therefore coincide.
 	beat = 10 * time.Millisecond
+	// leadIn is the number of beats before the event.
+	leadIn = 2
 	// lifecycleBursts limits the bursts that activations start in one phase of a scene, since each burst may start further ones.
 	lifecycleBursts = 8
 	// timeout is the deadline of every call. It is long enough to outlast a failover.
 	timeout = 10 * time.Second
+)
+
+// A leaseState is what a scene knows about its members' leases.
+type leaseState int
+
+const (
+	unknown   leaseState = iota
+	expired              // all of them
+	returning            // no actor has handled a message since they expired
 )
 
 // A scene is one run of a workload.
@@ -39,6 +50,7 @@ type scene struct {
 	event  event
 	sort   sort
 	random *rand.Rand // only the test's own goroutine uses it
+	evicts bool       // the observed kind has an idle timeout
 	first  int        // the number of the first identity
 	seed   uint64     // for the bursts
 
@@ -57,6 +69,7 @@ type scene struct {
 	active  map[*actor.PID]cluster.Identity
 	hosts   map[cluster.Identity]map[string]bool // the addresses on which each identity has started
 	doomed  string                               // the address of the member that is killed, once it is
+	lease   leaseState
 	letters []*actor.DeadLetter
 	ends    []func() // see background
 }
@@ -64,6 +77,7 @@ type scene struct {
 func newScene(e event, s sort, random *rand.Rand) *scene {
 	return &scene{
 		event: e, sort: s, random: random, first: random.IntN(1000), seed: random.Uint64(),
+		evicts: e == eviction || random.IntN(2) == 0,
 		active: make(map[*actor.PID]cluster.Identity),
 		hosts:  make(map[cluster.Identity]map[string]bool),
 	}
@@ -111,7 +125,7 @@ func (s *scene) run(t *testing.T, work workload) {
 			s.follow(ctx, n)
 		}
 
-		s.beats(2)
+		s.beats(leadIn)
 		s.happen(ctx)
 		s.beats(2)
 
@@ -281,10 +295,14 @@ func (s *scene) lapse() {
 			s.wave()
 		})
 	}
-	testkit.Advance(time.Second)
+	testkit.Advance(990 * time.Millisecond)
 
+	s.locked(func() { s.lease = expired })
+	s.wave()
+	testkit.Advance(beat)
+
+	s.locked(func() { s.lease = returning })
 	c.Network.Shape(testkit.Link{})
-	s.wave() // these calls wait for the leases, and the activations that they start then set off further bursts
 	testkit.Advance(1500 * time.Millisecond)
 
 	for i := range 3 {

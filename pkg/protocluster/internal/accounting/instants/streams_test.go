@@ -52,9 +52,12 @@ func (w *streams) kinds() []cluster.Kind {
 }
 
 func (g *feed) add(ctx grain.Context, n *number) (*number, error) {
-	g.ran(n)
+	c := g.ran(n)
 	record(ctx, n.GetValue())
 	g.watchers = slices.DeleteFunc(g.watchers, func(s *grain.Stream[*number]) bool { return s.Send(n) != nil })
+	if c.then == "fail" {
+		return nil, errors.New("the change is discarded")
+	}
 	return n, nil
 }
 
@@ -75,6 +78,9 @@ func (w *streams) burst(t *testing.T, from *cluster.Cluster, random *rand.Rand) 
 	client := grain.NewClient(from, id.Kind, id.Identity)
 
 	c := &call{id: id}
+	if random.IntN(8) == 0 {
+		c.then = "fail"
+	}
 	_, err := grain.Call[*number](ctx, client, grain.Method{Name: "Add"}, w.add(c))
 	w.returned(c, from, err)
 

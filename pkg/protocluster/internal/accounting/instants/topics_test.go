@@ -13,9 +13,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/pubsub"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// A subscriber gets the messages of each publisher in order and at most once. It misses none, unless a member is killed or slow.
+// A subscriber gets the messages of each publisher in order and at most once. It misses none, unless a member is killed.
 func TestTopics(t *testing.T) {
 	play(t, []sort{gossiped, eventual, strict}, func(s *scene) workload {
 		return &topics{callLog: callLog{scene: s}, received: make(map[subscription][]int64)}
@@ -67,11 +68,17 @@ func (w *topics) burst(t *testing.T, from *cluster.Cluster, random *rand.Rand) {
 }
 
 func (w *topics) check(t *testing.T) {
+	recovered := len(w.all) // the number of the first publication after the event
+	for i := range identities {
+		id := w.id(i)
+		require.NoError(t, pubsub.Publish(t.Context(), w.survivor(), id.Identity, w.add(&call{id: id})))
+	}
+	testkit.Advance(beat)
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	mayLose := w.event == kill || w.event == lapse
-
 	for n, c := range w.all {
+		mayLose := w.event == kill && n < recovered
 		if c.err != nil && !c.excused && w.event != kill {
 			t.Errorf("%v failed", c)
 		}

@@ -16,7 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// A watcher of an activation gets one Terminated, whether the activation stops, moves or dies.
+// A watcher of an activation gets one Terminated when the activation stops, moves or dies, and none before.
 func TestWatches(t *testing.T) {
 	play(t, allSorts, func(s *scene) workload { return &watches{scene: s} })
 }
@@ -43,15 +43,33 @@ func (w *watches) burst(t *testing.T, from *cluster.Cluster, random *rand.Rand) 
 
 	record := &watch{pid: actor.NewPID(pid.Address, pid.ID)}
 	w.locked(func() { w.all = append(w.all, record) })
+
+	var watched *actor.PID
 	w.survivor().System().Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
 		switch m := ctx.Message().(type) {
 		case *actor.Started:
+			watched = w.activationAt(pid)
 			ctx.Watch(record.pid)
 		case *actor.Terminated:
 			assert.True(t, m.Who.Equal(pid), "a watcher of %v was told of %v", pid, m.Who)
+			if watched != nil && m.Reason == nil { // otherwise its member may only be unreachable
+				assert.NotSame(t, watched, w.activationAt(pid), "%v is still running", pid)
+			}
 			w.locked(func() { record.terminated++ })
 		}
 	}))
+}
+
+// activationAt returns the PID by which the running activation at pid knows itself, or nil. Each activation has its own.
+func (w *watches) activationAt(pid *actor.PID) *actor.PID {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for self := range w.active {
+		if self.Equal(pid) {
+			return self
+		}
+	}
+	return nil
 }
 
 func (w *watches) check(t *testing.T) {
