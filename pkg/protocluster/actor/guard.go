@@ -97,11 +97,10 @@ func (c *cell) readmit() {
 // endAfterReplies ends an actor that has handled *Stopped, unless an interrupted lease is holding its replies. That is no reason to
 // drop them, so the actor is then resumed, and tries again. Meanwhile it keeps its name, and its member keeps the identity.
 func (c *cell) endAfterReplies() {
-	if lease, ok := c.guard.(grains.Lease); ok && !c.life.Killed() {
-		if sent := c.guarded.replies.End(c.guarded, c.life.Number()); !sent && lease.Unexpired() {
-			c.phase = replying
-			return
-		}
+	if c.guarded != nil && c.guarded.awaitsLease() {
+		c.phase = replying
+		c.system.scheduler.timers.End(&c.extras.timers)
+		return
 	}
 	c.phase = ended
 	c.end()
@@ -128,6 +127,16 @@ type guarded struct {
 type reply struct {
 	to *PID
 	Envelope
+}
+
+// awaitsLease sends the remaining replies if it can, and reports whether a lease that is only interrupted is holding any.
+func (g *guarded) awaitsLease() bool {
+	lease, ok := g.guard.(grains.Lease)
+	if !ok || g.life.Killed() {
+		return false
+	}
+	g.replies.End(g, g.life.Number()) // its result says nothing if another goroutine is sending
+	return g.replies.Waits() && !g.Admit() && lease.Unexpired()
 }
 
 // Admit implements outputgate.Gate.

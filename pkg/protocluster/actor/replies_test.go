@@ -184,6 +184,14 @@ func TestGuard_RepliesOfStoppedActor(t *testing.T) {
 type interruptible struct {
 	lease
 	lapsed atomic.Bool
+	hold   atomic.Pointer[func()] // called by the next Admit
+}
+
+func (l *interruptible) Admit(self *actor.PID) bool {
+	if hold := l.hold.Swap(nil); hold != nil {
+		(*hold)()
+	}
+	return l.lease.Admit(self)
 }
 
 func (l *interruptible) Unexpired() bool { return !l.lapsed.Load() }
@@ -241,6 +249,34 @@ func TestGuard_StopWaitsForAnInterruptedLease(t *testing.T) {
 			}
 		}
 	}
+}
+
+// The actor also waits if another goroutine is just trying to send a reply. Its timers end without waiting.
+func TestGuard_StopDuringAnotherGoroutinesReply(t *testing.T) {
+	bubble(t, func(t *testing.T, s *actor.System) {
+		j, l := new(journal), new(interruptible)
+		pid, other := s.Spawn(j.puppet("it", actor.WithGuard(l))), s.Spawn(j.puppet("other"))
+		j.take()
+		var kept actor.Context
+		f := s.RequestFuture(pid, do(func(ctx actor.Context) {
+			kept = ctx
+			s.Scheduler().SendRepeatedly(time.Second, time.Second, other, "tick")
+		}), time.Minute)
+		synctest.Wait()
+
+		l.expired.Store(true)
+		l.hold.Store(new(func() {
+			s.Stop(pid)
+			pass(2 * time.Second)
+		}))
+		kept.Respond("reply")
+		j.check(t, "it: Stopping, it: Stopped")
+
+		l.renew(s, pid)
+		if reply, err := f.Result(); reply != "reply" {
+			t.Errorf("Result = %v, %v, want the reply", reply, err)
+		}
+	})
 }
 
 // A finishing actor waits for the lease that lets it send its held replies.
