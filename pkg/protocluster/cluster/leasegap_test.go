@@ -71,7 +71,8 @@ func TestLeaseGap_StartKeepsMessages(t *testing.T) {
 	}, testkit.WithLookup(partition.New()), testkit.WithKinds(l.queuedKind(&wait)))
 }
 
-// A member that stays without a lease doesn't start the actor again. The messages wait until some member can handle them.
+// A member that stays without a lease rejects the requests at once, and doesn't start the actor again. The one-way messages wait
+// until some member can handle them.
 func TestLeaseGap_StartAfterLosingTheLease(t *testing.T) {
 	l, wait := newRecorder(), func() {}
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
@@ -89,10 +90,13 @@ func TestLeaseGap_StartAfterLosingTheLease(t *testing.T) {
 		system := host.System()
 		system.Send(pid, "1")
 		testkit.Advance(time.Millisecond)
-		request := system.RequestFuture(pid, "2", time.Minute)
+		system.Send(pid, "2")
+		request := system.RequestFuture(pid, "request", time.Minute)
 		c.Pause(2)
 		testkit.Advance(5 * time.Second)
 		close(mayStart)
+		_, err = request.Wait(within(t, time.Millisecond))
+		assert.ErrorAs(t, err, new(*cluster.FencedError))
 		testkit.Advance(time.Millisecond)
 		system.Send(pid, "3")
 		testkit.Advance(20 * time.Second)
@@ -100,7 +104,6 @@ func TestLeaseGap_StartAfterLosingTheLease(t *testing.T) {
 
 		c.Resume(2)
 		testkit.Advance(10 * time.Second)
-		assert.NoError(t, errorOf(request))
 		l.note(func(l *recorder) { assert.Equal(t, []any{"1", "2", "3"}, l.order) })
 	}, testkit.WithLookup(partition.New()), testkit.WithKinds(l.queuedKind(&wait)))
 }
