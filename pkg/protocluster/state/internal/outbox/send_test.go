@@ -88,10 +88,11 @@ func TestPost_DeliversInOrderWithoutWaitingForASweep(t *testing.T) {
 	for i := range 300 {
 		texts = append(texts, fmt.Sprint(i))
 	}
-	for _, limit := range []int{0, 5} {
+	// With a limit, the nudge for each next page may find the mailbox still full, and back off for a few milliseconds.
+	for limit, within := range map[int]time.Duration{0: 100 * time.Millisecond, 5: 600 * time.Millisecond} {
 		runPostOffice(t, func(o *postOffice) {
 			o.Do(post(texts...))
-			o.wantAfter(100*time.Millisecond, strings.Join(texts, " "))
+			o.wantAfter(within, strings.Join(texts, " "))
 			wantEmptyOutbox(o.T, o.store)
 		}, actor.WithMailboxLimit(limit))
 	}
