@@ -7,6 +7,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/internal/placement"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
 // Lookup is a [cluster.IdentityLookup] that places identities by rendezvous hashing over
@@ -64,10 +65,11 @@ func (l *locator) Update(view *cluster.View) {
 // Close implements cluster.Locator.
 func (l *locator) Close(context.Context) error { return nil }
 
-// activate activates id on this node. If id moved in the meantime, activate ends the new
-// activation, which the Update that moved id may have missed.
+// activate activates id on this node, unless it moves first. If it moves during the start,
+// activate ends the new activation, which the Update that moved id may have missed.
 func (l *locator) activate(ctx context.Context, id cluster.Identity) (*actor.PID, error) {
-	pid, err := l.host.Activate(ctx, id)
+	stillHere := grains.Placement(func() error { return l.refuse(id) })
+	pid, err := l.host.Activate(context.WithValue(ctx, grains.PlacementKey{}, stillHere), id)
 	if err != nil {
 		return nil, err
 	}

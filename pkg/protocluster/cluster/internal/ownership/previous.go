@@ -32,11 +32,12 @@ func (f *previousOwners) add(members []string) (first bool) {
 	if f.since == nil {
 		f.since = make(map[string]addition)
 	}
-	added := addition{at: time.Now(), handoff: f.handoffs.Add(1)}
+	added := addition{at: time.Now(), handoff: f.latest() + 1}
 	for _, id := range members {
 		f.since[id] = added
 	}
 	f.some.Store(len(f.since) > 0)
+	f.handoffs.Store(added.handoff) // last, so that a caller that has read it finds the members
 	return first
 }
 
