@@ -94,8 +94,8 @@ func (c *cell) readmit() {
 	}
 }
 
-// endAfterReplies ends an actor that has handled *Stopped, unless an interrupted lease is holding its replies. That is no reason to
-// drop them, so the actor is then resumed, and tries again. Meanwhile it keeps its name, and its member keeps the identity.
+// endAfterReplies ends an actor that has handled *Stopped, unless an interrupted lease is holding its replies. In that case it is
+// called again when the actor is resumed. Meanwhile the actor keeps its name, and its member keeps the identity.
 func (c *cell) endAfterReplies() {
 	if c.guarded != nil && c.guarded.awaitsLease() {
 		c.phase = replying

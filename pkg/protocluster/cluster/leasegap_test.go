@@ -211,7 +211,7 @@ func TestLeaseGap_MembersStayReady(t *testing.T) {
 	}, testkit.WithLookup(partition.New()), testkit.WithKinds(newRecorder().kind("user")))
 }
 
-// A start that fails because a lapse has canceled its context is tried again, with its messages. Any other failure rejects them.
+// A start that fails because a lapse has canceled its context is retried, with its messages. Any other failure rejects them.
 func TestLapse_DuringStarted(t *testing.T) {
 	respond := func(ctx actor.Context) {
 		ctx.Respond(errGrain)

@@ -1,7 +1,7 @@
 //go:build !quick
 
-// Package instants_test aims work at the very instants at which something happens to an activation or a member. Virtual time stands
-// still within an instant, so only the order of the goroutines decides the outcome. The tests therefore find little by themselves,
+// Package instants_test aims work at the very instants at which something happens to an activation or a member. Virtual time doesn't
+// advance within an instant, so only the order of the goroutines decides the outcome. The tests therefore find little by themselves,
 // and much more under make jitter.
 //
 // A scene is one small cluster with one event. It starts a burst of its workload whenever a node installs a view, an activation

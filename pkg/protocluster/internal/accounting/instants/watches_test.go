@@ -51,7 +51,7 @@ func (w *watches) burst(t *testing.T, from *cluster.Cluster, random *rand.Rand) 
 			watched = w.activationAt(pid)
 			ctx.Watch(record.pid)
 		case *actor.Terminated:
-			assert.True(t, m.Who.Equal(pid), "a watcher of %v was told of %v", pid, m.Who)
+			assert.True(t, m.Who.Equal(pid), "a watcher of %v got Terminated for %v", pid, m.Who)
 			if watched != nil && m.Reason == nil { // otherwise its member may only be unreachable
 				assert.NotSame(t, watched, w.activationAt(pid), "%v is still running", pid)
 			}
