@@ -206,7 +206,7 @@ func TestOutage_LogsRecovery(t *testing.T) {
 		}
 		b.link.Cut()
 		testkit.Advance(time.Minute)
-		b.link.Heal()
+		time.AfterFunc(time.Millisecond, b.link.Heal) // after Withdraw has ended the renewal that is in flight
 		if err := b.store.Withdraw(b.within(time.Second)); err != nil {
 			t.Fatal(err)
 		}
