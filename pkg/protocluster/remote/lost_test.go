@@ -139,15 +139,19 @@ func TestFullQueueFailsEveryLostReply(t *testing.T) {
 				futures = append(futures, a.system.RequestFuture(b.at("burst"), "ask", 0))
 			}
 			testkit.Advance(time.Second)
-			var last error
+			failed, wanted := 0, 0
 			for _, f := range futures {
 				require.True(t, f.Completed(), "one of %d callers is still waiting", callers)
-				if _, err := f.Result(); err != nil {
-					require.NotErrorIs(t, err, actor.ErrNotDelivered)
-					last = err
+				_, err := f.Result()
+				require.NotErrorIs(t, err, actor.ErrNotDelivered)
+				if err != nil {
+					failed++
+				}
+				if errors.Is(err, want) {
+					wanted++
 				}
 			}
-			assert.ErrorIs(t, last, want)
+			assert.Greater(t, wanted, failed/2, "errors that match %v", want) // a few may get through around the end of the connection
 		})
 	}
 }
