@@ -173,3 +173,29 @@ func TestHandleSignals_StopsTheJobIfItReadsALineInTheBackground(t *testing.T) {
 	s.press("yes\n")
 	assert.Equal(t, "yes", s.await("got "))
 }
+
+func TestTerminal_IsRestoredBeforeCtrlZStopsTheParent(t *testing.T) {
+	s := startShell(t, `sh -c '"$0"; :' "$0"; echo "mode $(stty -g)"; fg`)
+	before := s.await("mode ")
+	s.await("idle")
+	s.press("\x1a")
+	assert.Equal(t, before, s.await("mode "))
+
+	s.await("idle")
+	s.press("h")
+	assert.Equal(t, "h", s.await("got "))
+	s.press("q")
+}
+
+func TestHandleSignals_RestoresTheTerminalOnSIGTSTP(t *testing.T) {
+	s := startShell(t, `sh -c 'echo "pid $$"; exec "$0"' "$0"; echo "mode $(stty -g)"; fg`)
+	before := s.await("mode ")
+	pid, err := strconv.Atoi(s.await("pid "))
+	require.NoError(t, err)
+	s.await("idle")
+
+	require.NoError(t, unix.Kill(pid, unix.SIGTSTP))
+	assert.Equal(t, before, s.await("mode "))
+	s.await("idle")
+	s.press("q")
+}

@@ -5,6 +5,7 @@ package tty
 import (
 	"os"
 	"os/signal"
+	"slices"
 	"sync"
 	"time"
 
@@ -56,7 +57,21 @@ func (t *Terminal) Read() string {
 	}
 	var input [4096]byte
 	n, _ := unix.Read(t.fd, input[:]) // if the terminal is gone, the next call waits
-	return string(input[:max(n, 0)])
+	typed := input[:max(n, 0)]
+	if t.asksToSuspend(typed) {
+		t.stopJobLocked()
+		return ""
+	}
+	return string(typed)
+}
+
+// asksToSuspend reports whether input would have stopped this job outside key mode, as Ctrl-Z does.
+func (t *Terminal) asksToSuspend(input []byte) bool {
+	if _, err := unix.IoctlGetInt(t.fd, unix.TIOCGPGRP); err != nil {
+		return false // it is not the controlling terminal
+	}
+	key := t.lines.Cc[unix.VSUSP]
+	return key != noKey && slices.Contains(input, key)
 }
 
 // inForeground reports whether the terminal is this job's to use. Only a controlling terminal has a background.
@@ -78,7 +93,9 @@ func (t *Terminal) enterKeyMode() error {
 	t.keys = true
 	keys := *t.lines
 	keys.Lflag &^= unix.ICANON | unix.ECHO
-	keys.Cc[unix.VMIN], keys.Cc[unix.VTIME] = 0, 0 // a read never blocks, even if Ctrl-Z has discarded the input
+	keys.Cc[unix.VMIN], keys.Cc[unix.VTIME] = 0, 0 // a read never blocks, even if Ctrl-C has discarded the input
+	// Read handles Ctrl-Z. A signal could stop the parent process first, and the shell would then get the terminal in key mode.
+	keys.Cc[unix.VSUSP] = noKey
 	_, _ = t.out.WriteString(markPastes)
 	return unix.IoctlSetTermios(t.fd, setMode, &keys)
 }
@@ -100,7 +117,7 @@ func (t *Terminal) restore() {
 
 // HandleSignals makes the signals that stop or abort this program restore t first, which may be nil.
 //
-// A signal that stops it then stops every process of the shell's job. "go tool" forwards signals instead of
+// A signal that stops it then stops every process of the shell's job. Go 1.26's "go tool" forwards signals instead of
 // stopping, so the shell would otherwise wait forever, and even Ctrl-C would have no effect.
 func HandleSignals(t *Terminal) {
 	if t == nil {
@@ -133,12 +150,16 @@ func HandleSignals(t *Terminal) {
 
 // stopJob returns when the shell continues the job.
 func (t *Terminal) stopJob() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.stopJobLocked()
+}
+
+func (t *Terminal) stopJobLocked() {
 	group, _ := unix.Getpgid(0)
 	if session, _ := unix.Getsid(0); session == group {
 		return // no shell could continue it
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
 	t.restore()
 	awaitTick() // for an editor to restore the terminal
 	_ = unix.Kill(0, unix.SIGSTOP)
