@@ -24,7 +24,7 @@ var shortcuts = []shortcut{
 	{"f", "full report: ", "test NAME"},
 	{runKey, "(?:Run|run them all): ", "test NAME"},
 	{"h", `hint:\s+`, "hint.* NAME"},
-	{"d", "", "diff NAME"},
+	{diffKey, "", "diff NAME"},
 	{"p", "", "price NAME"},
 }
 

@@ -12,6 +12,7 @@ import (
 const (
 	runKey  = "r" // also stands for an empty line
 	quitKey = "q"
+	diffKey = "d"
 
 	keysAfterPass = "n next, d diff" // they always work, but are offered only then
 	usualKeys     = "e edit, h hint, r run, l list, q quit"
@@ -67,7 +68,7 @@ func (w *watcher) press(ctx context.Context, key string) error {
 		if err := w.edit(ctx, e); err != nil {
 			w.term.println(w.term.wrap(fmt.Sprintf("Could not edit the file: %v.", err), "")) // keep watching
 		}
-	case "d":
+	case diffKey:
 		return w.showSolution(ctx, e)
 	case "h":
 		w.showHint(ctx, e)
