@@ -22,7 +22,7 @@ func TestLearner_SeesWhatTheyPrint(t *testing.T) {
 	}
 	const shown = "  | --- mine\n  |     indented\n\nOne: "
 	test(0, "").has(shown + "all 1 tests pass")
-	for _, out := range []output{test(1, "panic(1)").has(shown + "panic"), test(1, "return nil").has("--- mine")} {
+	for _, out := range []output{test(1, "panic(1)").has(shown + "panic"), test(1, "return nil").has(shown + "0 of 1")} {
 		_, command, _ := strings.Cut(out.text, "replay:  go tool workshop ")
 		command, _, _ = strings.Cut(command, "\n")
 		l.run(1, "", strings.Fields(command)...).has("--- mine")

@@ -17,8 +17,9 @@ type roundStatus struct {
 	current int // the one that the learner is working on
 	failing int // the first that fails; at most current
 
-	heading   string // of the current round in the lesson, or ""
-	interlude string // the heading of a section between that round and the one before, or ""
+	heading string // of the current round in the lesson, or ""
+	isNew   bool   // the round before the failing one has just passed for the first time
+	lab     string // what the lab shows after that round, or ""
 }
 
 func roundStatusOf(r *suite.Result) roundStatus {
@@ -37,11 +38,30 @@ func roundStatusOf(r *suite.Result) roundStatus {
 	all := headings(r.Exercise)
 	if i := slices.IndexFunc(all, opensRound(s.current)); i >= 0 {
 		s.heading = all[i]
-		if before := slices.IndexFunc(all, opensRound(s.current-1)); before >= 0 && before+1 < i {
-			s.interlude = all[before+1]
-		}
 	}
+	s.isNew = r.Advanced
+	s.lab = labAfter(r.Exercise, s.failing-1)
 	return s
+}
+
+// advances reports whether r gets further than the saved verdicts have.
+func advances(r *suite.Result) bool {
+	at, _ := standingIn(r.Exercise) // hint and diff report the error
+	return roundStatusOf(r).failing > at.furthest
+}
+
+// Whole cluster leads to its lab after each of its last three rounds.
+const (
+	wholeClusterID  = "4.19"
+	wholeClusterLab = "go tool workshop lab whole"
+)
+
+// labAfter returns the reason to run the lab between a round of e and the next one, or "".
+func labAfter(e *course.Exercise, round int) string {
+	if e.ID != wholeClusterID {
+		return ""
+	}
+	return map[int]string{4: "Now see a zombie", 5: "See your lease stop the zombie"}[round]
 }
 
 func opensRound(round int) func(heading string) bool {
@@ -60,24 +80,36 @@ func (s roundStatus) prefix() string {
 // the learner's round, because the tests don't know how far the learner has come.
 func (s roundStatus) isBroken() bool { return s.failing < s.current }
 
-// notice returns what the learner should know about the rounds besides the failure, or "".
-func (s roundStatus) notice() string {
+// news returns a line about the round that has just passed, or "".
+func (s roundStatus) news() string {
 	switch {
-	case s.isBroken():
-		return fmt.Sprintf("Round %d passed before. Any changes for round %d are the likely cause.", s.failing, s.current)
-	case s.interlude != "":
-		return fmt.Sprintf("Before round %d, follow the lesson's section %q.", s.current, s.interlude)
+	case !s.isNew:
+		return ""
+	case s.lab == "":
+		return fmt.Sprintf("Round %d passes.", s.failing-1)
 	}
-	return ""
+	return fmt.Sprintf("Round %d passes. %s: %s", s.failing-1, s.lab, wholeClusterLab)
 }
 
-// printNotice is like notice, but gives the section's address in e's lesson.
+// printNews prints the news, if there is any. It belongs before the next round's failure.
+func (s roundStatus) printNews(term *terminal) {
+	if s.isNew {
+		term.printf("%s\n\n", term.paint(green, s.news()))
+	}
+}
+
+// notice returns a warning if an earlier round has stopped passing, or "".
+func (s roundStatus) notice() string {
+	if !s.isBroken() {
+		return ""
+	}
+	return fmt.Sprintf("Round %d passed before. Any changes for round %d are the likely cause.", s.failing, s.current)
+}
+
+// printNotice prints the notice, if there is one, and the address of the current round in e's lesson.
 func (s roundStatus) printNotice(term *terminal, e *course.Exercise) {
-	switch {
-	case s.isBroken():
+	if s.isBroken() {
 		term.printf("\n%s\nReread %s#%s\n", term.wrap(s.notice(), ""), e.Page(), course.Anchor(s.heading))
-	case s.interlude != "":
-		term.printf("\nBefore round %d, follow %s#%s\n", s.current, e.Page(), course.Anchor(s.interlude))
 	}
 }
 

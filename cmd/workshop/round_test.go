@@ -58,17 +58,26 @@ func TestWatch_NamesTheRound(t *testing.T) {
 	assert.NotContains(t, summarize(r, true), "round", "a pattern may have left out earlier rounds")
 }
 
-func TestVerdict_LeadsToTheSectionBetweenRounds(t *testing.T) {
+func TestVerdict_AnnouncesEachRoundOnce(t *testing.T) {
 	l, e := atWholeCluster(t)
-	for round := 1; round <= 6; round++ {
-		failRound(t, l, e, round)
-		v := savedVerdict(l.root, e.ID)
-		if round != 5 {
-			assert.NotContains(t, v.Output, "Before round")
-			continue
-		}
-		assert.Contains(t, v.Output, "Before round 5, follow "+e.Page()+"#see-a-zombie\n")
-		assert.Contains(t, v.Notes, `Before round 5, follow the lesson's section "See a zombie".`)
+	l.replace(e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
+	failRound(t, l, e, 1)
+	assert.NotContains(t, savedVerdict(l.root, e.ID).Output, "passes.")
+
+	for i, news := range []string{
+		"Round 3 passes.",
+		"Round 4 passes. Now see a zombie: go tool workshop lab whole",
+		"Round 5 passes. See your lease stop the zombie: go tool workshop lab whole",
+	} {
+		r := resultInRound(e, 4+i)
+		require.NoError(t, quietRunner(t, l).writeVerdict(r, true))
+		assert.Contains(t, savedVerdict(l.root, e.ID).Notes, news)
+		screen, err := (&watcher{app: l.app()}).fitReport(r, 100)
+		require.NoError(t, err)
+		assert.Contains(t, screen, news+"\n\nWhole cluster: round")
+
+		failRound(t, l, e, 4+i)
+		assert.NotContains(t, savedVerdict(l.root, e.ID).Output, "passes.")
 	}
 }
 
@@ -91,7 +100,7 @@ func TestPass_LeadsToTheRealRun(t *testing.T) {
 	l, e := atWholeCluster(t)
 	var out strings.Builder
 	printAfterword(&terminal{out: &out}, e)
-	assert.Contains(t, out.String(), "Now run it for real:\n  read   "+e.Page()+"#run-it-for-real\n")
+	assert.Contains(t, out.String(), "Now run it for real:\n  read   "+e.Page()+"#run-it-for-real\n  run    go tool workshop lab whole\n")
 	require.NoError(t, quietRunner(t, l).writeVerdict(passingResult(e), true))
 	assert.Equal(t, "run-it-for-real", savedVerdict(l.root, e.ID).RealRun)
 	assert.Empty(t, realRunAnchor(e.Chapter().Exercises[0]))

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -37,7 +36,8 @@ func test(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := matches(e, o.Run); err != nil {
+	o.Run, err = testPattern(e, o.Run)
+	if err != nil {
 		return err
 	}
 	a.tracker.moveTo(e)
@@ -82,23 +82,35 @@ func (rn *runner) printFullReport(r *suite.Result) error {
 	return err
 }
 
-// matches returns a usage error if pattern matches none of e's tests.
-func matches(e *course.Exercise, pattern string) error {
-	if pattern == "" {
-		return nil
+// testPattern turns the value of -run into a pattern for go test. The value is such a pattern already, or part of a test's
+// name as the screen shows it. It is a usage error if it selects none of e's tests.
+func testPattern(e *course.Exercise, value string) (string, error) {
+	if value == "" {
+		return "", nil
 	}
 	if err := needsTests(e); err != nil {
-		return err
+		return "", err
 	}
-	top, _, _ := strings.Cut(pattern, "/") // the rest selects subtests
-	match, err := regexp.Compile(top)
+
+	top, _, _ := strings.Cut(value, "/") // the rest selects subtests
+	pattern, err := regexp.Compile(top)
 	if err != nil {
-		return &usageError{fmt.Sprintf("-run: %v", err)}
+		return "", &usageError{fmt.Sprintf("-run: %v", err)}
 	}
-	if !slices.ContainsFunc(e.Tests, match.MatchString) {
-		return &usageError{fmt.Sprintf("no test in %s matches %q; the tests are %s", title(e), pattern, strings.Join(e.Tests, ", "))}
+	if slices.ContainsFunc(e.Tests, pattern.MatchString) {
+		return value, nil
 	}
-	return nil
+
+	var named []string
+	for _, name := range e.Tests {
+		if strings.Contains(strings.ToLower(words(name)), strings.ToLower(value)) {
+			named = append(named, name)
+		}
+	}
+	if len(named) == 0 {
+		return "", &usageError{fmt.Sprintf("no test in %s matches %q; the tests are %s", title(e), value, strings.Join(e.Tests, ", "))}
+	}
+	return "^(" + strings.Join(named, "|") + ")$", nil
 }
 
 // solved follows a pass with what there is to read about it, and introduces the next exercise.
@@ -117,6 +129,9 @@ func (a *app) solved(e *course.Exercise) error {
 func printAfterword(term *terminal, e *course.Exercise) {
 	if anchor := realRunAnchor(e); anchor != "" {
 		term.printf("\n%s\n  read   %s#%s\n", term.paint(bold, "Now run it for real:"), e.Page(), anchor)
+		if e.ID == wholeClusterID {
+			term.printf("  run    %s\n", wholeClusterLab)
+		}
 	}
 	printDebriefs(term, e)
 	if e.HasCode() {
@@ -168,7 +183,11 @@ func replay(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(needsTests(e), matches(e, o.Run)); err != nil {
+	if err := needsTests(e); err != nil {
+		return err
+	}
+	o.Run, err = testPattern(e, o.Run)
+	if err != nil {
 		return err
 	}
 	r, err := a.runner.try(ctx, e, o)

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -39,7 +38,11 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(needsTests(e), matches(e, o.Run)); err != nil {
+	if err := needsTests(e); err != nil {
+		return err
+	}
+	o.Run, err = testPattern(e, o.Run)
+	if err != nil {
 		return err
 	}
 	r, t := &suite.Result{Exercise: e}, a.runner.seenFailure(e)

@@ -145,7 +145,11 @@ func (t *Test) attribute(key, value string) {
 	switch key {
 	case "seed":
 		t.Seed, _ = strconv.ParseUint(value, 10, 64)
+		t.runStarts = append(t.runStarts, len(t.unlogged))
 	case "claim": // begins a report
+		if t.reports == 0 {
+			t.failedRun = len(t.runStarts)
+		}
 		t.reports++
 	case "misconception":
 		t.Misconception = value

@@ -19,8 +19,27 @@ var (
 )
 
 // Printed returns the lines that the code wrote to standard output or standard error during t. It leaves out
-// the test's own log and report, and the reports of crashes and data races.
-func (t *Test) Printed() []string { return printed(t.unlogged) }
+// the test's own log and report, and the reports of crashes and data races. If t has run the code several times and
+// reported a failure, it returns only the lines of the run that failed first.
+func (t *Test) Printed() []string {
+	if t.failedRun == 0 {
+		return printed(t.unlogged)
+	}
+	end := len(t.unlogged)
+	if t.failedRun < len(t.runStarts) {
+		end = t.runStarts[t.failedRun]
+	}
+	return printed(t.unlogged[t.runStarts[t.failedRun-1]:end])
+}
+
+// WithoutPrints returns lines, which are part of t.Output, without what the code printed in any run.
+func (t *Test) WithoutPrints(lines []string) []string {
+	isPrinted := map[string]bool{}
+	for _, line := range printed(t.unlogged) {
+		isPrinted[line] = true
+	}
+	return slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return isPrinted[line] })
+}
 
 // Printed is like [Test.Printed], for the lines that were written outside any test.
 func (r *Result) Printed() []string { return printed(r.Output) }
@@ -35,7 +54,9 @@ func (t *Test) addOutput(line string) {
 		t.Output, t.unlogged = separateCrash(t.Output), separateCrash(t.unlogged)
 	}
 	t.Output = append(t.Output, line)
-	t.printing = !strings.HasPrefix(line, logIndent) || t.printing && !logEntry.MatchString(line)
+	inReport := t.reports > 0 && t.failedRun == len(t.runStarts) // which another goroutine's print may interrupt
+	continuesPrint := t.printing && !inReport && !logEntry.MatchString(line)
+	t.printing = !strings.HasPrefix(line, logIndent) || continuesPrint
 	if t.printing {
 		t.unlogged = append(t.unlogged, line)
 	}

@@ -41,3 +41,18 @@ func TestOutput_SeparatesACrashFromAPrintWithoutANewline(t *testing.T) {
 		assert.Equal(t, test.Printed()[0], test.Output[0])
 	}
 }
+
+func TestPrinted_IsOnlyTheRunThatFailed(t *testing.T) {
+	var test Test
+	for _, seed := range []string{"1", "2", "3"} {
+		test.attribute("seed", seed)
+		test.addOutput("seed " + seed)
+		if seed == "2" {
+			test.attribute("claim", "It holds.")
+			test.addOutput("another goroutine")
+			test.addOutput("    It holds.")
+		}
+	}
+	assert.Equal(t, []string{"seed 2", "another goroutine"}, test.Printed())
+	assert.Equal(t, []string{"    It holds."}, test.WithoutPrints(test.Output))
+}

@@ -23,6 +23,7 @@ type Result struct {
 	Partial  bool          // only the tests that match a pattern were run; [Run] leaves it to the caller
 	Causes   []string      // mistakes found in the source of a failing exercise; [Run] leaves it to the caller
 	Earlier  *Test         // a failure, with the same code, of a test that has now passed; [Run] leaves it to the caller
+	Advanced bool          // more rounds pass than ever before; [Run] leaves it to the caller
 
 	Lab      *scratch.Run // instead of Tests, if the exercise's lab judges it and has run
 	labError error        // why the lab could not run, although the build succeeded
@@ -53,6 +54,8 @@ type Test struct {
 	unlogged      []string // the lines of Output that are not the test's own
 	printing      bool     // the latest line was added to unlogged
 	reports       int      // how many reports it has begun
+	runStarts     []int    // for each seed or subtest that it has started, the length of unlogged then
+	failedRun     int      // the length of runStarts at its first report
 }
 
 // Story returns the test's failure report without the race detector's reports or any crash
@@ -157,10 +160,10 @@ func (r *Result) Last() *Test {
 	return nil
 }
 
-// Count returns the number of tests that passed.
+// Count returns the number of tests in the manifest that passed. A learner's own tests don't count.
 func (r *Result) Count() (passed int) {
 	for _, t := range r.Tests {
-		if t.Ended == Passed {
+		if t.Ended == Passed && slices.Contains(r.Exercise.Tests, t.Name) {
 			passed++
 		}
 	}
