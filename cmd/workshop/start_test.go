@@ -67,11 +67,11 @@ func TestStart_AllNamesWhatFailed(t *testing.T) {
 	l.run(0, "", "start", "-all", "-agenda=short").has("Everything for the agenda short is downloaded").excludes("Failed")
 }
 
-func TestStart_OffersTheAfternoonOnlyToANewcomer(t *testing.T) {
+func TestStart_OffersShortRoutesOnlyToANewcomer(t *testing.T) {
 	const offer = "start -agenda whole-cluster"
 	l := workshop(t)
-	fixture.Write(t, l.root, agenda.Guide, "# Whole cluster\n| 0:00 | 1 | Exercise Two |\n")
-	l.run(0, "", "start").has(offer, "You are on One.")
+	fixture.Write(t, l.root, agenda.Guide, "# Cluster day\n| 0:00 | 1 | Exercise One |\n# Whole cluster\n| 0:00 | 1 | Exercise Two |\n")
+	l.run(0, "", "start").has(offer, "start -agenda cluster-day", "You are on One.")
 	l.run(0, "", "start", "-agenda=whole-cluster").has("You are on Two.").excludes(offer)
 
 	fixture.Write(t, l.root, progress.Dir+"/progress.json", `{"exercises": {}, "tested": "9.1"}`)
