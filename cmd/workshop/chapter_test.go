@@ -122,3 +122,36 @@ func TestProject_StagesShareOnePackage(t *testing.T) {
 		fixture.Read(t, l.root, "exercises_test/testdata/wrong/chapter9/01_one/example-misconception/one.go"))
 	l.run(1, "", "verify", "-wrong", "9.2").has("must pass the earlier stages")
 }
+
+// getWrong writes an incorrect solution to the exercise in dir, such as 01_one.
+func (l *learner) getWrong(dir string) {
+	l.t.Helper()
+	file := "/" + dir[len("01_"):] + ".go"
+	wrong := fixture.Read(l.t, l.root, "exercises_test/testdata/wrong/chapter9/"+dir+"/example-misconception"+file)
+	fixture.Write(l.t, l.root, "chapters/chapter9/"+dir+file, wrong)
+}
+
+func TestChapter_ExplainsWhatTheLearnerIsWorkingOn(t *testing.T) {
+	variation(t)
+	l := class(t)
+	l.followShort()
+	l.getWrong("02_two") // which the agenda leaves out
+	l.run(1, "", "test", "9").has("todo  one", "You are working on two.", "Do accepted a negative number.")
+	l.getWrong("03_three")
+	l.run(1, "", "test", "9").has("You are working on three.")
+	l.getWrong("05_five")
+	l.run(1, "", "test", "9").has("You are working on five.")
+	l.run(1, "", "test", "9").has("You are working on five.", "workshop watch five")
+}
+
+func TestChapter_FinishedAgendaExcusesNoStartedExercise(t *testing.T) {
+	variation(t)
+	l := class(t)
+	l.followShort()
+	plan(t, l.root, "5 | Exercise one")
+	l.solve()
+	l.getWrong("03_three")
+	for range 2 { // the first run finishes the agenda
+		l.run(1, "", "test", "9").has("Your agenda is short.", "Do accepted a negative number.", "workshop watch three")
+	}
+}

@@ -52,7 +52,7 @@ func TestPosition_FollowsAgenda(t *testing.T) {
 	variation(t)
 	l := class(t)
 	l.run(2, "", "start", "-agenda=long").has("the agendas are short, all")
-	l.run(0, "", "start", "-agenda=short").has("Your agenda is short: one, three, five.", "0 of 3 required steps").isOn("9.1")
+	l.run(0, "", "start", "-agenda=short").has("Your agenda is short: one, three, five.", "0 of 3 required steps done (agenda short)").isOn("9.1")
 	l.run(1, "", "test")
 	l.run(1, "", "test", "9.3") // the class moves on
 	l.run(0, "", "hint").has("three, hint 1")
@@ -62,7 +62,7 @@ func TestPosition_FollowsAgenda(t *testing.T) {
 	l.pass("9.2").isOn("9.5")
 	l.pass("9.5").isOn("9.1")
 	l.pass("9.1").has("finished the agenda").excludes("You are on")
-	l.run(0, "", "test", "9").has("not started (optional)", "All required exercises pass")
+	l.run(0, "", "test", "9").has("not started (not on your agenda)", "on the agenda short pass", "finished the agenda short").excludes("All required")
 	l.run(0, "", "start", "-agenda=all").has("4 of 5 required steps").isOn("9.4")
 }
 

@@ -6,6 +6,7 @@ import "github.com/protocluster/workshop/internal/verdict"
 // The zero Learner is a newcomer without an agenda.
 type Learner struct {
 	Agenda     []string
+	AgendaName string
 	Minutes    map[string]int  // that the agenda gives to its exercises
 	Tested     string          // the exercise that the learner last chose to test
 	Place      string          // like Tested, but only among the exercises of the agenda
@@ -26,6 +27,7 @@ func ReadLearner(decode func(name string, v any) error) Learner {
 	var saved struct {
 		Tested, Place string
 		Agenda        struct {
+			Name      string
 			Exercises []string
 			Minutes   map[string]int
 		}
@@ -37,7 +39,8 @@ func ReadLearner(decode func(name string, v any) error) Learner {
 	}
 	_ = decode("progress.json", &saved)
 	l := Learner{
-		Agenda: saved.Agenda.Exercises, Minutes: saved.Agenda.Minutes, Tested: saved.Tested, Place: saved.Place,
+		Agenda: saved.Agenda.Exercises, AgendaName: saved.Agenda.Name, Minutes: saved.Agenda.Minutes,
+		Tested: saved.Tested, Place: saved.Place,
 		Passes: map[string]Pass{}, Unfinished: map[string]bool{},
 	}
 	for id, record := range saved.Exercises {

@@ -1,0 +1,78 @@
+package route
+
+import (
+	"fmt"
+	"slices"
+)
+
+// An Ending is what the tool and the book say once the exercises of an agenda have passed.
+type Ending struct {
+	Heading string
+	Built   string // what the learner has built, or ""
+	Next    []Suggestion
+}
+
+// A Suggestion is a way to continue after an agenda.
+type Suggestion struct {
+	Text    string // introduces the command
+	Command string
+	Lesson  *Exercise // the first one that it leads to, or nil
+}
+
+// The exercises that endings refer to.
+const (
+	kinds        = "4.1"
+	dockerLab    = "4.11"
+	wallet       = "4.16"
+	wholeCluster = "4.19"
+)
+
+// Ending returns the ending of the learner's agenda, or nil if there is no agenda or one of its exercises is open.
+// An instructor can edit an agenda, so the text depends on its last exercise instead of its name.
+func (r *Route) Ending() *Ending {
+	exercises := r.Exercises()
+	if !r.onAgenda || slices.ContainsFunc(exercises, r.learner.isOpen) {
+		return nil
+	}
+
+	name := Slug(r.learner.AgendaName)
+	end := &Ending{Heading: fmt.Sprintf("You've finished the agenda %s!", name)}
+	if r.AwaitsLab(r.tested()) {
+		end.Heading = fmt.Sprintf("After the lab, you've finished the agenda %s.", name)
+	}
+
+	suggest := func(id string, s Suggestion) {
+		if e, err := r.course.Exercise(id); err == nil && r.learner.isOpen(e) {
+			s.Lesson = e
+			end.Next = append(end.Next, s)
+		}
+	}
+	switch exercises[len(exercises)-1].ID {
+	case wholeCluster:
+		end.Built = "You built a cluster without a library. It starts actors on demand, routes calls to them and evicts the idle ones, " +
+			"and it keeps each on one member through joins, crashes and partitions."
+		suggest(wallet, Suggestion{
+			Text:    "Your counter starts again from 1 whenever it moves. Wallet repairs that:",
+			Command: "go tool workshop watch wallet",
+		})
+		suggest(kinds, Suggestion{
+			Text: "Write kinds, lookup, failover and eviction for the library, and run them in Docker. " +
+				`On this agenda, "make test-chapter4" leads you through them:`,
+			Command: "go tool workshop start -agenda cluster-day",
+		})
+	case dockerLab:
+		end.Built = "You built kinds, placement, lookup, failover and eviction. Together they find or start an actor, " +
+			"move it when its member fails, and stop it when it is idle."
+		suggest(wallet, Suggestion{
+			Text:    "In the lab, the library protects the saved state. In Wallet, you do:",
+			Command: "go tool workshop watch wallet",
+		})
+		suggest(wholeCluster, Suggestion{
+			Text:    "Write a whole member without the library:",
+			Command: "go tool workshop watch whole-cluster",
+		})
+	}
+
+	end.Next = append(end.Next, Suggestion{Text: "Continue with the whole course:", Command: "go tool workshop start -agenda all"})
+	return end
+}

@@ -1,0 +1,34 @@
+package route_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/route"
+)
+
+func TestEnding_SuggestsWhatIsStillOpen(t *testing.T) {
+	c, err := course.Load("../../..")
+	require.NoError(t, err)
+	for name, afterWallet := range map[string]string{"whole-cluster": "Kinds", "cluster-day": "Whole cluster"} {
+		a, err := agenda.Load(c, name)
+		require.NoError(t, err)
+		l := route.Learner{Agenda: a.IDs, AgendaName: name, Passes: map[string]route.Pass{}}
+		for _, id := range a.IDs {
+			assert.Nil(t, route.New(c, l).Ending(), "before %s", id)
+			l.Passes[id] = route.Pass{RanLab: true}
+		}
+
+		end := route.New(c, l).Ending()
+		assert.Equal(t, "You've finished the agenda "+name+"!", end.Heading)
+		assert.Contains(t, end.Built, "You built")
+		assert.Equal(t, "Wallet", end.Next[0].Lesson.Title)
+
+		l.Passes["4.16"] = route.Pass{}
+		assert.Equal(t, afterWallet, route.New(c, l).Ending().Next[0].Lesson.Title)
+	}
+}
