@@ -190,7 +190,7 @@ func TestReporter_LogKeepsAttributes(t *testing.T) {
 	open(t, 1, func(g *fixture) {
 		log := slog.New(g.reporters[0].Log(slog.DiscardHandler)).With("name", "m1", "store", "etcd")
 		log.WithGroup("seat").With("epoch", 7).Warn("the lease has ended", "token", hidden("abc"), slog.Group("by", "ms", 3))
-		log.Warn("it is back")
+		log.Warn("it is back", slog.Attr{})
 		text, err := g.command(0, &dashboardpb.AskRequest{Question: "failures"}, new(struct{}))
 		require.NoError(t, err)
 		assert.Contains(t, text, "the lease has ended store=etcd seat.epoch=7 seat.token=*** seat.by.ms=3\n")

@@ -98,6 +98,9 @@ func (l *logHandler) text(record slog.Record) string {
 // appendAttr appends a to text, resolving any LogValuer and flattening groups.
 func appendAttr(text *strings.Builder, group string, a slog.Attr) {
 	a.Value = a.Value.Resolve()
+	if a.Equal(slog.Attr{}) { // slog.Handler requires that
+		return
+	}
 	if a.Value.Kind() != slog.KindGroup {
 		text.WriteString(" " + group + a.String())
 		return
