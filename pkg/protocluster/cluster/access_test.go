@@ -74,7 +74,7 @@ type linked struct {
 }
 
 // runLinked starts a member for each element of members, which lists its kinds.
-func runLinked(t *testing.T, lookup cluster.IdentityLookup, members []string, f func(t *testing.T, c *linked)) {
+func runLinked(t *testing.T, lookup cluster.IdentityLookup, members []string, f func(t *testing.T, c *linked), opts ...cluster.Option) {
 	t.Helper()
 	log := new(logs)
 	count := actor.PropsFromFunc(func(ctx actor.Context) {
@@ -95,7 +95,7 @@ func runLinked(t *testing.T, lookup cluster.IdentityLookup, members []string, f 
 				kinds = append(kinds, cluster.NewKind(string(name), count, state.Keep(links[name], state.Type[int]{})))
 			}
 			c.links = append(c.links, links)
-			c.Add(cluster.WithKinds(kinds...))
+			c.Add(append(opts, cluster.WithKinds(kinds...))...)
 		}
 		c.client = c.AddClient()
 		for member, names := range members {

@@ -12,6 +12,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
+// MaxRemovalDelay is the longest RemovalDelay that a node's Params may have.
+const MaxRemovalDelay = sealedview.MaxRemovalDelay
+
 // Config describes a node and the dependencies of its Membership.
 type Config struct {
 	// Name is the cluster's name. Messages from other clusters are rejected.
@@ -19,7 +22,7 @@ type Config struct {
 	// Self is the node's member record. Each time the node rejoins, it appends .2, .3 and
 	// so on to this ID.
 	Self sealedview.Member
-	// Params must be the same on all nodes. The zero value means Defaults.
+	// Params holds the timing. The zero value means Defaults.
 	Params sealedview.Params
 	Store  Store
 	// Conflict is the error, matched with errors.Is, that Store.Write returns when its

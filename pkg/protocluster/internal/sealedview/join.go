@@ -74,6 +74,16 @@ func (q *joinQueue) hasNew(announced []Member) bool {
 	return q.peers.isMonitor && slices.ContainsFunc(announced, func(m Member) bool { return q.byID[m.ID] == nil && !q.view.Has(m.ID) })
 }
 
+// hasAddress reports whether a joiner answers at address.
+func (q *joinQueue) hasAddress(address string) bool {
+	for _, j := range q.byID {
+		if j.Address == address && q.reaches(j) {
+			return true
+		}
+	}
+	return false
+}
+
 // probe knocks on the joiners, and reports whether a batch of them is ready to be admitted.
 func (q *joinQueue) probe() bool {
 	staggerDelay, ready := q.peers.staggerDelay(), false

@@ -25,6 +25,7 @@ const (
 	minStepAside = 5 * time.Second
 	maxStepAside = 2 * time.Minute
 	// A member that has lost its state store waits for leaveTime to leave the view, and then for removalTime to be removed.
+	// With the removal delay added, that allows for one new view, in which the others start counting again.
 	leaveTime   = time.Second
 	removalTime = 7 * time.Second
 	// dialTimeout is the time allowed for connecting to a departing member.
@@ -41,6 +42,8 @@ type Reach struct {
 	Config
 	Sealed Sealed
 	Access *Access
+
+	RemovalDelay time.Duration // see cluster.WithRemovalDelay
 }
 
 // Sealed is the part of the membership protocol that lets a member step aside. Its methods
@@ -101,7 +104,7 @@ func (r *Reach) Watch(ctx context.Context) {
 // tries only once, because the strict kinds that need no store stop too while the member has no lease.
 func (r *Reach) forfeit(ctx context.Context) {
 	if background.Sleep(ctx, leaveTime) && r.Access.Lost() != nil {
-		attempt, cancel := context.WithTimeout(ctx, removalTime)
+		attempt, cancel := context.WithTimeout(ctx, removalTime+r.RemovalDelay)
 		r.Sealed.Forfeit(attempt)
 		cancel()
 	}

@@ -46,8 +46,10 @@ func (c *cluster) spawn(machine int, was sealedview.Past) {
 		p.self.Process = p.self.ID
 	}
 	p.host.answers, p.host.told = make(map[string]identities), make(map[string]bool)
+	params := c.plan.params
+	params.RemovalDelay = c.plan.delays[machine]
 	p.node = sealedview.NewNode(sealedview.Config{
-		Self: p.self, Cluster: fmt.Sprintf("cluster of %s", p.self.ID), Params: c.plan.params,
+		Self: p.self, Cluster: fmt.Sprintf("cluster of %s", p.self.ID), Params: params,
 		Started: c.wallClock(p), Stagger: c.plan.stagger,
 	})
 	c.procs.all = append(c.procs.all, p)

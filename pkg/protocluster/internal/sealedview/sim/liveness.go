@@ -28,7 +28,7 @@ const recovery = 3 * time.Second
 // bound returns the time limit for converging on one view and serving every identity. It
 // allows for an override if a majority was lost or the store may have rolled back.
 func (l *liveness) bound() time.Duration {
-	b := recovery
+	b := recovery + slices.Max(l.plan.delays[:])
 	if l.queued {
 		b += l.plan.params.Suspect + l.plan.params.Outlast(l.plan.params.Lease)
 	}

@@ -72,6 +72,8 @@ type plan struct {
 	drain      time.Duration
 	room       int // the store's size limit, in members; 0 means none
 
+	delays [maxMachines]time.Duration // each machine's removal delay
+
 	latency      time.Duration
 	storeLatency time.Duration
 	lateAnswers  time.Duration // maximum extra delay of a write's response, during which others may see the write
@@ -146,6 +148,25 @@ func (p *plan) scale(rng *rand.Rand) {
 	}
 }
 
+// drawDelays gives the machines no removal delay, the same one, or each its own, as during a
+// deploy. It has its own generator, so that the rest of a seed's plan doesn't depend on it.
+func (p *plan) drawDelays(seed uint64) {
+	rng := rand.New(rand.NewPCG(seed, 0xde1a7))
+	draw := func() time.Duration {
+		const longest = sealedview.MaxRemovalDelay
+		return []time.Duration{0, between(rng, 0, longest).Round(time.Millisecond), longest}[rng.IntN(3)]
+	}
+
+	common := draw()
+	differ := rng.IntN(3) == 0
+	for i := range p.delays {
+		p.delays[i] = common
+		if differ {
+			p.delays[i] = draw()
+		}
+	}
+}
+
 // faultFree reports whether the profile is free of faults.
 func (p *plan) faultFree() bool { return p.profile == Calm || p.profile == Rolling }
 
@@ -163,7 +184,7 @@ func (p plan) String() string {
 		profile += fmt.Sprintf(" at %d members", p.room)
 	}
 	return fmt.Sprintf("%s, %d machines, leases of %v, suspect %v, store %v, clocks ±%d ppm, latency %v, store %v, "+
-		"a fault every %v for %v, %d identities, pulls %t",
+		"a fault every %v for %v, %d identities, pulls %t, removal delays %v",
 		profile, p.machines, p.params.Lease, p.params.Suspect, p.params.Store, p.ppm, p.latency, p.storeLatency,
-		p.every, p.lasts, p.identities, p.pulls)
+		p.every, p.lasts, p.identities, p.pulls, p.delays)
 }

@@ -65,7 +65,7 @@ func TestRun_UpholdsGuarantees(t *testing.T) {
 	for _, mode := range []sim.Mode{sim.Safety, sim.Liveness} {
 		t.Run(string(mode), func(t *testing.T) {
 			var views, steps int
-			runs(sim.Config{Mode: mode}, 1+soak.Turn(t)*seeds, seeds, func(r sim.Result) {
+			runs(sim.Config{Mode: mode, Delays: true}, 1+soak.Turn(t)*seeds, seeds, func(r sim.Result) {
 				if r.Fault != "" {
 					t.Errorf("%s", r)
 				}
@@ -81,7 +81,7 @@ func TestRun_UpholdsGuarantees(t *testing.T) {
 // Without faults, the view changes only when members join, and every identity stays
 // available.
 func TestRun_StableWithoutFaults(t *testing.T) {
-	runs(sim.Config{Mode: sim.Liveness, Profile: sim.Calm}, 1, 20, func(r sim.Result) {
+	runs(sim.Config{Mode: sim.Liveness, Profile: sim.Calm, Delays: true}, 1, 20, func(r sim.Result) {
 		if r.Fault != "" || r.Agreed != 0 || r.Served != 0 || r.Views > 10 {
 			t.Errorf("converged after %v, served after %v, %d views: %s", r.Agreed, r.Served, r.Views, r)
 		}
@@ -90,7 +90,7 @@ func TestRun_StableWithoutFaults(t *testing.T) {
 
 // Graceful leaves do not disrupt the other members.
 func TestRun_Rolling(t *testing.T) {
-	runs(sim.Config{Mode: sim.Liveness, Profile: sim.Rolling}, 200, 60, func(r sim.Result) {
+	runs(sim.Config{Mode: sim.Liveness, Profile: sim.Rolling, Delays: true}, 200, 60, func(r sim.Result) {
 		if r.Fault != "" {
 			t.Error(r)
 		}
@@ -104,7 +104,7 @@ func TestRun_FullView(t *testing.T) {
 		seeds = 8
 	}
 	for _, mode := range []sim.Mode{sim.Safety, sim.Liveness} {
-		runs(sim.Config{Mode: mode, Profile: sim.Full}, 1, seeds, func(r sim.Result) {
+		runs(sim.Config{Mode: mode, Profile: sim.Full, Delays: true}, 1, seeds, func(r sim.Result) {
 			if r.Fault != "" {
 				t.Error(r)
 			}
@@ -112,30 +112,30 @@ func TestRun_FullView(t *testing.T) {
 	}
 }
 
-// These seeds once exposed bugs. Adding a fault changes what each seed does, so some no
-// longer reproduce the original scenario. Each bug also has its own regression test.
+// These seeds reach rare situations. Adding a fault changes what each seed does, so each
+// situation also has a test of its own.
 func TestRun_RegressionSeeds(t *testing.T) {
 	for _, c := range []sim.Config{
-		{Mode: sim.Safety, Profile: sim.Rolling, Seed: 113},        // the nemesis asked the only member to leave
-		{Mode: sim.Liveness, Profile: sim.Backup, Seed: 388},       // a member was alone in a lost view with the same epoch
-		{Mode: sim.Liveness, Profile: sim.Majority, Seed: 100269},  // a drained member blocked a joiner
-		{Mode: sim.Liveness, Seed: 466},                            // an intent was lost with the record
-		{Mode: sim.Liveness, Profile: sim.Faults, Seed: 469},       // a removed member's vote was lost
-		{Mode: sim.Safety, Profile: sim.Majority, Seed: 100774},    // a confirmation from before a suspension was used
-		{Mode: sim.Liveness, Profile: sim.Majority, Seed: 3000259}, // the store excluded the last survivor
-		// sealing waited for a member that never learned it had joined
+		{Mode: sim.Safety, Profile: sim.Rolling, Seed: 113},        // the nemesis doesn't ask the only member to leave
+		{Mode: sim.Liveness, Profile: sim.Backup, Seed: 388},       // a member escapes a lost view with the same epoch
+		{Mode: sim.Liveness, Profile: sim.Majority, Seed: 100269},  // a drained member doesn't block a joiner
+		{Mode: sim.Liveness, Seed: 466},                            // an override survives the loss of the record
+		{Mode: sim.Liveness, Profile: sim.Faults, Seed: 469},       // a removed member's vote counts
+		{Mode: sim.Safety, Profile: sim.Majority, Seed: 100774},    // a confirmation from before a suspension doesn't count
+		{Mode: sim.Liveness, Profile: sim.Majority, Seed: 3000259}, // the last survivor recovers although the store excludes it
+		// sealing doesn't wait for a member that never learns that it has joined
 		{Mode: sim.Liveness, Seed: 186},
-		{Mode: sim.Liveness, Seed: 5895}, // a slow read caused a needless view change
+		{Mode: sim.Liveness, Seed: 5895}, // a slow read causes no view change
 		{Mode: sim.Liveness, Seed: 2490}, // likewise, with two members
-		{Mode: sim.Liveness, Seed: 1178}, // a join preempted a removal
-		// fencing tokens decreased because a suspension delayed the clock
+		{Mode: sim.Liveness, Seed: 1178}, // a join doesn't preempt a removal
+		// fencing tokens increase although a suspension delays the clock
 		{Mode: sim.Safety, Seed: 23286},
-		{Mode: sim.Liveness, Seed: 3076},   // likewise, on a node that started late
-		{Mode: sim.Liveness, Seed: 631814}, // a member reappeared just before its exclusion
-		// a member canceled the overrides of members that could not follow it
+		{Mode: sim.Liveness, Seed: 3076},   // likewise, on a node that starts late
+		{Mode: sim.Liveness, Seed: 631814}, // the cluster recovers if a member reappears just before its exclusion
+		// a member doesn't cancel the overrides of members that cannot follow it
 		{Mode: sim.Liveness, Seed: 900809},
-		{Mode: sim.Liveness, Seed: 6378}, // recovery is too slow if an ordinary write error counts as a full view
-		// the only member had drained, so it did not cancel an intent
+		{Mode: sim.Liveness, Seed: 6378}, // an ordinary write error doesn't count as a full view
+		// the only member cancels an intent although it has drained
 		{Mode: sim.Liveness, Profile: sim.Full, Seed: 3168},
 	} {
 		if r := sim.Run(c); r.Fault != "" {
@@ -147,7 +147,7 @@ func TestRun_RegressionSeeds(t *testing.T) {
 func TestRun_SameSeedSameRun(t *testing.T) {
 	for _, profile := range append(sim.Profiles(), sim.Full, sim.Calm) {
 		var first, second bytes.Buffer
-		c := sim.Config{Seed: 7, Mode: sim.Safety, Profile: profile}
+		c := sim.Config{Seed: 7, Mode: sim.Safety, Profile: profile, Delays: true}
 		untraced := sim.Run(c)
 		c.Trace = &first
 		a := sim.Run(c)

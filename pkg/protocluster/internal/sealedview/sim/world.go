@@ -28,6 +28,8 @@ type Config struct {
 	Profile Profile   // if empty, chosen by the seed
 	Trace   io.Writer // receives every event, if non-nil
 
+	// Delays lets the seed choose removal delays. Otherwise no member has one.
+	Delays bool
 	// Adjust modifies the protocol parameters, for tests.
 	Adjust func(*sealedview.Params)
 	// Rate is the maximum clock rate error in parts per million. If it is zero, the seed
@@ -122,6 +124,9 @@ func build(c Config) *world {
 	if c.Adjust != nil {
 		c.Adjust(&p.params)
 	}
+	if c.Delays {
+		p.drawDelays(c.Seed)
+	}
 	p.lie = c.Lie
 	p.proofs = c.Seed%5 == 2 || c.Seed%5 == 4 || c.Lie == FrozenEnded || c.Lie == ElsewhereEnded
 	p.parents = c.Seed%11 == 2 || c.Seed%11 == 5 || c.Lie == EarlyEnded
@@ -175,6 +180,9 @@ func (c Config) Replay() string {
 	}
 	if c.Rate != 0 {
 		s += fmt.Sprintf(" -rate %d", c.Rate)
+	}
+	if !c.Delays {
+		s += " -delays=false"
 	}
 	return s
 }

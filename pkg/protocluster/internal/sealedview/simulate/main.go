@@ -31,11 +31,12 @@ func run(args []string, out io.Writer) error {
 	seeds := flags.Uint64("seeds", 1, "number of consecutive seeds")
 	workers := flags.Int("workers", runtime.GOMAXPROCS(0), "number of parallel runs")
 	rate := flags.Int("rate", 0, "maximum clock rate error in ppm (default: chosen by the seed, within the drift bound)")
+	delays := flags.Bool("delays", true, "let the seed choose the members' removal delays")
 	trace := flags.Bool("trace", false, "print every event")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
-	config := sim.Config{Mode: sim.Mode(*mode), Profile: sim.Profile(*profile), Rate: *rate}
+	config := sim.Config{Mode: sim.Mode(*mode), Profile: sim.Profile(*profile), Rate: *rate, Delays: *delays}
 	if *trace {
 		config.Trace, *workers = out, 1
 	}

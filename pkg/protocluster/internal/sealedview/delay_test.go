@@ -1,0 +1,57 @@
+package sealedview_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
+)
+
+func delayOf(d time.Duration) func(*sealedview.Params) {
+	return func(p *sealedview.Params) { p.RemovalDelay = d }
+}
+
+func TestRemovalDelay_AppliesOnlyWithoutProofOfExit(t *testing.T) {
+	const delay = 2 * time.Second
+	for _, members := range [][]string{{"a", "b"}, {"a", "b", "c"}} {
+		failover := func(delay time.Duration, stop func(*stage, ...string)) time.Duration {
+			s := newStage(t, delayOf(delay))
+			s.enter(members...)
+			s.advance(5 * time.Second)
+			stop(s, "b")
+			return s.until("b is removed", func() bool { return !s.view.Has("b") })
+		}
+
+		assert.Equal(t, failover(0, (*stage).killed), failover(delay, (*stage).killed), "%v", members)
+		assert.InDelta(t, failover(0, (*stage).crash)+delay, failover(delay, (*stage).crash), float64(150*time.Millisecond), "%v", members)
+	}
+}
+
+func TestRemovalDelay_JoinerIsAdmittedWithTheRemoval(t *testing.T) {
+	for _, members := range [][]string{{"a", "b"}, {"a", "b", "c"}} {
+		s := newStage(t, delayOf(2*time.Second))
+		s.enter(members...)
+		s.advance(5 * time.Second)
+		s.crash("b")
+		s.advance(time.Second)
+
+		s.announce("x")
+		s.until("x is admitted", func() bool { return s.view.Has("x") })
+		assert.Contains(t, s.view.Why, "b", "%v", members)
+	}
+}
+
+// Only a and b can write the view, and each suspects the other for good.
+func TestRemovalDelay_BrokenLinkDoesNotKeepJoinersOut(t *testing.T) {
+	s := newStage(t, delayOf(2*time.Second))
+	s.enter("a", "b", "c")
+	s.cut([]string{"a"}, "b")
+	s.cut([]string{"c"}, "store")
+	s.advance(time.Second)
+
+	s.announce("x")
+	took := s.until("x is admitted", func() bool { return s.view.Has("x") })
+	assert.Less(t, took, 3500*time.Millisecond)
+}
