@@ -4,10 +4,13 @@ package main
 
 import (
 	"context"
+	"encoding/pem"
 	"fmt"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -66,6 +69,21 @@ func TestRegistry_IgnoresAnOldLeader(t *testing.T) {
 	after, err := r.Heartbeat([]string{"user"})
 	require.NoError(t, err)
 	assert.Equal(t, before, after)
+}
+
+func TestRegistry_TrustsTheCertificateInTheEnvironment(t *testing.T) {
+	fake := httptest.NewTLSServer(consultest.NewServer())
+	defer fake.Close()
+	_, err := openRegistry(fake.URL, "n1", nil)
+	require.ErrorContains(t, err, "certificate")
+
+	file := filepath.Join(t.TempDir(), "ca.pem")
+	certificate := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: fake.Certificate().Raw})
+	require.NoError(t, os.WriteFile(file, certificate, 0o600))
+	t.Setenv("CONSUL_CACERT", file)
+
+	_, err = openRegistry(fake.URL, "n1", nil)
+	require.NoError(t, err)
 }
 
 func TestSend_IsNotDeliveredOnlyIfNothingArrived(t *testing.T) {

@@ -35,7 +35,7 @@ var devMode = []string{
 }
 
 // clientSetting matches the environment variables that configure Consul's client for some other server.
-var clientSetting = regexp.MustCompile(`^CONSUL_(HTTP_\w+|NAMESPACE|PARTITION)\b`)
+var clientSetting = regexp.MustCompile(`^CONSUL_(HTTP_\w+|CACERT|CAPATH|CLIENT_\w+|NAMESPACE|PARTITION)\b`)
 
 // agentBanner matches the settings that an agent prints before its log.
 var agentBanner = regexp.MustCompile(`(?s)==> Starting Consul.*as it occurs:\s*`)
