@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"os"
@@ -9,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet/wire"
 	"github.com/protocluster/workshop/internal/process"
 )
@@ -36,7 +36,7 @@ func (m *member) start(ctx context.Context, config wire.Config, deliver func(wir
 	}
 	cmd := exec.CommandContext(context.WithoutCancel(ctx), filepath.Join(filepath.Dir(self), "member"))
 	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOTRACEBACK=single") // for the member's watchdog, and for ending
-	cmd.Stdout = &eventWriter{deliver: deliver}
+	cmd.Stdout = labproc.Lines(func(line string) { readEvents(line, deliver) })
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
 		return err
@@ -54,28 +54,14 @@ func (m *member) hasReplied(call int) bool {
 	return ok
 }
 
-// An eventWriter turns a member's output into events.
-type eventWriter struct {
-	deliver func(wire.Event)
-	partial []byte // the end of the line that is being written
-}
-
-func (w *eventWriter) Write(p []byte) (int, error) {
-	const maxLine = 64 << 10 // more than any event
-	for line := range bytes.Lines(p) {
-		w.partial = append(w.partial[max(0, len(w.partial)-maxLine):], line...)
-		if !bytes.HasSuffix(line, []byte("\n")) {
-			break
-		}
-		printed, encoded, _ := strings.Cut(string(w.partial), wire.Marker)
-		w.partial = nil
-		if printed = strings.TrimSpace(printed); printed != "" {
-			w.deliver(wire.Event{Kind: wire.Printed, Text: printed})
-		}
-		var e wire.Event
-		if json.Unmarshal([]byte(encoded), &e) == nil {
-			w.deliver(e)
-		}
+// readEvents turns a line of a member's output into events.
+func readEvents(line string, deliver func(wire.Event)) {
+	printed, encoded, _ := strings.Cut(line, wire.Marker)
+	if printed = strings.TrimSpace(printed); printed != "" {
+		deliver(wire.Event{Kind: wire.Printed, Text: printed})
 	}
-	return len(p), nil
+	var e wire.Event
+	if json.Unmarshal([]byte(encoded), &e) == nil {
+		deliver(e)
+	}
 }
