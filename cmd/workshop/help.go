@@ -50,6 +50,10 @@ func (a *app) explain(ctx context.Context, c command, args []string) error {
 		c.args = "scratch [SCENARIO...]"
 		c.brief = "judge your member of From scratch on Consul; all scenarios run by default"
 	}
+	if c.name == "lab" && slices.Index(args, "whole") == 0 {
+		c.args = "whole"
+		c.brief = "run your member of Whole cluster as three processes, and kill, restart and pause the host of user/123"
+	}
 	a.term.printf("%s\n%s\n", strings.TrimSpace("go tool workshop "+c.name+" "+c.args), a.term.wrap(c.brief, "  "))
 	if c.args == "" {
 		return nil

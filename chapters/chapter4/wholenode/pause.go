@@ -44,15 +44,23 @@ func (p *pauser) pauseOnEnter(input io.Reader, length time.Duration) {
 }
 
 func (p *pauser) pause(length time.Duration) {
-	p.heartbeats.Lock()
-	p.work.Lock()
+	p.suspend()
 	log.Printf("paused for %v", length)
 	time.Sleep(length)
 	log.Printf("resumed; the next heartbeat will be %v late", lateHeartbeat)
-	p.work.Unlock()
+	p.resume()
 	time.Sleep(lateHeartbeat)
-	p.heartbeats.Unlock()
+	p.reconnect()
 }
+
+// suspend begins a pause. The caller must then call resume and reconnect, in that order.
+func (p *pauser) suspend() {
+	p.heartbeats.Lock()
+	p.work.Lock()
+}
+
+func (p *pauser) resume()    { p.work.Unlock() }
+func (p *pauser) reconnect() { p.heartbeats.Unlock() }
 
 // A gatedListener leaves new connections unanswered while its gate is closed, so that their senders time out.
 type gatedListener struct {

@@ -25,7 +25,7 @@ type terminal struct {
 	keyboard io.Writer
 }
 
-// A trial is three members that follow the lesson's "See a zombie", with a fake Consul of their own.
+// A trial is three members that follow the lesson's "Run it by hand", with a fake Consul of their own.
 type trial struct {
 	members map[string]terminal // by address
 	host    string              // of user/123 before the pause
@@ -37,7 +37,7 @@ func startTrial(t *testing.T, program string) *trial {
 	t.Cleanup(fake.Close)
 	tr := &trial{members: map[string]terminal{}}
 	for _, address := range freeAddresses(t, 3) {
-		cmd := exec.CommandContext(t.Context(), program, append([]string{"-listen", address}, argumentsIn(t, "### See a zombie")...)...)
+		cmd := exec.CommandContext(t.Context(), program, append([]string{"-listen", address}, lessonArguments(t)...)...)
 		cmd.Env = append(os.Environ(), "CONSUL_HTTP_ADDR="+fake.URL)
 		keyboard, err := cmd.StdinPipe()
 		require.NoError(t, err)

@@ -78,10 +78,10 @@ func await(t *testing.T, p *process.Process, pattern string) (match []string) {
 	return match
 }
 
-// argumentsIn returns what follows the address in the commands that start three members in a section of the lesson.
-func argumentsIn(t *testing.T, heading string) []string {
+// lessonArguments returns what follows the address in the commands that start three members in the lesson.
+func lessonArguments(t *testing.T) []string {
 	t.Helper()
-	_, section, _ := strings.Cut(read(t, "chapters/chapter4/19_whole/README.md"), "\n"+heading+"\n")
+	_, section, _ := strings.Cut(read(t, "chapters/chapter4/19_whole/README.md"), "\n### Run it by hand\n")
 	section, _, _ = strings.Cut(section, "\n#")
 	commands := regexp.MustCompile(`(?m)^go run \./chapters/chapter4/wholenode -listen \S+ (.*)`).FindAllStringSubmatch(section, -1)
 	require.Len(t, commands, 3)
@@ -94,7 +94,7 @@ func killAndRestart(t *testing.T, consul string) time.Duration {
 	for _, name := range []string{"whole.go", "host.go", "views.go", "env.go"} {
 		read(t, "solutions/chapter4/19_whole/"+name)
 	}
-	args := argumentsIn(t, "## Run it for real")
+	args := lessonArguments(t)
 	program, members := build(t, "wholenode", "-tags=reference"), map[string]*process.Process{}
 	join := func(address string) {
 		members[address] = start(t, program, append([]string{"-consul", consul, "-listen", address}, args...)...)

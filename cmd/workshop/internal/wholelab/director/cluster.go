@@ -1,0 +1,114 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
+	"github.com/protocluster/workshop/internal/ports"
+	"github.com/protocluster/workshop/internal/wholewire"
+)
+
+const (
+	pollInterval = 100 * time.Millisecond
+	patience     = 40 * time.Second // twice what the slowest correct member needs to settle
+	maxEvents    = 10_000           // a run has a few hundred, unless a member calls its actor in a loop
+)
+
+// errCutShort means that an act can't continue, for a reason that is in the record.
+var errCutShort = errors.New("the act was cut short")
+
+// A cluster is the members' processes, and the record of what they have done.
+type cluster struct {
+	consul string
+	ports  []int              // in the order of wholelab.Members
+	live   map[string]*member // those that the lab has started and not killed
+	record wholelab.Record    // its events are those that had arrived at the last poll
+
+	mu      sync.Mutex
+	arrived wholelab.Events // only ever appended to
+}
+
+func newCluster(ctx context.Context, consul string) (*cluster, error) {
+	free, err := ports.Free(ctx, len(wholelab.Members))
+	if err != nil {
+		return nil, err
+	}
+	return &cluster{consul: consul, ports: free, live: map[string]*member{}}, nil
+}
+
+func (c *cluster) start(ctx context.Context, name string) error {
+	address := fmt.Sprint("127.0.0.1:", c.ports[slices.Index(wholelab.Members, name)])
+	m := &member{name: name, deliver: c.receive}
+	if err := m.start(ctx, "-lab", name, "-listen", address, "-consul", c.consul, "123"); err != nil {
+		return fmt.Errorf("start %s: %w", name, err)
+	}
+	c.live[name] = m
+	return nil
+}
+
+func (c *cluster) kill(name string) {
+	c.live[name].process.Kill()
+	delete(c.live, name)
+}
+
+func (c *cluster) close() {
+	for name := range c.live {
+		c.kill(name)
+	}
+}
+
+func (c *cluster) receive(e wholewire.Event) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.arrived) < maxEvents {
+		c.arrived = append(c.arrived, e)
+	}
+}
+
+// await waits until the events of the current act satisfy done. The goal completes the words "waited for".
+func (c *cluster) await(ctx context.Context, goal string, done func(wholelab.Events) bool) error {
+	for range patience / pollInterval { // counting polls leaves out the time in which the machine stands still
+		select {
+		case <-time.After(pollInterval):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+		if err := c.poll(); err != nil {
+			return err
+		}
+		if _, events := c.record.Current(); done(events) {
+			return nil
+		}
+	}
+
+	c.record.Trouble = fmt.Sprintf("The lab waited %.0f s for %s.", patience.Seconds(), goal)
+	if call := c.record.Events.Of(wholewire.Called).Last(); call.Error != "" {
+		c.record.Trouble += fmt.Sprintf(" %s's last call failed with %s.", call.Member, call.Error)
+	}
+	return errCutShort
+}
+
+// poll brings the record up to date. It returns errCutShort if a member has ended or has flooded the lab.
+func (c *cluster) poll() (err error) {
+	for _, m := range c.live { // comes first, so that the record gets a member's last events
+		if m.process.Exited() {
+			m.explainEnd(&c.record)
+			err = errCutShort
+		}
+	}
+
+	c.mu.Lock()
+	c.record.Events = c.arrived
+	c.mu.Unlock()
+
+	if len(c.record.Events) == maxEvents {
+		c.record.Trouble = "The members reported too many events. Does yours call an actor in a loop?"
+		return errCutShort
+	}
+	return err
+}

@@ -1,0 +1,47 @@
+// Command director starts Consul, and plays the scenes of Whole cluster's lab. It contains none of the learner's code.
+// Package labproc describes its input and output.
+package main
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/labconsul"
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
+)
+
+func main() { labproc.Main(run) }
+
+func run(ctx context.Context, o wholelab.Options, output *json.Encoder) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	server, err := labconsul.Start(ctx, o.Consul, o.Images)
+	if err != nil {
+		return err
+	}
+	defer server.Stop()
+	go func() { cancel(server.Watch(ctx)) }() // ends with the server
+	if err := output.Encode(server.Server); err != nil {
+		return err
+	}
+
+	c, err := newCluster(ctx, server.Address)
+	if err != nil {
+		return err
+	}
+	defer c.close()
+
+	for _, scene := range wholelab.Scenes {
+		if err := c.play(ctx, scene); err != nil {
+			return err
+		}
+		if err := output.Encode(c.record); err != nil {
+			return err
+		}
+		if wholelab.Judge(c.record).Outcome != wholelab.Once {
+			break
+		}
+	}
+	return nil
+}

@@ -1,0 +1,100 @@
+package wholelab
+
+import (
+	"slices"
+	"time"
+
+	"github.com/protocluster/workshop/internal/wholewire"
+)
+
+// A Scene is one line of the lab's result.
+type Scene string
+
+// The scenes.
+const (
+	Start   Scene = "start"
+	Kill    Scene = "kill"
+	Restart Scene = "restart"
+	Pause   Scene = "pause"
+)
+
+// Scenes lists the scenes in the order in which one cluster plays them.
+var Scenes = []Scene{Start, Kill, Restart, Pause}
+
+// A Record is all that is known about a run.
+type Record struct {
+	Acts   []Act // never empty; the last is the current one
+	Events Events
+
+	Crash   string // a sentence on how the learner's code ended a process, or ""
+	Trouble string // a sentence on anything else that cut the current act short, or ""
+}
+
+// An Act is a scene as it was played.
+type Act struct {
+	Scene  Scene
+	Target string // the member that was killed, restarted or paused
+	Began  time.Time
+	First  int // the index of its first event
+}
+
+// Current returns the latest act and its events.
+func (r Record) Current() (Act, Events) {
+	act := r.Acts[len(r.Acts)-1]
+	return act, r.Events[act.First:]
+}
+
+// Events are in the order in which they reached the lab. Only those of one member are sure to have happened in that order.
+type Events []wholewire.Event
+
+// Where returns the events for which keep is true.
+func (es Events) Where(keep func(wholewire.Event) bool) Events {
+	return slices.DeleteFunc(slices.Clone(es), func(e wholewire.Event) bool { return !keep(e) })
+}
+
+// Of returns the events of one kind.
+func (es Events) Of(kind wholewire.Kind) Events {
+	return es.Where(func(e wholewire.Event) bool { return e.Kind == kind })
+}
+
+// On returns the events of one member.
+func (es Events) On(member string) Events {
+	return es.Where(func(e wholewire.Event) bool { return e.Member == member })
+}
+
+// After returns the events that happened after t.
+func (es Events) After(t time.Time) Events {
+	return es.Where(func(e wholewire.Event) bool { return e.At.After(t) })
+}
+
+func (es Events) until(t time.Time) Events {
+	return es.Where(func(e wholewire.Event) bool { return !e.At.After(t) })
+}
+
+// FirstAnswers returns the first answer of each activation.
+func (es Events) FirstAnswers() Events {
+	return es.Of(wholewire.Answered).Where(func(e wholewire.Event) bool { return e.Count == 1 })
+}
+
+// answersOf returns the answers of one activation.
+func (es Events) answersOf(activation uint64) Events {
+	return es.Of(wholewire.Answered).Where(func(e wholewire.Event) bool { return e.Activation == activation })
+}
+
+// Last returns the event that arrived last, or the zero event.
+func (es Events) Last() wholewire.Event {
+	if len(es) == 0 {
+		return wholewire.Event{}
+	}
+	return es[len(es)-1]
+}
+
+// lost returns the total length of the stalls that touch a period.
+func (es Events) lost(from, to time.Time) (total time.Duration) {
+	for _, stall := range es.Of(wholewire.Stalled).After(from) {
+		if stall.At.Add(-stall.Length).Before(to) {
+			total += stall.Length
+		}
+	}
+	return total
+}

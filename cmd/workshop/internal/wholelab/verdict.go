@@ -1,0 +1,129 @@
+package wholelab
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/protocluster/workshop/internal/wholewire"
+)
+
+// An Outcome is the verdict on an act, in the words that the learner sees.
+type Outcome string
+
+// The outcomes. Only Once passes.
+const (
+	Once      Outcome = "active once"
+	Twice     Outcome = "active twice"
+	Crashed   Outcome = "crashed"
+	Unwritten Outcome = "not written"
+	Unjudged  Outcome = "not judged"
+)
+
+// A Verdict is an outcome with its evidence.
+type Verdict struct {
+	Outcome Outcome
+	Why     string // a sentence, unless the outcome is Once
+
+	// If the outcome is Twice, these are the answers of the two activations, while both existed. Neither is empty.
+	Old, Young Events
+	IsZombie   bool // one of them answered on the paused member, after it had been replaced and before it could know
+}
+
+// longestWait bounds the wait of a correct new host, by rule 4 of the lesson.
+const longestWait = 15 * time.Second
+
+// Judge returns the verdict on the current act of r.
+//
+// An identity is active twice if one activation answers after a younger one has. A late Stop doesn't count, because no
+// paused member can be on time. Silence is never held against a member, and neither is an overlap that its stalls explain.
+func Judge(r Record) Verdict {
+	if len(r.Events.Of(wholewire.Unwritten)) > 0 {
+		return Verdict{Outcome: Unwritten, Why: "Your member isn't written yet. The lab needs one that passes round 4."}
+	}
+	if r.Crash != "" {
+		return Verdict{Outcome: Crashed, Why: r.Crash}
+	}
+	if v := judgeOverlaps(r); v.Outcome != Once {
+		return v
+	}
+	if r.Trouble != "" {
+		return Verdict{Outcome: Unjudged, Why: r.Trouble}
+	}
+	if act, _ := r.Current(); act.Scene == Pause {
+		return judgeWaking(r)
+	}
+	return Verdict{Outcome: Once}
+}
+
+// judgeOverlaps compares each activation's last answer in the current act with the first answers of the younger ones.
+func judgeOverlaps(r Record) Verdict {
+	_, current := r.Current()
+	firsts := r.Events.FirstAnswers()
+
+	v := Verdict{Outcome: Once}
+	for _, old := range firsts {
+		last := current.answersOf(old.Activation).Last()
+		for _, young := range firsts.After(old.At) {
+			if !last.At.After(young.At) {
+				continue
+			}
+			switch {
+			case stallsExplain(r.Events, old, young):
+				v = tooSlow(old.Member)
+			case stallsExplain(r.Events, young, old): // it only seems younger, because its first answer was held up
+				v = tooSlow(young.Member)
+			default:
+				return twice(r, old, young)
+			}
+		}
+	}
+	return v
+}
+
+// stallsExplain reports whether the late activation could have ended before the next, had its process lost no time.
+// It takes the first answer of each.
+func stallsExplain(events Events, late, next wholewire.Event) bool {
+	end := events.answersOf(late.Activation).Last().At
+	lost := events.On(late.Member).lost(next.At.Add(-longestWait), end)
+	return end.Sub(next.At) <= lost
+}
+
+// twice returns the verdict on two overlapping activations, given their first answers.
+func twice(r Record, old, young wholewire.Event) Verdict {
+	v := Verdict{Outcome: Twice}
+	v.Old = r.Events.answersOf(old.Activation).After(young.At)
+	v.Young = r.Events.answersOf(young.Activation).until(v.Old.Last().At)
+	v.Why = fmt.Sprintf("%s's activation still answered after another had started on %s.", old.Member, young.Member)
+
+	act, current := r.Current()
+	paused := current.On(act.Target)
+	resumed := paused.Of(wholewire.Resumed).Last().At
+	reconnected := paused.Of(wholewire.Reconnected).Last().At
+	answeredUnaware := len(paused.Of(wholewire.Answered).After(resumed).until(reconnected)) > 0
+	if answeredUnaware && (old.Member == act.Target || young.Member == act.Target) {
+		v.IsZombie = true
+		v.Why = act.Target + " is a zombie: it was replaced during its pause, and then answered again."
+	}
+	return v
+}
+
+// judgeWaking passes a pause without an overlap only if a zombie would have shown itself.
+func judgeWaking(r Record) Verdict {
+	act, current := r.Current()
+	own := current.On(act.Target)
+	paused := own.Of(wholewire.Paused).Last().At
+	resumed := own.Of(wholewire.Resumed).Last().At
+	reconnected := own.Of(wholewire.Reconnected).Last().At
+
+	if host := r.Events.Of(wholewire.Answered).until(paused).Last().Member; host != act.Target {
+		return Verdict{Outcome: Unjudged, Why: "user/123 left " + act.Target + " just before the pause."}
+	}
+	if own.lost(resumed, reconnected) > reconnected.Sub(resumed)/2 {
+		return tooSlow(act.Target)
+	}
+	return Verdict{Outcome: Once}
+}
+
+func tooSlow(member string) Verdict {
+	return Verdict{Outcome: Unjudged, Why: "The machine held " + member + " up for too long."}
+}

@@ -1,0 +1,128 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
+	"github.com/protocluster/workshop/internal/wholewire"
+)
+
+// A wholeScreen prints a run of "lab whole". All of it fits in 80 columns and 24 rows.
+type wholeScreen struct {
+	term    *terminal
+	lesson  string // the path of the exercise's page
+	options wholeOptions
+}
+
+// sceneWords has the status line of each scene, and what happens to its target.
+var sceneWords = map[wholelab.Scene]struct{ status, fault string }{
+	wholelab.Start:   {"Starting the members. The four scenes take about a minute…", "all three start"},
+	wholelab.Kill:    {"Killing the host, and waiting for the takeover…", "is killed"},
+	wholelab.Restart: {"Restarting that member…", "is restarted"},
+	wholelab.Pause:   {"Pausing the host until it has been replaced, and then waking it…", "is paused"},
+}
+
+func (s wholeScreen) printSetup(server labproc.Server) {
+	whose := "your member"
+	if s.options.code == lab.Solutions {
+		whose = "the reference solution"
+	}
+	s.term.println(s.term.paint(bold, "Three members call user/123 once a second, while its host fails."))
+	s.term.field("code", whose+", as the processes "+series(wholelab.Members, "and"))
+	printConsul(s.term, server, s.options.Consul, s.options.Images)
+	s.term.println()
+}
+
+// follow prints the scenes that next reports, and then the evidence. It returns errFailed unless all of them pass.
+func (s wholeScreen) follow(ctx context.Context, next func(context.Context) (wholelab.Record, error)) (err error) {
+	var record wholelab.Record
+	for _, scene := range wholelab.Scenes {
+		s.term.note(sceneWords[scene].status)
+		record, err = next(ctx)
+		s.term.erase()
+		if err != nil {
+			return err
+		}
+
+		v := wholelab.Judge(record)
+		s.printScene(record, v.Outcome)
+		if v.Outcome != wholelab.Once {
+			s.printChart(record)
+			s.printFailure(v, record.Acts[0].Began)
+			return errFailed
+		}
+	}
+
+	s.printChart(record)
+	pause, _ := record.Current()
+	s.explain("No zombie: " + pause.Target + " woke up with its old view, but didn't answer in its successor's place. " +
+		"Each new activation counted from 1, because nothing is saved.")
+	s.term.field("next", "go tool workshop")
+	return nil
+}
+
+func (s wholeScreen) printScene(r wholelab.Record, outcome wholelab.Outcome) {
+	act, events := r.Current()
+	story := strings.TrimSpace(act.Target + " " + sceneWords[act.Scene].fault)
+	if firsts := events.FirstAnswers(); len(firsts) > 0 {
+		story += fmt.Sprintf(", and %s answers %.1f s later", firsts[0].Member, firsts[0].At.Sub(act.Began).Seconds())
+	}
+
+	color := bold
+	switch outcome {
+	case wholelab.Once:
+		color = green
+	case wholelab.Twice, wholelab.Crashed:
+		color = red
+	case wholelab.Unwritten, wholelab.Unjudged:
+	}
+	s.term.printf("  %-8s %s  %s\n", act.Scene, s.term.paint(color, fmt.Sprintf("%-12s", outcome)), story)
+}
+
+func (s wholeScreen) printChart(r wholelab.Record) {
+	if lines := wholelab.Chart(r); lines != nil {
+		s.term.println("\n  " + strings.Join(lines, "\n  "))
+	}
+}
+
+func (s wholeScreen) printFailure(v wholelab.Verdict, began time.Time) {
+	const test = "go tool workshop test whole-cluster"
+	if v.Outcome == wholelab.Twice {
+		s.printReplies(v, began)
+	}
+
+	switch {
+	case v.IsZombie:
+		s.explain(v.Why + " It needs a lease that expires before another member takes over.")
+		s.term.field("read", s.lesson+"#round-5-survive")
+	case v.Outcome == wholelab.Unjudged:
+		s.explain(v.Why + " If round 4 passes, run the lab again.")
+		s.term.field("test", test)
+	case v.Outcome == wholelab.Unwritten:
+		s.explain(v.Why + " To watch ours, add -code solutions.")
+		s.term.field("test", test)
+	default:
+		s.explain(v.Why)
+		s.term.field("test", test)
+	}
+}
+
+// printReplies prints the last replies of two activations side by side.
+func (s wholeScreen) printReplies(v wholelab.Verdict, began time.Time) {
+	cell := func(e wholewire.Event) string {
+		return fmt.Sprintf("%4.1f s  user/123 on %s: visit %d", e.At.Sub(began).Seconds(), e.Member, e.Count)
+	}
+
+	s.term.println()
+	for back := min(2, len(v.Old), len(v.Young)); back > 0; back-- {
+		row := fmt.Sprintf("%-34s |  %s", cell(v.Old[len(v.Old)-back]), cell(v.Young[len(v.Young)-back]))
+		s.term.println("  " + s.term.paint(red, row))
+	}
+}
+
+func (s wholeScreen) explain(text string) { s.term.println("\n" + s.term.wrap(text, "")) }
