@@ -51,17 +51,28 @@ func TestRun_RemovesNothingOutsideTheModule(t *testing.T) {
 	assert.FileExists(t, "../gen/other.pb.go")
 }
 
-func TestRun_RemovesTheCodeOfAMovedFileOnceNothingImportsIt(t *testing.T) {
-	project(t, files{"p/a/x.proto": schema("p/a", "x", "message X {}"), "main.go": program("example.com/shop/p/a")})
+func TestRun_RemovesTheImportedCodeOfAMovedFile(t *testing.T) {
+	project(t, files{
+		"p/a/edited.proto":  schema("p/a", "x", "message X {} message Dropped {}"),
+		"p/a/renamed.proto": schema("p/a", "x", "message Y {}"),
+		"main.go":           program("example.com/shop/p/a"),
+	})
 	require.NoError(t, generate(t, generator{}, "p"))
-	require.NoError(t, os.Remove("p/a/x.proto"))
-	write(t, files{"p/b/x.proto": schema("p/b", "x", "message X {}")})
-	require.ErrorContains(t, generate(t, generator{}, "p"), "is out of date, delete it")
-	assert.FileExists(t, "p/a/x.pb.go")
+	require.NoError(t, os.Remove("p/a/edited.proto"))
+	require.NoError(t, os.Remove("p/a/renamed.proto"))
+	write(t, files{"p/b/edited.proto": schema("p/b", "x", "message X {}"), "p/b/y.proto": schema("p/b", "x", "message Y {}")})
 
-	write(t, files{"main.go": program("example.com/shop/p/b")})
 	assert.Empty(t, warnings(t, generator{}, "p"))
-	assert.NoFileExists(t, "p/a/x.pb.go")
+	assert.NoFileExists(t, "p/a/edited.pb.go")
+	assert.NoFileExists(t, "p/a/renamed.pb.go")
+	assert.FileExists(t, "p/b/edited.pb.go")
+}
+
+func TestRun_KeepsImportedCodeIfModuleIsForgotten(t *testing.T) {
+	project(t, files{"p/x.proto": schema("p/xpb", "x", "message X {}"), "main.go": program("example.com/shop/p/xpb")})
+	require.NoError(t, generate(t, generator{module: "example.com/shop"}, "p"))
+	assert.NotEmpty(t, warnings(t, generator{}, "p"))
+	assert.FileExists(t, "p/xpb/x.pb.go")
 }
 
 func TestRun_RefusesToMoveCodeOutOfASubdirectory(t *testing.T) {
@@ -126,7 +137,10 @@ func TestRun_KeepsAPackageThatAnyRemainingFileImports(t *testing.T) {
 	for name := range stale {
 		assert.NoFileExists(t, name)
 	}
-	assert.NoError(t, generate(t, generator{check: true}, "api"))
+
+	err := generate(t, generator{check: true}, "api")
+	require.ErrorContains(t, err, filepath.FromSlash("api/tagged/x.pb.go")+" is imported, but no .proto file generates it")
+	assert.NotContains(t, err.Error(), "vendor")
 }
 
 func TestRun_KeepsTheOutputOfAnotherRun(t *testing.T) {
