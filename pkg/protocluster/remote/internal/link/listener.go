@@ -4,24 +4,70 @@ import (
 	"errors"
 	"net"
 	"strings"
+	"sync"
+	"time"
 
 	"google.golang.org/grpc/credentials"
 )
 
 const tlsHandshake = 22 // the type of the first record on a TLS connection
 
-// listener is a listener that logs errors from Accept.
+// listener is a listener that logs errors from Accept, and can end unfinished handshakes. A gRPC server that is
+// stopping closes only established connections, and would wait for the others to time out.
 type listener struct {
 	net.Listener
-	notices *notices
+	notices       *notices
+	handshakeTime time.Duration // the longest that a handshake can last, including its rejection
+
+	mu     sync.Mutex
+	recent []acceptedConn // oldest first; includes every connection that may still be in its handshake
+	closed bool
 }
 
-func (d listener) Accept() (net.Conn, error) {
+type acceptedConn struct {
+	conn net.Conn
+	at   time.Time
+}
+
+func (d *listener) Accept() (net.Conn, error) {
 	conn, err := d.Listener.Accept()
-	if err != nil && !errors.Is(err, net.ErrClosed) {
-		d.notices.warn("cannot accept connections", "", explain(err))
+	if err != nil {
+		if !errors.Is(err, net.ErrClosed) {
+			d.notices.warn("cannot accept connections", "", explain(err))
+		}
+		return nil, err
 	}
-	return conn, err
+
+	if !d.track(conn) {
+		return nil, errors.Join(net.ErrClosed, conn.Close())
+	}
+	return conn, nil
+}
+
+// track records conn, and forgets the connections whose handshakes must be over. It returns false after closeRecent.
+func (d *listener) track(conn net.Conn) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for len(d.recent) > 0 && time.Since(d.recent[0].at) > d.handshakeTime {
+		d.recent[0] = acceptedConn{}
+		d.recent = d.recent[1:]
+	}
+	d.recent = append(d.recent, acceptedConn{conn, time.Now()})
+	return !d.closed
+}
+
+// closeRecent closes the connections that may be in their handshakes, and any that are accepted later. It is separate from Close,
+// which gRPC also calls after Accept has failed, when established connections must stay open.
+func (d *listener) closeRecent() {
+	d.mu.Lock()
+	recent := d.recent
+	d.recent = nil
+	d.closed = true
+	d.mu.Unlock()
+
+	for _, r := range recent {
+		_ = r.conn.Close() // it may be closed already
+	}
 }
 
 // logHandshakeError logs a handshake in which either side rejected the other's certificate. It

@@ -11,6 +11,9 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 )
 
+// alertTime is how long a rejected peer has to read the TLS alert.
+const alertTime = time.Second
+
 // serverTLS returns the listener's credentials. With TLS, every peer must present a
 // certificate.
 func serverTLS(c *tls.Config, n *notices) credentials.TransportCredentials {
@@ -39,7 +42,7 @@ func (p alertingCreds) ServerHandshake(conn net.Conn) (net.Conn, credentials.Aut
 	}
 	p.notices.logHandshakeError(conn, err)
 	if _, plaintext := errors.AsType[tls.RecordHeaderError](err); !plaintext {
-		_ = conn.SetDeadline(time.Now().Add(time.Second))
+		_ = conn.SetDeadline(time.Now().Add(alertTime))
 		_, _ = io.Copy(io.Discard, conn)
 	}
 	return nil, nil, errors.Join(err, conn.Close())
