@@ -10,7 +10,10 @@ import (
 	"github.com/protocluster/workshop/internal/linediff"
 )
 
-const maxCompared = 5000 // lines in both versions of a file
+const (
+	maxCompared = 5000 // lines in both versions of a file
+	maxUnfolded = 200  // rows in all of a lesson's comparisons
+)
 
 // A comparison is the learner's and the reference's version of a file. A missing one counts as empty.
 type comparison struct {
@@ -40,6 +43,17 @@ func (s *site) comparisons(l *lesson) (all []comparison) {
 		all = append(all, compare(name, left, right))
 	}
 	return all
+}
+
+// FoldsComparisons reports whether the comparisons are so long that each should wait for a click.
+func (r result) FoldsComparisons() bool {
+	rows := 0
+	for _, c := range r.Comparisons {
+		for _, b := range c.Blocks {
+			rows += max(len(b.Yours), len(b.Reference))
+		}
+	}
+	return rows > maxUnfolded
 }
 
 func compare(name, yours, reference string) comparison {

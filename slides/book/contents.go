@@ -20,6 +20,7 @@ type reader struct {
 type group struct {
 	Title   string
 	Entries []entry
+	Counted bool   // it shows how many lessons have passed; on an agenda, a chapter's count would leave some out
 	dir     string // of a chapter
 }
 
@@ -50,7 +51,7 @@ func (s *site) contents(r *route.Route) []group {
 	stops := r.Stops()
 	groups := []group{{Entries: []entry{s.entry(r, stops[0])}}}
 	if r.OnAgenda() {
-		agenda := group{Title: "Your agenda"}
+		agenda := group{Title: "Your agenda", Counted: true}
 		for _, stop := range stops[1:] {
 			agenda.Entries = append(agenda.Entries, s.entry(r, stop))
 		}
@@ -71,7 +72,7 @@ func (s *site) contents(r *route.Route) []group {
 }
 
 func (s *site) chapter(r *route.Route, c *route.Chapter) group {
-	g := group{Title: c.Title, dir: path.Join("chapters", c.Dir)}
+	g := group{Title: c.Title, Counted: !r.OnAgenda(), dir: path.Join("chapters", c.Dir)}
 	if c.Project == "" {
 		g.Title = c.ID + ". " + c.Title
 	}

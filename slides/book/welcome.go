@@ -6,12 +6,16 @@ import "github.com/yuin/goldmark/ast"
 const welcome = "chapters/WELCOME.md"
 
 // addResumeButton turns the first link that is a paragraph of its own into a button, which leads to
-// the start of the learner's route, or to where they left off.
+// the start of the learner's route, or to where they left off. The ending of an agenda replaces it.
 func (d *document) addResumeButton() {
 	for block := d.root.FirstChild(); block != nil; block = block.NextSibling() {
 		button, ok := block.FirstChild().(*ast.Link)
 		if !ok || block.ChildCount() > 1 {
 			continue
+		}
+		if d.page.Ending() != nil {
+			d.root.RemoveChild(d.root, block)
+			return
 		}
 		button.SetAttributeString("class", "resume")
 		if e, ok := d.page.site.resume(); ok {

@@ -37,7 +37,7 @@ func (r *Route) Ending() *Ending {
 
 	name := Slug(r.learner.AgendaName)
 	end := &Ending{Heading: fmt.Sprintf("You've finished the agenda %s!", name)}
-	if r.AwaitsLab(r.tested()) {
+	if tested := r.tested(); r.AwaitsLab(tested) && slices.Contains(exercises, tested) {
 		end.Heading = fmt.Sprintf("After the lab, you've finished the agenda %s.", name)
 	}
 
@@ -57,7 +57,7 @@ func (r *Route) Ending() *Ending {
 		})
 		suggest(kinds, Suggestion{
 			Text: "Write kinds, lookup, failover and eviction for the library, and run them in Docker. " +
-				`On this agenda, "make test-chapter4" leads you through them:`,
+				`Switch agendas, and then run "make test-chapter4":`,
 			Command: "go tool workshop start -agenda cluster-day",
 		})
 	case dockerLab:
