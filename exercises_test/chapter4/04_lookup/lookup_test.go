@@ -381,7 +381,7 @@ func TestEnded_BeforeStartReturns(t *testing.T) {
 			Misconception: "remembers-the-dead",
 			Happened:      fmt.Sprintf("user/1 stopped immediately, so Ended was called before Start returned. The next caller got %s.", got.ID),
 			Lesson: "An actor can stop before you learn its PID. Remember Ended calls that arrive during a " +
-				"start, or the dead PID stays in the table forever.",
+				"start, and compare their PIDs with Equal. Both == and slices.Contains compare only the pointers.",
 			Otherwise: "After an actor has ended, the next lookup must start one new actor and return its PID.",
 			Read:      "when-an-actor-stops",
 		}.If(got.ID == "user/1#1"))
