@@ -58,8 +58,8 @@ var testedElsewhere = map[string][]string{
 	"the tests of cmd/workshop/internal/wallet": {
 		"go tool workshop lab wallet", "go tool workshop lab wallet -code solutions -without version -trace",
 	},
-	"the tests of Whole cluster's lab": {"go tool workshop lab whole"},
-	"make test-scratch":                {"go tool workshop lab scratch"},
+	"the tests of cmd/workshop/internal/wholelab": {"go tool workshop lab whole"},
+	"make test-scratch":                           {"go tool workshop lab scratch"},
 	"the tests of cmd/workshop": {
 		"go tool workshop demo", "go tool workshop hand",
 		"go tool workshop hint", "go tool workshop join cedar47 192.168.1.5", "go tool workshop leave", "go tool workshop price",
