@@ -15,7 +15,7 @@ const leaveLeases = 3
 
 // Run joins the cluster and maintains the membership until Leave completes or ctx is
 // done. When ctx is done, the node stops dispatching and tries to leave the view for up
-// to three lease durations, without waiting for the host.
+// to three lease durations plus the removal delay, without waiting for the host.
 //
 // Run may be called only once. When it returns, all its goroutines have exited and the
 // host receives no more calls. It returns only errors that retrying cannot fix.
@@ -35,7 +35,7 @@ func (m *Membership) Run(ctx context.Context) error {
 		m.closing = true
 		m.mu.Unlock()
 		m.Leave()
-		within, cancel := context.WithTimeout(life, leaveLeases*m.config.Params.Lease)
+		within, cancel := context.WithTimeout(life, leaveLeases*m.config.Params.Lease+m.config.Params.RemovalDelay)
 		m.awaitLeave(within)
 		cancel()
 	}

@@ -55,3 +55,23 @@ func TestRemovalDelay_BrokenLinkDoesNotKeepJoinersOut(t *testing.T) {
 	took := s.until("x is admitted", func() bool { return s.view.Has("x") })
 	assert.Less(t, took, 3500*time.Millisecond)
 }
+
+// In a view of two, the member that is cut off could win the store's vote.
+func TestRemovalDelay_LeaveWaitsForAMemberThatIsCutOff(t *testing.T) {
+	for _, canSend := range []bool{false, true} {
+		s := newStage(t, delayOf(2*time.Second))
+		s.enter("a", "b", "c")
+		s.advance(5 * time.Second)
+		s.cut([]string{"a"}, "b", "c")
+		s.cuts[[2]string{"a", "b"}], s.cuts[[2]string{"a", "c"}] = !canSend, !canSend
+
+		leaver := s.player("c")
+		leaver.holds, leaver.neverReleases = true, true
+		s.event(leaver, sealedview.Leave{})
+		s.advance(2 * time.Second)
+		s.event(leaver, sealedview.Drained{})
+
+		s.until("c has left", func() bool { return !s.view.Has("c") })
+		assert.Equal(t, "b", s.members(), "a can send: %v", canSend)
+	}
+}

@@ -35,7 +35,7 @@ func (pr *proposer) depart() {
 		members := slices.Clone(pr.view.Members)
 		members[self].State = Leaving
 		pr.change(members, nil)
-	case pr.leave == drained:
+	case pr.leave == drained && !slices.ContainsFunc(pr.peers.others, pr.defersDeparture):
 		pr.change(pr.view.without(pr.self), nil)
 	}
 }
