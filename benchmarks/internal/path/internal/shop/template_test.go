@@ -39,7 +39,6 @@ func TestShop_MatchesTheTemplate(t *testing.T) {
 	}
 	assert.Equal(t, declarations(render(t, "cart.go")), declarations(read(t, "cart.go")), fix)
 	assert.Equal(t, render(t, "pb/cart.proto"), read(t, "../proto/shoppb/cart.proto"), fix)
-	main := `defaults := service.WithDefaults("` + strings.Join(defaults, `", "`) + `", "-removal-delay=2s")` + "\n\t" +
-		`service.Main("shop", kinds, defaults)`
+	main := `defaults := service.WithDefaults("` + strings.Join(defaults, `", "`) + `")` + "\n\t" + `service.Main("shop", kinds, defaults)`
 	assert.Contains(t, render(t, "main.go"), main, fix)
 }
