@@ -20,31 +20,31 @@ type chapterRun struct {
 }
 
 // requires reports whether the learner's route is incomplete without e.
-func (run *chapterRun) requires(e *course.Exercise) bool {
-	isDetour := run.at.optional(e) && !run.at.leadsTo(e)
-	return slices.Contains(run.route, e) && !isDetour && !run.at.way.Skipped(e, run.exercises)
+func (cr *chapterRun) requires(e *course.Exercise) bool {
+	isDetour := cr.at.optional(e) && !cr.at.leadsTo(e)
+	return slices.Contains(cr.route, e) && !isDetour && !cr.at.way.Skipped(e, cr.exercises)
 }
 
 // omits reports whether the whole course requires e, but the learner's agenda leaves it out.
-func (run *chapterRun) omits(e *course.Exercise) bool {
-	return !run.at.extra(e) && !slices.Contains(run.route, e)
+func (cr *chapterRun) omits(e *course.Exercise) bool {
+	return !cr.at.extra(e) && !slices.Contains(cr.route, e)
 }
 
 // isNarrowed reports whether the learner's agenda leaves out part of the chapter.
-func (run *chapterRun) isNarrowed() bool { return len(run.route) < len(run.exercises) }
+func (cr *chapterRun) isNarrowed() bool { return len(cr.route) < len(cr.exercises) }
 
 // label returns the end of e's line, which says why it is not required.
-func (run *chapterRun) label(e *course.Exercise) string {
+func (cr *chapterRun) label(e *course.Exercise) string {
 	switch {
-	case run.requires(e):
+	case cr.requires(e):
 		return ""
-	case run.omits(e):
+	case cr.omits(e):
 		return " (not on your agenda)"
 	}
 	return " (optional)"
 }
 
-func (run *chapterRun) isStarted(e *course.Exercise) bool { return run.at.states[e] != untouched }
+func (cr *chapterRun) isStarted(e *course.Exercise) bool { return cr.at.states[e] != untouched }
 
 // attention ranks the signs that the learner is working on an exercise.
 type attention int
@@ -56,13 +56,13 @@ const (
 	editedSinceTest
 )
 
-func (run *chapterRun) attentionTo(e *course.Exercise) attention {
+func (cr *chapterRun) attentionTo(e *course.Exercise) attention {
 	switch {
-	case !run.isStarted(e):
+	case !cr.isStarted(e):
 		return notStarted
-	case e.HasCode() && run.at.unfinished(e) && run.at.files[e] != run.at.Exercises[e.ID].Failed:
+	case e.HasCode() && cr.at.unfinished(e) && cr.at.files[e] != cr.at.Exercises[e.ID].Failed:
 		return editedSinceTest
-	case e == run.at.tested:
+	case e == cr.at.tested:
 		return testedLast
 	}
 	return setAside
@@ -70,34 +70,34 @@ func (run *chapterRun) attentionTo(e *course.Exercise) attention {
 
 // toExplain returns the failure that the learner is most likely working on, or nil if the chapter passes.
 // Once the agenda is finished, it no longer excuses an exercise that the learner has started.
-func (run *chapterRun) toExplain(agendaFinished bool) *suite.Result {
+func (cr *chapterRun) toExplain(agendaFinished bool) *suite.Result {
 	var required, optional *suite.Result
-	for _, r := range run.failures {
+	for _, r := range cr.failures {
 		e := r.Exercise
-		continuesCourse := agendaFinished && run.omits(e) && run.isStarted(e)
+		continuesCourse := agendaFinished && cr.omits(e) && cr.isStarted(e)
 		switch {
-		case run.requires(e) || continuesCourse:
-			required = run.likelier(required, r)
-		case run.attentionTo(e) > setAside:
-			optional = run.likelier(optional, r)
+		case cr.requires(e) || continuesCourse:
+			required = cr.likelier(required, r)
+		case cr.attentionTo(e) > setAside:
+			optional = cr.likelier(optional, r)
 		}
 	}
 
-	if required != nil && optional != nil && !run.isStarted(required.Exercise) {
+	if required != nil && optional != nil && !cr.isStarted(required.Exercise) {
 		return optional
 	}
 	return required
 }
 
 // likelier returns the failure that has more of the learner's attention. The earlier one wins a tie, and may be nil.
-func (run *chapterRun) likelier(earlier, later *suite.Result) *suite.Result {
-	if earlier == nil || run.attentionTo(later.Exercise) > run.attentionTo(earlier.Exercise) {
+func (cr *chapterRun) likelier(earlier, later *suite.Result) *suite.Result {
+	if earlier == nil || cr.attentionTo(later.Exercise) > cr.attentionTo(earlier.Exercise) {
 		return later
 	}
 	return earlier
 }
 
 // hasFailed reports whether a required exercise has failed so far.
-func (run *chapterRun) hasFailed() bool {
-	return slices.ContainsFunc(run.failures, func(r *suite.Result) bool { return run.requires(r.Exercise) })
+func (cr *chapterRun) hasFailed() bool {
+	return slices.ContainsFunc(cr.failures, func(r *suite.Result) bool { return cr.requires(r.Exercise) })
 }
