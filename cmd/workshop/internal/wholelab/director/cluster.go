@@ -24,21 +24,22 @@ var errCutShort = errors.New("the act was cut short")
 
 // A cluster is the members' processes, and the record of what they have done.
 type cluster struct {
-	consul string
-	ports  []int              // in the order of wholelab.Members
-	live   map[string]*member // those that the lab has started and not killed
-	record wholelab.Record    // its events are those that had arrived at the last poll
+	consul  string
+	ports   []int              // in the order of wholelab.Members
+	release func()             // gives up the ports
+	live    map[string]*member // those that the lab has started and not killed
+	record  wholelab.Record    // its events are those that had arrived at the last poll
 
 	mu      sync.Mutex
 	arrived wholelab.Events // only ever appended to
 }
 
 func newCluster(ctx context.Context, consul string) (*cluster, error) {
-	free, err := ports.Free(ctx, len(wholelab.Members))
+	held, release, err := ports.Hold(ctx, len(wholelab.Members)) // a killed member needs its port back
 	if err != nil {
 		return nil, err
 	}
-	return &cluster{consul: consul, ports: free, live: map[string]*member{}}, nil
+	return &cluster{consul: consul, ports: held, release: release, live: map[string]*member{}}, nil
 }
 
 func (c *cluster) start(ctx context.Context, name string) error {
@@ -60,6 +61,7 @@ func (c *cluster) close() {
 	for name := range c.live {
 		c.kill(name)
 	}
+	c.release()
 }
 
 func (c *cluster) receive(e wholewire.Event) {
