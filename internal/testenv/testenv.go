@@ -21,7 +21,7 @@ func IsolateGit() (restore func()) {
 	original := withPrefix("GIT_")
 	forget("GIT_", "GIT_EXEC_PATH") // a relocated Git needs that to find its commands
 	set(map[string]string{
-		"GIT_CONFIG_GLOBAL": os.DevNull, "GIT_CONFIG_NOSYSTEM": "1", "GIT_ATTR_NOSYSTEM": "1",
+		"GIT_CONFIG_GLOBAL": "/dev/null", "GIT_CONFIG_NOSYSTEM": "1", "GIT_ATTR_NOSYSTEM": "1",
 		// Git reads these two files from the home directory even if no setting names them.
 		"GIT_CONFIG_COUNT": "2",
 		"GIT_CONFIG_KEY_0": "core.excludesFile", "GIT_CONFIG_VALUE_0": "/dev/null",
