@@ -68,6 +68,16 @@ func TestRun_RemovesTheImportedCodeOfAMovedFile(t *testing.T) {
 	assert.FileExists(t, "p/b/edited.pb.go")
 }
 
+func TestRun_DoesNotTakeASimilarFileForAMovedOne(t *testing.T) {
+	project(t, files{"p/a/x.proto": schema("p/a", "x", "message X {} message Empty {}"), "main.go": program("example.com/shop/p/a")})
+	require.NoError(t, generate(t, generator{}, "p"))
+	require.NoError(t, os.Remove("p/a/x.proto"))
+	write(t, files{"p/b/x.proto": schema("p/b", "x", "message Other {}"), "p/b/y.proto": schema("p/b", "x", "message Empty {}")})
+
+	require.ErrorContains(t, generate(t, generator{}, "p"), "Empty")
+	assert.FileExists(t, "p/a/x.pb.go")
+}
+
 func TestRun_KeepsImportedCodeIfModuleIsForgotten(t *testing.T) {
 	project(t, files{"p/x.proto": schema("p/xpb", "x", "message X {}"), "main.go": program("example.com/shop/p/xpb")})
 	require.NoError(t, generate(t, generator{module: "example.com/shop"}, "p"))

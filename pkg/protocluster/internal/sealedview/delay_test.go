@@ -75,3 +75,40 @@ func TestRemovalDelay_LeaveWaitsForAMemberThatIsCutOff(t *testing.T) {
 		assert.Equal(t, "b", s.members(), "a can send: %v", canSend)
 	}
 }
+
+// The view that marks c as leaving restarts the time for which a has lacked a lease, but not its silence.
+func TestRemovalDelay_QuickLeaveWaitsForASilentMember(t *testing.T) {
+	s := newStage(t, delayOf(2*time.Second))
+	s.enter("a", "b", "c")
+	s.cut([]string{"a"}, "b", "c")
+	s.advance(time.Second)
+
+	s.event(s.player("c"), sealedview.Leave{})
+	s.until("c has left", func() bool { return !s.view.Has("c") })
+	s.wantMembers("b")
+}
+
+func TestRemovalDelay_LeaveWaitsNoLongerThanNeeded(t *testing.T) {
+	const delay, atOnce = 2 * time.Second, 100 * time.Millisecond
+	for name, row := range map[string]struct {
+		others, unreachable []string // as seen from the member that leaves
+		delay, limit        time.Duration
+	}{
+		"all are healthy":         {[]string{"a", "b"}, nil, delay, atOnce},
+		"three members remain":    {[]string{"a", "b", "c"}, []string{"a"}, delay, atOnce},
+		"there is no delay":       {[]string{"a", "b"}, []string{"a"}, 0, atOnce},
+		"only one link is broken": {[]string{"a", "b"}, []string{"a"}, delay, delay + 3*time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newStage(t, delayOf(row.delay))
+			s.enter(row.others...)
+			s.enter("x")
+			s.cut([]string{"x"}, row.unreachable...)
+			s.advance(650 * time.Millisecond)
+
+			s.event(s.player("x"), sealedview.Leave{})
+			took := s.until("x has left", func() bool { return !s.view.Has("x") })
+			assert.Less(t, took, row.limit)
+		})
+	}
+}

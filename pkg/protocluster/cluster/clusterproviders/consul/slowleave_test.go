@@ -42,7 +42,7 @@ func (s *savers) receive(ctx actor.Context) {
 }
 
 // run calls f with a cluster that hosts the savers, and whose Consul agent is on the host "consul".
-func (s *savers) run(t *testing.T, members int, f func(*testing.T, *testkit.Cluster)) {
+func (s *savers) run(t *testing.T, members int, f func(*testing.T, *testkit.Cluster), opts ...cluster.Option) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		s.store = make(chan struct{}, 1)
@@ -64,7 +64,7 @@ func (s *savers) run(t *testing.T, members int, f func(*testing.T, *testkit.Clus
 		serving.Go(func() { _ = server.Serve(l) })
 
 		for range members {
-			c.Add()
+			c.Add(opts...)
 		}
 		c.AwaitMembers(members)
 		f(t, c)
@@ -131,4 +131,40 @@ func TestLeave_KeepsTimeToSaveIfTheAgentStaysDown(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A member without the store eventually loses its lease, so a long drain time must not prolong the wait.
+func TestLeave_WaitsForTheAgentForTheDrainTimeUpToALimit(t *testing.T) {
+	for drainTime, wait := range map[time.Duration]time.Duration{4 * time.Second: 4 * time.Second, 2 * time.Minute: 10 * time.Second} {
+		s := new(savers)
+		s.run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+			callSavers(t, c.Node(0), 1)
+			c.Network.Pause("consul")
+			left := beginLeave(t.Context(), c.Node(0), 3*time.Minute)
+
+			testkit.Advance(wait - time.Second)
+			assert.Zero(t, s.saved.Load(), "drain time %v", drainTime)
+			testkit.Advance(2 * time.Second)
+			assert.EqualValues(t, 1, s.saved.Load(), "drain time %v", drainTime)
+
+			c.Network.Resume("consul")
+			assert.ErrorContains(t, <-left, "has not reported this member as leaving")
+		}, cluster.WithDrainTime(drainTime))
+	}
+}
+
+func TestLeave_WaitsLessForTheAgentAsActorsAreActivated(t *testing.T) {
+	s := new(savers)
+	s.run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		callSavers(t, c.Node(0), 1)
+		c.Network.Pause("consul")
+		left := beginLeave(t.Context(), c.Node(0), 15*time.Second)
+		testkit.Advance(3 * time.Second)
+		callSavers(t, c.Node(0), 200)
+
+		testkit.Advance(6 * time.Second)
+		assert.EqualValues(t, 200, s.saved.Load())
+		c.Network.Resume("consul")
+		assert.ErrorContains(t, <-left, "has not reported this member as leaving")
+	})
 }
