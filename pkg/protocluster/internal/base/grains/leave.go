@@ -11,11 +11,6 @@ const (
 	GatewayGrace = 5 * time.Second
 	// LeaveNotice is how long the member waits for the others to acknowledge its departure.
 	LeaveNotice = 2 * time.Second
-	// MaxLeaveNotice is the longest that a slow view store can make that wait. It doesn't grow with the drain time, because a
-	// member without the store eventually loses its lease, and its strict actors then cannot save.
-	MaxLeaveNotice = 10 * time.Second
-	// TimePerSave is how much each activation shortens the wait for a slow view store, in case it saves when it stops.
-	TimePerSave = 10 * time.Millisecond
 
 	// DefaultDrainTime is how long an activation may stay for its slow calls.
 	DefaultDrainTime = 10 * time.Second
