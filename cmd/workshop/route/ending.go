@@ -22,6 +22,9 @@ type Suggestion struct {
 // The exercises that endings refer to.
 const (
 	kinds        = "4.1"
+	lookup       = "4.4"
+	failover     = "4.6"
+	eviction     = "4.7"
 	dockerLab    = "4.11"
 	wallet       = "4.16"
 	wholeCluster = "4.19"
@@ -41,9 +44,11 @@ func (r *Route) Ending() *Ending {
 		end.Heading = fmt.Sprintf("After the lab, you've finished the agenda %s.", name)
 	}
 
-	suggest := func(id string, s Suggestion) {
-		if e, err := r.course.Exercise(id); err == nil && r.learner.isOpen(e) {
-			s.Lesson = e
+	// A suggestion remains while any of its exercises is open.
+	suggest := func(ids []string, s Suggestion) {
+		covered := lookUp(r.course, ids)
+		if i := slices.IndexFunc(covered, r.learner.isOpen); i >= 0 {
+			s.Lesson = covered[i]
 			end.Next = append(end.Next, s)
 		}
 	}
@@ -51,23 +56,23 @@ func (r *Route) Ending() *Ending {
 	case wholeCluster:
 		end.Built = "You built a cluster without a library. It starts actors on demand, routes calls to them and evicts the idle ones, " +
 			"and it keeps each on one member through joins, crashes and partitions."
-		suggest(wallet, Suggestion{
+		suggest([]string{wallet}, Suggestion{
 			Text:    "Your counter starts again from 1 whenever it moves. Wallet repairs that:",
 			Command: "go tool workshop watch wallet",
 		})
-		suggest(kinds, Suggestion{
-			Text: "Write kinds, lookup, failover and eviction for the library, and run them in Docker. " +
+		suggest([]string{kinds, lookup, failover, eviction, dockerLab}, Suggestion{
+			Text: "Write kinds, lookup, failover and eviction for the library, and watch your failover in Docker. " +
 				`Switch agendas, and then run "make test-chapter4":`,
 			Command: "go tool workshop start -agenda cluster-day",
 		})
 	case dockerLab:
 		end.Built = "You built kinds, placement, lookup, failover and eviction. Together they find or start an actor, " +
 			"move it when its member fails, and stop it when it is idle."
-		suggest(wallet, Suggestion{
+		suggest([]string{wallet}, Suggestion{
 			Text:    "In the lab, the library protects the saved state. In Wallet, you do:",
 			Command: "go tool workshop watch wallet",
 		})
-		suggest(wholeCluster, Suggestion{
+		suggest([]string{wholeCluster}, Suggestion{
 			Text:    "Write a whole member without the library:",
 			Command: "go tool workshop watch whole-cluster",
 		})

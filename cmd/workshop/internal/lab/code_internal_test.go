@@ -20,4 +20,5 @@ func TestEvaluate_CreditsTheCodeThatRan(t *testing.T) {
 
 func TestCredit_ShowsNoExerciseNumbers(t *testing.T) {
 	assert.NotRegexp(t, `\d\.\d`, Mine.credit())
+	assert.Contains(t, Mine.credit(), "after Wallet:\n  go tool workshop lab wallet", "not every route has reached Wallet")
 }
