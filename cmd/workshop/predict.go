@@ -41,6 +41,8 @@ func predict(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	a.notifyRoom(ctx, r)
+	roundStatusOf(r).printNews(a.term)
+
 	score := 0.0
 	for i, name := range e.Tests {
 		outcome, actual := "FAIL", 0.0

@@ -9,6 +9,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/internal/verdict"
 )
 
 // A roundStatus places a failed run among the rounds of its exercise. It is zero if the exercise has no [standing] in rounds.
@@ -80,21 +81,28 @@ func (s roundStatus) prefix() string {
 // the learner's round, because the tests don't know how far the learner has come.
 func (s roundStatus) isBroken() bool { return s.failing < s.current }
 
-// news returns a line about the round that has just passed, or "".
-func (s roundStatus) news() string {
+// news returns the announcement of the round that has just passed, or nil. No later run repeats it.
+func (s roundStatus) news() *verdict.News {
 	switch {
 	case !s.isNew:
-		return ""
+		return nil
 	case s.lab == "":
-		return fmt.Sprintf("Round %d passes.", s.failing-1)
+		return &verdict.News{Text: fmt.Sprintf("Round %d passes.", s.failing-1)}
 	}
-	return fmt.Sprintf("Round %d passes. %s: %s", s.failing-1, s.lab, wholeClusterLab)
+	return &verdict.News{Text: fmt.Sprintf("Round %d passes. %s:", s.failing-1, s.lab), Command: wholeClusterLab}
 }
 
 // printNews prints the news, if there is any. It belongs before the next round's failure.
 func (s roundStatus) printNews(term *terminal) {
 	if s.isNew {
-		term.printf("%s\n\n", term.paint(green, s.news()))
+		term.printf("%s\n\n", term.paint(green, s.news().String()))
+	}
+}
+
+// printNewsWithoutReport prints any news of r under the title of its exercise, for a command that doesn't explain r's failure.
+func printNewsWithoutReport(term *terminal, r *suite.Result) {
+	if news := roundStatusOf(r).news(); news != nil {
+		term.printf("\n%s\n%s\n", term.paint(bold, title(r.Exercise)+":"), term.paint(green, news.String()))
 	}
 }
 

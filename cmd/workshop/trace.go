@@ -67,6 +67,7 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 			fmt.Fprintf(a.term.stderr, "The trace omits the reference solution: %v\n", err)
 		}
 	}
+	roundStatusOf(r).printNews(a.term)
 	printParts(a.term, r)
 	a.term.printf("%s\n%s\n", a.term.paint(bold, words(t.Name)), t.TraceFile)
 	if !open || browse(ctx, t.TraceFile) != nil {

@@ -4,7 +4,10 @@
 // so a field may be added but never changed, and a reader can rely only on the first four fields of a [Verdict].
 package verdict
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // WalletLab is the ID of the wallet lab. A lab's ID stands in for an exercise's in the names of its files.
 const WalletLab = "wallet-lab"
@@ -40,6 +43,9 @@ type Verdict struct {
 	Tests     []Test     `json:"tests,omitempty"`
 	Scenarios []Scenario `json:"scenarios,omitempty"`
 
+	// News belongs before the failure. Notes repeats it as one line, for the readers that lack this field.
+	News *News `json:"news,omitempty"`
+
 	// BestStages is the most stages of From scratch, or rounds of Whole cluster, that have passed, in this run or an earlier one.
 	BestStages int `json:"bestStages,omitempty"`
 
@@ -49,6 +55,28 @@ type Verdict struct {
 	// Awaits is set if a lab's score is as good as it can be so far. It has the IDs of the lab's exercises that had yet
 	// to pass, in the order of the course. Together they repair every failure.
 	Awaits []string `json:"awaits,omitempty"`
+}
+
+// NotesWithoutNews returns the notes for a reader that shows v.News separately.
+func (v *Verdict) NotesWithoutNews() []string {
+	if v.News == nil {
+		return v.Notes
+	}
+	return slices.DeleteFunc(slices.Clone(v.Notes), func(note string) bool { return note == v.News.String() })
+}
+
+// News announces that part of a failing exercise has passed for the first time.
+type News struct {
+	Text    string `json:"text"`
+	Command string `json:"command,omitempty"` // that Text introduces
+}
+
+// String returns n as one line.
+func (n *News) String() string {
+	if n.Command == "" {
+		return n.Text
+	}
+	return n.Text + " " + n.Command
 }
 
 // A Report explains why a test failed. Any of its parts may be empty.

@@ -1,0 +1,79 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/internal/verdict"
+)
+
+// runOfChapter4 returns a run without results, on an agenda of the given exercises.
+func runOfChapter4(t *testing.T, a *app, ids ...string) *chapterRun {
+	t.Helper()
+	require.NoError(t, a.tracker.store.Change(func(p *progress.Progress) { p.Agenda = agenda.Agenda{Name: "short", IDs: ids} }))
+	at, err := a.tracker.position()
+	require.NoError(t, err)
+	return &chapterRun{at: at, exercises: a.course.Chapter("4").Exercises, route: at.route}
+}
+
+func TestConcludeChapter_LeadsOnlyToALabOnTheRoute(t *testing.T) {
+	const adversary, lease, wallet = "4.14", "4.15", "4.16"
+	a := atCopyOfCourse(t, "exercises_test/chapter4").app()
+	e, err := a.course.Exercise(adversary)
+	require.NoError(t, err)
+	fingerprint, err := progress.Fingerprint(e)
+	require.NoError(t, err)
+	a.tracker.update(e, func(r *progress.Record) { r.Passed = fingerprint })
+
+	for next, wantsLab := range map[string]bool{lease: false, wallet: true} {
+		run := runOfChapter4(t, a, adversary, next)
+		run.solved = []*course.Exercise{e}
+		run.failures = []*suite.Result{{Exercise: run.route[1], Ended: suite.Broken}}
+
+		screen, err := a.term.capture(func() error { return a.concludeChapter(t.Context(), run) })
+		require.ErrorIs(t, err, errFailed)
+		assert.Equal(t, wantsLab, strings.Contains(screen, "Next, run the wallet lab"), screen)
+	}
+}
+
+func TestConcludeChapter_AnnouncesARoundOnce(t *testing.T) {
+	const kinds = "4.1"
+	l := atCopyOfCourse(t, "exercises_test/chapter4", "solutions/chapter4/19_whole")
+	a := l.app()
+	e, err := a.course.Exercise(wholeClusterID)
+	require.NoError(t, err)
+	l.replace(e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
+
+	r := resultInRound(e, 5)
+	require.NoError(t, a.runner.writeVerdict(r, true))
+	news := &verdict.News{Text: "Round 4 passes. Now see a zombie:", Command: wholeClusterLab}
+	assert.Equal(t, news, savedVerdict(l.root, e.ID).News)
+
+	for _, tt := range []struct {
+		name, required string
+		anotherFails   bool
+		want           error
+	}{
+		{name: "it is explained", required: e.ID, want: errFailed},
+		{name: "another failure is explained", required: kinds, anotherFails: true, want: errFailed},
+		{name: "the chapter passes", required: kinds},
+	} {
+		run := runOfChapter4(t, a, tt.required)
+		if tt.anotherFails {
+			run.at.states[run.route[0]] = started
+			run.failures = []*suite.Result{{Exercise: run.route[0], Ended: suite.Broken}}
+		}
+		run.failures = append(run.failures, r)
+
+		screen, err := a.term.capture(func() error { return a.concludeChapter(t.Context(), run) })
+		require.ErrorIs(t, err, tt.want, tt.name)
+		assert.Equal(t, 1, strings.Count(screen, news.String()), "%s:\n%s", tt.name, screen)
+	}
+}
