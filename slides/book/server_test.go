@@ -201,6 +201,41 @@ func TestHandler_PassesALabOnlyOnceItHasRun(t *testing.T) {
 	check(t, panel(t, clone, "1.1"), "Passed", "workshop lab up")
 }
 
+func TestHandler_LeadsToALabBeforeTheEnding(t *testing.T) {
+	const (
+		agenda       = `"agenda": {"name": "short", "exercises": ["1.1"]}`
+		labButton    = `class="resume" href="#starting-the-lab"`
+		endingButton = `class="resume" href="#Ending"`
+	)
+	clone := newCourse(t)
+	put(t, clone, "chapters/chapter1/exercises.json", `{"id": "1", "exercises": [
+		{"id": "1.1", "dir": "01_ask", "level": "lab", "lab": {"command": "up", "page": "`+lesson+`README.md"}}]}`)
+	put(t, clone, ".workshop/progress.json", "{"+agenda+`, "exercises": {"1.1": {"passed": "x"}}}`)
+	check(t, panel(t, clone, "1.1"), labButton, endingButton)
+	check(t, panel(t, clone, "1.1"), `href="#Ending">After the lab`, "What comes next")
+
+	put(t, clone, ".workshop/progress.json", "{"+agenda+`, "exercises": {"1.1": {"passed": "x", "ranLab": true}}}`)
+	check(t, panel(t, clone, "1.1"), endingButton, labButton)
+
+	dockerLab := get(t, openRoot(t, "../.."), "chapters/chapter4/11_lab/index.html").Body.String()
+	if !strings.Contains(dockerLab, `id="starting-the-lab"`) {
+		t.Error("the Docker lab's lesson lacks the section that its button leads to")
+	}
+}
+
+func TestHandler_ShowsNewsOnceBeforeTheFailure(t *testing.T) {
+	const failure = `"report": {"claim": "It stays."}, "notes": ["<Round> passes: <lab>", "Ask yourself"]`
+	clone := newCourse(t)
+	put(t, clone, ".workshop/verdicts/1.1.json", "{"+failure+`, "news": {"text": "<Round> passes:", "command": "<lab>"}}`)
+	before, after, _ := strings.Cut(panel(t, clone, "1.1"), "It stays.")
+	check(t, before, "&lt;Round&gt; passes:", "<Round>")
+	check(t, before, "<pre>&lt;lab&gt;</pre>", "<lab>")
+	check(t, after, "Ask yourself", "passes:")
+
+	put(t, clone, ".workshop/verdicts/1.1.json", "{"+failure+"}")
+	check(t, panel(t, clone, "1.1"), "&lt;Round&gt; passes:", `class="news"`)
+}
+
 func TestHandler_SendsResultWhenItChanges(t *testing.T) {
 	clone := newCourse(t)
 	now := time.Now().Add(time.Hour)
