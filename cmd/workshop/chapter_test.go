@@ -154,4 +154,5 @@ func TestChapter_FinishedAgendaExcusesNoStartedExercise(t *testing.T) {
 	for range 2 { // the first run finishes the agenda
 		l.run(1, "", "test", "9").has("Your agenda is short.", "Do accepted a negative number.", "workshop watch three")
 	}
+	l.run(0, "", "next").isOn("9.3").excludes("finished the agenda")
 }

@@ -23,10 +23,14 @@ func TestLearner_SeesWhatTheyPrint(t *testing.T) {
 	const shown = "  | --- mine\n  |     indented\n\nOne: "
 	test(0, "").has(shown + "all 1 tests pass")
 	for _, out := range []output{test(1, "panic(1)").has(shown + "panic"), test(1, "return nil").has(shown + "0 of 1")} {
+		_, report, _ := strings.Cut(out.text, shown)
+		assert.NotContains(t, report, "--- mine")
+
 		_, command, _ := strings.Cut(out.text, "replay:  go tool workshop ")
 		command, _, _ = strings.Cut(command, "\n")
 		l.run(1, "", strings.Fields(command)...).has("--- mine")
 	}
+	l.run(1, "", "test", "9").has("  | --- mine\n")
 }
 
 func TestShowPrinted_IsBoundedPlainText(t *testing.T) {

@@ -76,6 +76,13 @@ func TestVerdict_AnnouncesEachRoundOnce(t *testing.T) {
 		require.NoError(t, err)
 		assert.Contains(t, screen, news+"\n\nWhole cluster: round")
 
+		a := l.app()
+		screen, err = a.term.capture(func() error {
+			return a.chapterFailed(&chapterRun{at: &position{}, failures: []*suite.Result{r}}, r)
+		})
+		require.ErrorIs(t, err, errFailed)
+		assert.Contains(t, screen, news+"\n\nThe first failure")
+
 		failRound(t, l, e, 4+i)
 		assert.NotContains(t, savedVerdict(l.root, e.ID).Output, "passes.")
 	}

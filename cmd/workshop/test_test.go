@@ -35,3 +35,10 @@ func TestCountSummary_LeavesOutTheLearnersOwnTests(t *testing.T) {
 	r.Partial = true
 	assert.Equal(t, "1 of 2 selected tests pass", countSummary(r))
 }
+
+func TestIsUnwritten_LeavesOutTheLearnersOwnTests(t *testing.T) {
+	assert.True(t, isUnwritten(&suite.Result{
+		Exercise: &course.Exercise{ID: "9.1", Tests: []string{"TestA"}},
+		Tests:    []*suite.Test{{Name: "TestA", Ended: suite.Failed, Awaits: "9.1"}, {Name: "TestMine", Ended: suite.Passed}},
+	}))
+}

@@ -46,7 +46,7 @@ func TestTrace_ComparesWithReference(t *testing.T) {
 
 	l.solve()
 	l.run(1, "", "trace", "9.1").has("no test of One failed", "-run")
-	l.run(0, "", "trace", "-run", "Negative", "-compare=false", "9.1").has(name)
+	l.run(0, "", "trace", "-run", "rejects negative", "-compare=false", "9.1").has(name)
 }
 
 func TestPrintSimulation(t *testing.T) {

@@ -98,6 +98,19 @@ func TestWholeScreen_ALeaseTurnsTheLineGreen(t *testing.T) {
 	assert.Contains(t, out, "pause    \x1b["+green+"mactive once")
 }
 
+func TestWholeScreen_ExplainsARunThatEndsEarly(t *testing.T) {
+	for want, r := range map[string]wholelab.Record{
+		"-code solutions":                 {Events: wholelab.Events{{Kind: wholewire.Unwritten}}},
+		"n1 crashed at whole.go:7.":       {Crash: "n1 crashed at whole.go:7."},
+		"n1 ended early. If round 4 pass": {Trouble: "n1 ended early."},
+	} {
+		r.Acts = []wholelab.Act{{Scene: wholelab.Start}}
+		out, err := showWhole(t, []wholelab.Record{r}, false)
+		require.ErrorIs(t, err, errFailed)
+		assert.Contains(t, strings.Join(strings.Fields(out), " "), want)
+	}
+}
+
 func TestWholeOptions_NameTheFix(t *testing.T) {
 	for args, want := range map[string]string{
 		"pause":         `omit "pause"`,

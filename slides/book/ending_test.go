@@ -1,6 +1,8 @@
 package book_test
 
 import (
+	"encoding/json"
+	"net/url"
 	"strings"
 	"testing"
 )
@@ -27,6 +29,29 @@ func TestEnding_ClosesAFinishedAgenda(t *testing.T) {
 
 	put(t, clone, ".workshop/progress.json", "{"+agenda+","+passed+`, "tested": "6.1"}`)
 	check(t, get(t, clone, "index.html").Body.String(), `class="resume">Continue with`, finished)
+}
+
+func TestEnding_ReachesOnlyTheLessonsThatEndTheAgenda(t *testing.T) {
+	const finished = "finished the agenda"
+	clone := newCourse(t)
+	pass := func(place, others string) {
+		put(t, clone, ".workshop/progress.json", `{"agenda": {"name": "short", "exercises": ["1.1", "6.1"]}, "place": "`+place+
+			`", "exercises": {"6.1": {"passed": "x"}`+others+`}}`)
+	}
+
+	const resultOfLast = "_book/status.json?lesson=6.1"
+	var shown struct{ Version string }
+	pass("1.1", "")
+	must(t, json.Unmarshal(get(t, clone, resultOfLast).Body.Bytes(), &shown))
+
+	pass("1.1", `, "1.1": {"passed": "x"}`)
+	check(t, get(t, clone, resultOfLast+"&version="+url.QueryEscape(shown.Version)).Body.String(), finished, "Not run yet")
+	check(t, panel(t, clone, "1.1"), finished, "Not run yet")
+
+	pass("6.1", `, "1.1": {"passed": "x"}`)
+	check(t, panel(t, clone, "1.1"), "Passed", finished)
+	put(t, clone, "other.md", "# Other")
+	check(t, get(t, clone, "other.html").Body.String(), "Other", finished)
 }
 
 func TestComparison_IsFoldedIfLong(t *testing.T) {

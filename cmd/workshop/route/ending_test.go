@@ -32,3 +32,10 @@ func TestEnding_SuggestsWhatIsStillOpen(t *testing.T) {
 		assert.Equal(t, afterWallet, route.New(c, l).Ending().Next[0].Lesson.Title)
 	}
 }
+
+func TestEnding_WaitsForTheLab(t *testing.T) {
+	c, err := course.Load("../../..")
+	require.NoError(t, err)
+	l := route.Learner{Agenda: []string{"4.11"}, AgendaName: "short", Tested: "4.11", Passes: map[string]route.Pass{"4.11": {}}}
+	assert.Equal(t, "After the lab, you've finished the agenda short.", route.New(c, l).Ending().Heading)
+}

@@ -53,6 +53,8 @@ func TestPrinted_IsOnlyTheRunThatFailed(t *testing.T) {
 			test.addOutput("    It holds.")
 		}
 	}
+	test.attribute("claim", "A later failure doesn't count.")
+
 	assert.Equal(t, []string{"seed 2", "another goroutine"}, test.Printed())
 	assert.Equal(t, []string{"    It holds."}, test.WithoutPrints(test.Output))
 }

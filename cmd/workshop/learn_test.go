@@ -1,0 +1,32 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+)
+
+func TestEnding_LeadsOnFromTheAfternoon(t *testing.T) {
+	c, err := course.Load("../..")
+	require.NoError(t, err)
+	e, err := c.Exercise(wholeClusterID)
+	require.NoError(t, err)
+	at := newPosition(c, progress.Progress{
+		Agenda:    agenda.Agenda{Name: "short", IDs: []string{e.ID}},
+		Exercises: map[string]progress.Record{e.ID: {Passed: "x"}},
+	}, states{e: passed})
+
+	var out strings.Builder
+	a := &app{course: c, term: &terminal{out: &out}}
+	(&watcher{app: a}).printAfterPass(at, e)
+	output{t, "watch", out.String()}.has("You've finished the agenda short! For what comes next")
+
+	out.Reset()
+	a.proceed(at)
+	output{t, "next", out.String()}.has("You built a cluster", "go tool workshop watch wallet", "start -agenda all")
+}
