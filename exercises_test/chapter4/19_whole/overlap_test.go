@@ -64,7 +64,7 @@ var (
 
 	shortWait = mistake("everyone-has-my-view",
 		"Rule 1: whenever a member may have gained an identity, even with its first view, "+
-			"it must wait for the old host to stop the actor. That takes a heartbeat, "+lastSteps)
+			"it must wait for the old host to stop the actor. That takes a heartbeat (from round 5, a whole lease), "+lastSteps)
 )
 
 // explain returns the lesson that the evidence supports, and that evidence. The first case that fits is the most specific.
@@ -125,7 +125,11 @@ func (o overlap) explainQuickChanges() (facts string, f story.Failure) {
 
 func (o overlap) explainLease() (facts string, f story.Failure) {
 	old := o.old
-	facts = fmt.Sprintf("%s hosted it %.1fs after sending its last answered heartbeat.", old.host, o.leaseUsed().Seconds())
+	stop := "called Stop"
+	if old.stopBegan.IsZero() {
+		stop = "still hadn't called Stop"
+	}
+	facts = fmt.Sprintf("%s %s %.1fs after sending its last answered heartbeat.", old.host, stop, o.leaseUsed().Seconds())
 
 	f = outlivedLease
 	wasFirstToStop := !old.stopBegan.IsZero() && old.stopBegan.Equal(old.host.firstStop)
