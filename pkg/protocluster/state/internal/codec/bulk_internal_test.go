@@ -193,3 +193,19 @@ func TestBulk_ChangesNoResult(t *testing.T) {
 	}
 	require.Greater(t, min(skipped, refused), seeds/20, "%d states had a bulk, and %d were refused", skipped, refused)
 }
+
+func TestBulk_MustBeMuchOfTheState(t *testing.T) {
+	type signed struct {
+		Signature []byte
+		Times     []time.Time
+	}
+	c, err := New[signed](1, nil, nil, nil, false)
+	require.NoError(t, err)
+
+	for times, omitted := range map[int]int{1: 1, 1000: 0} {
+		v := &signed{Signature: make([]byte, 128), Times: make([]time.Time, times)}
+		data, err := c.Encode(v)
+		require.NoError(t, err)
+		require.Len(t, c.withoutBulk(v, data).omitted, omitted, "with %d times", times)
+	}
+}
