@@ -20,7 +20,7 @@ func (s *Store) SaveBatch(ctx context.Context, changes ...*driver.Change) (each 
 	for _, c := range changes {
 		batch = append(batch, &saveCall{Key: c.ID, In: save{Change: c}})
 	}
-	err = s.save(ctx, batch, usualWait)
+	err = s.save(ctx, batch)
 	for _, c := range batch {
 		each = append(each, c.Err)
 	}

@@ -145,7 +145,6 @@ func halfSentBatch(t *testing.T, server *postgrestest.Server) {
 	}
 	require.ErrorIs(t, feed(), actor.ErrNotDelivered, "the abandoned transaction should hold the event lock")
 	require.NoError(t, other.Save(t.Context(), withEvent("bob", 0, `1`)))
-	// Only the first of these attempts waits for the row. The later ones must still end the session.
 	eventually(t, func() error { return other.Save(t.Context(), withEvent("ada", 1, `2`)) })
 	require.NoError(t, feed())
 }
