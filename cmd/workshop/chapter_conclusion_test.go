@@ -77,3 +77,24 @@ func TestConcludeChapter_AnnouncesARoundOnce(t *testing.T) {
 		assert.Equal(t, 1, strings.Count(screen, news.String()), "%s:\n%s", tt.name, screen)
 	}
 }
+
+func TestConcludeChapter_FollowsTheRounds(t *testing.T) {
+	l := atCopyOfCourse(t, "exercises_test/chapter4", "solutions/chapter4/19_whole")
+	a := l.app()
+	e, err := a.course.Exercise(wholeClusterID)
+	require.NoError(t, err)
+	l.replace(e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
+	require.NoError(t, a.runner.writeVerdict(resultInRound(e, 6), true))
+	run := runOfChapter4(t, a, e.ID)
+	conclude := func() error { return a.concludeChapter(t.Context(), run) }
+
+	run.failures = []*suite.Result{resultInRound(e, 4)}
+	screen, err := a.term.capture(conclude)
+	require.ErrorIs(t, err, errFailed)
+	assert.Contains(t, screen, "Round 4 passed before")
+
+	run.failures, run.solved = nil, []*course.Exercise{e}
+	screen, err = a.term.capture(conclude)
+	require.NoError(t, err)
+	assert.Contains(t, screen, wholeClusterLab)
+}

@@ -127,12 +127,7 @@ func (a *app) solved(e *course.Exercise) error {
 
 // printAfterword points to the rest of a solved exercise's lesson, and to the commands for comparing solutions.
 func printAfterword(term *terminal, e *course.Exercise) {
-	if anchor := realRunAnchor(e); anchor != "" {
-		term.printf("\n%s\n  read   %s#%s\n", term.paint(bold, "Now run it for real:"), e.Page(), anchor)
-		if e.ID == wholeClusterID {
-			term.printf("  run    %s\n", wholeClusterLab)
-		}
-	}
+	printRealRun(term, e)
 	printDebriefs(term, e)
 	if e.HasCode() {
 		term.printf("\nCompare with the reference solution: go tool workshop diff %s\n", e.Name())
@@ -140,6 +135,16 @@ func printAfterword(term *terminal, e *course.Exercise) {
 	}
 	if e.HasCostMetrics() {
 		term.printf("See your solution's cost metrics: go tool workshop price %s\n", e.Name())
+	}
+}
+
+// printRealRun points to the section in which the learner runs their solution to e outside the tests, if there is one.
+func printRealRun(term *terminal, e *course.Exercise) {
+	if anchor := realRunAnchor(e); anchor != "" {
+		term.printf("\n%s\n  read   %s#%s\n", term.paint(bold, "Now run it for real:"), e.Page(), anchor)
+		if e.ID == wholeClusterID {
+			term.printf("  run    %s\n", wholeClusterLab)
+		}
 	}
 }
 
