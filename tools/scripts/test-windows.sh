@@ -1,6 +1,6 @@
 #!/bin/sh
-# Follows a learner through the one-day agenda with a Windows toolchain under Wine, in a copy of the
-# last commit. DIR holds the toolchain from wine-go.sh, and keeps its build cache between runs.
+# Follows a learner through the agendas one-day and whole-cluster with a Windows toolchain under Wine, in a
+# copy of the last commit. DIR holds the toolchain from wine-go.sh, and keeps its build cache between runs.
 #
 #   test-windows.sh DIR
 set -eu
@@ -38,6 +38,26 @@ solve() {
 		file=$1/$(basename "$stub" .txt)
 		sed 's/$/\r/' "solutions/$file" >"chapters/$file"
 	done
+	if [ "$1" = chapter4/19_whole ]; then # its solution has more files than its stub
+		cp "solutions/$1/host.go" "solutions/$1/views.go" "chapters/$1"
+	fi
+}
+
+# follow SCORE... solves the rest of the agenda. The arguments are the scores of its visits to the wallet lab.
+follow() {
+	while exercise=$(printf '%s\n' "$output" | sed -n 's|^  read   chapters/\(.*\)/[A-Z]*\.md$|\1|p') && [ -n "$exercise" ]; do
+		if [ "$exercise" = chapter4/walletlab ]; then
+			# The one-day agenda leads here after 4.14, 4.16 and 4.17.
+			expect $(($1 < 5)) "$1 of 5 scenarios pass" go tool workshop lab wallet
+			shift
+			expect 0 'steps done' go tool workshop next
+			continue
+		fi
+		echo "Solving $exercise"
+		solve "$exercise"
+		expect 0 'tests pass' go tool workshop test
+	done
+	expect 0 'finished the agenda' go tool workshop next
 }
 
 expect 0 'You are on First actor' go tool workshop start -agenda one-day
@@ -51,20 +71,12 @@ expect 0 copy cmd /c restore.bat
 expect 0 'No differences' go tool workshop diff -yes 1.1
 
 expect 0 'You are on First actor' go tool workshop next
-set -- 0 3 5 # the wallet lab's scores
-while exercise=$(printf '%s\n' "$output" | sed -n 's|^  read   chapters/\(.*\)/[A-Z]*\.md$|\1|p') && [ -n "$exercise" ]; do
-	if [ "$exercise" = chapter4/walletlab ]; then
-		# The agenda leads here after 4.14, 4.16 and 4.17.
-		expect $(($1 < 5)) "$1 of 5 scenarios pass" go tool workshop lab wallet
-		shift
-		expect 0 'steps done' go tool workshop next
-		continue
-	fi
-	echo "Solving $exercise"
-	solve "$exercise"
-	expect 0 'tests pass' go tool workshop test
-done
-expect 0 'finished the agenda' go tool workshop next
+follow 0 3 5
+
+expect 0 'You are on' go tool workshop start -agenda whole-cluster
+expect 0 'You are on Whole cluster' go tool workshop next
+follow
+expect 0 'No zombie' go tool workshop lab whole -consul fake
 
 expect 0 ok go test -vet=off -short -run 'TestExamine|TestStore$|TestWindows' ./exercises_test/internal/hang \
 	./pkg/protocluster/state/sqlite ./pkg/protocluster/testkit/internal/explore
