@@ -115,6 +115,19 @@ func (f *Follower) install(view *roster.View, joined map[string]bool) {
 	}
 }
 
+// DisconnectRemoved disconnects from the members that were up when Run returned, and that the sealed view has lost since.
+func (f *Follower) DisconnectRemoved() {
+	report, _ := f.Roster.Reported.Load()
+	if report.View == nil {
+		return
+	}
+	for _, m := range others(f.Roster) {
+		if !report.View.Has(m.ID) {
+			f.Remote.Disconnect(m.Address, "", fmt.Errorf("cluster: member %s at %s is not in epoch %d", m.ID, m.Address, report.View.Epoch))
+		}
+	}
+}
+
 // disconnectGrace is how long a departed member has to answer its remaining requests and close
 // its connections.
 const disconnectGrace = 2 * time.Second
