@@ -65,7 +65,7 @@ func TestJudge(t *testing.T) {
 		{name: "a harmless stall", record: pause(leased, heir, stall("n1", 31, 39)), want: wholelab.Once},
 
 		{name: "a zombie", record: pause(zombie, heir), want: wholelab.Twice, wantZombie: true},
-		{name: "a zombie starts anew", record: pause(leased, heir, answers("n1", 41, 42)), want: wholelab.Twice, wantZombie: true},
+		{name: "a zombie starts again", record: pause(leased, heir, answers("n1", 41, 42)), want: wholelab.Twice, wantZombie: true},
 		{name: "a zombie's short stall", record: pause(zombie, heir, stall("n1", 35, 37)), want: wholelab.Twice, wantZombie: true},
 		{name: "a stall long before", record: pause(zombie, heir, stall("n1", 1, 20)), want: wholelab.Twice, wantZombie: true},
 		{name: "a stall afterward", record: pause(zombie, heir, stall("n1", 45, 60)), want: wholelab.Twice, wantZombie: true},

@@ -74,7 +74,7 @@ func (c *cluster) receive(e wholewire.Event) {
 
 // await waits until the events of the current act satisfy done. The goal completes the words "waited for".
 func (c *cluster) await(ctx context.Context, goal string, done func(wholelab.Events) bool) error {
-	for range patience / pollInterval { // counting polls leaves out the time in which the machine stands still
+	for range patience / pollInterval { // counting polls leaves out the time in which the machine is stalled
 		select {
 		case <-time.After(pollInterval):
 		case <-ctx.Done():
