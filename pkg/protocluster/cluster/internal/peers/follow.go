@@ -123,7 +123,7 @@ func (f *Follower) DisconnectRemoved() {
 	}
 	for _, m := range others(f.Roster) {
 		if !report.View.Has(m.ID) {
-			f.Remote.Disconnect(m.Address, "", fmt.Errorf("cluster: member %s at %s is not in epoch %d", m.ID, m.Address, report.View.Epoch))
+			f.Remote.Disconnect(m.Address, "", fmt.Errorf("cluster: member %s at %s left by epoch %d", m.ID, m.Address, report.View.Epoch))
 		}
 	}
 }

@@ -84,8 +84,8 @@ func (g generator) fill(v reflect.Value, length int) {
 
 	switch v.Kind() {
 	case reflect.Struct:
-		for i := range v.NumField() {
-			g.fill(v.Field(i), length)
+		for _, field := range v.Fields() {
+			g.fill(field, length)
 		}
 	case reflect.Pointer:
 		if v.IsNil() && g.IntN(2) == 0 {
@@ -141,8 +141,8 @@ func negativeZeros(v reflect.Value) (n int) {
 	case reflect.Pointer:
 		n = negativeZeros(v.Elem())
 	case reflect.Struct:
-		for i := range v.NumField() {
-			n += negativeZeros(v.Field(i))
+		for _, field := range v.Fields() {
+			n += negativeZeros(field)
 		}
 	case reflect.Slice, reflect.Array, reflect.Map:
 		for _, elem := range v.Seq2() {
