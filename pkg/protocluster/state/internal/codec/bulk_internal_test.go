@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 	"net/netip"
 	"reflect"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -208,4 +210,55 @@ func TestBulk_MustBeMuchOfTheState(t *testing.T) {
 		require.NoError(t, err)
 		require.Len(t, c.withoutBulk(v, data).omitted, omitted, "with %d times", times)
 	}
+}
+
+func TestBulk_Fields(t *testing.T) {
+	type product struct {
+		Name  string `json:"product_name,omitempty"`
+		Count int    `json:"count,omitzero"`
+	}
+	type stock struct {
+		Slice    []product `json:"slice,omitempty"`
+		Pointers []*product
+		Set      map[string]bool
+		Codes    []byte
+	}
+	c, err := New[stock](1, nil, nil, nil, false)
+	require.NoError(t, err)
+
+	p := product{Name: strings.Repeat("x", 80), Count: 1}
+	products := slices.Repeat([]product{p}, 100)
+	set := make(map[string]bool)
+	for i := range 100 {
+		set[fmt.Sprint("product-", i)] = true
+	}
+
+	for _, tt := range []struct {
+		name  string
+		state stock
+		want  []int
+	}{
+		{"structs", stock{Slice: products}, []int{0}},
+		{"pointers", stock{Pointers: slices.Repeat([]*product{&p}, 100)}, []int{1}},
+		{"a set", stock{Set: set}, []int{2}},
+		{"two collections", stock{Slice: products, Codes: make([]byte, minBulk)}, []int{0, 3}},
+		{"a short collection", stock{Slice: products[:minBulk-1]}, nil},
+	} {
+		data, err := c.Encode(&tt.state)
+		require.NoError(t, err, tt.name)
+		require.Equal(t, tt.want, c.withoutBulk(&tt.state, data).omitted, tt.name)
+	}
+}
+
+// An omitted negative zero loads as a positive one.
+func TestBulk_ExcludesOmittedFloats(t *testing.T) {
+	type readings struct {
+		Narrow []struct {
+			Value float32 `json:",omitempty"`
+		}
+		Nested []struct {
+			Point struct{ X float64 } `json:",omitzero"`
+		}
+	}
+	require.Empty(t, bulkFields(reflect.TypeFor[readings]()))
 }
