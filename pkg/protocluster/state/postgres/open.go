@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/servicedb"
@@ -151,7 +150,6 @@ func open(ctx context.Context, pool *pgxpool.Pool, login *pgxpool.Config, o opti
 		return nil, fmt.Errorf("postgres: open %s: %w", connection.Where(pool.Config().ConnConfig), connection.Explain(err))
 	}
 	s.checkLZ4(ctx)
-	s.prepares = login.ConnConfig.DefaultQueryExecMode == pgx.QueryExecModeCacheStatement
 	s.noOrigin = migratePositions(ctx, pool, !o.noMigration)
 	if s.noEffects == nil {
 		s.indexed = migrateIndexes(ctx, pool, !o.noMigration)

@@ -1,0 +1,56 @@
+package postgres
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+)
+
+// The driver and the server copy an array several times, and need new memory for each copy of a large one. The large states of a
+// batch therefore share a parameter of their own. A statement for each would do as well, but the server would then lock the first
+// rows while it still receives the others, and a member that vanishes meanwhile would leave them locked.
+
+// largeState is the size from which a state is taken out of the array.
+const largeState = 16 << 10
+
+// stateFromEither replaces stateFromArray. Its parameters are the fields of largeStates. The server decodes the bytes as it would
+// decode a text parameter.
+const stateFromEither = `coalesce(` + stateFromArray + `, nullif(convert_from(substr($%[2]d::bytea,
+	($%[1]d::integer[])[c.n] + 1, ($%[1]d::integer[])[c.n + 1] - ($%[1]d::integer[])[c.n]), pg_client_encoding()), ''))`
+
+// largeStates holds the large states of a batch.
+type largeStates struct {
+	offsets []int32 // the state of call i is joined[offsets[i]:offsets[i+1]], which is empty if it is in the array
+	joined  []byte
+}
+
+// divideStates returns the array of the states of calls, in which the large ones are null, and those large ones.
+// Several calls must be numbered from 1. A single call is left alone, because its statement usually has no arrays.
+func divideStates(calls []*saveCall) (array []*string, large largeStates) {
+	var parts [][]byte
+	array, large.offsets = make([]*string, len(calls)), make([]int32, len(calls)+1)
+	for i, c := range calls {
+		json := c.In.State.JSON
+		large.offsets[i+1] = large.offsets[i]
+		if len(calls) > 1 && len(json) >= largeState {
+			parts = append(parts, json)
+			large.offsets[i+1] += int32(len(json))
+		} else {
+			array[i] = text(json)
+		}
+	}
+
+	large.joined = bytes.Join(parts, nil)
+	return array, large
+}
+
+// addTo extends a statement of changeWithEffects and its arguments with the large states, if there are any.
+func (l largeStates) addTo(statement string, args columns) (string, columns) {
+	if len(l.joined) == 0 {
+		return statement, args
+	}
+
+	// The states come last, because the driver copies its buffer whenever another argument outgrows it.
+	state := fmt.Sprintf(stateFromEither, len(args)+1, len(args)+2)
+	return strings.Replace(statement, stateFromArray, state, 1), append(args, l.offsets, l.joined)
+}
