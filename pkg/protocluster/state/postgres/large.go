@@ -13,8 +13,8 @@ import (
 // largeState is the size from which a state is taken out of the array.
 const largeState = 16 << 10
 
-// stateFromEither replaces stateFromArray. Its parameters are the fields of largeStates. The server decodes the bytes as it would
-// decode a text parameter.
+// stateFromEither replaces stateFromArray. Its parameters are the fields of largeStates. Like a text parameter, the bytes are
+// in the connection's encoding.
 const stateFromEither = `coalesce(` + stateFromArray + `, nullif(convert_from(substr($%[2]d::bytea,
 	($%[1]d::integer[])[c.n] + 1, ($%[1]d::integer[])[c.n + 1] - ($%[1]d::integer[])[c.n]), pg_client_encoding()), ''))`
 

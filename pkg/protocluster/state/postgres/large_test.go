@@ -53,16 +53,16 @@ func largeAndSmallStates(t *testing.T, server *postgrestest.Server) {
 	}
 }
 
-// stateUpdates is a tracer that records the last argument of each statement that changes states.
+// stateUpdates is a tracer that records the arguments of each statement that changes states.
 type stateUpdates struct {
 	roundTrips
 
-	last []any
+	args [][]any
 }
 
 func (u *stateUpdates) TraceBatchQuery(_ context.Context, _ *pgx.Conn, query pgx.TraceBatchQueryData) {
 	if strings.Contains(query.SQL, "WITH made AS") {
-		u.last = append(u.last, query.Args[len(query.Args)-1])
+		u.args = append(u.args, query.Args)
 	}
 }
 
@@ -83,7 +83,11 @@ func joinedStates(t *testing.T, server *postgrestest.Server) {
 	_, err = s.SaveBatch(t.Context(), batch...)
 	require.NoError(t, err)
 
-	assert.Equal(t, []any{slices.Concat(batch[1].State.JSON, batch[3].State.JSON)}, updates.last)
+	require.Len(t, updates.args, 1)
+	args := updates.args[0]
+	inArray := func(i int) *string { return new(string(batch[i].State.JSON)) }
+	assert.Contains(t, args, &[]*string{inArray(0), nil, inArray(2), nil, inArray(4)})
+	assert.Equal(t, slices.Concat(batch[1].State.JSON, batch[3].State.JSON), args[len(args)-1])
 }
 
 // A member that vanishes while it sends large states leaves no row locked, so its successor needn't wait for the session to end.
