@@ -15,6 +15,19 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// A checkout is a temporary repository for a script to work on.
+type checkout struct {
+	*testing.T
+
+	dir string
+}
+
+func (c checkout) write(name, text string) {
+	name = filepath.Join(c.dir, name)
+	require.NoError(c, os.MkdirAll(filepath.Dir(name), 0o700))
+	require.NoError(c, os.WriteFile(name, []byte(text), 0o700))
+}
+
 func TestRetryRace(t *testing.T) {
 	const crash = "ok  \ta\t1s\nThreadSanitizer: CHECK failed\nFAIL\tb\t1s\n"
 	// The fake go test records its arguments, and fails with the output unless it has done so often enough.

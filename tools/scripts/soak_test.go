@@ -13,13 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A checkout is a repository that has only the CI scripts, and fakes of the programs that they call.
-type checkout struct {
-	*testing.T
-
-	dir string
-}
-
+// newCheckout returns a checkout that has only the CI scripts, and fakes of the programs that they call.
 func newCheckout(t *testing.T) checkout {
 	t.Helper()
 	if testing.Short() {
@@ -39,12 +33,6 @@ func newCheckout(t *testing.T) checkout {
 	out, ok := c.run("git init -q && git add . && git -c user.name=test -c user.email=test@example.com commit -qm first")
 	require.True(t, ok, out)
 	return c
-}
-
-func (c checkout) write(name, text string) {
-	name = filepath.Join(c.dir, name)
-	require.NoError(c, os.MkdirAll(filepath.Dir(name), 0o700))
-	require.NoError(c, os.WriteFile(name, []byte(text), 0o700))
 }
 
 func (c checkout) run(command string, env ...string) (output string, ok bool) {
