@@ -20,3 +20,9 @@ func Search(t *testing.T, s Scenario, replay string) Report {
 	}
 	return explore.Search(t, s.plan(), replay)
 }
+
+// Freeze blocks every use of the network until thaw is called.
+func (n *Network) Freeze() (thaw func()) {
+	n.mu.Lock()
+	return n.mu.Unlock
+}

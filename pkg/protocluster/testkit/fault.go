@@ -122,11 +122,14 @@ func (n *Network) pause(host string, paused bool) {
 // host sees the reset only when it writes after the partition has healed. Goroutines left
 // over from the process can no longer use the network. The machine stays up, so
 // [Network.Host] can start a new process on it immediately.
-func (n *Network) Kill(host string) {
+func (n *Network) Kill(host string) { n.strike(host, n.kill) }
+
+// strike applies a fault to a host's machine, while no connection can be used.
+func (n *Network) strike(host string, fault func(*machine)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.settle()
-	n.kill(n.machine(host))
+	fault(n.machine(host))
 }
 
 func (n *Network) kill(m *machine) {
@@ -140,11 +143,9 @@ func (n *Network) kill(m *machine) {
 // Crash simulates a power failure of a host's machine. Its peers' connections stall, and
 // dials to it block until their context is done. No process on the machine can use the
 // network until [Network.Restart].
-func (n *Network) Crash(host string) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.settle()
-	m := n.machine(host)
+func (n *Network) Crash(host string) { n.strike(host, n.crash) }
+
+func (n *Network) crash(m *machine) {
 	m.down = true
 	m.crashes++
 	n.kill(m)

@@ -1,6 +1,8 @@
 package testkit_test
 
 import (
+	"runtime"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -10,6 +12,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -80,6 +83,36 @@ func TestKill_NothingMoreIsSaved(t *testing.T) {
 					require.NoError(t, err)
 					assert.Zero(t, record.Version, "stored version of the %s job", job)
 				}
+			}, testkit.WithKinds(kind))
+		})
+	}
+}
+
+// A node's saves begin to fail only when its connections do. Otherwise it could report their errors to its callers.
+func TestKill_SavesAndConnectionsFailTogether(t *testing.T) {
+	for name, end := range endings {
+		t.Run(name, func(t *testing.T) {
+			flags := make(chan *atomic.Bool, 1)
+			kind := cluster.NewKind("spy", actor.PropsFromFunc(func(ctx actor.Context) {
+				if _, ok := ctx.Message().(string); ok {
+					flags <- ctx.Value(grains.Killed{}).(*atomic.Bool)
+				}
+			}))
+			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+				require.NoError(t, c.Node(0).Send(t.Context(), kind.ID("a"), "report"))
+				savesFail := <-flags
+
+				thaw := c.Network.Freeze()
+				var ending sync.WaitGroup
+				ending.Go(func() { end(c, 0) })
+				for range 1000 { // synctest.Wait can't tell that a goroutine waits for a mutex
+					runtime.Gosched()
+				}
+				assert.False(t, savesFail.Load(), "saves fail while the node is still connected")
+
+				thaw()
+				ending.Wait()
+				assert.True(t, savesFail.Load())
 			}, testkit.WithKinds(kind))
 		})
 	}
