@@ -241,7 +241,7 @@ func (r rules) explore() (states int, broken []string) {
 	return len(seen), nil
 }
 
-func TestLedger_EveryShortHistoryKeepsTheLimit(t *testing.T) {
+func TestLedger_EveryShortHistoryKeepsTheLimit_Soak(t *testing.T) {
 	updates := 4
 	if testing.Short() {
 		updates = 3
