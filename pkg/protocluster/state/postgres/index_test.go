@@ -255,12 +255,7 @@ func raceForKey(t *testing.T, server *postgrestest.Server) {
 	require.NoError(t, err)
 	var aborts abortCounter
 	config.ConnConfig.Tracer = &aborts
-	pool, err := pgxpool.NewWithConfig(t.Context(), config)
-	require.NoError(t, err)
-	defer pool.Close()
-	store, err := postgres.OpenPool(t.Context(), pool)
-	require.NoError(t, err)
-	defer store.Close()
+	store := openPool(t, config)
 	_, err = store.OpenIndex(t.Context(), tag)
 	require.NoError(t, err)
 

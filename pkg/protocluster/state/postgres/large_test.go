@@ -17,7 +17,6 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
-	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
 )
 
 // mixedStates returns a change for each size, with a state that differs from all others.
@@ -72,12 +71,7 @@ func joinedStates(t *testing.T, server *postgrestest.Server) {
 	require.NoError(t, err)
 	updates := new(stateUpdates)
 	config.ConnConfig.Tracer = updates
-	pool, err := pgxpool.NewWithConfig(t.Context(), config)
-	require.NoError(t, err)
-	t.Cleanup(pool.Close)
-	s, err := postgres.OpenPool(t.Context(), pool)
-	require.NoError(t, err)
-	t.Cleanup(func() { _ = s.Close() })
+	s := openPool(t, config)
 
 	batch := mixedStates(0, 1, 20_000, 10_000, 20_000, 1)
 	_, err = s.SaveBatch(t.Context(), batch...)

@@ -77,12 +77,7 @@ func batchedLookups(t *testing.T, server *postgrestest.Server) {
 	require.NoError(t, err)
 	trips := new(roundTrips)
 	config.ConnConfig.Tracer = trips
-	pool, err := pgxpool.NewWithConfig(t.Context(), config)
-	require.NoError(t, err)
-	defer pool.Close()
-	store, err := postgres.OpenPool(t.Context(), pool)
-	require.NoError(t, err)
-	defer store.Close()
+	store := openPool(t, config)
 	users, bots, unbuilt := newTokens(t, store, "user", true), newTokens(t, store, "bot", true), newTokens(t, store, "new", false)
 	require.NoError(t, bots.give(t.Context(), "damaged", 0, "damaged"))
 	server.Exec(url, "UPDATE grain_state SET changed = 'infinity'")
