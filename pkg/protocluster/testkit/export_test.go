@@ -26,3 +26,13 @@ func (n *Network) Freeze() (thaw func()) {
 	n.mu.Lock()
 	return n.mu.Unlock
 }
+
+// KilledBeforeFault ends node i, and reports whether its saves were already failing when the network's fault began.
+func (c *Cluster) KilledBeforeFault(i int) (killed bool) {
+	n := c.nodes[i]
+	c.end(n, func(m *machine) {
+		killed = n.life.killed.Load()
+		c.Network.kill(m)
+	})
+	return killed
+}

@@ -117,3 +117,10 @@ func TestKill_SavesAndConnectionsFailTogether(t *testing.T) {
 		})
 	}
 }
+
+// Otherwise a handler could see a connection fail, and save that.
+func TestKill_SavesFailNoLaterThanConnections(t *testing.T) {
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		assert.True(t, c.KilledBeforeFault(0))
+	})
+}
