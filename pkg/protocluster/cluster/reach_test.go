@@ -168,7 +168,11 @@ func TestReach_SlowHandlersOfAMemberThatStepsAside(t *testing.T) {
 		if err := c.Node(2).Send(t.Context(), id, "work"); err != nil {
 			t.Fatal(err)
 		}
+		testkit.Advance(time.Second)
 		s.close(2)
+		for i := range 2 { // only a member that needs a new connection can notice
+			c.Network.Reset(hostOf(2), hostOf(i))
+		}
 		testkit.Advance(5 * time.Second)
 		if m, in := c.Node(0).View().At(testkit.NodeAddress(2)); !in || m.Status != cluster.Leaving {
 			t.Errorf("after 5s, status = %v and in view = %v; want leaving and true", m.Status, in)
