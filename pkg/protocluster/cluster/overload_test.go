@@ -270,10 +270,13 @@ func TestOverload_BatchedCommits(t *testing.T) {
 		}
 		offer()
 		answered, other := l.answered.Load(), l.other.Load()
-		offer()
+		const rounds = 3 // the share of timeouts varies widely from one round to the next
+		for range rounds {
+			offer()
+		}
 		answered, other = l.answered.Load()-answered, l.other.Load()-other
 		t.Logf("%d answered, %d other", answered, other)
-		assert.Greater(t, answered, int64(562*9/10), "the capacity is 6 messages and a commit in 160 ms")
+		assert.Greater(t, answered, int64(rounds*562*9/10), "the capacity is 6 messages and a commit in 160 ms")
 		assert.Less(t, other, answered/10, "few requests should time out")
 		l.wg.Wait()
 	}, testkit.WithKinds(kind), testkit.WithLookup(partition.New()))
