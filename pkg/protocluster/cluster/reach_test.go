@@ -177,7 +177,10 @@ func TestReach_SlowHandlersOfAMemberThatStepsAside(t *testing.T) {
 		if m, in := c.Node(0).View().At(testkit.NodeAddress(2)); !in || m.Status != cluster.Leaving {
 			t.Errorf("after 5s, status = %v and in view = %v; want leaving and true", m.Status, in)
 		}
-		testkit.Advance(10 * time.Second)
+		if _, err := c.Node(0).Request(within(t, 10*time.Second), id, "where"); err != nil {
+			t.Errorf("a request that waits for the handler failed: %v", err)
+		}
+		testkit.Advance(5 * time.Second)
 		s.address.Store(nil)
 		c.AwaitMembers(3)
 		if l.most[id.String()] > 1 {
