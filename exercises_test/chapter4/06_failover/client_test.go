@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	failover "github.com/protocluster/workshop/chapters/chapter4/06_failover"
 	"github.com/protocluster/workshop/exercises_test/internal/sim"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -111,12 +110,11 @@ func (w *world) serving(from, to time.Duration, f story.Failure) {
 
 // starts runs the simulation until every account should have been served once.
 func (w *world) starts() {
-	id := w.accounts[0].id
 	w.Run(startup + time.Second)
 	for _, a := range w.accounts {
 		if len(a.acked) == 0 {
 			n := w.now("n1")
-			w.s.Need(failover.New(owner, term).Admit(time.Now(), failover.Lease{}, id), story.Failure{})
+			w.s.Need(admitOnNewGate(w.s), story.Failure{})
 			w.s.Fatal(story.Failure{
 				Misconception: "waits-for-ever",
 				Happened:      fmt.Sprintf("The three members have started and hold leases, but none of them serves %s.", a.id),

@@ -52,7 +52,7 @@ func TestRound1_MayActivateChecksEpochAndExpiry(t *testing.T) {
 		s.Note("", "lease for epoch 7 has %v left, latest epoch is %d: %v", row.before, row.epoch, got)
 		if got != row.want {
 			if !got {
-				s.Need(notImplemented(), story.Failure{Read: "leases"})
+				s.Need(notImplemented(s), story.Failure{Read: "leases"})
 			}
 			s.Fatal(story.Failure{
 				Misconception: row.misconception,
@@ -87,7 +87,7 @@ func TestRound1_ChangeReturnsDepartedMembers(t *testing.T) {
 	} {
 		if got := g.change(0, row.view); got != row.want {
 			if got == "[]" {
-				s.Need(notImplemented(), story.Failure{Read: "reporting-departed-members"})
+				s.Need(notImplemented(s), story.Failure{Read: "reporting-departed-members"})
 			}
 			s.Fatal(story.Failure{
 				Misconception: "nobody-re-asks",
@@ -114,7 +114,7 @@ func TestRound1_ChangeDoesNotModifyView(t *testing.T) {
 	for i, v := range []*cluster.View{view(1, "n1 down", "n2", "n3"), view(2, "n2 down", "n3 leaving", "n4"), view(3, "n4", "n5 joining")} {
 		before := fmt.Sprint(v.Members)
 		g.change(time.Duration(i)*term, v)
-		s.Need(notImplemented(), story.Failure{Read: "reporting-departed-members"})
+		s.Need(notImplemented(s), story.Failure{Read: "reporting-departed-members"})
 		_ = g.admit(time.Duration(i+1)*term, user1)
 		if after := fmt.Sprint(v.Members); after != before {
 			s.Fatal(story.Failure{

@@ -60,7 +60,7 @@ func TestRound3_ConcurrentUse(t *testing.T) {
 func TestRound3_WaitsWhileViewsExpire(t *testing.T) {
 	round(t, 3)
 	story.Bubble(t, "A Change in the middle of Admit does not hide a failed owner.", func(t *testing.T, s *story.Story) {
-		s.Need(notImplemented(), story.Failure{Read: "round-3-concurrency"})
+		s.Need(notImplemented(s), story.Failure{Read: "round-3-concurrency"})
 		for call := range int32(3) { // one for each replaced view
 			changeDuringOwner(t, s, call+1)
 		}
@@ -70,7 +70,7 @@ func TestRound3_WaitsWhileViewsExpire(t *testing.T) {
 func TestRound3_WaitsWhileFailuresExpire(t *testing.T) {
 	round(t, 3)
 	story.Bubble(t, "A Change in the middle of Admit does not erase a recent failure.", func(t *testing.T, s *story.Story) {
-		s.Need(notImplemented(), story.Failure{Read: "round-3-concurrency"})
+		s.Need(notImplemented(s), story.Failure{Read: "round-3-concurrency"})
 		owner := (&places{lists: map[cluster.Identity]string{user1: "n1 n3"}}).owner
 		var slow atomic.Bool
 		changed := make(chan struct{})

@@ -59,11 +59,13 @@ func (w *world) reportEarly(happened string) {
 // stopsNewActor reports whether another Passivator with the given policy stops its only actor at the first sweep.
 func (w *world) stopsNewActor(policy eviction.Policy) bool {
 	var stopped atomic.Bool
-	p := eviction.New(policy, func(cluster.Identity) { stopped.Store(true) })
 	ctx, cancel := context.WithTimeout(w.t.Context(), policy.Sweep+tick)
 	defer cancel()
-	_ = p.Started(user(1)) // an actor that is rejected isn't stopped either
-	defer p.Ended(user(1))
-	p.Run(ctx)
+	w.s.Aside(fmt.Sprintf("a new Passivator with the policy %+v starts user/1, sweeps once, and ends it", policy), func() {
+		p := eviction.New(policy, func(cluster.Identity) { stopped.Store(true) })
+		_ = p.Started(user(1)) // an actor that is rejected isn't stopped either
+		p.Run(ctx)
+		p.Ended(user(1))
+	})
 	return stopped.Load()
 }

@@ -22,7 +22,7 @@ func (s *Story) focused(happened string, limit int) []string {
 		func(text string) bool { return !mentions(text) && identity.MatchString(text) },
 		func(text string) bool { return !mentions(text) },
 	} {
-		events := slices.DeleteFunc(s.all(), func(e event) bool { return omit(e.who + " " + e.what) })
+		events := slices.DeleteFunc(s.current(), func(e event) bool { return omit(e.who + " " + e.what) })
 		if lines := s.latest(events, limit-1); mentions(strings.Join(lines, "\n")) {
 			return append([]string{"Selected steps, about " + subject + ":"}, lines...)
 		}
@@ -38,7 +38,7 @@ func mentioning(subject string) func(text string) bool {
 func (s *Story) stepsAbout(happened string) []string {
 	const most = 12
 	var steps []string
-	events := s.all()
+	events := s.current()
 	for _, e := range events {
 		step := strings.TrimPrefix(e.who+": "+e.what, ": ")
 		if timeHasPassed := s.at(events[len(events)-1]) > 0; timeHasPassed && !e.recalled {

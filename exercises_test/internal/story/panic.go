@@ -59,7 +59,7 @@ func (s *Story) printStep(e event) {
 	if e.who != "" {
 		text = e.who + ": " + text
 	}
-	if s.timed {
+	if s.timed && !e.recalled {
 		text = fmt.Sprintf("%.3fs  %s", e.at.Seconds(), text)
 	}
 	fmt.Fprintf(os.Stdout, "=== STEP  %s\n", strings.ReplaceAll(text, "\n", "; "))

@@ -113,7 +113,7 @@ func (s *Story) print() {
 	if s.seed != 0 {
 		fmt.Fprintf(out, "seed %d\n", s.seed)
 	}
-	for _, line := range s.timeline(math.MaxInt) {
+	for _, line := range s.latest(s.all(), math.MaxInt) {
 		fmt.Fprintln(out, line)
 	}
 }

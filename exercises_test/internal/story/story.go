@@ -35,6 +35,7 @@ type Story struct {
 
 	mu        sync.Mutex
 	events    []event  // guarded by mu
+	restarted int      // the number of events before the latest Restart; guarded by mu
 	drawn     []drawn  // guarded by mu
 	external  []string // guarded by mu
 	lanes     []string // guarded by mu
@@ -99,7 +100,11 @@ func (s *Story) NoteTo(who, to, format string, args ...any) {
 func (s *Story) Recall(format string, args ...any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.events = append(s.events, event{step: len(s.events) + 1, at: time.Since(s.begin), what: fmt.Sprintf(format, args...), recalled: true})
+	e := event{step: len(s.events) + 1, at: time.Since(s.begin), what: fmt.Sprintf(format, args...), recalled: true}
+	s.events = append(s.events, e)
+	if os.Getenv(stepsVariable) != "" {
+		s.printStep(e)
+	}
 }
 
 // note adds what to the report, and d to the page.

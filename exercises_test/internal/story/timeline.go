@@ -58,7 +58,7 @@ func (s *Story) at(e event) time.Duration {
 
 // timeline formats the latest events as a table with no more than most lines, not
 // counting its header. Each participant gets a column.
-func (s *Story) timeline(limit int) []string { return s.latest(s.all(), limit) }
+func (s *Story) timeline(limit int) []string { return s.latest(s.current(), limit) }
 
 // latest formats as many of the last events as fit in limit lines.
 func (s *Story) latest(events []event, limit int) []string {

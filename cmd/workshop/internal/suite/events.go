@@ -121,6 +121,8 @@ func (r *Result) addTest(e event) {
 		line := strings.TrimRight(e.Output, "\n")
 		if step, ok := strings.CutPrefix(line, "=== STEP  "); ok {
 			t.Steps = append(t.Steps[max(0, len(t.Steps)+1-maxSteps):], step)
+		} else if line == "=== RESTART" { // the earlier steps were taken by another instance of the learner's code
+			t.Steps = nil
 		} else if isTestOutput(line) {
 			t.addOutput(line)
 		} else {

@@ -1,0 +1,45 @@
+package story
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestChild_Restarting(t *testing.T) {
+	if os.Getenv(childVariable) == "" {
+		return
+	}
+	s := Begin(t, "Every counter counts.")
+	s.Note("", "the first counter counts")
+	s.Restart()
+	s.Note("", "the second counter counts")
+	s.Fatal(Failure{Happened: "It lost count."})
+}
+
+func TestRestart_OmitsEarlierSteps(t *testing.T) {
+	got := child(t, "TestChild_Restarting")
+	assert.Contains(t, got, "the second counter counts")
+	assert.NotContains(t, got, "the first counter")
+}
+
+func TestChild_PanicAside(t *testing.T) {
+	if os.Getenv(childVariable) == "" {
+		return
+	}
+	s := Begin(t, "Nothing panics.")
+	s.Note("", "the counter counts")
+	s.Aside("a harmless attempt", func() {})
+	s.Aside("a new counter divides", func() { panic("by zero") })
+}
+
+func TestAside_PanicShowsOnlyTheAttempt(t *testing.T) {
+	got := child(t, "TestChild_PanicAside", stepsVariable+"=1")
+	assert.NotContains(t, got, "harmless")
+
+	_, report, _ := strings.Cut(got, "=== RESTART\n=== STEP  a new counter divides\n")
+	assert.Contains(t, report, "a new counter divides")
+	assert.NotContains(t, report, "the counter counts")
+}
