@@ -27,8 +27,8 @@ x-member-environment: &member
   MEMBER_ADDRESS: 0.0.0.0:7000
   MEMBER_LEDGER: http://client.lab:7070/ledger
   MEMBER_STORE: ${MEMBER_STORE-postgres://postgres@postgres/postgres?sslmode=disable}
-  # These limits keep a member within mem_limit.
-  MEMBER_IDLE_TIMEOUT: 10m
+  # These limits keep a member within mem_limit. The timeout is short so that you can watch evictions.
+  MEMBER_IDLE_TIMEOUT: &idle 10s
   MEMBER_MAX_ACTIVE: "10000"
   MEMBER_DASHBOARD_REPORTS: "true"
   MEMBER_DASHBOARD_NAMES: "true"
@@ -160,6 +160,7 @@ services:
       MEMBER_CONSUL: consul:8500
       MEMBER_LOOKUP: ${MEMBER_LOOKUP:-partition}
       MEMBER_LOAD: ${LAB_USERS:-1000}
+      MEMBER_IDLE_TIMEOUT: *idle # adds 20 quiet users, which stay away for longer than this
       MEMBER_OBSERVE: 0.0.0.0:7070
       MEMBER_DASHBOARD: 0.0.0.0:8080
       MEMBER_DASHBOARD_PUBLISHED: "true"

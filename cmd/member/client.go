@@ -41,7 +41,9 @@ func (m *member) runClient(ctx context.Context, node *cluster.Cluster, connect f
 			w.Saw(view.Epoch, memberNames(view))
 		}
 	})
-	wg.Go(func() { (&load{node, records, w, newOutageLog(logger.With("observe", observe))}).run(ctx, m.load) })
+	requests := &load{node, records, w, newOutageLog(logger.With("observe", observe))}
+	wg.Go(func() { requests.run(ctx, m.load) })
+	wg.Go(func() { requests.runQuiet(ctx, m.idleTimeout()) })
 	wg.Go(func() {
 		if err := served.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
 			logger.Error("ledger and report server failed", "error", err)

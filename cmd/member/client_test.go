@@ -52,7 +52,7 @@ func TestRun_DatabaseProvider(t *testing.T) {
 	observe, store := free(t, 1)[0], filepath.Join(t.TempDir(), "shop.db")
 	startMember(t, "-name", "m1", "-provider", "database", "-store", store, "-ledger", "http://"+observe+"/ledger")
 	startMember(t, "-load", "20", "-observe", observe, "-provider", "database", "-store", store)
-	r := awaitReport(t, observe, func(total checker.Counts) bool { return total.Answered >= 40 })
+	r := awaitReport(t, observe, func(r *checker.Report) bool { return r.Total().Answered >= 40 })
 	if len(r.Violations) > 0 || len(r.Members) != 1 {
 		t.Errorf("members %v, violations %v; want one member and no violations", r.Members, r.Violations)
 	}
@@ -68,7 +68,7 @@ func TestRun_LoadClientChecksMember(t *testing.T) {
 	for _, client := range []string{"first", "another"} {
 		t.Run(client, func(t *testing.T) {
 			startMember(t, "-cluster", "TestRun_LoadClientChecksMember", "-load", "20", "-observe", observe, "-bind", at[3], "-seeds", endpoint)
-			r := awaitReport(t, observe, func(total checker.Counts) bool { return total.Answered >= 40 && total.Recorded >= 20 })
+			r := awaitReport(t, observe, func(r *checker.Report) bool { return r.Total().Answered >= 40 && r.Total().Recorded >= 20 })
 			if r.On()["m1"] != 20 || len(r.Violations) > 0 || len(r.Members) != 1 {
 				t.Errorf("users on %v, members %v, violations %v; want 20 users on m1 and no violations", r.On(), r.Members, r.Violations)
 			}
@@ -85,15 +85,34 @@ func TestRun_LoadClientChecksMember(t *testing.T) {
 	}
 }
 
+func TestRun_LoadClientCountsEvictions(t *testing.T) {
+	quick.Skip(t, "waits for evictions in real time")
+	expectEvictions(t)
+}
+
+// expectEvictions runs a member and a load client with the given flags, and waits until a quiet user has been evicted.
+func expectEvictions(t *testing.T, flags ...string) {
+	t.Helper()
+	at := free(t, 3)
+	endpoint, observe := at[0], at[1]
+	flags = append(flags, "-idle-timeout", "500ms")
+	startMember(t, append([]string{"-name", "m1", "-bind", endpoint, "-ledger", "http://" + observe + "/ledger"}, flags...)...)
+	startMember(t, append([]string{"-load", "20", "-observe", observe, "-bind", at[2], "-seeds", endpoint}, flags...)...)
+	r := awaitReport(t, observe, func(r *checker.Report) bool { return r.Evictions.Evicted > 0 })
+	if r.Evictions.Kept > 0 || len(r.Violations) > 0 || len(r.Homes) > 20 {
+		t.Errorf("evictions %+v, violations %v, %d busy users; want none kept, no violations and 20 users", r.Evictions, r.Violations, len(r.Homes))
+	}
+}
+
 // awaitReport polls a client's report until enough returns true, and returns that report.
-func awaitReport(t *testing.T, observe string, enough func(checker.Counts) bool) *checker.Report {
+func awaitReport(t *testing.T, observe string, enough func(*checker.Report) bool) *checker.Report {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	pace := time.NewTicker(50 * time.Millisecond)
 	defer pace.Stop()
 	r := new(checker.Report)
-	for !enough(r.Total()) {
+	for !enough(r) {
 		if ctx.Err() != nil {
 			t.Fatalf("timed out with counts %+v; violations: %v", r.Total(), r.Violations)
 		}

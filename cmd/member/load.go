@@ -83,6 +83,12 @@ func (l *load) once(ctx context.Context, user string, acknowledged int64, write 
 		return acknowledged, err
 	}
 	l.outageLog.answered(user)
+	l.checker.Answered(sent, l.accept(user, reply), write)
+	return max(acknowledged, reply.GetRecorded()), nil
+}
+
+// accept converts a user's reply for the checker, and introduces the user to the ledger if necessary.
+func (l *load) accept(user string, reply *userpb.Visited) checker.Answer {
 	claim := ledger.Claim{
 		User: user, Member: reply.GetMember(), Activation: reply.GetActivation(),
 		Epoch: reply.GetToken().GetEpoch(), Counter: reply.GetToken().GetCounter(),
@@ -92,8 +98,7 @@ func (l *load) once(ctx context.Context, user string, acknowledged int64, write 
 	if reply.GetKept() {
 		answer.Visits = reply.GetVisits()
 	}
-	l.checker.Answered(sent, answer, write)
-	return max(acknowledged, reply.GetRecorded()), nil
+	return answer
 }
 
 // outcome classifies the error of a failed request.

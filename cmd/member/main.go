@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/protocluster/workshop/cmd/internal/ledger"
 	"github.com/protocluster/workshop/internal/program"
@@ -31,7 +32,9 @@ type member struct {
 // install is the [service.Option] that turns a service into the member command.
 func (m *member) install(p *program.Program) {
 	p.Flags, p.Host, p.ClusterName = append(p.Flags, m.define), m.hostedKinds, "workshop"
-	p.Lookups = map[string]program.Lookup{"chapter4": learnersLookup}
+	p.Lookups = map[string]program.Lookup{"chapter4": func() (cluster.IdentityLookup, func(cluster.Kind) cluster.Kind, error) {
+		return learnersLookup(m.idleTimeout())
+	}}
 	p.Client = &program.Client{Usage: "member -load N [flags]      run a client that generates load", Flag: m.loadFlag, Run: m.runClient}
 }
 
@@ -46,6 +49,12 @@ func (m *member) define(flags *flag.FlagSet) {
 
 // setting returns the value of one of package service's flags.
 func (m *member) setting(name string) string { return m.flags.Lookup(name).Value.String() }
+
+// idleTimeout returns the value of -idle-timeout.
+func (m *member) idleTimeout() time.Duration {
+	d, _ := time.ParseDuration(m.setting("idle-timeout")) // package flag has validated it
+	return d
+}
 
 // loadFlag returns -load and its value if that makes the node a client.
 func (m *member) loadFlag() string {

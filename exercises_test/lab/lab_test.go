@@ -112,6 +112,7 @@ type facts struct {
 		Longest time.Duration
 	}
 	Total   struct{ Answered, Recorded, Visited int }
+	Quiet   struct{ Evicted, Kept int }
 	Evicted bool
 }
 
@@ -296,6 +297,31 @@ func TestLab_LibraryKeepsGuarantees(t *testing.T) {
 			t.Errorf("got %d activations, want every user to be reactivated", f.Begun)
 		}
 	})
+	t.Run("eviction", func(t *testing.T) {
+		l.TB = t
+		l.evicts()
+	})
+}
+
+// With the chapter's code, the library evicts nothing, so every eviction is the work of the Eviction exercise.
+func TestLab_SolutionsEvict(t *testing.T) {
+	l := open(t)
+	l.does("up", "-code", "solutions", "-users", "200", "-forget")
+	l.evicts()
+}
+
+// evicts waits until "lab check" has counted an eviction, and fails the test if a quiet user was kept instead.
+func (l *lab) evicts() {
+	l.Helper()
+	l.engine.MaxWait = 2 * time.Minute
+	require.NoError(l, l.engine.Retry(func() error {
+		out, _ := l.try("check") // a slow machine can fail other findings
+		if quiet := l.report().Facts.Quiet; quiet.Evicted+quiet.Kept == 0 {
+			return fmt.Errorf("no quiet user has come back:\n%s", out)
+		}
+		return nil
+	}))
+	assert.Zero(l, l.report().Facts.Quiet.Kept, "quiet users that were not evicted")
 }
 
 // wait lets the containers run for d.

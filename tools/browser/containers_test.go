@@ -16,7 +16,8 @@ import (
 // the dashboard's URL, which defaults to that of make lab. LAB_USERS must match the lab's.
 func TestLabPage(t *testing.T) {
 	page := cmp.Or(os.Getenv("LAB_PAGE"), "http://127.0.0.1:8080/")
-	allDots := `document.getElementById('map').dataset.dots === '` + cmp.Or(os.Getenv("LAB_USERS"), "1000") + `'`
+	// Up to 20 quiet users are active besides the busy ones.
+	allDots := `(extra => extra >= 0 && extra <= 20)(document.getElementById('map').dataset.dots - ` + cmp.Or(os.Getenv("LAB_USERS"), "1000") + `)`
 	b := openTab(t, browser.Screen{Width: 1280, Height: 720})
 	b.load(page + "?q=user/123")
 	const answered = `document.getElementById('found-answer').textContent.match(/is on (member-\d)/)`

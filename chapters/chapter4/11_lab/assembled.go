@@ -17,15 +17,17 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// defaultTerm is the default lease duration.
-const defaultTerm = time.Second
+const (
+	defaultTerm  = time.Second // the default lease duration
+	defaultSweep = time.Second // the longest default interval between the sweeps for idle actors
+)
 
 // Config configures a [Lookup]. The zero value selects the defaults.
 type Config struct {
 	// Term is the lease duration. Zero means one second.
 	Term time.Duration
 	// Eviction is the eviction policy for kinds wrapped by [Lookup.Kind]. By default,
-	// actors are never evicted.
+	// the sweeps evict nothing.
 	Eviction eviction.Policy
 }
 
@@ -46,7 +48,10 @@ func NewWith(c Config) *Lookup {
 		c.Term = defaultTerm
 	}
 	if c.Eviction.Sweep <= 0 {
-		c.Eviction.Sweep = max(c.Eviction.Idle/10, 10*time.Millisecond)
+		c.Eviction.Sweep = defaultSweep
+		if idle := c.Eviction.Idle; idle > 0 {
+			c.Eviction.Sweep = min(max(idle/10, 10*time.Millisecond), defaultSweep)
+		}
 	}
 	return &Lookup{config: c}
 }
@@ -79,8 +84,6 @@ func (l *Lookup) Bind(host cluster.Host) (cluster.Locator, error) {
 	n.Update(host.View())
 	l.nodes.Store(host.Self().Address, n)
 	n.tasks.Go(n.keepLease)
-	if c := l.config.Eviction; c.Idle > 0 || c.Most > 0 {
-		n.tasks.Go(func() { n.idle.Run(ctx) })
-	}
+	n.tasks.Go(func() { n.idle.Run(ctx) })
 	return n, nil
 }

@@ -41,6 +41,7 @@ type Checker struct {
 	outages     []Outage
 	violations  []Violation
 	views       []View
+	evictions   Evictions
 }
 
 // user holds what the checker has observed of one user.
@@ -51,6 +52,7 @@ type user struct {
 	begun     map[string]begun // activations by ID
 	newest    begun
 	downSince time.Time // start of the current outage; zero if the user is available
+	visited   *visit    // set only for a quiet user
 }
 
 // begun records the start of an activation.
@@ -190,6 +192,9 @@ func (w *Checker) Began(c ledger.Claim) {
 	}
 	b := begun{claim: c, at: now, index: u.newest.index + 1}
 	u.begun[c.Activation], u.newest = b, b
+	if isQuiet(c.User) {
+		return
+	}
 	cell := w.cell(now)
 	if cell.Begun == nil {
 		cell.Begun = make(map[string]Wave)
@@ -227,6 +232,7 @@ func (w *Checker) Report(since time.Time) *Report {
 	defer w.mu.Unlock()
 	now := time.Now()
 	r := &Report{Since: since, Until: now, Users: w.userCount, Unavailable: w.unavailable, Homes: make(map[string]string)}
+	r.Evictions = w.evictions
 	if len(w.views) > 0 {
 		last := w.views[len(w.views)-1]
 		r.Epoch, r.Members = last.Epoch, last.Members

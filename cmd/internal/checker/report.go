@@ -21,7 +21,8 @@ type Report struct {
 	Outages     []Outage          `json:"outages"`
 	Violations  []Violation       `json:"breaches"`
 	Views       []View            `json:"views"`
-	Before      []string          `json:"before,omitempty"` // members of the view that precedes Views
+	Before      []string          `json:"before,omitempty"`   // members of the view that precedes Views
+	Evictions   Evictions         `json:"evictions,omitzero"` // not limited to the time after Since
 }
 
 // A Cell holds the events of one [Tick].

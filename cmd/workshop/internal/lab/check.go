@@ -29,10 +29,11 @@ type Checked struct {
 
 // Finding reports whether one of the cluster's guarantees held.
 type Finding struct {
-	OK   bool
-	Text string
-	Warn bool `json:",omitempty"` // OK, but worse than the faults should cause; Text explains why
-	Late bool `json:",omitempty"` // not OK, but only because something took too long; no data was at risk
+	OK    bool
+	Text  string
+	Warn  bool `json:",omitempty"` // OK, but worse than the faults should cause; Text explains why
+	Late  bool `json:",omitempty"` // not OK, but only because something took too long; no data was at risk
+	Early bool `json:",omitempty"` // OK, but only because it is too early to tell
 }
 
 // OK reports whether every guarantee held.
@@ -118,7 +119,7 @@ func evaluate(code Code, r *checker.Report, actions []Action, overload string) *
 	f := &Facts{
 		Code: code, Users: r.Users, Total: r.Total(), OutageSummary: r.OutageSummary(),
 		Overlaps: r.Broken(checker.Overlap), Stale: r.Broken(checker.Stale), Lost: r.Broken(checker.Lost),
-		Forgotten: r.Broken(checker.Forgotten),
+		Forgotten: r.Broken(checker.Forgotten), Quiet: r.Evictions,
 	}
 	victims := map[string]bool{}
 	for _, a := range actions {
@@ -151,6 +152,9 @@ func evaluate(code Code, r *checker.Report, actions []Action, overload string) *
 	if f.Back > 0 {
 		text := fmt.Sprintf("all users were available again %s after the first action", seconds(f.Back))
 		c.Findings = append(c.Findings, Finding{OK: true, Text: text})
+	}
+	if r.Evictions.Idle > 0 {
+		c.Findings = append(c.Findings, eviction(code, r.Evictions))
 	}
 	return c
 }

@@ -18,6 +18,7 @@ func TestComposeFile(t *testing.T) {
 	var file struct {
 		Services map[string]struct {
 			Build       *struct{ Dockerfile string }
+			Environment map[string]string
 			Healthcheck struct {
 				StartPeriod time.Duration `yaml:"start_period"`
 			}
@@ -31,7 +32,9 @@ func TestComposeFile(t *testing.T) {
 		}
 	}
 	assert.Len(t, builders, 1, "Compose's parallel builder rejects several builds of one tag")
+	assert.Equal(t, "10s", file.Services["client"].Environment["MEMBER_IDLE_TIMEOUT"], "the client needs the members' idle timeout")
 	for _, name := range lab.Members {
 		assert.Greater(t, file.Services[name].Healthcheck.StartPeriod, 90*time.Second, "%s's health check must outlast an override", name)
+		assert.Equal(t, "10s", file.Services[name].Environment["MEMBER_IDLE_TIMEOUT"], "%s must evict while the learner watches", name)
 	}
 }

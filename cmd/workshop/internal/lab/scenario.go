@@ -248,6 +248,7 @@ type Facts struct {
 	Forgotten     int                   // acknowledged visits that were not counted
 	Begun         int                   // activations started
 	OnVictim      int                   // users hosted on the members that were targeted
-	Evicted       bool
-	Back          time.Duration // time from the first action to full recovery; 0 if there was no outage
+	Quiet         checker.Evictions     // what became of the quiet users
+	Evicted       bool                  // whether a targeted member was removed from the view
+	Back          time.Duration         // time from the first action to full recovery; 0 if there was no outage
 }

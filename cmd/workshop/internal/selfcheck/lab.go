@@ -30,7 +30,7 @@ func (p *Checker) lab(ctx context.Context) (f Result, err error) {
 	if err := l.Up(ctx, lab.Options{Code: lab.Solutions, Port: free[0]}); err != nil {
 		return f, err
 	}
-	answered, begun := 0, 0
+	answered, begun, evicted := 0, 0, 0
 	for _, s := range lab.Scenarios() {
 		if err := l.Play(ctx, s); err != nil {
 			f.problem("%s: %v", s.Name, err)
@@ -40,6 +40,7 @@ func (p *Checker) lab(ctx context.Context) (f Result, err error) {
 			return f, err
 		}
 		answered, begun = answered+c.Facts.Total.Answered, begun+c.Facts.Begun
+		evicted = c.Facts.Quiet.Evicted // counts from the start of the lab
 		known := len(f.Problems)
 		for _, finding := range c.Findings {
 			retried := finding.Late && soak.RequestRetry(s.Name+": "+finding.Text)
@@ -51,7 +52,10 @@ func (p *Checker) lab(ctx context.Context) (f Result, err error) {
 			f.problem("%s", c.Timeline)
 		}
 	}
-	f.Summary = fmt.Sprintf("no double activations or lost writes: %s, %d replies, %d activations",
-		plural(len(lab.Scenarios()), "scenario"), answered, begun)
+	if evicted == 0 {
+		f.problem("no quiet user was evicted in any scenario")
+	}
+	f.Summary = fmt.Sprintf("no double activations or lost writes: %s, %d replies, %d activations, %d evictions",
+		plural(len(lab.Scenarios()), "scenario"), answered, begun, evicted)
 	return f, nil
 }
