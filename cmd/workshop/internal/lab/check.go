@@ -57,25 +57,24 @@ func (l *Lab) Check(ctx context.Context) (*Checked, error) {
 	if len(actions) > 0 && actions[0].At.Add(-margin).After(since) {
 		since = actions[0].At.Add(-margin)
 	}
-	options := Options{Code: s.Code, Port: s.Port, Forget: s.Forget}
 	r, err := l.Report(ctx, since)
 	if err != nil {
-		return nil, fmt.Errorf("%w%s", errors.Join(settle, err), timeoutNote(err, options))
+		return nil, fmt.Errorf("%w%s", errors.Join(settle, err), timeoutNote(err, l.advice.relief(0)))
 	}
-	options.Users = r.Users
+	relief := l.advice.relief(r.Users)
 	load := l.loadDuring(actions)
-	overload := overloadNote(load, options)
+	overload := overloadNote(load, relief)
 	c := evaluate(s.Code, r, actions, overload)
 	c.Findings = append(c.Findings, departures(r, history, overload))
 	if settle != nil {
-		c.Findings = append(c.Findings, Finding{Text: settle.Error() + cmp.Or(overload, timeoutNote(settle, options))})
+		c.Findings = append(c.Findings, Finding{Text: settle.Error() + cmp.Or(overload, timeoutNote(settle, relief))})
 	}
 	switch p := s.Prediction; {
 	case p == nil:
 	case load != "":
-		c.Unscored = fmt.Sprintf("this machine was overloaded (%s); %s", load, options.relief())
+		c.Unscored = fmt.Sprintf("this machine was overloaded (%s); %s", load, relief)
 	case len(actions) > 0 && slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.Warn }):
-		c.Unscored = "slow replies distorted the run, as the warning shows; " + options.relief()
+		c.Unscored = "slow replies distorted the run, as the warning shows; " + relief
 	default:
 		scenario, err := FindScenario(p.Scenario)
 		if err != nil {

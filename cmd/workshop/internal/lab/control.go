@@ -53,7 +53,7 @@ type control struct {
 
 // Serve runs the lab's control server until ctx is done or [Lab.Down] stops it.
 func (l *Lab) Serve(ctx context.Context) error {
-	s, err := l.files.loadState()
+	s, err := l.saved()
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,8 @@ func (l *Lab) Serve(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	handler := &control{project: l.project, files: l.files, do: l.Do, state: s, page: dashboardProxy(s.ClientPort), stop: cancel}
+	page := l.dashboardProxy(s.ClientPort)
+	handler := &control{project: l.project, files: l.files, do: l.Do, state: s, page: page, stop: cancel}
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 5 * time.Second}
 	ended := make(chan error, 1)
 	go func() { ended <- server.Serve(listener) }()
@@ -80,7 +81,7 @@ func (l *Lab) Serve(ctx context.Context) error {
 }
 
 // dashboardProxy returns a proxy for the client's dashboard on the given local port.
-func dashboardProxy(port int) http.Handler {
+func (l *Lab) dashboardProxy(port int) http.Handler {
 	target := &url.URL{Scheme: "http", Host: fmt.Sprintf("127.0.0.1:%d", port)}
 	return &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
@@ -88,8 +89,8 @@ func dashboardProxy(port int) http.Handler {
 			r.Out.Host = r.In.Host // the dashboard checks Host too
 		},
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
-			http.Error(w, "The client is not responding. Run \"go tool workshop "+
-				"lab status\" to see what is running. "+err.Error(), http.StatusBadGateway)
+			text := fmt.Sprintf("The client is not responding. Run %q to see what is running. %v", l.Command("status"), err)
+			http.Error(w, text, http.StatusBadGateway)
 		},
 		FlushInterval: -1, // do not buffer the event stream
 	}
@@ -293,9 +294,8 @@ func (l *Lab) startControl(ctx context.Context, s *state) error {
 		case <-time.After(50 * time.Millisecond):
 		case <-ctx.Done():
 			text, _ := os.ReadFile(l.files.path("control.log")) // best effort
-			return fmt.Errorf("the control server is not responding: %s; run \"go tool workshop lab down\", then \"lab "+
-				"up\", to retry",
-				lastLine(string(text), "no log output"))
+			return fmt.Errorf("the control server is not responding: %s; %s",
+				lastLine(string(text), "no log output"), l.advice.startOver())
 		}
 	}
 	return nil

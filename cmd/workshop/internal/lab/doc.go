@@ -14,5 +14,5 @@
 // Start reading at lab.go, up.go and fault.go. A Lab coordinates three parts: the files in
 // store.go, the containers in project.go, and the images in image.go. The
 // learner's output comes from scenario.go, check.go and timeline.go, and control.go
-// implements the dashboard's buttons.
+// implements the dashboard's buttons. Every suggested command comes from advice.go.
 package lab

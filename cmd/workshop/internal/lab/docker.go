@@ -56,11 +56,10 @@ func (d *docker) command(ctx context.Context, args ...string) (string, error) {
 	return d.run(ctx, "docker", args...)
 }
 
-// Explanations shared by several Docker errors.
-const (
-	notRunning = "Docker is installed but not running; start it (open Docker Desktop, or run \"systemctl start docker\") and retry"
-	portTaken  = "a port that the lab needs is in use; choose another with \"go tool workshop lab up -port 8090\""
-)
+// notRunning is the explanation of several Docker errors.
+const notRunning = "Docker is installed but not running; start it (open Docker Desktop, or run \"systemctl start docker\") and retry"
+
+var errPortTaken = errors.New("a port that the lab needs is in use")
 
 // knownErrors maps fragments of Docker's error output to explanations.
 var knownErrors = []struct{ says, means string }{
@@ -68,8 +67,6 @@ var knownErrors = []struct{ says, means string }{
 	{"error during connect", notRunning},
 	{"permission denied while trying to connect", "you don't have permission to use Docker; add yourself to the docker " +
 		"group, log in again, and retry"},
-	{"port is already allocated", portTaken},
-	{"address already in use", portTaken},
 	{"Minimum supported API version", "docker-compose is too old for this version of Docker; install the " +
 		"docker-compose-v2 plugin and retry"},
 	{"non-overlapping IPv4 address pool", "Docker has run out of addresses for the lab's networks; remove unused " +
@@ -82,6 +79,9 @@ func explainFailure(program string, args []string, err error, output string) err
 	if errors.Is(err, exec.ErrNotFound) {
 		return fmt.Errorf("%s was not found; install Docker from https://docs.docker.com/get-docker, open a new terminal, and retry",
 			program)
+	}
+	if strings.Contains(output, "port is already allocated") || strings.Contains(output, "address already in use") {
+		return errPortTaken
 	}
 	for _, t := range knownErrors {
 		if strings.Contains(output, t.says) {

@@ -41,15 +41,14 @@ func (l *Lab) Do(ctx context.Context, verb Verb, who, with string) error {
 		return fmt.Errorf("no member %q to %s; the members are %s", who, verb, strings.Join(Members, ", "))
 	}
 	if cuts && (with == who || !slices.Contains(others, with) && !slices.Contains(Members, with)) {
-		return fmt.Errorf("%s %s needs the other side: consul, postgres, client or another member; for example, \"go "+
-			"tool workshop lab %s %s consul\"",
-			verb, who, verb, who)
+		return fmt.Errorf("%s %s needs the other side: consul, postgres, client or another member; for example, %q",
+			verb, who, l.Command(string(verb), who, "consul"))
 	}
 	c, err := l.project.container(ctx, who)
 	if err != nil {
 		return err
 	}
-	if err := fits(verb, c); err != nil {
+	if err := l.fits(verb, c); err != nil {
 		return err
 	}
 	if with == database {
@@ -80,22 +79,19 @@ func (l *Lab) Do(ctx context.Context, verb Verb, who, with string) error {
 }
 
 // fits returns an error if verb does not apply to the container in its current state.
-func fits(verb Verb, c container) error {
-	var wrong string
-	switch running := c.State == "running"; {
+func (l *Lab) fits(verb Verb, c container) error {
+	var first Verb
+	switch {
 	case verb == Resume && c.State != "paused":
-		wrong = "only a paused container can be resumed"
-	case (verb == Kill || verb == Pause) && !running:
-		wrong = "run \"go tool workshop lab restart\" or \"lab resume\" first"
-	case (verb == Partition || verb == Heal) && c.State != "running" && c.State != "paused":
-		wrong = "run \"go tool workshop lab restart\" first"
-	case verb == Restart && c.State == "paused":
-		wrong = "run \"go tool workshop lab resume\" first"
-	}
-	if wrong == "" {
+		return fmt.Errorf("%s is %s; only a paused container can be resumed", c.Service, c.State)
+	case c.State == "paused" && (verb == Kill || verb == Pause || verb == Restart):
+		first = Resume
+	case c.State != "paused" && c.State != "running" && verb != Restart:
+		first = Restart
+	default:
 		return nil
 	}
-	return fmt.Errorf("%s is %s; %s", c.Service, c.State, wrong)
+	return fmt.Errorf("%s is %s; run %q first", c.Service, c.State, l.Command(string(first), c.Service))
 }
 
 // RestartAll restarts the running members one at a time. It first starts all stopped members
@@ -150,7 +146,7 @@ func (p *project) cut(ctx context.Context, c container, with string) error {
 		return err
 	}
 	if !slices.Contains(linked[c.Service], p.network(c.Service, with)) {
-		return fmt.Errorf("%s is already partitioned from %s; run \"go tool workshop lab heal\" to reconnect them", c.Service, with)
+		return fmt.Errorf("%s is already partitioned from %s; run %q to reconnect them", c.Service, with, p.advice.command("heal"))
 	}
 	_, err = p.docker.command(ctx, "network", "disconnect", p.network(c.Service, with), c.ID)
 	return err
@@ -185,7 +181,7 @@ func (p *project) heal(ctx context.Context, c container, with string) error {
 		done = true
 	}
 	if !done {
-		return fmt.Errorf("%s is not partitioned from %s; run \"go tool workshop lab status\" to list the partitions", c.Service, with)
+		return fmt.Errorf("%s is not partitioned from %s; run %q to list the partitions", c.Service, with, p.advice.command("status"))
 	}
 	return nil
 }

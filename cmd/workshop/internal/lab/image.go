@@ -74,7 +74,7 @@ func (l *Lab) Images(ctx context.Context) error {
 	if _, err = l.project.docker.command(ctx, "tag", Library.image(), "protocluster-lab/member:latest"); err != nil {
 		return err
 	}
-	l.Log.Printf("use these images with \"go tool workshop lab up\" or with: %s", alone)
+	l.Log.Printf("use these images with %q or with: %s", l.advice.up(), alone)
 	return nil
 }
 

@@ -43,32 +43,46 @@ type Lab struct {
 	files   store
 	project *project
 	images  *builder
+	advice  *advice
 }
 
 // Open returns the lab with the given Compose project name, whether or not it is running.
 func Open(c *course.Course, name string, logf func(format string, args ...any)) *Lab {
 	log, d := &Logger{logf: logf}, docker{dir: c.Root}
 	files := store(filepath.Join(c.Root, filepath.FromSlash(Dir), name))
+	a := &advice{project: name, files: files}
 	return &Lab{
-		Log: log, root: c.Root, files: files,
-		project: &project{name: name, docker: d, log: log},
+		Log: log, root: c.Root, files: files, advice: a,
+		project: &project{name: name, docker: d, log: log, advice: a},
 		images:  &builder{course: c, docker: d, files: files, log: log},
 	}
 }
 
-// ErrDown is returned when the lab is not running.
-var ErrDown = errors.New("the lab is not running; start it with \"go tool workshop lab up\"")
+// ErrDown is wrapped by the error of a method that needs a running lab, if there is none.
+var ErrDown = errors.New("the lab is not running")
+
+// saved returns the state saved by Up.
+func (l *Lab) saved() (*state, error) {
+	s, err := l.files.loadState()
+	switch {
+	case errors.Is(err, ErrDown):
+		return nil, l.advice.down()
+	case err != nil:
+		return nil, fmt.Errorf("%w; %s", err, l.advice.startOver())
+	}
+	return s, nil
+}
 
 // running returns the state saved by Up. If the lab was started with docker compose
 // directly, running derives the state from the containers. Such a lab has no buttons.
 func (l *Lab) running(ctx context.Context) (*state, error) {
-	s, err := l.files.loadState()
+	s, err := l.saved()
 	if !errors.Is(err, ErrDown) {
 		return s, err
 	}
 	all, err := l.project.containers(ctx)
 	if err != nil || all["client"].ID == "" {
-		return nil, ErrDown
+		return nil, l.advice.down()
 	}
 	s = &state{Code: Library, Port: Port}
 	out, err := l.project.docker.command(ctx, "port", all["client"].ID, "8080")
@@ -109,9 +123,7 @@ func (l *Lab) report(ctx context.Context, since time.Time) (r *checker.Report, a
 		return nil, 0, err
 	}
 	if c.State != "running" {
-		return nil, 0, fmt.Errorf("the client is %s, so nothing is observing the cluster; run \"go tool workshop lab "+
-			"down\", then \"lab up\", to restart it",
-			c.State)
+		return nil, 0, fmt.Errorf("the client is %s, so nothing is observing the cluster; %s", c.State, l.advice.startOver())
 	}
 	query := ""
 	if !since.IsZero() {
@@ -145,8 +157,7 @@ func (l *Lab) Owner(ctx context.Context, user string) (string, error) {
 	}
 	home := r.Homes[user]
 	if !slices.Contains(Members, home) {
-		return "", fmt.Errorf("user/%s is not active on any member; run \"go tool workshop lab status\" to see which "+
-			"members are up", user)
+		return "", fmt.Errorf("user/%s is not active on any member; run %q to see which members are up", user, l.Command("status"))
 	}
 	return home, nil
 }

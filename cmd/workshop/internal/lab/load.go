@@ -42,45 +42,27 @@ func (l *Lab) loadDuring(actions []Action) string {
 	return l.load()
 }
 
-// warnOfOverload suggests a lighter lab than o if this machine is overloaded, unless ctx is done.
-func (l *Lab) warnOfOverload(ctx context.Context, o Options) {
+// warnOfOverload suggests a lighter lab if this machine is overloaded, unless ctx is done.
+func (l *Lab) warnOfOverload(ctx context.Context) {
 	if load := l.load(); load != "" && ctx.Err() == nil {
-		l.Log.Printf("this machine is overloaded (%s), which can distort the lab; %s", load, o.relief())
+		l.Log.Printf("this machine is overloaded (%s), which can distort the lab; %s", load, l.advice.relief(0))
 	}
 }
 
 // overloadNote returns lines to append to a message about an outage, pointing out that
 // this machine is overloaded and the cluster may be fine. It returns "" if load is "".
-func overloadNote(load string, o Options) string {
+func overloadNote(load, relief string) string {
 	if load == "" {
 		return ""
 	}
-	return fmt.Sprintf("\nthis machine is overloaded, which may be the cause (%s)\n%s", load, o.relief())
+	return fmt.Sprintf("\nthis machine is overloaded, which may be the cause (%s)\n%s", load, relief)
 }
 
 // timeoutNote is like overloadNote, for an error from [Lab.Report]. It returns "" unless err is a timeout. It goes by the text,
 // because the timeout may be that of a program in the client's container.
-func timeoutNote(err error, o Options) string {
+func timeoutNote(err error, relief string) string {
 	if !strings.Contains(err.Error(), context.DeadlineExceeded.Error()) {
 		return ""
 	}
-	return "\nthe lab did not respond in time, and this machine may be too busy\n" + o.relief()
-}
-
-// relief returns advice on how to lighten the load of a lab that was started with o.
-func (o Options) relief() string {
-	if o.Users > 0 && o.Users <= fewUsers {
-		return "stop other programs"
-	}
-	command := fmt.Sprint("go tool workshop lab up -users ", fewUsers)
-	if o.Code != Library {
-		command += " -code " + string(o.Code)
-	}
-	if o.Port != Port {
-		command += fmt.Sprint(" -port ", o.Port)
-	}
-	if o.Forget {
-		command += " -forget"
-	}
-	return "stop other programs, or restart the lab with fewer users: " + command
+	return "\nthe lab did not respond in time, and this machine may be too busy\n" + relief
 }

@@ -14,6 +14,7 @@ func TestExcessLoad(t *testing.T) {
 }
 
 func TestRelief_KeepsTheOptions(t *testing.T) {
-	assert.Contains(t, Options{Code: Mine, Port: 9090}.relief(), "go tool workshop lab up -users 200 -code mine -port 9090")
-	assert.NotContains(t, Options{Users: fewUsers}.relief(), "fewer")
+	a := &advice{project: Project, files: store(t.TempDir()), given: Options{Code: Mine, Port: 9090}}
+	assert.Equal(t, "stop other programs, or restart the lab with fewer users: go tool workshop lab up -code mine -users 200 -port 9090", a.relief(0))
+	assert.NotContains(t, a.relief(fewUsers), "fewer")
 }

@@ -17,6 +17,7 @@ type project struct {
 	name   string // labels all of the project's resources
 	docker docker
 	log    *Logger
+	advice *advice
 }
 
 // container describes one of the lab's containers.
@@ -56,13 +57,15 @@ func (p *project) container(ctx context.Context, service string) (container, err
 		return c, nil
 	}
 	if len(all) == 0 {
-		return container{}, ErrDown
+		return container{}, p.advice.down()
 	}
 	if service == database {
-		return container{}, errors.New("this lab is running without PostgreSQL; run \"go tool workshop lab up\" to see what is missing")
+		o := p.advice.options()
+		o.Forget = false
+		return container{}, fmt.Errorf("this lab is running without PostgreSQL; run %q to add it, or to see what is missing",
+			p.advice.upWith(o))
 	}
-	return container{}, fmt.Errorf("the lab has no %s container; run \"go tool workshop lab down\", then \"lab up\", to "+
-		"recreate it", service)
+	return container{}, fmt.Errorf("the lab has no %s container; %s", service, p.advice.startOver())
 }
 
 // compose runs docker compose, falling back to docker-compose.
@@ -96,6 +99,9 @@ func (p *project) start(ctx context.Context, env, services []string) error {
 			if crash := p.crashed(ctx); crash != nil {
 				return crash
 			}
+			if errors.Is(err, errPortTaken) { // it is the client's port, which Up chooses at random
+				return fmt.Errorf("%w; run %q to try another", err, p.advice.up())
+			}
 			return err
 		case <-next.C:
 			if crash := p.crashed(ctx); crash != nil {
@@ -121,8 +127,7 @@ func (p *project) crashed(ctx context.Context) error {
 		}
 		words := lastLogLine(p.docker.logs(ctx, c.ID))
 		if c.Health == "unhealthy" {
-			return fmt.Errorf("%s is unhealthy; last log line: %s; run \"go tool workshop lab down\", then \"lab up\", to "+
-				"retry", name, words)
+			return fmt.Errorf("%s is unhealthy; last log line: %s; %s", name, words, p.advice.startOver())
 		}
 		return fmt.Errorf("%s exited on startup; last log line: %s", name, words)
 	}

@@ -207,7 +207,7 @@ type Prediction struct {
 
 // Predict saves a prediction for the next check, which will cover events from now on.
 func (l *Lab) Predict(p *Prediction) error {
-	s, err := l.files.loadState()
+	s, err := l.saved()
 	if err != nil {
 		return err
 	}
@@ -218,7 +218,7 @@ func (l *Lab) Predict(p *Prediction) error {
 // Predictable returns an error if there is no lab for [Lab.Predict] to save a prediction
 // in.
 func (l *Lab) Predictable() error {
-	_, err := l.files.loadState()
+	_, err := l.saved()
 	return err
 }
 

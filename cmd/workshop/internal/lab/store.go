@@ -40,7 +40,7 @@ func (st store) loadState() (*state, error) {
 		err = json.Unmarshal(text, s)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the lab's state: %w; run \"go tool workshop lab down\", then \"lab up\", to start over", err)
+		return nil, fmt.Errorf("cannot read the lab's state: %w", err)
 	}
 	return s, nil
 }
@@ -51,6 +51,24 @@ func (st store) saveState(s *state) error {
 		return err
 	}
 	return atomicfile.Write(st.path("state.json"), append(text, '\n'))
+}
+
+// loadOptions returns the options of the latest call of Up, which outlast Down. They serve only for advice, so it
+// returns the defaults if they can't be read.
+func (st store) loadOptions() Options {
+	o := Options{Code: Library, Port: Port}
+	if text, err := os.ReadFile(st.path("options.json")); err == nil {
+		_ = json.Unmarshal(text, &o)
+	}
+	return o
+}
+
+func (st store) saveOptions(o Options) error {
+	text, err := json.Marshal(o)
+	if err != nil {
+		return err
+	}
+	return atomicfile.Write(st.path("options.json"), append(text, '\n'))
 }
 
 // Action records a fault or repair that was applied to the lab.

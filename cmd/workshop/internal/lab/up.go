@@ -18,13 +18,13 @@ import (
 
 // Options configures [Lab.Up].
 type Options struct {
-	Code   Code
-	Port   int    // the dashboard's port on 127.0.0.1
-	Users  int    // number of users; 0 means $LAB_USERS, or else 1,000
-	Lookup string // overrides the lookup implied by Code; for testing the check itself
-	Forget bool   // run without PostgreSQL, so users lose their visit counts on deactivation
+	Code   Code   `json:"code"`
+	Port   int    `json:"port"`   // the dashboard's port on 127.0.0.1
+	Users  int    `json:"users"`  // number of users; 0 means $LAB_USERS, or else 1,000
+	Lookup string `json:"lookup"` // overrides the lookup implied by Code; for testing the check itself
+	Forget bool   `json:"forget"` // run without PostgreSQL, so users lose their visit counts on deactivation
 
-	StandIns []*course.Exercise // with Mine, the exercises for which the reference solution stands in
+	StandIns []*course.Exercise `json:"-"` // with Mine, the exercises for which the reference solution stands in
 }
 
 // Up builds the members and starts the lab, first removing any lab that is already
@@ -47,8 +47,11 @@ func (l *Lab) Up(ctx context.Context, o Options) error {
 			return err
 		}
 	}
-	if err := available(ctx, o.Port); err != nil {
+	if err := l.files.saveOptions(o); err != nil {
 		return err
+	}
+	if available(ctx, o.Port) != nil {
+		return l.portInUse(ctx, o)
 	}
 	consul, err := l.images.choose(ctx, consulImage())
 	if err != nil {
@@ -77,7 +80,7 @@ func (l *Lab) Up(ctx context.Context, o Options) error {
 	if err := l.files.saveState(s); err != nil {
 		return err
 	}
-	defer l.warnOfOverload(ctx, o)
+	defer l.warnOfOverload(ctx)
 	if err := l.startContainers(ctx, o, consul, postgres, clientPort); err != nil {
 		return err
 	}
@@ -124,11 +127,10 @@ func (l *Lab) awaitHealthy(ctx context.Context, timeout time.Duration) error {
 		case err != nil && !errors.Is(err, context.DeadlineExceeded):
 			return err
 		case r != nil:
-			return fmt.Errorf("after %v, the client sees %s, and %d of %d users are unavailable; run \"go tool workshop "+
-				"lab status\" for details",
-				timeout, strings.Join(r.Members, ", "), r.Unavailable, r.Users)
+			return fmt.Errorf("after %v, the client sees %s, and %d of %d users are unavailable; run %q for details",
+				timeout, strings.Join(r.Members, ", "), r.Unavailable, r.Users, l.Command("status"))
 		}
-		return fmt.Errorf("the client did not respond for %v; run \"go tool workshop lab down\", then \"lab up\", to retry", timeout)
+		return fmt.Errorf("the client did not respond for %v; %s", timeout, l.advice.startOver())
 	}
 }
 
@@ -149,11 +151,25 @@ func (l *Lab) Down(ctx context.Context) error {
 	return nil
 }
 
+// portInUse returns an error that suggests the same lab on a free port.
+func (l *Lab) portInUse(ctx context.Context, o Options) error {
+	const step, attempts = 10, 100
+	taken := o.Port
+	for range attempts {
+		o.Port += step
+		if available(ctx, o.Port) == nil {
+			return fmt.Errorf("port %d is in use; choose another with %q", taken, l.advice.upWith(o))
+		}
+	}
+	o.Port = Port
+	return fmt.Errorf("cannot listen on port %d or those after it; add -port with a free one to %q", taken, l.advice.upWith(o))
+}
+
 // available returns an error if the local port is in use.
 func available(ctx context.Context, port int) error {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", fmt.Sprintf("127.0.0.1:%d", port))
 	if err != nil {
-		return fmt.Errorf("port %d is in use; choose another with \"go tool workshop lab up -port %d\"", port, port+10)
+		return err
 	}
 	return listener.Close()
 }

@@ -43,12 +43,12 @@ func TestUp_ExplainsFailures(t *testing.T) {
 			"member-1 exited on startup; last log line: assembled: exercises 4.6 are not implemented yet"},
 		{"unhealthy Consul", `ps*) if [ -e $ROOT/up ]; then echo 'c0|consul|running|Up 40 seconds (unhealthy)'; fi ;;` +
 			` *" up "*) touch $ROOT/up; exit 1 ;; logs*) echo 'No cluster leader' ;;`, nil,
-			"consul is unhealthy; last log line: No cluster leader; run \"go tool workshop lab down\", then \"lab up\", to retry"},
+			"consul is unhealthy; last log line: No cluster leader; run \"go tool workshop lab up -code mine"},
 		{"unhealthy Consul and Compose fails", // Compose exits while the log is being read
 			`ps*) if [ -e $ROOT/up ]; then echo 'c0|consul|running|Up 40 seconds (unhealthy)'; fi ;;` +
 				` *" up "*) echo $$ >$ROOT/up; until [ -e $ROOT/read ]; do sleep 0.01; done; exit 1 ;;` +
 				` logs*) touch $ROOT/read; while kill -0 $(cat $ROOT/up) 2>$ROOT/gone; do sleep 0.01; done; echo 'No cluster leader' ;;`, nil,
-			"consul is unhealthy; last log line: No cluster leader; run \"go tool workshop lab down\", then \"lab up\", to retry"},
+			"consul is unhealthy; last log line: No cluster leader; run \"go tool workshop lab up -code mine"},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
@@ -178,7 +178,7 @@ func TestDo_ValidatesAction(t *testing.T) {
 		{lab.Partition, "member-1", "member-1", "needs the other side", ""},
 		{lab.Kill, "member-3", "", "member-3 is exited; run \"go tool workshop lab restart", ""},
 		{lab.Resume, "member-1", "", "member-1 is running; only a paused container can be resumed", ""},
-		{lab.Restart, "member-2", "", "member-2 is paused; run \"go tool workshop lab resume\" first", ""},
+		{lab.Restart, "member-2", "", "member-2 is paused; run \"go tool workshop lab resume member-2 -project test\" first", ""},
 		{lab.Heal, "member-1", "member-2", "member-1 is not partitioned from member-2", ""},
 		{lab.Kill, "member-1", "", "", "kill c1"},
 		{lab.Pause, "member-1", "", "", "pause c1"},
