@@ -64,8 +64,14 @@ const keys = {
   f: () => document.fullscreenElement ? document.exitFullscreen() : document.documentElement.requestFullscreen(),
 };
 
+// keyName returns the name of a key in keys. One that types no ASCII character goes by its position on a US keyboard.
+function keyName({ key, code }) {
+  const isForeign = key === "Process" || /[^ -~]/.test(key); // an input method reports "Process"
+  return (isForeign ? { Comma: ",", Period: "." }[code] ?? code.replace(/^Key/, "") : key).toLowerCase();
+}
+
 function onKey(event) {
-  const action = keys[event.key.toLowerCase()];
+  const action = keys[keyName(event)];
   if (!action || event.ctrlKey || event.metaKey || event.altKey) return;
   event.preventDefault();
   action();

@@ -104,6 +104,10 @@ func checkSteps(b *tab) {
 	must(b.t, b.Click("#play"))
 	b.await("the animation to end", `document.querySelector('#play').textContent === 'Play'`)
 	b.sees("#caption", "Step 4 of 4")
+
+	// On a Russian layout, the key D types a Cyrillic letter.
+	b.await("the key", `document.body.dispatchEvent(new KeyboardEvent("keydown", { key: "в", code: "KeyD", bubbles: true }))`)
+	b.sees(selected+".differs", "lease expires")
 }
 
 // An attack has a verdict of its own, opens at its cause, and draws a partition as a band.

@@ -140,8 +140,14 @@ const keys = {
   d: () => view.run.differs && jump(view.run, view.run.differs),
 };
 
+// keyName returns the name of a key in keys. One that types no ASCII character goes by its position on a US keyboard.
+function keyName({ key, code }) {
+  const isForeign = key === "Process" || /[^ -~]/.test(key); // an input method reports "Process"
+  return (isForeign ? { Slash: "/" }[code] ?? code.replace(/^Key/, "") : key).toLowerCase();
+}
+
 addEventListener("keydown", (event) => {
-  const key = event.key.toLowerCase(), control = event.target.localName;
+  const key = keyName(event), control = event.target.localName;
   if (slide || !Object.hasOwn(keys, key) || event.ctrlKey || event.metaKey || event.altKey) return;
   if (control === "select" ? !["arrowleft", "arrowright"].includes(key) : key === " " && ["button", "input"].includes(control)) return;
   event.preventDefault();
