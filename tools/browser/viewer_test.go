@@ -107,7 +107,7 @@ func checkSteps(b *tab) {
 
 	// On a Russian layout, the key D types a Cyrillic letter.
 	b.await("the key", `document.body.dispatchEvent(new KeyboardEvent("keydown", { key: "в", code: "KeyD", bubbles: true }))`)
-	b.sees(selected+".differs", "lease expires")
+	b.sees(selected+".differs", "starts user/1")
 }
 
 // An attack has a verdict of its own, opens at its cause, and draws a partition as a band.
