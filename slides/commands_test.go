@@ -59,7 +59,10 @@ var testedElsewhere = map[string][]string{
 		"go tool workshop lab wallet", "go tool workshop lab wallet -code solutions -without version -trace",
 	},
 	"the tests of cmd/workshop/internal/wholelab": {"go tool workshop lab whole"},
-	"make test-scratch":                           {"go tool workshop lab scratch"},
+	"the tests of the parts lab": {
+		"go tool workshop lab parts", "go tool workshop lab parts failover -without failover",
+	},
+	"make test-scratch": {"go tool workshop lab scratch"},
 	"the tests of cmd/workshop": {
 		"go tool workshop demo", "go tool workshop hand",
 		"go tool workshop hint", "go tool workshop join cedar47 192.168.1.5", "go tool workshop leave", "go tool workshop price",

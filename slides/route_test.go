@@ -109,14 +109,15 @@ func readGuide(t *testing.T) string {
 	return string(text)
 }
 
-// commandsOf returns the tests and wallet labs that slides ask the class to run.
+// commandsOf returns the tests, wallet labs and parts labs that slides ask the class to run.
 func commandsOf(slides []Slide) []string {
+	lab := regexp.MustCompile(`Run <code>go tool workshop (lab (?:wallet|parts))</code>`)
 	var commands []string
 	for _, s := range slides {
 		if h := s.Heading(); h.Kind == "Exercise" {
 			commands = append(commands, "test "+h.Name())
-		} else if strings.Contains(fmt.Sprint(s.Elems), "Run <code>go tool workshop lab wallet</code>") {
-			commands = append(commands, "lab wallet")
+		} else if m := lab.FindStringSubmatch(fmt.Sprint(s.Elems)); m != nil {
+			commands = append(commands, m[1])
 		}
 	}
 	return commands

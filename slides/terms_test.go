@@ -14,8 +14,8 @@ import (
 // familiar lists the glossary's terms that a slide may use without defining them, because Go
 // programmers know them or because they have their everyday meaning.
 var familiar = []string{
-	"actor", "ask", "at least once", "at most once", "backoff", "client", "deadlock", "exactly once", "instance", "message",
-	"middleware", "minority", "network partition", "node", "pause", "remote", "removal", "restart", "state", "watch",
+	"actor", "ask", "at least once", "at most once", "backoff", "client", "deadlock", "exactly once", "host", "instance",
+	"message", "middleware", "minority", "network partition", "node", "pause", "remote", "removal", "restart", "state", "watch",
 }
 
 // terms returns the terms that a slide must define before any slide uses them.

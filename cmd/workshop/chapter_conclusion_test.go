@@ -43,6 +43,25 @@ func TestConcludeChapter_LeadsOnlyToALabOnTheRoute(t *testing.T) {
 	}
 }
 
+func TestConcludeChapter_LeadsToThePartsLabBeforeTheDockerLab(t *testing.T) {
+	a := atCopyOfCourse(t, "exercises_test/chapter4").app()
+	run := runOfChapter4(t, a, "4.7", "4.11")
+	for _, e := range run.route {
+		fingerprint, err := progress.Fingerprint(e)
+		require.NoError(t, err)
+		a.tracker.update(e, func(r *progress.Record) { r.Passed = fingerprint })
+	}
+	conclude := func(solved ...*course.Exercise) output {
+		run.solved = solved
+		screen, err := a.term.capture(func() error { return a.concludeChapter(t.Context(), run) })
+		require.NoError(t, err)
+		return output{t, "workshop test 4", screen}
+	}
+
+	conclude(run.route...).has("Next, run the parts lab.").excludes("lab up", "11_lab/README.md#debrief")
+	conclude(run.route[1]).has("lab up -code mine").excludes("debrief")
+}
+
 func TestConcludeChapter_AnnouncesARoundOnce(t *testing.T) {
 	const kinds = "4.1"
 	l := atCopyOfCourse(t, "exercises_test/chapter4", "solutions/chapter4/19_whole")

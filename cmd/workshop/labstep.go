@@ -34,6 +34,18 @@ func (tr *tracker) ranLab(command string) {
 	}
 }
 
+// printScene offers the scene that shows e's code in a cluster, if there is one.
+func printScene(term *terminal, e *course.Exercise) {
+	if e.Scene != "" {
+		term.printf("\n%s go tool workshop lab %s\n", term.paint(bold, "Watch it work in a cluster:"), e.Scene)
+	}
+}
+
+// lacksOwnLab reports whether e's tests pass, but the learner has yet to run the lab that its own lesson ends in.
+func (at *position) lacksOwnLab(e *course.Exercise) bool {
+	return at.way.AwaitsLab(e) && !e.LeadsToLab()
+}
+
 // printLabStep introduces the lab that follows e.
 func printLabStep(term *terminal, e *course.Exercise) {
 	lab := "the lab"

@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
 
@@ -47,4 +48,21 @@ func TestLabStep_FollowsAPassInAnUnfinishedChapter(t *testing.T) {
 	require.NoError(t, progress.Open(l.root).Change(func(p *progress.Progress) { clear(p.Exercises) }))
 	l.run(1, "", "test", "9").has(step, "workshop watch two")
 	l.run(1, "", "test", "9").excludes(step)
+}
+
+func TestLabStep_ComesBeforeTheDebriefOfItsOwnLesson(t *testing.T) {
+	variation(t)
+	const lesson = "chapters/chapter9/01_one/README.md"
+	l := class(t)
+	fixture.Write(t, l.root, lesson, "# One\n\n## Debrief\n\nThe answers.\n")
+	l.replace("chapters/chapter9/exercises.json", `"id": "9.1",`, `"id": "9.1", "lab": {"command": "up", "page": "`+lesson+`", "why": "See."},`)
+	c, err := course.Load(l.root)
+	require.NoError(t, err)
+
+	l.pass("9.1").excludes("debrief")
+	l.run(0, "q\n", "watch", "9.1").has("0 of 5 required steps").excludes("debrief")
+	l.run(0, "", "list").has("not run").excludes("done")
+
+	(&tracker{course: c, store: progress.Open(l.root), stderr: t.Output()}).ranLab("up")
+	l.run(0, "q\n", "watch", "9.1").has("1 of 5 required steps", "debrief")
 }

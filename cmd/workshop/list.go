@@ -79,7 +79,9 @@ func (a *app) printReading(introductions []*route.Stop, section *course.Section)
 func (a *app) printRow(at *position, e *course.Exercise, here bool) {
 	s := at.states[e]
 	mark, color := map[state]string{passed: "done", changed: "changed", started: "started"}[s], faint
-	if s == passed {
+	if at.lacksOwnLab(e) {
+		mark = "not run"
+	} else if s == passed {
 		color = green
 	}
 	arrow := "  "

@@ -29,7 +29,7 @@ func printOpening(term *terminal) {
 		term.printf("  %s  %-8s  %s\n", term.paint(faint, m.at), m.who, term.paint(m.color, m.what))
 	}
 	term.printf("\n%s\n\n", term.wrap("A process died, and its actor carried on in another. The client saw only a delay. "+
-		"You'll build such a cluster piece by piece. To see the run animated, open docs/failover.svg "+
+		"You'll build that takeover piece by piece. To see the run animated, open docs/failover.svg "+
 		"in a browser. First, let's check your setup.", ""))
 }
 

@@ -115,10 +115,15 @@ func testPattern(e *course.Exercise, value string) (string, error) {
 
 // solved follows a pass with what there is to read about it, and introduces the next exercise.
 func (a *app) solved(e *course.Exercise) error {
-	printAfterword(a.term, e)
 	at, err := a.tracker.position()
-	if err != nil || at.open(e) { // a pass doesn't count if the tests were modified
+	if err != nil {
 		return err
+	}
+	if !at.lacksOwnLab(e) { // the debrief would answer the lab's predictions
+		printAfterword(a.term, e)
+	}
+	if at.open(e) { // a pass doesn't count if the tests were modified
+		return nil
 	}
 	a.term.println()
 	a.proceed(at)
@@ -128,6 +133,7 @@ func (a *app) solved(e *course.Exercise) error {
 // printAfterword points to the rest of a solved exercise's lesson, and to the commands for comparing solutions.
 func printAfterword(term *terminal, e *course.Exercise) {
 	printRealRun(term, e)
+	printScene(term, e)
 	printDebriefs(term, e)
 	if e.HasCode() {
 		term.printf("\nCompare with the reference solution: go tool workshop diff %s\n", e.Name())

@@ -36,6 +36,16 @@ func (p *page) Ending() *ending {
 	return p.site.endingOn(p)
 }
 
+// EarlyEnding returns the ending for a learner without Docker, if p is the last page of their agenda before the Docker lab.
+func (p *page) EarlyEnding() *ending {
+	way := p.site.reading().route
+	end, stops := way.EarlyEnding(), way.Stops()
+	if end == nil || stops[len(stops)-2].Page != p.Name {
+		return nil
+	}
+	return &ending{Ending: end, page: p}
+}
+
 // endingAfter returns the ending if l is the last stop of the agenda, or the one that the learner finished it with.
 func (s *site) endingAfter(l *lesson) *ending {
 	r := s.reading()

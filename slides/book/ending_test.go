@@ -54,6 +54,26 @@ func TestEnding_ReachesOnlyTheLessonsThatEndTheAgenda(t *testing.T) {
 	check(t, get(t, clone, "other.html").Body.String(), "Other", finished)
 }
 
+func TestEnding_FollowsThePartsLabWithoutDocker(t *testing.T) {
+	const finished = "finished the agenda short!"
+	clone := newCourse(t)
+	put(t, clone, "chapters/chapter1/exercises.json", `{"id": "4", "exercises": [
+		{"id": "4.7", "dir": "01_ask", "lab": {"command": "parts", "page": "parts.md"}}, {"id": "4.11", "dir": "11_lab"}]}`)
+	put(t, clone, "parts.md", "# Parts")
+	put(t, clone, "other.md", "# Other")
+	pass := func(record string) {
+		put(t, clone, ".workshop/progress.json", `{"agenda": {"name": "short", "exercises": ["4.7", "4.11"]}, "exercises": {"4.7": `+record+`}}`)
+	}
+
+	pass(`{}`)
+	check(t, get(t, clone, "parts.html").Body.String(), "Parts", `id="Ending"`)
+	pass(`{"passed": "x"}`)
+	check(t, get(t, clone, "parts.html").Body.String(), "After the parts lab", finished)
+	pass(`{"passed": "x", "ranLab": true}`)
+	check(t, get(t, clone, "parts.html").Body.String(), finished, "After the parts lab")
+	check(t, get(t, clone, "other.html").Body.String(), "Other", finished)
+}
+
 func TestComparison_IsFoldedIfLong(t *testing.T) {
 	const unfolded = `comparison\" open`
 	clone := newCourse(t)

@@ -201,6 +201,16 @@ func TestHandler_PassesALabOnlyOnceItHasRun(t *testing.T) {
 	check(t, panel(t, clone, "1.1"), "Passed", "workshop lab up")
 }
 
+func TestHandler_OffersTheSceneAfterAPass(t *testing.T) {
+	const scene = "workshop lab parts ask"
+	clone := newCourse(t)
+	put(t, clone, "chapters/chapter1/exercises.json", `{"id": "1", "exercises": [{"id": "1.1", "dir": "01_ask", "scene": "parts ask"}]}`)
+	check(t, panel(t, clone, "1.1"), "Not run yet", scene)
+
+	put(t, clone, ".workshop/progress.json", `{"exercises": {"1.1": {"passed": "x"}}}`)
+	check(t, panel(t, clone, "1.1"), scene, "Lab not run yet")
+}
+
 func TestHandler_LeadsToALabBeforeTheEnding(t *testing.T) {
 	const (
 		agenda       = `"agenda": {"name": "short", "exercises": ["1.1"]}`

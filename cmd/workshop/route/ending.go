@@ -30,6 +30,11 @@ const (
 	wholeCluster = "4.19"
 )
 
+// partsLab is the command of the lab that runs the learner's six parts as a cluster.
+const partsLab = "parts"
+
+const finishedWithoutDocker = "Apart from the Docker lab, you've finished the agenda %s!"
+
 // Ending returns the ending of the learner's agenda, or nil if there is no agenda or one of its exercises is open.
 // An instructor can edit an agenda, so the text depends on its last exercise instead of its name.
 func (r *Route) Ending() *Ending {
@@ -38,11 +43,35 @@ func (r *Route) Ending() *Ending {
 		return nil
 	}
 
-	name := Slug(r.learner.AgendaName)
-	end := &Ending{Heading: fmt.Sprintf("You've finished the agenda %s!", name)}
-	if tested := r.tested(); r.AwaitsLab(tested) && slices.Contains(exercises, tested) {
-		end.Heading = fmt.Sprintf("After the lab, you've finished the agenda %s.", name)
+	tested := r.tested()
+	isAtLab := r.AwaitsLab(tested) && slices.Contains(exercises, tested)
+	switch {
+	case isAtLab && tested.ID == dockerLab && r.learner.Passes[eviction].RanLab:
+		return r.ending(finishedWithoutDocker)
+	case isAtLab && (tested.Lab.Command != partsLab || tested == exercises[len(exercises)-1]):
+		return r.ending("After the lab, you've finished the agenda %s.")
 	}
+	return r.ending("You've finished the agenda %s!")
+}
+
+// EarlyEnding returns the ending for a learner without Docker, whose agenda ends with the parts lab. It returns nil unless
+// the agenda includes that lab, and the Docker lab is its last exercise and the only one that is open.
+func (r *Route) EarlyEnding() *Ending {
+	exercises := r.Exercises()
+	firstOpen := slices.IndexFunc(exercises, r.learner.isOpen)
+	onlyDockerIsLeft := r.onAgenda && firstOpen == len(exercises)-1 && exercises[firstOpen].ID == dockerLab
+	switch {
+	case !onlyDockerIsLeft || !slices.Contains(r.learner.Agenda, eviction):
+		return nil
+	case !r.learner.Passes[eviction].RanLab:
+		return r.ending("After the parts lab, only the Docker lab is left of the agenda %s.")
+	}
+	return r.ending(finishedWithoutDocker)
+}
+
+// ending returns the ending of the agenda. The heading is a format for the agenda's name.
+func (r *Route) ending(heading string) *Ending {
+	end := &Ending{Heading: fmt.Sprintf(heading, Slug(r.learner.AgendaName))}
 
 	// A suggestion remains while any of its exercises is open.
 	suggest := func(ids []string, s Suggestion) {
@@ -52,6 +81,7 @@ func (r *Route) Ending() *Ending {
 			end.Next = append(end.Next, s)
 		}
 	}
+	exercises := r.Exercises()
 	switch exercises[len(exercises)-1].ID {
 	case wholeCluster:
 		end.Built = "You built a cluster without a library. It starts actors on demand, routes calls to them and evicts the idle ones, " +
@@ -61,15 +91,21 @@ func (r *Route) Ending() *Ending {
 			Command: "go tool workshop watch wallet",
 		})
 		suggest([]string{kinds, lookup, failover, eviction, dockerLab}, Suggestion{
-			Text: "Write kinds, lookup, failover and eviction for the library, and watch your failover in Docker. " +
+			Text: "Write kinds, lookup, failover and eviction as separate parts, and run them as a cluster. " +
 				`Switch agendas, and then run "make test-chapter4":`,
 			Command: "go tool workshop start -agenda cluster-day",
 		})
 	case dockerLab:
-		end.Built = "You built kinds, placement, lookup, failover and eviction. Together they find or start an actor, " +
+		end.Built = "You built kinds, placement, lookup, a lease, failover and eviction. Together they find or start an actor, " +
 			"move it when its member fails, and stop it when it is idle."
+		if r.skippedPartsLab() {
+			end.Next = append(end.Next, Suggestion{
+				Text:    "Run a cluster of nothing but those six parts. It needs no Docker:",
+				Command: "go tool workshop lab " + partsLab,
+			})
+		}
 		suggest([]string{wallet}, Suggestion{
-			Text:    "In the lab, the library protects the saved state. In Wallet, you do:",
+			Text:    "Your six parts save no state. In Wallet, an actor's state survives:",
 			Command: "go tool workshop watch wallet",
 		})
 		suggest([]string{wholeCluster}, Suggestion{
@@ -80,4 +116,10 @@ func (r *Route) Ending() *Ending {
 
 	end.Next = append(end.Next, Suggestion{Text: "Continue with the whole course:", Command: "go tool workshop start -agenda all"})
 	return end
+}
+
+// skippedPartsLab reports whether the learner has passed Eviction, and has moved on without running the parts lab.
+func (r *Route) skippedPartsLab() bool {
+	e, _ := r.course.Exercise(eviction)
+	return r.AwaitsLab(e) && e != r.tested()
 }
