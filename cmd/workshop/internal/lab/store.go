@@ -27,6 +27,7 @@ type state struct {
 	Token      string      `json:"token"`      // authorizes requests to the control server
 	Since      time.Time   `json:"since"`      // earlier events have already been reported
 	Forget     bool        `json:"forget,omitempty"`
+	Sources    sources     `json:"sources,omitempty"`
 	Prediction *Prediction `json:"prediction,omitempty"`
 }
 

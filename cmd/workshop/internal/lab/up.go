@@ -62,6 +62,7 @@ func (l *Lab) Up(ctx context.Context, o Options) error {
 		return err
 	}
 	l.Log.Printf("building the members with %s", o.Code.title())
+	built := l.images.sources(o.Code) // read first, so that an edit during the build counts as a later one
 	if err := l.images.memberImage(ctx, o.Code, o.StandIns, arch); err != nil {
 		return err
 	}
@@ -73,7 +74,7 @@ func (l *Lab) Up(ctx context.Context, o Options) error {
 	if clientPort == o.Port {
 		clientPort = free[1]
 	}
-	s := &state{Code: o.Code, Port: o.Port, ClientPort: clientPort, Token: rand.Text(), Since: time.Now(), Forget: o.Forget}
+	s := &state{Code: o.Code, Port: o.Port, ClientPort: clientPort, Token: rand.Text(), Since: time.Now(), Forget: o.Forget, Sources: built}
 	if err := os.Remove(l.files.path("actions.jsonl")); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
