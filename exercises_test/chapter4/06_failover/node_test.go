@@ -28,6 +28,7 @@ type node struct {
 	lastSeen    uint64                           // the latest epoch seen
 	active      map[cluster.Identity]*activation // local activations
 	cache       map[cluster.Identity]string      // member ID for each remote activation
+	waits       map[cluster.Identity]time.Time   // when the gate's latest wait for each identity ends
 	over        bool                             // removed from the view; the process rejoins under a new ID
 }
 
@@ -41,6 +42,7 @@ func (w *world) begin(proc *sim.Process, incarnation int) *node {
 	n := &node{
 		w: w, proc: proc, id: proc.Name, incarnation: incarnation, gate: failover.New(owner, term),
 		active: make(map[cluster.Identity]*activation), cache: make(map[cluster.Identity]string),
+		waits: make(map[cluster.Identity]time.Time),
 	}
 	if incarnation > 1 {
 		n.id = fmt.Sprint(proc.Name, ".", incarnation)
@@ -197,13 +199,14 @@ func (n *node) serve(id cluster.Identity, deposit int, epoch uint64, done func(e
 	}
 }
 
-// admit calls Admit and checks that any error is retryable.
+// admit calls Admit, checks that any error is retryable, and notes the wait.
 func (n *node) admit(id cluster.Identity) error {
 	err := n.gate.Admit(time.Now(), n.lease, id)
 	if err == nil {
 		return nil
 	}
-	if rejected, ok := errors.AsType[*actor.RejectedError](err); !ok || !errors.Is(err, actor.ErrNotDelivered) || rejected.RetryAfter <= 0 {
+	rejected, ok := errors.AsType[*actor.RejectedError](err)
+	if !ok || !errors.Is(err, actor.ErrNotDelivered) || rejected.RetryAfter <= 0 {
 		n.w.s.Need(err, story.Failure{
 			Misconception: "an-error-is-an-error",
 			Happened:      fmt.Sprintf("%s rejected the activation of %s with an error that doesn't show whether or when to retry.", n.id, id),
@@ -211,6 +214,10 @@ func (n *node) admit(id cluster.Identity) error {
 			Lesson: "Nothing was executed, so a retry is safe. Unless the error shows that, the caller has to give up.",
 			Read:   "retryable-errors",
 		})
+	}
+	if until := time.Now().Add(rejected.RetryAfter); !until.Equal(n.waits[id]) { // the trace shows each wait once
+		n.waits[id] = until
+		n.w.s.Note(n.proc.Name, "gate rejects %s until %.3fs", id, n.w.since(until).Seconds())
 	}
 	return err
 }
