@@ -1,0 +1,208 @@
+package parts
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+)
+
+const (
+	sweepInterval = 250 * time.Millisecond
+	// checkInterval is how often an actor without messages checks that it may stay. It is less than a step, as takeoverWait assumes.
+	checkInterval = MaxStep / 2
+)
+
+var errStopped = errors.New("the actor of that PID has stopped")
+
+// An activation is one running actor, with its mailbox.
+type activation struct {
+	id      cluster.Identity
+	pid     *actor.PID
+	actor   Actor
+	arrived chan struct{} // has a value if the mailbox may have grown
+
+	mu      sync.Mutex // also held while Eviction is told of a message or of the end, so that it sees them in the same order
+	mailbox []*envelope
+	ended   bool
+}
+
+// An envelope is a message whose caller is waiting, or a poison pill.
+type envelope struct {
+	message string
+	reply   chan Reply // has room for one reply
+	isPill  bool
+}
+
+// activate starts a new actor for id on every call. Only Lookup keeps an identity from having two on one member.
+func (m *Member) activate(ctx context.Context, id cluster.Identity) (*actor.PID, error) {
+	kind, found := m.kinds.Lookup(id.Kind)
+	start := m.starters[kind.Props]
+	if !found || start == nil {
+		return nil, fmt.Errorf("the table of kinds has no props for %s", id.Kind)
+	}
+	m.config.trace(id, "kinds.Lookup", "knows how to start a %s", id.Kind)
+	if err := m.membership.admit(id); err != nil {
+		return nil, err
+	}
+
+	a := &activation{id: id, pid: actor.NewPID(m.env.Self(), rand.Text()), arrived: make(chan struct{}, 1)}
+	a.actor = start(Identity{Kind: id.Kind, Name: id.Identity})
+	if err := ctx.Err(); err != nil { // Lookup has abandoned the start
+		a.actor.Stop()
+		return nil, err
+	}
+
+	m.mu.Lock()
+	m.running[a.pid.ID] = a
+	m.mu.Unlock()
+	_ = m.passivator.Started(id) // to stop a second actor here would hide Lookup's mistake
+	m.config.trace(id, "eviction.Started", "notes the actor, which has just started")
+
+	go m.run(a)
+	return a.pid, nil
+}
+
+// deliver passes a message to the actor with the given PID, and waits for the reply.
+func (m *Member) deliver(pid, message string) Reply {
+	e := &envelope{message: message, reply: make(chan Reply, 1)}
+	m.post(pid, e)
+
+	select {
+	case reply := <-e.reply:
+		return reply
+	case <-m.ctx.Done():
+		return Reply{} // a member that has crashed sends no reply
+	}
+}
+
+// post queues e for the actor with the given PID, unless Eviction holds it for the next activation.
+func (m *Member) post(pid string, e *envelope) {
+	m.mu.Lock()
+	a := m.running[pid]
+	m.mu.Unlock()
+	if a == nil {
+		e.reply <- refuse(errStopped)
+		return
+	}
+
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.ended {
+		e.reply <- refuse(errStopped)
+		return
+	}
+	if held := m.passivator.Deliver(a.id, e); !held {
+		m.config.trace(a.id, "eviction.Deliver", "lets the message into the mailbox")
+		a.push(e)
+	}
+}
+
+// poison is the stop function of Eviction. It queues a poison pill for id's actor.
+func (m *Member) poison(id cluster.Identity) {
+	var found []*activation
+	m.mu.Lock()
+	for _, a := range m.running {
+		if a.id == id {
+			found = append(found, a)
+		}
+	}
+	m.mu.Unlock()
+
+	for _, a := range found {
+		a.mu.Lock()
+		a.push(&envelope{isPill: true})
+		a.mu.Unlock()
+	}
+}
+
+// run is the life of an actor. It ends when the actor is evicted, or may no longer run on this member.
+func (m *Member) run(a *activation) {
+	for m.ctx.Err() == nil {
+		e := a.first()
+
+		// Asking only before the start is not enough, because a lease can expire and a view can change at any time.
+		if err := m.membership.admit(a.id); err != nil {
+			for _, unseen := range m.end(a) {
+				if !unseen.isPill {
+					unseen.reply <- refuse(err) // its caller will find the next host
+				}
+			}
+			return
+		}
+
+		switch {
+		case e == nil:
+			select {
+			case <-a.arrived:
+			case <-time.After(checkInterval):
+			case <-m.ctx.Done():
+			}
+		case e.isPill:
+			m.end(a) // any message behind the pill is lost, so Eviction must have held them all
+			return
+		default:
+			a.dropFirst()
+			reply := a.actor.Receive(e.message)
+			m.passivator.Handled(a.id, e)
+			m.config.trace(a.id, "eviction.Handled", "starts its idle time, because the actor has replied")
+			e.reply <- Reply{Message: reply}
+		}
+	}
+}
+
+// end stops the actor, tells Eviction and Lookup, and passes the held messages to the next activation. It returns what is left in the mailbox.
+func (m *Member) end(a *activation) (unseen []*envelope) {
+	a.actor.Stop()
+
+	a.mu.Lock()
+	a.ended = true
+	unseen = a.mailbox
+	held := m.passivator.Ended(a.id)
+	a.mu.Unlock()
+
+	m.mu.Lock()
+	delete(m.running, a.pid.ID)
+	m.mu.Unlock()
+	m.locator.Ended(a.id, a.pid)
+
+	for _, message := range held {
+		e := message.(*envelope)
+		if next, err := m.locator.Serve(m.ctx, a.id); err != nil {
+			e.reply <- refuse(err)
+		} else {
+			m.post(next.ID, e)
+		}
+	}
+	return unseen
+}
+
+// push adds e to the mailbox. The caller holds a.mu.
+func (a *activation) push(e *envelope) {
+	a.mailbox = append(a.mailbox, e)
+	select {
+	case a.arrived <- struct{}{}:
+	default:
+	}
+}
+
+// first returns the oldest envelope in the mailbox, or nil.
+func (a *activation) first() *envelope {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if len(a.mailbox) == 0 {
+		return nil
+	}
+	return a.mailbox[0]
+}
+
+func (a *activation) dropFirst() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.mailbox = a.mailbox[1:]
+}

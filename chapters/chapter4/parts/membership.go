@@ -1,0 +1,122 @@
+package parts
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	placement "github.com/protocluster/workshop/chapters/chapter4/03_placement"
+	failover "github.com/protocluster/workshop/chapters/chapter4/06_failover"
+	lease "github.com/protocluster/workshop/chapters/chapter4/15_lease"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+)
+
+const (
+	heartbeatInterval = 500 * time.Millisecond
+
+	// longestLease is the most that the exercise Lease allows, from sending a heartbeat to the last request that it covers.
+	longestLease = 5 * time.Second
+	// takeoverWait is the term of the gate. After its lease, an old host may need one step to finish its work, and one to stop the actor.
+	takeoverWait = longestLease + 2*MaxStep
+)
+
+// membership is a member's place in the cluster: its view, its lease and its gate.
+type membership struct {
+	self   cluster.Member
+	began  time.Time // the time 0 of the lease
+	config Config
+
+	mu    sync.Mutex    // a heartbeat's answer changes the three fields below together
+	view  *cluster.View // replaced, but never modified; its epoch is 0 until the first answer
+	lease *lease.Lease
+	gate  *failover.Gate
+}
+
+func newMembership(address string, c Config) *membership {
+	return &membership{
+		self:   cluster.Member{ID: address, Address: address},
+		began:  time.Now(),
+		config: c,
+		view:   &cluster.View{},
+		lease:  lease.New(),
+		gate:   failover.New(placement.Owner, takeoverWait),
+	}
+}
+
+// follow sends one heartbeat at a time, which advertises the member's kinds.
+func (s *membership) follow(ctx context.Context, env Env, kinds []string) {
+	for number := 1; ctx.Err() == nil; number++ {
+		s.mu.Lock()
+		s.lease.Sent(number, time.Since(s.began))
+		s.mu.Unlock()
+
+		if answer, err := env.Heartbeat(kinds); err == nil {
+			s.install(number, answer)
+		}
+		sleep(ctx, heartbeatInterval)
+	}
+}
+
+// install handles the answer to a heartbeat, which renews the lease and brings the view.
+func (s *membership) install(heartbeat int, answer View) {
+	view := &cluster.View{Epoch: uint64(answer.Epoch)}
+	for address, kinds := range answer.Members { // in a different order on each member, which must not matter
+		view.Members = append(view.Members, cluster.Member{ID: address, Address: address, Kinds: kinds, Status: cluster.Up})
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	// A gate must see every view, because any of them may have had a host that has failed since. A member that has
+	// missed one therefore gets a new gate, and waits like a member that has just joined.
+	if missedView := view.Epoch > s.view.Epoch+1; missedView {
+		s.gate = failover.New(placement.Owner, takeoverWait)
+	}
+	s.gate.Change(time.Now(), view) // no PIDs are cached, so there are none to invalidate
+	s.view = view
+	s.lease.Answered(heartbeat, time.Since(s.began))
+}
+
+func (s *membership) current() *cluster.View {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.view
+}
+
+// owner returns the member that should host id.
+func (s *membership) owner(id cluster.Identity) (cluster.Member, error) {
+	owner, err := placement.Owner(id, s.current().Members)
+	if err == nil {
+		s.config.trace(id, "placement.Owner", "chooses %s", owner.Address)
+	}
+	return owner, err
+}
+
+// admit returns nil if this member may start an actor for id, or let it handle another message.
+func (s *membership) admit(id cluster.Identity) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	// The gate is only for the identities that the current view assigns to this member.
+	owner, err := placement.Owner(id, s.view.Members)
+	if err != nil {
+		return err
+	}
+	if owner.ID != s.self.ID {
+		return &cluster.MovedError{ID: id, Owner: owner}
+	}
+
+	// Lease answers yes or no, whereas the gate expects an expiry. So give it one that is just ahead, or has just passed.
+	now := time.Now()
+	own := failover.Lease{Epoch: s.view.Epoch, Until: now.Add(-time.Millisecond)}
+	if s.lease.Serves(now.Sub(s.began)) {
+		s.config.trace(id, "lease.Serves", "reports that this member's lease is valid")
+		own.Until = now.Add(time.Millisecond)
+	}
+
+	if err := s.gate.Admit(now, own, id); err != nil {
+		return err
+	}
+	s.config.trace(id, "failover.Admit", "finds no earlier host to wait for")
+	return nil
+}
