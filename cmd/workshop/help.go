@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
+	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 )
 
 // helpError is returned by flags when the arguments ask for help.
@@ -49,6 +50,11 @@ func (a *app) explain(ctx context.Context, c command, args []string) error {
 	if c.name == "lab" && slices.Index(args, "scratch") == 0 {
 		c.args = "scratch [SCENARIO...]"
 		c.brief = "judge your member of From scratch on Consul; all scenarios run by default"
+	}
+	if c.name == "lab" && slices.Index(args, "parts") == 0 {
+		c.args = "parts [PART...]"
+		c.brief = "run a cluster that is made of your six parts, and show the harm that each prevents; the parts are " +
+			series(wholelab.Parts, "and") + ", and all run by default"
 	}
 	if c.name == "lab" && slices.Index(args, "whole") == 0 {
 		c.args = "whole"

@@ -1,7 +1,8 @@
-// Package wholewire defines what wholenode reports to the lab of Whole cluster.
+// Package wholewire defines how wholenode talks to the lab of Whole cluster and to the parts lab.
 //
-// A member that is started with -lab prints each [Event] as a line of JSON after [Marker]. Each line of its input takes
-// it to the next phase of a pause: [Paused], [Resumed], and then [Reconnected]. It exits when its input ends.
+// A member that is started with -lab prints each [Event] as a line of JSON after [Marker], and exits when its input ends.
+// In Whole cluster's lab, each line of its input takes it to the next phase of a pause: [Paused], [Resumed], and then
+// [Reconnected]. In the parts lab, it also has a [Setup], and each line is a [Command].
 package wholewire
 
 import "time"
@@ -24,6 +25,19 @@ const (
 	Reconnected Kind = "reconnected" // its heartbeats reach the registry again
 )
 
+// The kinds of events that only the parts lab gets.
+const (
+	Unstarted Kind = "unstarted" // the member could not start, because of an Error
+	Calling   Kind = "calling"   // this member has begun a call to ID
+	Starting  Kind = "starting"  // an Activation of ID has begun to start
+	Stopping  Kind = "stopping"  // an Activation of ID has begun to stop
+	CutOff    Kind = "cut off"   // the member has had its last answer from the registry
+	Late      Kind = "late"      // a heartbeat has failed, or is taking so long that a correct lease may lapse
+	Traced    Kind = "traced"    // a Function of a part has done something for the identity [Watched], which Text describes
+	Stuck     Kind = "stuck"     // a call of a part's Function doesn't return, and Text is its place
+	Inspected Kind = "inspected" // the member has reported all that has happened so far
+)
+
 // An Event is something that happened in a member's process.
 type Event struct {
 	Kind   Kind
@@ -34,4 +48,10 @@ type Event struct {
 	Count      int           `json:",omitempty"`
 	Error      string        `json:",omitempty"`
 	Length     time.Duration `json:",omitempty"`
+
+	// Only the parts lab gets these.
+	ID       string `json:",omitempty"` // an identity, such as user/123
+	Optional bool   `json:",omitempty"` // the call may fail, because it has a timeout
+	Function string `json:",omitempty"`
+	Text     string `json:",omitempty"` // for Answered, the message, which is unique
 }

@@ -17,7 +17,7 @@ const (
 	shortestStall = 100 * time.Millisecond // well below MaxStep, which a correct member allows for and a user doesn't need
 )
 
-// A reporter sends events to "go tool workshop lab whole". Outside the lab it is nil, and reports nothing.
+// A reporter sends events to "go tool workshop lab". Outside a lab it is nil, and reports nothing.
 type reporter struct {
 	member string
 
@@ -26,11 +26,10 @@ type reporter struct {
 	running time.Time // when the process was last seen to run, by the wall clock
 }
 
-// joinLab puts the process under the control of the lab. Its goroutines end with the process.
-func joinLab(member string, p *pauser) *reporter {
+// joinLab returns the reporter of a member. Its goroutine ends with the process.
+func joinLab(member string) *reporter {
 	r := &reporter{member: member, out: os.Stdout, running: time.Now()}
 	go r.watchClock()
-	go r.obey(p)
 	return r
 }
 

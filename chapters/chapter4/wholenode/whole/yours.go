@@ -1,6 +1,5 @@
-//go:build !reference
+//go:build !reference && !parts
 
-// Package whole stands for your member, or for the reference solution with -tags=reference.
 package whole
 
 import chosen "github.com/protocluster/workshop/chapters/chapter4/19_whole"
@@ -19,6 +18,7 @@ type (
 // The values that wholenode uses.
 var (
 	ErrNotDelivered = chosen.ErrNotDelivered
+	ErrUnknownKind  = chosen.ErrUnknownKind
 	Silence         = chosen.Silence
 	Start           = chosen.Start
 )

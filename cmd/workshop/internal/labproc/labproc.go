@@ -28,7 +28,8 @@ func (e *BuildError) Error() string {
 	return "the lab could not be compiled with your code; fix this and retry:\n" + e.Output
 }
 
-// Build compiles the named programs of the workshop at root into dir. The overlay file may be "".
+// Build compiles the named programs of the workshop at root into dir. The overlay file may be "", and build flags may
+// precede the programs.
 func Build(ctx context.Context, root, overlay, dir string, programs ...string) error {
 	args := append([]string{"-ldflags=-s -w", "-overlay=" + overlay, "-o", dir + string(filepath.Separator)}, programs...)
 	var output strings.Builder

@@ -1,8 +1,11 @@
-// Package wholelab is the lab of Whole cluster. It runs a member as three processes of wholenode, and kills, restarts
-// and pauses the host of user/123.
+// Package wholelab holds the two labs that run a member as three processes of wholenode. The program in director plays their
+// scenes. Each of its steps waits for what the members report, so a slow machine only takes longer.
 //
-// The program in director plays the scenes. Each of its steps waits for what the members report, so a slow machine only
-// takes longer. [Judge] turns those reports into a verdict, and [Chart] into a picture. Read verdict.go first.
+// The lab of Whole cluster kills, restarts and pauses the host of user/123. [Judge] turns the reports into a verdict, and
+// [Chart] into a picture. Read verdict.go first.
+//
+// The parts lab plays a scene for each [Part], on a cluster of its own. A [Cast] chooses the code, and [JudgePart] turns the
+// reports into a line. Read parts.go first.
 package wholelab
 
 import (
@@ -15,6 +18,12 @@ import (
 // Exercise is the ID of Whole cluster.
 const Exercise = "4.19"
 
+// The packages of the two programs.
+const (
+	director = "./cmd/workshop/internal/wholelab/director"
+	node     = "./chapters/chapter4/wholenode"
+)
+
 // Members lists the names of the three processes.
 var Members = []string{"n1", "n2", "n3"}
 
@@ -22,6 +31,7 @@ var Members = []string{"n1", "n2", "n3"}
 type Options struct {
 	Consul labproc.Source // "" means the first of [labproc.Sources] that is available
 	Images []string       // Consul's Docker images, in order of preference
+	Plays  []Play         // the scenes of the parts lab, or nil for those of Whole cluster
 }
 
 // Programs is the directory of the lab's two programs.
@@ -29,10 +39,21 @@ type Programs string
 
 // Build compiles the programs from the workshop at root. The overlay file may be "".
 func (p Programs) Build(ctx context.Context, root, overlay string) error {
-	return labproc.Build(ctx, root, overlay, string(p), "./cmd/workshop/internal/wholelab/director", "./chapters/chapter4/wholenode")
+	return labproc.Build(ctx, root, overlay, string(p), director, node)
+}
+
+// BuildDirector compiles only the director, which contains none of the learner's code.
+func (p Programs) BuildDirector(ctx context.Context, root string) error {
+	return labproc.Build(ctx, root, "", string(p), director)
+}
+
+// BuildParts compiles only wholenode, with the member that is made of the six parts.
+func (p Programs) BuildParts(ctx context.Context, root, overlay string) error {
+	return labproc.Build(ctx, root, overlay, string(p), "-tags=parts", node)
 }
 
 // Start starts the director. It reports the record so far after each of the [Scenes], up to the first that doesn't pass.
+// In the parts lab, it reports the record of each of o.Plays instead, in that order.
 func (p Programs) Start(ctx context.Context, o Options) (*labproc.Judge[Record], error) {
 	return labproc.Start[Record](ctx, filepath.Join(string(p), "director"), o)
 }

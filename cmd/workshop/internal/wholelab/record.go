@@ -26,7 +26,10 @@ type Record struct {
 	Acts   []Act // never empty; the last is the current one
 	Events Events
 
+	Addresses map[string]string // of the members, by name
+
 	Crash   string // a sentence on how the learner's code ended a process, or ""
+	Place   string // the file and line of that crash
 	Trouble string // a sentence on anything else that cut the current act short, or ""
 }
 
@@ -42,6 +45,18 @@ type Act struct {
 func (r Record) Current() (Act, Events) {
 	act := r.Acts[len(r.Acts)-1]
 	return act, r.Events[act.First:]
+}
+
+// during returns the first act with the given scene and its events, which are nil if it wasn't played.
+func (r Record) during(scene Scene) (Act, Events) {
+	i := slices.IndexFunc(r.Acts, func(a Act) bool { return a.Scene == scene })
+	switch {
+	case i < 0:
+		return Act{}, nil
+	case i == len(r.Acts)-1:
+		return r.Current()
+	}
+	return r.Acts[i], r.Events[r.Acts[i].First:r.Acts[i+1].First]
 }
 
 // Events are in the order in which they reached the lab. Only those of one member are sure to have happened in that order.
@@ -60,6 +75,21 @@ func (es Events) Of(kind wholewire.Kind) Events {
 // On returns the events of one member.
 func (es Events) On(member string) Events {
 	return es.Where(func(e wholewire.Event) bool { return e.Member == member })
+}
+
+// About returns the events of one identity.
+func (es Events) About(id string) Events {
+	return es.Where(func(e wholewire.Event) bool { return e.ID == id })
+}
+
+// Required returns the events that don't belong to an optional call.
+func (es Events) Required() Events {
+	return es.Where(func(e wholewire.Event) bool { return !e.Optional })
+}
+
+// Successes returns the ends of the required calls that have succeeded.
+func (es Events) Successes() Events {
+	return es.Of(wholewire.Called).Required().Where(func(e wholewire.Event) bool { return e.Error == "" })
 }
 
 // After returns the events that happened after t.

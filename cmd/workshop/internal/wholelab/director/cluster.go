@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
+	"regexp"
 	"sync"
 	"time"
 
@@ -25,7 +25,8 @@ var errCutShort = errors.New("the act was cut short")
 // A cluster is the members' processes, and the record of what they have done.
 type cluster struct {
 	consul  string
-	ports   []int              // in the order of wholelab.Members
+	command command
+	places  *regexp.Regexp     // matches a place in the learner's code
 	release func()             // gives up the ports
 	live    map[string]*member // those that the lab has started and not killed
 	record  wholelab.Record    // its events are those that had arrived at the last poll
@@ -34,18 +35,28 @@ type cluster struct {
 	arrived wholelab.Events // only ever appended to
 }
 
-func newCluster(ctx context.Context, consul string) (*cluster, error) {
+// A command returns the directory of a member's program, and its last arguments.
+type command func(name string) (programs wholelab.Programs, args []string)
+
+func newCluster(ctx context.Context, consul string, command command, places *regexp.Regexp) (*cluster, error) {
 	held, release, err := ports.Hold(ctx, len(wholelab.Members)) // a killed member needs its port back
 	if err != nil {
 		return nil, err
 	}
-	return &cluster{consul: consul, ports: held, release: release, live: map[string]*member{}}, nil
+
+	c := &cluster{consul: consul, command: command, places: places, release: release, live: map[string]*member{}}
+	c.record.Addresses = map[string]string{}
+	for i, name := range wholelab.Members {
+		c.record.Addresses[name] = fmt.Sprint("127.0.0.1:", held[i])
+	}
+	return c, nil
 }
 
 func (c *cluster) start(ctx context.Context, name string) error {
-	address := fmt.Sprint("127.0.0.1:", c.ports[slices.Index(wholelab.Members, name)])
-	m := &member{name: name, deliver: c.receive}
-	if err := m.start(ctx, "-lab", name, "-listen", address, "-consul", c.consul, "123"); err != nil {
+	programs, args := c.command(name)
+	args = append([]string{"-lab", name, "-listen", c.record.Addresses[name], "-consul", c.consul}, args...)
+	m := &member{name: name, places: c.places, deliver: c.receive}
+	if err := m.start(ctx, programs, args); err != nil {
 		return fmt.Errorf("start %s: %w", name, err)
 	}
 	c.live[name] = m
@@ -74,18 +85,8 @@ func (c *cluster) receive(e wholewire.Event) {
 
 // await waits until the events of the current act satisfy done. The goal completes the words "waited for".
 func (c *cluster) await(ctx context.Context, goal string, done func(wholelab.Events) bool) error {
-	for range patience / pollInterval { // counting polls leaves out the time in which the machine is stalled
-		select {
-		case <-time.After(pollInterval):
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-		if err := c.poll(); err != nil {
-			return err
-		}
-		if _, events := c.record.Current(); done(events) {
-			return nil
-		}
+	if reached, err := c.watch(ctx, patience, done); reached || err != nil {
+		return err
 	}
 
 	c.record.Trouble = fmt.Sprintf("The lab waited %.0f s for %s.", patience.Seconds(), goal)
@@ -93,6 +94,24 @@ func (c *cluster) await(ctx context.Context, goal string, done func(wholelab.Eve
 		c.record.Trouble += fmt.Sprintf(" %s's last call failed with %s.", call.Member, call.Error)
 	}
 	return errCutShort
+}
+
+// watch waits for at most limit, and reports whether the events of the current act have satisfied done.
+func (c *cluster) watch(ctx context.Context, limit time.Duration, done func(wholelab.Events) bool) (bool, error) {
+	for range limit / pollInterval { // counting polls leaves out the time in which the machine is stalled
+		select {
+		case <-time.After(pollInterval):
+		case <-ctx.Done():
+			return false, context.Cause(ctx)
+		}
+		if err := c.poll(); err != nil {
+			return false, err
+		}
+		if _, events := c.record.Current(); done(events) {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // poll brings the record up to date. It returns errCutShort if a member has ended or has flooded the lab.

@@ -1,10 +1,12 @@
-// Command director starts Consul, and plays the scenes of Whole cluster's lab. It contains none of the learner's code.
-// Package labproc describes its input and output.
+// Command director starts Consul, and plays the scenes of Whole cluster's lab or of the parts lab. It contains none of the
+// learner's code. Package labproc describes its input and output.
 package main
 
 import (
 	"context"
 	"encoding/json"
+	"os"
+	"path/filepath"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/labconsul"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
@@ -26,7 +28,21 @@ func run(ctx context.Context, o wholelab.Options, output *json.Encoder) error {
 		return err
 	}
 
-	c, err := newCluster(ctx, server.Address)
+	if o.Plays != nil {
+		return playParts(ctx, server.Address, o.Plays, output)
+	}
+	return playWhole(ctx, server.Address, output)
+}
+
+func playWhole(ctx context.Context, consul string, output *json.Encoder) error {
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	besideSelf := func(string) (wholelab.Programs, []string) {
+		return wholelab.Programs(filepath.Dir(self)), []string{"123"}
+	}
+	c, err := newCluster(ctx, consul, besideSelf, wholePlace)
 	if err != nil {
 		return err
 	}

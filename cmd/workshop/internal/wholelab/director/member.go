@@ -21,13 +21,15 @@ import (
 var (
 	// crashReport matches the first line of the runtime's report, which may follow an unfinished line of other output.
 	crashReport = regexp.MustCompile(`(panic|fatal error): .*`)
-	// learnerFrame matches a place in the exercise, in a stack trace.
-	learnerFrame = regexp.MustCompile(`chapters/chapter4/19_whole/[\w.-]+\.go:\d+`)
+	// wholePlace and partsPlace match a place in the member of each lab, in a stack trace.
+	wholePlace = regexp.MustCompile(`chapters/chapter4/19_whole/[\w.-]+\.go:\d+`)
+	partsPlace = regexp.MustCompile(`chapters/chapter4/(\d\d_\w+|parts)/[^/]+\.go:\d+`)
 )
 
 // A member is one process of wholenode.
 type member struct {
 	name    string
+	places  *regexp.Regexp
 	deliver func(wholewire.Event)
 	process *process.Process
 	input   io.Writer
@@ -38,13 +40,8 @@ type member struct {
 	lastLine string
 }
 
-func (m *member) start(ctx context.Context, args ...string) error {
-	self, err := os.Executable()
-	if err != nil {
-		return err
-	}
-
-	cmd := exec.CommandContext(context.WithoutCancel(ctx), filepath.Join(filepath.Dir(self), "wholenode"), args...)
+func (m *member) start(ctx context.Context, programs wholelab.Programs, args []string) (err error) {
+	cmd := exec.CommandContext(context.WithoutCancel(ctx), filepath.Join(string(programs), "wholenode"), args...)
 	cmd.Env = append(os.Environ(), "GOTRACEBACK=single")
 	cmd.Stdout = labproc.Lines(m.read)
 	m.input, err = cmd.StdinPipe()
@@ -61,6 +58,11 @@ func (m *member) advancePause() {
 	_, _ = io.WriteString(m.input, "\n") // the next poll finds a process that has ended
 }
 
+// tell sends a command of the parts lab.
+func (m *member) tell(c wholewire.Command) {
+	_ = json.NewEncoder(m.input).Encode(c) // the next poll finds a process that has ended
+}
+
 // read takes note of a line of output.
 func (m *member) read(line string) {
 	printed, encoded, _ := strings.Cut(line, wholewire.Marker)
@@ -74,7 +76,7 @@ func (m *member) read(line string) {
 		m.crash = crash
 		m.place = ""
 	} else if m.crash != "" && m.place == "" {
-		m.place = learnerFrame.FindString(printed)
+		m.place = m.places.FindString(printed)
 	}
 }
 
@@ -83,6 +85,7 @@ func (m *member) explainEnd(r *wholelab.Record) {
 	switch {
 	case m.place != "":
 		r.Crash = fmt.Sprintf("%s crashed at %s with %.200q.", m.name, m.place, m.crash)
+		r.Place = m.place
 	case m.crash != "":
 		r.Trouble = fmt.Sprintf("%s crashed outside your code with %.200q.", m.name, m.crash)
 	default:

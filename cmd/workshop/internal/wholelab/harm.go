@@ -1,0 +1,179 @@
+package wholelab
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/protocluster/workshop/internal/wholewire"
+)
+
+// measures has a function for each scene, which looks for the harm that its part prevents. The scene may have been cut short.
+var measures = map[Part]func(Record) Line{
+	Kinds:     measureKinds,
+	Placement: measurePlacement,
+	Lookup:    measureLookup,
+	Lease:     measureLease,
+	Failover:  measureFailover,
+	Eviction:  measureEviction,
+	Request:   func(Record) Line { return Line{Color: Green} },
+}
+
+func measureKinds(r Record) Line {
+	waiting := map[string]int{} // the calls that haven't succeeded, by kind
+	for _, e := range r.Events.Of(wholewire.Calling) {
+		waiting[kindOf(e.ID)]++
+	}
+	for _, e := range r.Events.Successes() {
+		waiting[kindOf(e.ID)]--
+	}
+	unrejected := waiting[kindOf(wholewire.Ghost)]
+	delete(waiting, kindOf(wholewire.Ghost))
+
+	unreached := 0
+	for _, calls := range waiting {
+		unreached += min(calls, 1)
+	}
+	if unreached == 0 && unrejected > 0 {
+		return red("%d calls to an unknown kind were not rejected", unrejected)
+	}
+	return redIf(unreached > 0, "%d of %d kinds could not be reached", unreached, len(waiting))
+}
+
+func kindOf(id string) string {
+	kind, _, _ := strings.Cut(id, "/")
+	return kind
+}
+
+func measurePlacement(r Record) Line {
+	const fewest = 5 // of 100 users; a fair hash gives a third member fewer only once in a trillion runs
+	_, warmUp := r.during(WarmUp)
+	join, trial := r.during(Trial)
+	before, after := hostsOfUsers(warmUp), hostsOfUsers(trial)
+
+	moved, taken := 0, 0
+	for id, host := range after {
+		switch host {
+		case join.Target:
+			taken++
+		case before[id]:
+		default:
+			moved++
+		}
+	}
+	if isComplete := len(after) > 0 && len(after) == len(before); isComplete && moved == 0 && taken < fewest {
+		return red("the new member got only %d of %d users", taken, len(before))
+	}
+	return redIf(moved > 0, "%d of %d users moved between members that stayed", moved, len(before))
+}
+
+// hostsOfUsers returns the member that answered last for each user.
+func hostsOfUsers(events Events) map[string]string {
+	hosts := map[string]string{}
+	for _, e := range events.Of(wholewire.Answered) {
+		if kindOf(e.ID) == "user" {
+			hosts[e.ID] = e.Member
+		}
+	}
+	return hosts
+}
+
+func measureLookup(r Record) Line {
+	_, trial := r.during(Trial)
+	calls, starts := len(trial.Of(wholewire.Calling)), len(trial.About(wholewire.Watched).Of(wholewire.Starting))
+	if starts <= 1 {
+		return redIf(false, "%d first calls started %s once", calls, wholewire.Watched)
+	}
+	return red("%d first calls started %s %d times", calls, wholewire.Watched, starts)
+}
+
+func measureLease(r Record) Line {
+	pause, trial := r.during(Trial)
+	replaced := trial.On(pause.Target)
+	calls := len(replaced.Of(wholewire.Calling))
+	answers := 0
+	if resumed := replaced.Of(wholewire.Resumed); len(resumed) > 0 {
+		answers = len(replaced.Of(wholewire.Answered).After(resumed[0].At))
+	}
+
+	if answers == 0 {
+		return redIf(false, "the replaced host answered 0 of %d calls", calls)
+	}
+	line := red("a zombie answered %d of %d calls", answers, calls)
+	line.Detail = fmt.Sprintf("%s was paused before it handled the answer to a heartbeat. It woke up after another member had "+
+		"taken over, and answered for %s again.", pause.Target, wholewire.Watched)
+	return line
+}
+
+func measureFailover(r Record) Line {
+	drop, trial := r.during(Trial)
+	watched := trial.About(wholewire.Watched).Of(wholewire.Answered)
+	heir := watched.Where(func(e wholewire.Event) bool { return e.Member != drop.Target })
+	if len(heir) == 0 {
+		return Line{Color: Green} // no call has reached a new host, which is reported as a failed call
+	}
+
+	if late := watched.On(drop.Target).After(heir[0].At); len(late) > 0 {
+		line := red("two hosts answered at once, for %.1f s", max(late.Last().At.Sub(heir[0].At).Seconds(), 0.1))
+		line.Detail = fmt.Sprintf("The registry dropped %s, whose lease was still valid. %s started %s while %[1]s still answered for it.",
+			drop.Target, heir[0].Member, wholewire.Watched)
+		return line
+	}
+	if stopped := trial.On(heir[0].Member).Of(wholewire.Stopping); len(stopped) > 0 {
+		return red("%d users were stopped whose host had not failed", len(stopped))
+	}
+	return redIf(false, "one host at a time, with a takeover after %.1f s", heir[0].At.Sub(drop.Began).Seconds())
+}
+
+func measureEviction(r Record) Line {
+	const clockError = 250 * time.Millisecond
+	users, early, stayed := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	for _, start := range r.Events.Of(wholewire.Starting) {
+		life := r.Events.Where(func(e wholewire.Event) bool { return e.Activation == start.Activation })
+		used := slices.Concat(Events{start}, life.Of(wholewire.Answered)).Last().At
+		stop := life.Of(wholewire.Stopping)
+		lastSeen := r.Events.On(start.Member).Last().At
+
+		switch {
+		case len(stop) > 0 && stop[0].At.Sub(used) < ShortIdle-clockError:
+			early[start.ID] = true
+		case start.ID == Regular:
+			continue
+		case len(stop) == 0 && lastSeen.Sub(used) >= Overdue:
+			stayed[start.ID] = true
+		}
+		users[start.ID] = true
+	}
+
+	_, trial := r.during(Trial)
+	sent := len(trial.Of(wholewire.Calling).Required())
+	lost := sent - len(trial.Successes())
+	switch {
+	case len(early) > 0:
+		return red("%d of %d users were evicted too early", len(early), len(users))
+	case lost > 0:
+		return red("%d of %d messages were lost during a slow stop", lost, sent)
+	case len(stayed) > 0:
+		return red("%d of %d idle users stayed in memory", len(stayed), len(users))
+	}
+	return redIf(false, "%d of %[1]d idle users evicted, 0 of %d messages lost", len(users), sent)
+}
+
+// A Step is something that a function of a part did for a request.
+type Step struct{ Member, Function, Action string }
+
+// Path returns the steps in the record of the scene [Request]: first the caller's, and then the host's. It has only the first
+// step of each function, because the host repeats its checks for as long as the actor runs.
+func Path(r Record) (steps []Step) {
+	call, trial := r.during(Trial)
+	traced := trial.Of(wholewire.Traced)
+	host := trial.Of(wholewire.Answered).Last().Member
+
+	for _, e := range slices.Concat(traced.On(call.Target), traced.On(host)) {
+		if !slices.ContainsFunc(steps, func(s Step) bool { return s.Function == e.Function }) {
+			steps = append(steps, Step{Member: e.Member, Function: e.Function, Action: r.withNames(e.Text)})
+		}
+	}
+	return steps
+}

@@ -1,0 +1,231 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
+	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
+)
+
+// partsOptions holds the command line of "lab parts".
+type partsOptions struct {
+	wholelab.Options
+
+	code    lab.Code
+	without wholelab.Part   // or ""
+	lines   []wholelab.Part // in the order of the course
+}
+
+// A partsRun is one run of "lab parts".
+type partsRun struct {
+	partsOptions
+
+	exercises map[wholelab.Part]*course.Exercise
+	own       wholelab.Cast // who plays each part in its own scene
+	elsewhere wholelab.Cast // who plays it in the other scenes, which is always code that has passed its tests
+
+	uncompiled map[wholelab.Part]string // the compiler's output, for the scenes that can't be played
+}
+
+// labParts runs the parts lab, and prints a line for each scene.
+func labParts(ctx context.Context, a *app, args []string) error {
+	o, err := parsePartsOptions(args)
+	if err != nil {
+		return err
+	}
+	run, err := a.castParts(ctx, o)
+	if err != nil {
+		return err
+	}
+	director, err := a.buildParts(ctx, run)
+	if err != nil {
+		return err
+	}
+
+	a.term.note("Starting Consul…")
+	running, err := director.Start(ctx, run.Options)
+	a.term.erase()
+	if err != nil {
+		return err
+	}
+	defer running.Close()
+
+	screen := partsScreen{term: a.term, partsRun: run}
+	screen.printSetup(running.Server)
+	err = screen.follow(ctx, running.Next)
+	if finished := err == nil || errors.Is(err, errFailed); finished && run.playsAll() && o.code == lab.Mine && o.without == "" {
+		a.tracker.ranLab("parts")
+	}
+	return err
+}
+
+func parsePartsOptions(args []string) (partsOptions, error) {
+	o := partsOptions{code: lab.Mine}
+	o.Images = lab.ConsulImages()
+	names, err := flags("lab parts", args, func(f *flag.FlagSet) {
+		codeFlag(f, &o.code)
+		consulFlag(f, &o.Consul)
+		f.Func("without", "let the naive stand-in play one `part`: "+series(wholelab.Parts, "or"), oneOf(&o.without, wholelab.Parts))
+	})
+	if err != nil {
+		return o, err
+	}
+
+	for _, name := range names {
+		if !slices.Contains(wholelab.Parts, wholelab.Part(name)) {
+			return o, &usageError{fmt.Sprintf("unknown part %q; use %s", name, series(wholelab.Parts, "or"))}
+		}
+	}
+	unnamed := func(p wholelab.Part) bool { return len(names) > 0 && !slices.Contains(names, string(p)) }
+	o.lines = slices.DeleteFunc(slices.Clone(wholelab.Parts), unnamed)
+
+	if o.without != "" && !slices.Contains(o.lines, o.without) {
+		o.lines = []wholelab.Part{o.without}
+		return o, &usageError{fmt.Sprintf("-without %s changes only that part's own line; run %q", o.without, o.command(o.without))}
+	}
+	return o, nil
+}
+
+func (o partsOptions) playsAll() bool { return len(o.lines) == len(wholelab.Parts) }
+
+// command returns the command that plays one line with the same flags, or all lines if line is "".
+func (o partsOptions) command(line wholelab.Part) string {
+	command := "go tool workshop lab parts"
+	if line != "" {
+		command += " " + string(line)
+	}
+	if o.code != lab.Mine {
+		command += " -code " + string(o.code)
+	}
+	if o.Consul != "" {
+		command += " -consul " + string(o.Consul)
+	}
+	if o.without != "" && (line == "" || line == o.without) {
+		command += " -without " + string(o.without)
+	}
+	return command
+}
+
+// castParts decides who plays each part.
+func (a *app) castParts(ctx context.Context, o partsOptions) (*partsRun, error) {
+	run := &partsRun{partsOptions: o, exercises: map[wholelab.Part]*course.Exercise{}, own: wholelab.Cast{}, elsewhere: wholelab.Cast{}}
+	var written []*course.Exercise
+	for _, part := range wholelab.Parts {
+		e, err := a.course.Exercise(string(part))
+		if err != nil {
+			return nil, err
+		}
+		run.exercises[part] = e
+		run.own[part], err = o.player(part, e)
+		if err != nil {
+			return nil, err
+		}
+		if run.own[part] == wholelab.Yours {
+			written = append(written, e)
+		}
+	}
+
+	// The parts run together only once all have passed, so test any that the learner may just have finished.
+	untested := a.tracker.notPassed(written)
+	if o.playsAll() && len(written) == len(wholelab.Parts) && len(untested) > 0 {
+		if _, err := a.runner.grade(ctx, untested, "Testing "+series(course.Titles(untested), "and")+"…"); err != nil {
+			return nil, err
+		}
+	}
+
+	for part, e := range run.exercises {
+		run.elsewhere[part] = wholelab.Reference
+		if run.own[part] == wholelab.Yours && a.tracker.HasPassed(e) {
+			run.elsewhere[part] = wholelab.Yours
+		}
+	}
+	return run, nil
+}
+
+// player returns the code that plays a part in its own scene.
+func (o partsOptions) player(part wholelab.Part, e *course.Exercise) (wholelab.Player, error) {
+	if part == o.without {
+		return wholelab.StandIn, nil
+	}
+	if o.code == lab.Solutions {
+		return wholelab.Reference, nil
+	}
+	if stub, err := isStub(e, progress.Unmodified); stub || err != nil {
+		return wholelab.StandIn, err
+	}
+	return wholelab.Yours, nil
+}
+
+// cast returns the players of a scene.
+func (r *partsRun) cast(scene wholelab.Part) wholelab.Cast {
+	cast := maps.Clone(r.elsewhere)
+	if scene != wholelab.Request {
+		cast[scene] = r.own[scene]
+	}
+	return cast
+}
+
+// runsTogether reports whether every scene has the same players.
+func (r *partsRun) runsTogether() bool { return maps.Equal(r.own, r.elsewhere) }
+
+// buildParts compiles the director, and a member for each scene. It adds the scenes that compile to run.Plays, and the others to run.uncompiled.
+func (a *app) buildParts(ctx context.Context, run *partsRun) (director wholelab.Programs, err error) {
+	a.term.note("Compiling the lab, which can take a minute the first time…")
+	defer a.term.erase()
+	root := a.course.Root
+	director = wholelab.Programs(filepath.Join(root, variant.Cache, "parts"))
+	if err := director.BuildDirector(ctx, root); err != nil {
+		return "", err
+	}
+
+	scenes := slices.Clone(run.lines)
+	if run.playsAll() && run.runsTogether() {
+		scenes = append(scenes, wholelab.Request)
+	}
+	run.Plays = []wholelab.Play{}
+	run.uncompiled = map[wholelab.Part]string{}
+	built := map[string]wholelab.Programs{} // by overlay, because scenes often have the same players
+	for _, scene := range scenes {
+		plan, err := run.cast(scene).Plan(a.course)
+		if err != nil {
+			return "", err
+		}
+		overlay, err := plan.Write(root)
+		if err != nil {
+			return "", err
+		}
+
+		if built[overlay] == "" {
+			member := wholelab.Programs(filepath.Join(string(director), run.memberDir(scene)))
+			err := member.BuildParts(ctx, root, overlay)
+			if failure, ok := errors.AsType[*labproc.BuildError](err); ok && run.own[scene] == wholelab.Yours {
+				run.uncompiled[scene] = failure.Output
+				continue
+			} else if err != nil {
+				return "", err
+			}
+			built[overlay] = member
+		}
+		run.Plays = append(run.Plays, wholelab.Play{Part: scene, Programs: built[overlay]})
+	}
+	return director, nil
+}
+
+// memberDir names the directory of a scene's program after the one player that hasn't passed its tests, if any. So two labs
+// can run at once, and the directories stay few.
+func (r *partsRun) memberDir(scene wholelab.Part) string {
+	if r.own[scene] == r.elsewhere[scene] {
+		return string(r.code)
+	}
+	return fmt.Sprint(scene, "-", r.own[scene])
+}

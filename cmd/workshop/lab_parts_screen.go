@@ -1,0 +1,228 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
+	"github.com/protocluster/workshop/internal/wholewire"
+)
+
+// A partsScreen prints a run of "lab parts". All of it fits in 80 columns and 24 rows.
+type partsScreen struct {
+	*partsRun
+
+	term *terminal
+}
+
+// partStories says what happens in each scene.
+var partStories = map[wholelab.Part]string{
+	wholelab.Kinds:     "Three members host different kinds, and each calls all of them.",
+	wholelab.Placement: "A third member joins while 100 users are active.",
+	wholelab.Lookup:    "20 first calls reach user/123 during its slow start.",
+	wholelab.Lease:     "The host of user/123 is paused and replaced, and then wakes up.",
+	wholelab.Failover:  "The registry drops a host whose lease is fresh. Another is killed.",
+	wholelab.Eviction:  "30 users go idle, and messages arrive during a slow stop.",
+}
+
+// compilerLines is how much of the compiler's output fits on the screen.
+const compilerLines = 6
+
+func (s partsScreen) printSetup(server labproc.Server) {
+	if len(s.lines) == 1 {
+		printStory(s.term, string(s.lines[0]), partStories[s.lines[0]])
+	} else {
+		s.term.println(s.term.paint(bold, "Three members that are made of the six parts play a scene for each part."))
+	}
+	printConsul(s.term, server, s.Consul, s.Images)
+	s.term.println()
+}
+
+// follow prints a line for each record that next reports, and then explains them. It returns errFailed unless all are green.
+func (s partsScreen) follow(ctx context.Context, next func(context.Context) (wholelab.Record, error)) error {
+	play := func(scene wholelab.Part) (wholelab.Record, wholelab.Line, error) {
+		if _, failed := s.uncompiled[scene]; failed {
+			return wholelab.Record{}, wholelab.Line{Color: wholelab.Red, Text: "your code does not compile"}, nil
+		}
+		s.term.note("Playing, which takes about 15 seconds…")
+		defer s.term.erase()
+		record, err := next(ctx)
+		if err != nil {
+			return record, wholelab.Line{}, err
+		}
+		return record, wholelab.JudgePart(scene, record), nil
+	}
+
+	lines := map[wholelab.Part]wholelab.Line{}
+	for _, part := range s.lines {
+		_, line, err := play(part)
+		if err != nil {
+			return err
+		}
+		s.printLine(part, line)
+		lines[part] = line
+	}
+	if part := s.featured(lines); part != "" {
+		s.printPlayers()
+		s.printFailure(part, lines[part])
+		return errFailed
+	}
+	if !s.playsAll() || !s.runsTogether() {
+		s.printPlayers()
+		s.printNext()
+		return nil
+	}
+
+	record, line, err := play(wholelab.Request)
+	if err != nil {
+		return err
+	}
+	if line.Color != wholelab.Green {
+		s.explain("The lab could not follow a request: " + line.Text + ". " + line.Detail)
+		s.term.field("again", s.command(""))
+		return errFailed
+	}
+	s.printPath(wholelab.Path(record))
+	s.printNext()
+	return nil
+}
+
+func (s partsScreen) printLine(part wholelab.Part, line wholelab.Line) {
+	color := map[wholelab.Color]string{wholelab.Green: green, wholelab.Red: red, wholelab.Gray: bold}[line.Color]
+	s.term.printf("  %s  %-9s  %-9s  %s\n", s.term.paint(color, fmt.Sprintf("%-4s", line.Color)), part, s.own[part], line.Text)
+}
+
+// featured returns the line to explain, or "" if all are green. The learner's own bug comes before a stand-in's.
+func (s partsScreen) featured(lines map[wholelab.Part]wholelab.Line) wholelab.Part {
+	failed := slices.DeleteFunc(slices.Clone(s.lines), func(p wholelab.Part) bool { return lines[p].Color == wholelab.Green })
+	for _, comesFirst := range []func(wholelab.Part) bool{
+		func(p wholelab.Part) bool { return lines[p].Color == wholelab.Red && s.own[p] != wholelab.StandIn },
+		func(p wholelab.Part) bool { return lines[p].Color == wholelab.Gray },
+		func(wholelab.Part) bool { return true },
+	} {
+		if i := slices.IndexFunc(failed, comesFirst); i >= 0 {
+			return failed[i]
+		}
+	}
+	return ""
+}
+
+// printPlayers says whose code ran, beyond what the lines show.
+func (s partsScreen) printPlayers() {
+	var sentences, replaced []string
+	for _, part := range wholelab.Parts {
+		playsElsewhere := len(s.lines) > 1 || s.lines[0] != part
+		if s.own[part] != s.elsewhere[part] && playsElsewhere {
+			replaced = append(replaced, title(s.exercises[part]))
+		}
+	}
+	if slices.ContainsFunc(s.lines, func(p wholelab.Part) bool { return s.own[p] == wholelab.StandIn && p != s.without }) {
+		sentences = append(sentences, "A naive stand-in plays a part until you start it.")
+	}
+
+	switch {
+	case s.code == lab.Solutions:
+	case s.runsTogether():
+		sentences = append(sentences, "All six parts are yours, and they ran together.")
+	case len(s.lines) == 1 && len(replaced) > 0:
+		sentences = append(sentences, "The reference solution played "+series(replaced, "and")+", which you haven't finished.")
+	case len(replaced) == len(wholelab.Parts):
+		sentences = append(sentences, "In each scene, the reference solution played the other five parts.")
+	case len(replaced) > 0:
+		sentences = append(sentences, "In the other parts' scenes, the reference solution played "+series(replaced, "and")+".")
+	}
+	if len(sentences) > 0 {
+		s.explain(strings.Join(sentences, " "))
+	}
+}
+
+func (s partsScreen) printFailure(part wholelab.Part, line wholelab.Line) {
+	s.term.println()
+	story := ""
+	if len(s.lines) > 1 {
+		story = partStories[part] + " "
+	}
+	culprit := s.culprit(part, line)
+
+	switch output, uncompiled := s.uncompiled[part]; {
+	case uncompiled:
+		printStory(s.term, string(part), "The compiler reported:")
+		s.printCompilerOutput(output)
+	case line.Color == wholelab.Gray:
+		printStory(s.term, string(part), line.Detail+" The lab tried three times. If the machine is busy, stop other programs.")
+		s.term.field("again", s.command(part))
+		return
+	case s.own[part] == wholelab.StandIn:
+		if len(s.lines) > 1 {
+			printStory(s.term, string(part), strings.TrimSpace(story))
+		}
+		s.term.field("stand-in", part.StandInDir())
+	case line.Place != "" && !culprit.Contains(line.Place), line.Place != "" && s.cast(part)[culprit] != wholelab.Yours:
+		printStory(s.term, string(part), line.Detail+" That is not your code, so check what your "+title(s.exercises[part])+
+			" returns and passes on.")
+	case story+line.Detail != "":
+		printStory(s.term, string(part), strings.TrimSpace(story+line.Detail))
+	}
+
+	e := s.exercises[culprit]
+	if part == s.without {
+		s.without = ""
+		s.term.field("restore", s.command(part))
+		return
+	}
+	if s.code == lab.Mine {
+		s.term.field("read", e.Page())
+		s.term.field("test", "go tool workshop test "+e.Name())
+	}
+}
+
+// culprit returns the part of the learner's in which a member crashed or hung, or else the scene's own part.
+func (s partsScreen) culprit(scene wholelab.Part, line wholelab.Line) wholelab.Part {
+	for part, player := range s.cast(scene) {
+		if player == wholelab.Yours && part.Contains(line.Place) {
+			return part
+		}
+	}
+	return scene
+}
+
+func (s partsScreen) printCompilerOutput(output string) {
+	lines := slices.DeleteFunc(strings.Split(output, "\n"), func(line string) bool { return strings.HasPrefix(line, "#") })
+	for _, line := range lines[:min(len(lines), compilerLines)] {
+		s.term.println("  " + line)
+	}
+}
+
+func (s partsScreen) printPath(steps []wholelab.Step) {
+	whose := "All six parts are yours, and ran together."
+	if s.code == lab.Solutions {
+		whose = "The six reference solutions ran together."
+	}
+	s.term.println("\n" + s.term.paint(bold, whose+" A first call to "+wholewire.Watched+":"))
+
+	previous := ""
+	for _, step := range steps {
+		member := step.Member
+		if member == previous {
+			member = ""
+		}
+		previous = step.Member
+		s.term.printf("  %-2s  %-17s %s\n", member, step.Function, step.Action)
+	}
+}
+
+func (s partsScreen) printNext() {
+	switch {
+	case s.code == lab.Solutions:
+	case s.runsTogether() && !s.playsAll():
+		s.term.field("next", s.command("")+" (all six lines, and the path of a request)")
+	default:
+		s.term.field("next", "go tool workshop")
+	}
+}
+
+func (s partsScreen) explain(text string) { s.term.println("\n" + s.term.wrap(text, "")) }
