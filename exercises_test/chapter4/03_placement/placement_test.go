@@ -440,7 +440,7 @@ func TestOwner_FailsWithoutHost(t *testing.T) {
 			Lesson:        "The caller needs to know that a retry may succeed, because a member that hosts sensors may be about to join.",
 			Otherwise: "If no member is up and hosts the kind, Owner must return a *cluster.NoHostError with the identity and all " +
 				"the members.",
-			Read: "when-there-is-no-host",
+			Read: "when-no-member-is-eligible",
 		}.If(err == nil))
 	}
 	members[0].Status, members[1].Status, members[2].Status = cluster.Joining, cluster.Leaving, cluster.Down
@@ -454,7 +454,7 @@ func TestOwner_FailsWithoutHost(t *testing.T) {
 				Lesson: "A member that isn't up can't host an actor, even if no other member can.",
 				Otherwise: "If no member is up and hosts the kind, Owner must return a *cluster.NoHostError with the identity and " +
 					"all the members.",
-				Read: "when-there-is-no-host",
+				Read: "when-no-member-is-eligible",
 			}.If(got.ID != ""))
 		}
 	}
