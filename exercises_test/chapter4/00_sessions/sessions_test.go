@@ -122,12 +122,30 @@ func (c *shop) forgetsAtOnce() bool {
 	return got != nil && got.Visits == 1
 }
 
-// want fails the test unless got is that visit.
+// neverCounts reports whether a session replies 1 to two visits in a row, even if they don't go through the learner's Call.
+func (c *shop) neverCounts() bool {
+	fay := cluster.Identity{Kind: "session", Identity: "fay"}
+	_, _ = cluster.Request[*sessions.Session](c.t.Context(), c.nodes[0], fay, &sessions.Visit{})
+	got, _ := cluster.Request[*sessions.Session](c.t.Context(), c.nodes[0], fay, &sessions.Visit{})
+	return got != nil && got.Visits == 1
+}
+
+// want fails the test unless got is that visit. It reports f, unless the cause is a session that never counts.
 func (c *shop) want(got *sessions.Session, visits int, f story.Failure) {
-	if got.Visits != visits {
-		f.Got, f.Want = fmt.Sprint("visit ", got.Visits), fmt.Sprint("visit ", visits)
-		c.s.Fatal(f)
+	if got.Visits == visits {
+		return
 	}
+	if got.Visits == 1 && c.neverCounts() {
+		f = story.Failure{
+			Misconception: "a-copy-counts",
+			Happened:      f.Happened,
+			Lesson: "A session must keep its count from one message to the next. Check where the count is stored, and whether " +
+				"Receive has a value receiver, which changes only a copy of the actor.",
+			Read: "the-session-grain",
+		}
+	}
+	f.Got, f.Want = fmt.Sprint("visit ", got.Visits), fmt.Sprint("visit ", visits)
+	c.s.Fatal(f)
 }
 
 func TestJoin_StartsMemberOrFails(t *testing.T) {
