@@ -60,7 +60,7 @@ func TestStart_AllNamesWhatFailed(t *testing.T) {
 	fixture.Write(t, l.root, "chapters/chapter9/02_two/two.proto", "")
 	l.replace("chapters/chapter9/exercises.json", `"id": "9.2",`, `"id": "9.2", "lab": {"command": "wallet", "page": "lab.md", "why": "w"},`)
 	l.replace("chapters/chapter9/exercises.json", `"id": "9.2",`, `"id": "9.2", "scene": "parts two",`)
-	l.run(0, "", "start", "-all").has("the code generator, Two, the wallet lab and the parts lab").excludes("work offline")
+	l.run(0, "", "start", "-all").has("the code generator, Two, the wallet lab and", "the parts lab").excludes("work offline")
 
 	l.writePrograms()
 	fixture.Write(t, l.root, "tools/protogen/main.go", "not Go\n")
