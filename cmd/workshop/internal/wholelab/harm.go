@@ -35,10 +35,13 @@ func measureKinds(r Record) Line {
 	for _, calls := range waiting {
 		unreached += min(calls, 1)
 	}
-	if unreached == 0 && unrejected > 0 {
+	switch {
+	case unreached > 0:
+		return red("%d of %d kinds could not be reached", unreached, len(waiting))
+	case unrejected > 0:
 		return red("%d calls to an unknown kind were not rejected", unrejected)
 	}
-	return redIf(unreached > 0, "%d of %d kinds could not be reached", unreached, len(waiting))
+	return green("%d of %[1]d kinds were reached from every member", len(waiting))
 }
 
 func kindOf(id string) string {
@@ -65,7 +68,11 @@ func measurePlacement(r Record) Line {
 	if isComplete := len(after) > 0 && len(after) == len(before); isComplete && moved == 0 && taken < fewest {
 		return red("the new member got only %d of %d users", taken, len(before))
 	}
-	return redIf(moved > 0, "%d of %d users moved between members that stayed", moved, len(before))
+	line := green("%d of %d users moved between members that stayed", moved, len(before))
+	if moved > 0 {
+		line.Color = Red
+	}
+	return line
 }
 
 // hostsOfUsers returns the member that answered last for each user.
@@ -83,7 +90,7 @@ func measureLookup(r Record) Line {
 	_, trial := r.during(Trial)
 	calls, starts := len(trial.Of(wholewire.Calling)), len(trial.About(wholewire.Watched).Of(wholewire.Starting))
 	if starts <= 1 {
-		return redIf(false, "%d first calls started %s once", calls, wholewire.Watched)
+		return green("%d first calls started %s once", calls, wholewire.Watched)
 	}
 	return red("%d first calls started %s %d times", calls, wholewire.Watched, starts)
 }
@@ -98,7 +105,7 @@ func measureLease(r Record) Line {
 	}
 
 	if answers == 0 {
-		return redIf(false, "the replaced host answered 0 of %d calls", calls)
+		return green("the replaced host answered 0 of %d calls", calls)
 	}
 	line := red("a zombie answered %d of %d calls", answers, calls)
 	line.Detail = fmt.Sprintf("%s was paused before it handled the answer to a heartbeat. It woke up after another member had "+
@@ -123,7 +130,7 @@ func measureFailover(r Record) Line {
 	if stopped := trial.On(heir[0].Member).Of(wholewire.Stopping); len(stopped) > 0 {
 		return red("%d users were stopped whose host had not failed", len(stopped))
 	}
-	return redIf(false, "one host at a time, with a takeover after %.1f s", heir[0].At.Sub(drop.Began).Seconds())
+	return green("one host at a time, with a takeover after %.1f s", heir[0].At.Sub(drop.Began).Seconds())
 }
 
 func measureEviction(r Record) Line {
@@ -157,7 +164,7 @@ func measureEviction(r Record) Line {
 	case len(stayed) > 0:
 		return red("%d of %d idle users stayed in memory", len(stayed), len(users))
 	}
-	return redIf(false, "%d of %[1]d idle users evicted, 0 of %d messages lost", len(users), sent)
+	return green("%d of %[1]d idle users evicted, 0 of %d messages lost", len(users), sent)
 }
 
 // A Step is something that a function of a part did for a request.

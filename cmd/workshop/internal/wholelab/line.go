@@ -40,7 +40,7 @@ const (
 // A crash or a hang is always red. Any other result counts only if the machine held no member up while it came about.
 func JudgePart(part Part, r Record) Line {
 	if unstarted := r.Events.Of(wholewire.Unstarted).Last(); unstarted.Error != "" {
-		return Line{Color: Red, Text: "a member could not start", Detail: fmt.Sprintf("Its error was %q.", unstarted.Error)}
+		return Line{Color: Red, Text: "a member could not start", Detail: fmt.Sprintf("Its error was %#q.", unstarted.Error)}
 	}
 	if r.Crash != "" {
 		return Line{Color: Red, Text: "a member crashed", Detail: r.Crash, Place: r.Place}
@@ -115,21 +115,18 @@ func red(format string, args ...any) Line {
 	return Line{Color: Red, Text: fmt.Sprintf(format, args...)}
 }
 
-// redIf returns a red or a green line that has the same text.
-func redIf(harmed bool, format string, args ...any) Line {
-	line := red(format, args...)
-	if !harmed {
-		line.Color = Green
-	}
-	return line
+func green(format string, args ...any) Line {
+	return Line{Color: Green, Text: fmt.Sprintf(format, args...)}
 }
 
 // failedCalls counts the required calls that haven't succeeded, and describes one of them.
 func failedCalls(r Record) (failed int, reason string) {
 	failed = len(r.Events.Of(wholewire.Calling).Required()) - len(r.Events.Successes())
-	errors := r.Events.Of(wholewire.Called).Required().Where(func(e wholewire.Event) bool { return e.Error != "" })
-	if len(errors) > 0 {
-		reason = fmt.Sprintf("%s's call to %s failed with %q.", errors[0].Member, errors[0].ID, r.withNames(errors[0].Error))
+	for _, e := range r.Events.Of(wholewire.Called).Required() {
+		saysMore := reason == "" || e.ID != wholewire.Ghost
+		if e.Error != "" && saysMore {
+			reason = fmt.Sprintf("%s's call to %s failed with %#q.", e.Member, e.ID, r.withNames(e.Error))
+		}
 	}
 	return failed, reason
 }

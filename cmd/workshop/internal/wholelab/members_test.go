@@ -91,20 +91,17 @@ func TestMembers(t *testing.T) {
 
 func build(t *testing.T, choose code) (wholelab.Programs, error) {
 	t.Helper()
-	root, err := filepath.Abs("../../../..")
-	require.NoError(t, err)
-	c, err := course.Load(root)
-	require.NoError(t, err)
+	c := loadCourse(t)
 	e, err := c.Exercise(wholelab.Exercise)
 	require.NoError(t, err)
 
 	var plan variant.Plan
 	require.NoError(t, choose(&plan, e))
-	overlay, err := plan.Write(root)
+	overlay, err := plan.Write(c.Root)
 	require.NoError(t, err)
 
 	programs := wholelab.Programs(t.TempDir())
-	return programs, programs.Build(t.Context(), root, overlay)
+	return programs, programs.Build(t.Context(), c.Root, overlay)
 }
 
 // play runs the lab, and describes its last scene.

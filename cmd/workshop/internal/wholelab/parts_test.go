@@ -1,0 +1,194 @@
+//go:build members
+
+package wholelab_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
+	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
+)
+
+// A partsLab plays single scenes, in which the reference solutions play all parts but one.
+type partsLab struct {
+	course   *course.Course
+	director wholelab.Programs
+	building sync.Mutex // several compilers at once would hold up the members
+}
+
+func TestParts(t *testing.T) {
+	lab := &partsLab{course: loadCourse(t), director: wholelab.Programs(t.TempDir())}
+	require.NoError(t, lab.director.BuildDirector(t.Context(), lab.course.Root))
+
+	t.Run("stand-in", lab.testStandIns)
+	t.Run("correct", lab.testCorrect)
+	t.Run("broken", lab.testBroken)
+	t.Run("incorrect", lab.testIncorrect)
+}
+
+func (l *partsLab) testStandIns(t *testing.T) {
+	for part, want := range map[wholelab.Part]string{
+		wholelab.Kinds:     `2 of 3 kinds could not be reached`,
+		wholelab.Placement: `[1-9]\d of 100 users moved between members that stayed`,
+		wholelab.Lookup:    `20 first calls started user/123 \d+ times`,
+		wholelab.Lease:     `a zombie answered 10 of 10 calls`,
+		wholelab.Failover:  `two hosts answered at once`,
+		wholelab.Eviction:  `30 of 30 idle users stayed in memory`,
+	} {
+		t.Run(string(part), func(t *testing.T) {
+			t.Parallel()
+			standIn := func(p *variant.Plan, e *course.Exercise) error { return p.Use(e, part.StandInDir()) }
+			assert.Regexp(t, "^FAIL: "+want, l.play(t, part, standIn, labproc.Installed))
+		})
+	}
+
+	// The member repairs none of their mistakes, so each also fails Whole cluster's tests.
+	for _, part := range wholelab.Parts {
+		cast := referenceCast()
+		cast[part] = wholelab.StandIn
+		output, _ := judgeAsWholeCluster(t, cast, "-failfast")
+		assert.Contains(t, output, "--- FAIL: TestRound", part)
+	}
+}
+
+func (l *partsLab) testCorrect(t *testing.T) {
+	for _, part := range wholelab.Parts {
+		names, err := l.exercise(t, part).Alternatives()
+		require.NoError(t, err)
+		require.NotEmpty(t, names)
+
+		t.Run(string(part)+"/reference", func(t *testing.T) {
+			t.Parallel()
+			assert.Regexp(t, "^ok: ", l.play(t, part, (*variant.Plan).Solution, labproc.Installed))
+		})
+		for _, name := range names {
+			t.Run(string(part)+"/"+name, func(t *testing.T) {
+				t.Parallel()
+				assert.Regexp(t, "^ok: ", l.play(t, part, alternative(name), labproc.Fake))
+			})
+		}
+	}
+}
+
+func (l *partsLab) testBroken(t *testing.T) {
+	const admit, owner = "id cluster.Identity) error {\n", "(cluster.Member, error) {\n"
+	for _, c := range []struct {
+		name string
+		part wholelab.Part
+		code func(*testing.T) code
+		want string
+	}{
+		{"the longest lease", wholelab.Lease, edit("3 * time.Second", "4900 * time.Millisecond"), `^ok`},
+		{"prints", wholelab.Failover, insert(admit, `print("panic: not really")`), `^ok`},
+
+		{"design 4", wholelab.Lease, edit("l.asked + Term", "now + Term"), `^FAIL: a zombie`},
+		{"no expiry", wholelab.Failover, edit(" && now.Before(lease.Until)", ""), `^FAIL: two hosts`},
+		{"no filter", wholelab.Kinds, edit(" && slices.Contains(m.Kinds, kind)", ""), `^FAIL: 3 calls to an unknown kind`},
+		{"no props", wholelab.Kinds, edit("= k\n", "= cluster.Kind{Name: k.Name}\n"), `^FAIL: 3 of 3 kinds.*no props`},
+		{"ends with its caller", wholelab.Lookup, edit("context.WithoutCancel(ctx)", "ctx"), `^FAIL: .* 2 times`},
+		{"holds nothing", wholelab.Eviction, edit("message)\n\t\treturn true", "message)[:0]\n\t\treturn false"), `^FAIL: 3 of 3 messages were lost`},
+
+		{"panics", wholelab.Placement, insert(owner, `panic("oops")`), `^FAIL: a member crashed.*03_placement/placement.go:\d+ with "panic: oops"`},
+		{"recurses", wholelab.Placement, insert(owner, "return Owner(id, members)"), `^FAIL: a member crashed.*03_placement.*stack overflow`},
+		{"spins", wholelab.Placement, insert(owner, "for {}"), `^FAIL: a member hung.*Owner.*03_placement/placement.go:\d+`},
+		{"deadlocks", wholelab.Failover, insert(admit, "g.mu.Lock()"), `^FAIL: a member hung.*06_failover/failover.go:\d+`},
+		{"hangs at the start", wholelab.Kinds, insert("func New() *Registry {\n", "select {}"), `^FAIL: a member hung.*New.*01_kinds`},
+		{"rejects a kind", wholelab.Kinds, edit(`k.Name == ""`, `k.Name != ""`), `^FAIL: a member could not start.*name is empty`},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			assert.Regexp(t, c.want, l.play(t, c.part, c.code(t), labproc.Fake))
+		})
+	}
+}
+
+// testIncorrect counts the incorrect solutions whose line is red. Not all need to be, but each must be judged.
+func (l *partsLab) testIncorrect(t *testing.T) {
+	for _, part := range wholelab.Parts {
+		names, err := l.exercise(t, part).Misconceptions()
+		require.NoError(t, err)
+
+		var reds sync.Map
+		t.Run(string(part), func(t *testing.T) {
+			for _, name := range names {
+				t.Run(name, func(t *testing.T) {
+					t.Parallel()
+					line := l.play(t, part, func(p *variant.Plan, e *course.Exercise) error { return p.Wrong(e, name) }, labproc.Fake)
+					assert.Regexp(t, "^(ok|FAIL): ", line)
+					if strings.HasPrefix(line, "FAIL") {
+						reds.Store(name, true)
+					}
+				})
+			}
+		})
+		count := 0
+		for range reds.Range {
+			count++
+		}
+		t.Logf("%s: %d of %d are red", part, count, len(names))
+	}
+}
+
+// edit returns the reference solution with one replacement.
+func edit(before, after string) func(*testing.T) code {
+	return func(t *testing.T) code {
+		t.Helper()
+		return func(p *variant.Plan, e *course.Exercise) error {
+			name := e.Package() + ".go"
+			text, err := os.ReadFile(e.Path(e.SolutionDir(), name))
+			require.NoError(t, err)
+			require.Contains(t, string(text), before)
+
+			file := filepath.Join(t.TempDir(), name)
+			p.File(e, name, file)
+			return os.WriteFile(file, []byte(strings.Replace(string(text), before, after, 1)), 0o600)
+		}
+	}
+}
+
+func insert(after, statement string) func(*testing.T) code { return edit(after, after+statement+"\n") }
+
+func (l *partsLab) exercise(t *testing.T, part wholelab.Part) *course.Exercise {
+	t.Helper()
+	e, err := l.course.Exercise(string(part))
+	require.NoError(t, err)
+	return e
+}
+
+// play runs a part's scene with the given code for that part, and describes its line.
+func (l *partsLab) play(t *testing.T, part wholelab.Part, choose code, consul labproc.Source) string {
+	t.Helper()
+	plan, err := referenceCast().Plan(l.course)
+	require.NoError(t, err)
+	require.NoError(t, choose(plan, l.exercise(t, part)))
+	overlay, err := plan.Write(l.course.Root)
+	require.NoError(t, err)
+
+	member := wholelab.Programs(t.TempDir())
+	l.building.Lock()
+	err = member.BuildParts(t.Context(), l.course.Root, overlay)
+	l.building.Unlock()
+	require.NoError(t, err)
+
+	lab, err := l.director.Start(t.Context(), wholelab.Options{Consul: consul, Plays: []wholelab.Play{{Part: part, Programs: member}}})
+	require.NoError(t, err)
+	record, err := lab.Next(t.Context())
+	lab.Close()
+	require.NoError(t, err)
+	assert.Empty(t, running(member), "processes were left behind")
+
+	line := wholelab.JudgePart(part, record)
+	assert.LessOrEqual(t, len(line.Text), 50)
+	description := string(line.Color) + ": " + line.Text + ". " + line.Detail
+	t.Log(description)
+	return description
+}

@@ -1,0 +1,132 @@
+package main
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
+)
+
+// atParts returns a learner whose six parts are stubs.
+func atParts(t *testing.T) *learner {
+	t.Helper()
+	l := atCopyOfCourse(t, "exercises_test/chapter4")
+	for _, part := range wholelab.Parts {
+		l.run(0, "", "reset", "-yes", string(part))
+	}
+	return l
+}
+
+// begin changes the code of a part, and records that it passes if isDone.
+func (l *learner) begin(part wholelab.Part, isDone bool) {
+	l.t.Helper()
+	a := l.app()
+	e, err := a.course.Exercise(string(part))
+	require.NoError(l.t, err)
+	file := mainFile(e, e.LearnerDir())
+	fixture.Write(l.t, l.root, file, fixture.Read(l.t, l.root, file)+"\nvar begun int\n")
+
+	if isDone {
+		mark, err := progress.Fingerprint(e)
+		require.NoError(l.t, err)
+		a.tracker.update(e, func(r *progress.Record) { r.Passed = mark })
+	}
+}
+
+func (l *learner) castParts(args ...string) *partsRun {
+	l.t.Helper()
+	o, err := parsePartsOptions(args)
+	require.NoError(l.t, err)
+	run, err := l.app().castParts(l.t.Context(), o)
+	require.NoError(l.t, err)
+	return run
+}
+
+// showParts prints a run in which every scene ends with record, and checks that it fits on the screen.
+func showParts(t *testing.T, run *partsRun, record wholelab.Record) (output, error) {
+	t.Helper()
+	var out strings.Builder
+	screen := partsScreen{partsRun: run, term: newTerminal(strings.NewReader(""), &out, &out)}
+	screen.term.width = 80
+	screen.printSetup(labproc.Server{Source: labproc.Installed, Name: "consul"})
+	err := screen.follow(t.Context(), func(context.Context) (wholelab.Record, error) { return record, nil })
+
+	assert.Less(t, height(strings.Split(out.String(), "\n"), 80), 24, out.String())
+	return output{t, "lab parts", strings.Join(strings.Fields(out.String()), " ")}, err
+}
+
+func TestLabParts_AnUnfinishedPartPlaysOnlyItsOwnScene(t *testing.T) {
+	const yours, standIn, reference = wholelab.Yours, wholelab.StandIn, wholelab.Reference
+	l := atParts(t)
+	l.begin(wholelab.Kinds, true)
+	l.begin(wholelab.Placement, false)
+	firstThree := func(run *partsRun, scene wholelab.Part) []wholelab.Player {
+		cast := run.cast(scene)
+		return []wholelab.Player{cast[wholelab.Kinds], cast[wholelab.Placement], cast[wholelab.Lookup]}
+	}
+
+	run := l.castParts()
+	assert.Equal(t, []wholelab.Player{yours, reference, reference}, firstThree(run, wholelab.Kinds))
+	assert.Equal(t, []wholelab.Player{yours, yours, reference}, firstThree(run, wholelab.Placement))
+	assert.Equal(t, []wholelab.Player{yours, reference, standIn}, firstThree(run, wholelab.Lookup))
+	assert.False(t, run.runsTogether())
+
+	run = l.castParts("-without", "kinds")
+	assert.Equal(t, []wholelab.Player{standIn, reference, reference}, firstThree(run, wholelab.Kinds))
+	assert.Equal(t, []wholelab.Player{reference, yours, reference}, firstThree(run, wholelab.Placement))
+
+	run = l.castParts("-code", "solutions")
+	assert.Equal(t, []wholelab.Player{reference, reference, reference}, firstThree(run, wholelab.Placement))
+
+	for _, part := range wholelab.Parts[1:] {
+		l.begin(part, true)
+	}
+	assert.True(t, l.castParts().runsTogether())
+	assert.False(t, l.castParts("-without", "lease").runsTogether())
+}
+
+func TestLabParts_NamesThePartThatFailed(t *testing.T) {
+	l := atParts(t)
+	l.begin(wholelab.Kinds, true)
+	l.begin(wholelab.Lookup, false)
+	crashAt := func(file string) wholelab.Record {
+		return wholelab.Record{Crash: "n1 crashed at " + file + ".", Place: "chapters/chapter4/" + file}
+	}
+
+	for file, want := range map[string][]string{
+		"04_lookup/lookup.go:1":     {"FAIL lookup yours a member crashed", "workshop test lookup"},
+		"01_kinds/kinds.go:1":       {"workshop test kinds"},
+		"06_failover/failover.go:1": {"not your code", "workshop test lookup"},
+		"parts/member.go:1":         {"not your code", "workshop test lookup"},
+	} {
+		out, err := showParts(t, l.castParts("lookup"), crashAt(file))
+		require.ErrorIs(t, err, errFailed)
+		out.has(file, "reference solution played Placement, Lease, Failover and Eviction").has(want...)
+	}
+
+	run := l.castParts()
+	run.uncompiled = map[wholelab.Part]string{wholelab.Lookup: "# package\n" + strings.Repeat("lookup.go:1: undefined: oops\n", 10)}
+	out, err := showParts(t, run, wholelab.Record{})
+	require.ErrorIs(t, err, errFailed)
+	out.has("FAIL lookup yours your code does not compile", "undefined: oops", "workshop test lookup")
+}
+
+func TestLabParts_AdviceKeepsTheFlags(t *testing.T) {
+	l := atParts(t)
+	run := l.castParts("lease", "-code", "solutions", "-consul", "fake", "-without", "lease")
+
+	out, err := showParts(t, run, wholelab.Record{Trouble: "Stuck."})
+	require.ErrorIs(t, err, errFailed)
+	out.has("not judged", "again go tool workshop lab parts lease -code solutions -consul fake -without lease")
+
+	l.run(2, "", "lab", "parts", "kinds", "-without", "lease", "-consul", "fake").has("lab parts lease -consul fake -without lease")
+	l.run(2, "", "lab", "parts", "wallet").has(`unknown part "wallet"`, "failover or eviction")
+	l.run(0, "", "lab", "parts", "-h").has("lab parts [PART...]", "-without")
+}
