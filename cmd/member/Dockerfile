@@ -2,7 +2,7 @@
 #
 #   docker build --file cmd/member/Dockerfile .
 #
-# Without access to a registry, "make images" builds the same image.
+# Without access to an image registry, "make images" builds the same image.
 FROM golang:1.26.8 AS build
 WORKDIR /src
 COPY go.mod go.sum ./

@@ -9,8 +9,12 @@
 // activations. A departing member rejects new activations and hands off the existing
 // ones.
 //
-// It lacks the guarantees that require a view store. Two members may install a view at
-// different times, and a handler that is running when the lease expires runs to
+// In this package, the host is the [cluster.Host] through which the library serves one node's
+// lookup. The lease is the one that the members grant each other with the Minority exercise.
+// The library's membership protocol has leases of its own, which decide when it removes a member.
+//
+// The package lacks the guarantees that require a view store. Two members may install a view
+// at different times, and a handler that is running when the lease expires runs to
 // completion. Package identitylookup/partition gives stronger guarantees. The cluster
 // does not recover by itself if a majority fails at once, which in a two-member cluster
 // takes only one failure.

@@ -29,7 +29,7 @@ const holdTerms = 2
 // and drain.Member from the Drain exercise.
 type locator struct {
 	lookup *Lookup
-	host   cluster.Host
+	host   cluster.Host // the library's side of this node
 	term   time.Duration
 	ctx    context.Context //nolint:containedctx // the node's lifetime, canceled by Close
 	cancel context.CancelFunc

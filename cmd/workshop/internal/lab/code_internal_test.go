@@ -20,5 +20,10 @@ func TestEvaluate_CreditsTheCodeThatRan(t *testing.T) {
 
 func TestCredit_ShowsNoExerciseNumbers(t *testing.T) {
 	assert.NotRegexp(t, `\d\.\d`, Mine.credit())
-	assert.Contains(t, Mine.credit(), "after Wallet:\n  go tool workshop lab wallet", "not every route has reached Wallet")
+}
+
+func TestCredit_LeadsToTheLabThatNeedsTheGate(t *testing.T) {
+	assert.Contains(t, Mine.credit(), "gate only adds a wait")
+	assert.Contains(t, Mine.credit(), "\n  go tool workshop lab parts")
+	assert.NotContains(t, Mine.credit(), "Wallet", "not every route has reached Wallet")
 }

@@ -20,7 +20,7 @@ import (
 
 // tokenHeader carries the token that authorizes requests to the control server.
 //
-// The control server runs on the host, so that no container needs access to Docker. It
+// The control server runs outside Docker, so that no container needs access to Docker. It
 // proxies the client's dashboard and adds these routes:
 //
 //	GET  lab/actions  lists the available actions and returns the token

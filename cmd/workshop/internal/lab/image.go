@@ -111,7 +111,7 @@ func (b *builder) choose(ctx context.Context, i image) (string, error) {
 			return "", context.Cause(ctx)
 		}
 		return "", fmt.Errorf("image %s is not available locally and cannot be pulled; run \"make images\" to build it "+
-			"without a registry", name)
+			"without an image registry", name)
 	}
 	return name, nil
 }

@@ -23,7 +23,7 @@ const (
 	Project = "protocluster-lab"
 	// Port is the dashboard's default port on 127.0.0.1.
 	Port = 8080
-	// Watched is the user whose host the scenarios target.
+	// Watched is the user whose member the scenarios target.
 	Watched = "123"
 )
 

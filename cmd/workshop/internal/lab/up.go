@@ -38,14 +38,8 @@ func (l *Lab) Up(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
-	if all, err := l.project.containers(ctx); err != nil || len(all) > 0 {
-		if err == nil {
-			l.Log.Printf("removing the lab that is already running")
-			err = l.Down(ctx)
-		}
-		if err != nil {
-			return err
-		}
+	if err := l.removeRunning(ctx); err != nil {
+		return err
 	}
 	if err := l.files.saveOptions(o); err != nil {
 		return err
@@ -89,6 +83,16 @@ func (l *Lab) Up(ctx context.Context, o Options) error {
 		return err
 	}
 	return l.awaitHealthy(ctx, time.Minute)
+}
+
+// removeRunning removes the lab if it has any containers.
+func (l *Lab) removeRunning(ctx context.Context) error {
+	all, err := l.project.containers(ctx)
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	l.Log.Printf("removing the lab that is already running")
+	return l.Down(ctx)
 }
 
 // startContainers starts the containers from the given images, without PostgreSQL if postgres is "".
