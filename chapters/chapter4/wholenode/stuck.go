@@ -12,8 +12,8 @@ import (
 
 // A call is stuck if every sample finds it. Together the samples take longer than any start or stop of a scene.
 const (
-	samples        = 12
-	sampleInterval = 100 * time.Millisecond
+	samples        = 4
+	sampleInterval = 400 * time.Millisecond
 )
 
 // chapterFrame matches a frame of a stack trace that is in an exercise or in package parts. Its groups are the function, the place

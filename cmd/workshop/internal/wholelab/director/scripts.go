@@ -63,12 +63,16 @@ func numbered(kind string, n int) (ids []string) {
 	return ids
 }
 
-// warmUp starts all members, and calls the given identities. With a few dozen, it also waits for every member's gate.
-func (s *stage) warmUp(ids ...string) {
-	s.launch(wholelab.Members...)
+// warmUp starts members, and calls the given identities. With a few dozen, it also waits for every member's gate.
+func (s *stage) warmUp(members []string, ids ...string) {
+	s.launch(members...)
 	s.act(wholelab.WarmUp, "")
-	s.call(n1, ids...)
-	s.finishCalls()
+
+	// The first call goes alone, because a hundred calls in an endless loop would leave a member no time to report it.
+	for _, batch := range [][]string{ids[:1], ids[1:]} {
+		s.call(n1, batch...)
+		s.finishCalls()
+	}
 }
 
 // playKinds has each member call every kind, and one that nobody hosts.
@@ -85,10 +89,7 @@ func playKinds(s *stage) {
 // playPlacement calls the same identities before and after a join, from different members.
 func playPlacement(s *stage) {
 	ids := append(numbered("user", 100), numbered("order", 10)...)
-	s.launch(n1, n2)
-	s.act(wholelab.WarmUp, "")
-	s.call(n1, ids...)
-	s.finishCalls()
+	s.warmUp([]string{n1, n2}, ids...)
 
 	s.act(wholelab.Trial, n3)
 	s.launch(n3)
@@ -98,7 +99,7 @@ func playPlacement(s *stage) {
 
 // playLookup sends 20 calls during one slow start, whose first caller gives up. It calls again once the actor has stopped.
 func playLookup(s *stage) {
-	s.warmUp(append(numbered("user", 15), numbered("order", 15)...)...)
+	s.warmUp(wholelab.Members, append(numbered("user", 15), numbered("order", 15)...)...)
 
 	s.act(wholelab.Trial, "")
 	s.stream(n1, watched, 1, 0, slowStep/2)
@@ -117,7 +118,7 @@ func playLookup(s *stage) {
 // playLease pauses the host until it has been replaced. It then wakes up to an old answer from the registry, and to its own callers.
 func playLease(s *stage) {
 	const calls = 10
-	s.warmUp(watched)
+	s.warmUp(wholelab.Members, watched)
 
 	host, others := s.host()
 	s.act(wholelab.Trial, host)
@@ -135,7 +136,7 @@ func playLease(s *stage) {
 // the last one takes over from both, in two views.
 func playFailover(s *stage) {
 	users := append(numbered("user", 29), watched)
-	s.warmUp(users...)
+	s.warmUp(wholelab.Members, users...)
 
 	host, others := s.host()
 	survivor, victim := others[0], others[1]
@@ -163,7 +164,7 @@ func playFailover(s *stage) {
 // playEviction lets all users but one go idle, and calls one of them while it is stopping.
 func playEviction(s *stage) {
 	const sweepSlack = 500 * time.Millisecond
-	s.warmUp(numbered("user", 29)...)
+	s.warmUp(wholelab.Members, numbered("user", 29)...)
 	s.call(n1, watched)
 	s.finishCalls()
 
@@ -184,7 +185,7 @@ func playEviction(s *stage) {
 
 // playRequest makes a first call from a member that hosts no users.
 func playRequest(s *stage) {
-	s.warmUp(numbered("user", 30)...)
+	s.warmUp(wholelab.Members, numbered("user", 30)...)
 	s.act(wholelab.Trial, n1)
 	s.call(n1, watched)
 	s.finishCalls()
