@@ -1,6 +1,6 @@
 #!/bin/sh
-# Follows a learner through the agendas one-day and whole-cluster with a Windows toolchain under Wine, in a
-# copy of the last commit. DIR holds the toolchain from wine-go.sh, and keeps its build cache between runs.
+# Follows a learner through the agendas one-day and whole-cluster, and the parts lab, with a Windows toolchain under
+# Wine, in a copy of the last commit. DIR holds the toolchain from wine-go.sh, and keeps its build cache between runs.
 #
 #   test-windows.sh DIR
 set -eu
@@ -63,6 +63,7 @@ follow() {
 expect 0 'You are on First actor' go tool workshop start -agenda one-day
 expect 1 'Not implemented yet' go tool workshop test
 (cd chapters/chapter1/04_ask && expect 0 'Ask, hint 1' go tool workshop hint)
+expect 1 'FAIL  lease      stand-in   a zombie' go tool workshop lab parts lease -consul fake
 
 solve chapter1/01_first
 expect 0 'To restore it' go tool workshop reset -yes 1.1
@@ -77,6 +78,11 @@ expect 0 'You are on' go tool workshop start -agenda whole-cluster
 expect 0 'You are on Whole cluster' go tool workshop next
 follow
 expect 0 'No zombie' go tool workshop lab whole -consul fake
+
+for part in 01_kinds 03_placement 04_lookup 15_lease 06_failover 07_eviction; do
+	solve "chapter4/$part"
+done
+expect 0 'All six parts are yours' go tool workshop lab parts -consul fake
 
 expect 0 ok go test -vet=off -short -run 'TestExamine|TestStore$|TestWindows' ./exercises_test/internal/hang \
 	./pkg/protocluster/state/sqlite ./pkg/protocluster/testkit/internal/explore
