@@ -90,7 +90,6 @@ func parsePartsOptions(args []string) (partsOptions, error) {
 	o.lines = slices.DeleteFunc(slices.Clone(wholelab.Parts), unnamed)
 
 	if o.without != "" && !slices.Contains(o.lines, o.without) {
-		o.lines = []wholelab.Part{o.without}
 		return o, &usageError{fmt.Sprintf("-without %s changes only that part's own line; run %q", o.without, o.command(o.without))}
 	}
 	return o, nil
@@ -118,6 +117,12 @@ func (o partsOptions) command(line wholelab.Part) string {
 
 // castParts decides who plays each part.
 func (a *app) castParts(ctx context.Context, o partsOptions) (*partsRun, error) {
+	if o.code == lab.Mine {
+		if err := a.runner.recheck(ctx); err != nil {
+			return nil, err
+		}
+	}
+
 	run := &partsRun{partsOptions: o, exercises: map[wholelab.Part]*course.Exercise{}, own: wholelab.Cast{}, elsewhere: wholelab.Cast{}}
 	var written []*course.Exercise
 	for _, part := range wholelab.Parts {
@@ -178,7 +183,8 @@ func (r *partsRun) cast(scene wholelab.Part) wholelab.Cast {
 // runsTogether reports whether every scene has the same players.
 func (r *partsRun) runsTogether() bool { return maps.Equal(r.own, r.elsewhere) }
 
-// buildParts compiles the director, and a member for each scene. It adds the scenes that compile to run.Plays, and the others to run.uncompiled.
+// buildParts compiles the director, and a member for each scene. It adds the scenes that compile to run.Plays,
+// and the others to run.uncompiled.
 func (a *app) buildParts(ctx context.Context, run *partsRun) (director wholelab.Programs, err error) {
 	a.term.note("Compiling the lab, which can take a minute the first time…")
 	defer a.term.erase()

@@ -142,42 +142,49 @@ func (s partsScreen) printPlayers() {
 
 func (s partsScreen) printFailure(part wholelab.Part, line wholelab.Line) {
 	s.term.println()
-	story := ""
-	if len(s.lines) > 1 {
-		story = partStories[part] + " "
+	if text := s.explanation(part, line); text != "" {
+		printStory(s.term, string(part), text)
 	}
-	culprit := s.culprit(part, line)
-
-	switch output, uncompiled := s.uncompiled[part]; {
-	case uncompiled:
-		printStory(s.term, string(part), "The compiler reported:")
-		s.printCompilerOutput(output)
-	case line.Color == wholelab.Gray:
-		printStory(s.term, string(part), line.Detail+" The lab tried three times. If the machine is busy, stop other programs.")
+	s.printCompilerOutput(s.uncompiled[part])
+	if line.Color == wholelab.Gray {
 		s.term.field("again", s.command(part))
 		return
-	case s.own[part] == wholelab.StandIn:
-		if len(s.lines) > 1 {
-			printStory(s.term, string(part), strings.TrimSpace(story))
-		}
-		s.term.field("stand-in", part.StandInDir())
-	case line.Place != "" && !culprit.Contains(line.Place), line.Place != "" && s.cast(part)[culprit] != wholelab.Yours:
-		printStory(s.term, string(part), line.Detail+" That is not your code, so check what your "+title(s.exercises[part])+
-			" returns and passes on.")
-	case story+line.Detail != "":
-		printStory(s.term, string(part), strings.TrimSpace(story+line.Detail))
 	}
 
-	e := s.exercises[culprit]
-	if part == s.without {
-		s.without = ""
-		s.term.field("restore", s.command(part))
-		return
+	if s.own[part] == wholelab.StandIn {
+		s.term.field("stand-in", part.StandInDir())
 	}
-	if s.code == lab.Mine {
+	if part == s.without {
+		restored := s.partsOptions
+		restored.without = ""
+		s.term.field("restore", restored.command(part))
+	} else if s.code == lab.Mine {
+		e := s.exercises[s.culprit(part, line)]
 		s.term.field("read", e.Page())
 		s.term.field("test", "go tool workshop test "+e.Name())
 	}
+}
+
+// explanation returns the sentences on a line that isn't green, or "" if the heading has said it all.
+func (s partsScreen) explanation(part wholelab.Part, line wholelab.Line) string {
+	story := partStories[part]
+	if len(s.lines) == 1 {
+		story = ""
+	}
+	culprit := s.culprit(part, line)
+	isInOwnCode := culprit.Contains(line.Place) && s.cast(part)[culprit] == wholelab.Yours
+
+	switch {
+	case s.uncompiled[part] != "":
+		return "The compiler reported:"
+	case line.Color == wholelab.Gray:
+		return line.Detail + " The lab tried three times. If the machine is busy, stop other programs."
+	case s.own[part] == wholelab.StandIn:
+		return story
+	case line.Place != "" && !isInOwnCode:
+		return line.Detail + " That is not your code, so check what your " + title(s.exercises[part]) + " returns and passes on."
+	}
+	return strings.TrimSpace(story + " " + line.Detail)
 }
 
 // culprit returns the part of the learner's in which a member crashed or hung, or else the scene's own part.
@@ -191,7 +198,8 @@ func (s partsScreen) culprit(scene wholelab.Part, line wholelab.Line) wholelab.P
 }
 
 func (s partsScreen) printCompilerOutput(output string) {
-	lines := slices.DeleteFunc(strings.Split(output, "\n"), func(line string) bool { return strings.HasPrefix(line, "#") })
+	isNoise := func(line string) bool { return line == "" || strings.HasPrefix(line, "#") }
+	lines := slices.DeleteFunc(strings.Split(output, "\n"), isNoise)
 	for _, line := range lines[:min(len(lines), compilerLines)] {
 		s.term.println("  " + line)
 	}

@@ -36,7 +36,9 @@ func (l *learner) begin(part wholelab.Part, isDone bool) {
 	if isDone {
 		mark, err := progress.Fingerprint(e)
 		require.NoError(l.t, err)
-		a.tracker.update(e, func(r *progress.Record) { r.Passed = mark })
+		tests, err := progress.TestsFingerprint(e)
+		require.NoError(l.t, err)
+		a.tracker.update(e, func(r *progress.Record) { r.Passed, r.Tests = mark, tests })
 	}
 }
 

@@ -156,7 +156,8 @@ func (m *Member) run(a *activation) {
 	}
 }
 
-// end stops the actor, tells Eviction and Lookup, and passes the held messages to the next activation. It returns what is left in the mailbox.
+// end stops the actor, tells Eviction and Lookup, and passes the held messages to the next activation.
+// It returns what is left in the mailbox.
 func (m *Member) end(a *activation) (unseen []*envelope) {
 	a.actor.Stop()
 

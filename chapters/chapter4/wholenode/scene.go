@@ -44,7 +44,7 @@ func (e *env) play(ctx context.Context, listen, consul, setup string) error {
 	if err != nil {
 		return err
 	}
-	e.registry.key = "parts/" + s.Cluster
+	e.key = "parts/" + s.Cluster
 	go s.obey(ctx) // a part may hang in Start
 
 	kinds := map[string]whole.Kind{}
@@ -83,7 +83,7 @@ func (s *scene) obey(ctx context.Context) {
 			s.env.lab.report(wholewire.Event{Kind: wholewire.Resumed})
 			s.env.pauser.resume()
 		case wholewire.Drop:
-			s.env.registry.dropped.Store(c.Address, true)
+			s.env.dropped.Store(c.Address, true)
 		case wholewire.Inspect:
 			go s.inspect()
 		}

@@ -18,7 +18,8 @@ const (
 
 // chapterFrame matches a frame of a stack trace that is in an exercise or in package parts. Its groups are the function, the place
 // and the directory.
-var chapterFrame = regexp.MustCompile(`(?m)^\S*?\.((?:\(\*?\w+\)\.)?[\w.]+)(?:\[\.\.\.\])?\(.*\n\t.*(chapters/chapter4/(\d\d_\w+|parts)/[^/\n]+\.go:\d+)`)
+var chapterFrame = regexp.MustCompile(`(?m)^\S*?\.((?:\(\*?\w+\)\.)?[\w.]+)(?:\[\.\.\.\])?\(.*\n` +
+	`\t.*(chapters/chapter4/(\d\d_\w+|parts)/[^/\n]+\.go:\d+)`)
 
 // A partCall is where a goroutine is in the code of a part.
 type partCall struct{ function, place string }

@@ -67,10 +67,10 @@ const (
 type Cast map[Part]Player
 
 // Plan returns the plan that replaces the learner's code with the other players.
-func (cast Cast) Plan(c *course.Course) (*variant.Plan, error) {
+func (c Cast) Plan(workshop *course.Course) (*variant.Plan, error) {
 	plan := new(variant.Plan)
-	for part, player := range cast {
-		e, err := c.Exercise(string(part))
+	for part, player := range c {
+		e, err := workshop.Exercise(string(part))
 		if err != nil {
 			return nil, err
 		}
