@@ -21,7 +21,7 @@ func eviction(code Code, e checker.Evictions) Finding {
 		return Finding{OK: true, Text: text}
 	}
 
-	text += "\nthe others stayed in memory, although their members kept running"
+	text += fmt.Sprintf("\n%d stayed in memory, although the members kept running", e.Kept)
 	if code == Mine {
 		text += "\nto find out why, run \"go tool workshop test eviction\""
 	}
