@@ -2,6 +2,8 @@ package parts
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -59,11 +61,7 @@ func (s *membership) follow(ctx context.Context, env Env, kinds []string) {
 
 // install handles the answer to a heartbeat, which renews the lease and brings the view.
 func (s *membership) install(heartbeat int, answer View) {
-	view := &cluster.View{Epoch: uint64(answer.Epoch)}
-	for address, kinds := range answer.Members { // in a different order on each member, which must not matter
-		view.Members = append(view.Members, cluster.Member{ID: address, Address: address, Kinds: kinds, Status: cluster.Up})
-	}
-
+	view := viewOf(answer)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -75,6 +73,16 @@ func (s *membership) install(heartbeat int, answer View) {
 	s.gate.Change(time.Now(), view) // no PIDs are cached, so there are none to invalidate
 	s.view = view
 	s.lease.Answered(heartbeat, time.Since(s.began))
+}
+
+// viewOf converts the registry's view to the type that the parts expect.
+func viewOf(answer View) *cluster.View {
+	view := &cluster.View{Epoch: uint64(answer.Epoch)}
+	for _, address := range slices.Sorted(maps.Keys(answer.Members)) { // a cluster.View is sorted by ID
+		member := cluster.Member{ID: address, Address: address, Kinds: answer.Members[address], Status: cluster.Up}
+		view.Members = append(view.Members, member)
+	}
+	return view
 }
 
 func (s *membership) current() *cluster.View {
