@@ -28,6 +28,7 @@ const (
 // The kinds of events that only the parts lab gets.
 const (
 	Unstarted Kind = "unstarted" // the member could not start, because of an Error
+	Aborted   Kind = "aborted"   // the process is exiting for a reason of its own, which no part has caused
 	Calling   Kind = "calling"   // this member has begun a call to ID
 	Starting  Kind = "starting"  // an Activation of ID has begun to start
 	Stopping  Kind = "stopping"  // an Activation of ID has begun to stop
@@ -53,5 +54,5 @@ type Event struct {
 	ID       string `json:",omitempty"` // an identity, such as user/123
 	Optional bool   `json:",omitempty"` // the call may fail, because it has a timeout
 	Function string `json:",omitempty"`
-	Text     string `json:",omitempty"` // for Answered, the message, which is unique
+	Text     string `json:",omitempty"` // for Answered and Called, the message, which is unique
 }

@@ -95,8 +95,9 @@ func (s *scene) callAll(ctx context.Context, c wholewire.Command) {
 	for _, id := range c.IDs {
 		s.env.lab.report(wholewire.Event{Kind: wholewire.Calling, ID: id, Optional: c.Timeout > 0})
 		go func() {
-			called := wholewire.Event{Kind: wholewire.Called, ID: id, Optional: c.Timeout > 0}
-			if err := s.call(ctx, id, c.Timeout); err != nil {
+			message := fmt.Sprint(s.env.Self(), " ", s.calls.Add(1))
+			called := wholewire.Event{Kind: wholewire.Called, ID: id, Optional: c.Timeout > 0, Text: message}
+			if err := s.call(ctx, id, message, c.Timeout); err != nil {
 				called.Error = shorten(err.Error())
 			}
 			s.env.lab.report(called)
@@ -106,7 +107,7 @@ func (s *scene) callAll(ctx context.Context, c wholewire.Command) {
 }
 
 // call returns nil if the actor of id has replied. Its error gives the reason for the last refusal, if there was one.
-func (s *scene) call(ctx context.Context, id string, timeout time.Duration) error {
+func (s *scene) call(ctx context.Context, id, message string, timeout time.Duration) error {
 	if timeout > 0 {
 		var cancel func()
 		ctx, cancel = context.WithTimeout(ctx, timeout)
@@ -114,7 +115,6 @@ func (s *scene) call(ctx context.Context, id string, timeout time.Duration) erro
 	}
 
 	kind, name, _ := strings.Cut(id, "/")
-	message := fmt.Sprint(s.env.Self(), " ", s.calls.Add(1))
 	reply, err := s.member.Call(ctx, whole.Identity{Kind: kind, Name: name}, message)
 
 	switch {

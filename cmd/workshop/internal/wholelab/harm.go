@@ -50,7 +50,7 @@ func kindOf(id string) string {
 }
 
 func measurePlacement(r Record) Line {
-	const fewest = 5 // of 100 users; a fair hash gives a third member fewer only once in a trillion runs
+	const fewest, most = 5, 70 // of 100 users; a fair hash gives a third member another share about once in a trillion runs
 	_, warmUp := r.during(WarmUp)
 	join, trial := r.during(Trial)
 	before, after := hostsOfUsers(warmUp), hostsOfUsers(trial)
@@ -65,8 +65,9 @@ func measurePlacement(r Record) Line {
 			moved++
 		}
 	}
-	if isComplete := len(after) > 0 && len(after) == len(before); isComplete && moved == 0 && taken < fewest {
-		return red("the new member got only %d of %d users", taken, len(before))
+	isComplete := len(after) > 0 && len(after) == len(before)
+	if isComplete && moved == 0 && (taken < fewest || taken > most) {
+		return red("the third member got %d of %d users", taken, len(before))
 	}
 	line := green("%d of %d users moved between members that stayed", moved, len(before))
 	if moved > 0 {
@@ -115,22 +116,24 @@ func measureLease(r Record) Line {
 
 func measureFailover(r Record) Line {
 	drop, trial := r.during(Trial)
-	watched := trial.About(wholewire.Watched).Of(wholewire.Answered)
-	heir := watched.Where(func(e wholewire.Event) bool { return e.Member != drop.Target })
-	if len(heir) == 0 {
+	_, warmUp := r.during(WarmUp)
+	hosts := hostsOfUsers(warmUp)
+	inherited := trial.FirstAnswers().Where(func(e wholewire.Event) bool { return hosts[e.ID] == drop.Target && e.Member != drop.Target })
+	if len(inherited) == 0 {
 		return Line{Color: Green} // no call has reached a new host, which is reported as a failed call
 	}
+	takeover := inherited[0]
 
-	if late := watched.On(drop.Target).After(heir[0].At); len(late) > 0 {
-		line := red("two hosts answered at once, for %.1f s", max(late.Last().At.Sub(heir[0].At).Seconds(), 0.1))
+	if late := staleAnswers(r.Events).On(drop.Target); len(late) > 0 {
+		line := red("two hosts answered at once, for %.1f s", max(late.Last().At.Sub(takeover.At).Seconds(), 0.1))
 		line.Detail = fmt.Sprintf("The registry dropped %s, whose lease was still valid. %s started %s while %[1]s still answered for it.",
-			drop.Target, heir[0].Member, wholewire.Watched)
+			drop.Target, takeover.Member, late[0].ID)
 		return line
 	}
-	if stopped := trial.On(heir[0].Member).Of(wholewire.Stopping); len(stopped) > 0 {
+	if stopped := trial.On(takeover.Member).Of(wholewire.Stopping); len(stopped) > 0 {
 		return red("%d users were stopped whose host had not failed", len(stopped))
 	}
-	return green("one host at a time, with a takeover after %.1f s", heir[0].At.Sub(drop.Began).Seconds())
+	return green("one host at a time, with a takeover after %.1f s", takeover.At.Sub(drop.Began).Seconds())
 }
 
 func measureEviction(r Record) Line {

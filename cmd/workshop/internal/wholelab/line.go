@@ -37,13 +37,16 @@ const (
 
 // JudgePart returns the line for the record of a part's scene.
 //
-// A crash or a hang is always red. Any other result counts only if the machine held no member up while it came about.
+// A crash, an exit or a hang is always red. Any other result counts only if the machine held no process up while it came about.
 func JudgePart(part Part, r Record) Line {
 	if unstarted := r.Events.Of(wholewire.Unstarted).Last(); unstarted.Error != "" {
 		return Line{Color: Red, Text: "a member could not start", Detail: fmt.Sprintf("Its error was %#q.", unstarted.Error)}
 	}
 	if r.Crash != "" {
 		return Line{Color: Red, Text: "a member crashed", Detail: r.Crash, Place: r.Place}
+	}
+	if r.Exited && len(r.Events.Of(wholewire.Aborted)) == 0 {
+		return Line{Color: Red, Text: "a member exited", Detail: r.Trouble}
 	}
 
 	line := measure(part, r)

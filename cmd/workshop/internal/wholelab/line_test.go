@@ -89,7 +89,8 @@ func TestJudgePart_MeasuresTheHarm(t *testing.T) {
 
 		{wholelab.Placement, scene(before, users(15, among("n2", "n3", "n1", "n1"))), "ok 0 of 100 users moved between members that stayed"},
 		{wholelab.Placement, scene(before, users(15, among("n2", "n2", "n1", "n1"))), "FAIL 25 of 100 users moved between members that stayed"},
-		{wholelab.Placement, scene(before, users(15, among("n2", "n3"))), "FAIL the new member got only 0 of 100 users"},
+		{wholelab.Placement, scene(before, users(15, among("n2", "n3"))), "FAIL the third member got 0 of 100 users"},
+		{wholelab.Placement, scene(before, users(15, among("n1"))), "FAIL the third member got 100 of 100 users"},
 		{wholelab.Placement, scene(call("user/1", 5, ""), call("user/2", 5, "no")), "FAIL 1 of 2 calls failed"},
 
 		{wholelab.Lookup, scene(call(watched, 11, ""), call(watched, 11, ""), once), "ok 2 first calls started user/123 once"},
@@ -103,7 +104,7 @@ func TestJudgePart_MeasuresTheHarm(t *testing.T) {
 
 		{wholelab.Failover, scene(life("n1", watched, 13, 5, 12), life("n2", watched, 0, 16)), "ok one host at a time, with a takeover after 6.0 s"},
 		{wholelab.Failover, scene(life("n1", watched, 13, 5, 13), life("n2", watched, 0, 11)), "FAIL two hosts answered at once, for 2.0 s"},
-		{wholelab.Failover, scene(life("n2", "user/1", 11, 5), life("n2", watched, 0, 16)), "FAIL 1 users were stopped whose host had not failed"},
+		{wholelab.Failover, scene(life("n1", watched, 13, 5), life("n2", "user/1", 11, 5), life("n2", watched, 0, 16)), "FAIL 1 users were stopped whose host had not failed"},
 		{wholelab.Failover, scene(life("n1", watched, 13, 5), call(watched, 11, "no")), "FAIL 1 of 1 calls failed"},
 
 		{
@@ -132,6 +133,7 @@ func TestJudgePart_BlamesNoCodeForTheMachine(t *testing.T) {
 		name           string
 		record         wholelab.Record
 		crash, trouble string
+		exited         bool
 		want           wholelab.Color
 		wantPlace      string
 	}{
@@ -143,7 +145,9 @@ func TestJudgePart_BlamesNoCodeForTheMachine(t *testing.T) {
 		{name: "a stall before a harmless trial", record: scene(reached, stall("n3", 4, 5)), want: wholelab.Green},
 		{name: "a stall may hide harm", record: scene(reached, stall("n3", 11, 12)), want: wholelab.Gray},
 		{name: "a member doesn't respond", record: scene(unreached), trouble: "Stuck.", want: wholelab.Gray},
+		{name: "the process gives up", record: scene(event("n1", wholewire.Aborted, 0)), trouble: "n1 ended.", exited: true, want: wholelab.Gray},
 
+		{name: "a part exits", record: scene(), trouble: "n1 ended.", exited: true, want: wholelab.Red},
 		{name: "a crash after a stall", record: scene(stall("n3", 4, 5)), crash: "n1 crashed.", want: wholelab.Red},
 		{
 			name: "a busy loop causes stalls", record: scene(stall("n1", 4, 5), stuck("06_failover/a.go:1")), trouble: "Stuck.",
@@ -157,6 +161,7 @@ func TestJudgePart_BlamesNoCodeForTheMachine(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			c.record.Crash = c.crash
 			c.record.Trouble = c.trouble
+			c.record.Exited = c.exited
 
 			line := wholelab.JudgePart(wholelab.Kinds, c.record)
 			assert.Equal(t, c.want, line.Color)

@@ -5,6 +5,7 @@ package wholelab_test
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -92,12 +93,15 @@ func (l *partsLab) testBroken(t *testing.T) {
 
 		{"design 4", wholelab.Lease, edit("l.asked + Term", "now + Term"), `^FAIL: a zombie`},
 		{"no expiry", wholelab.Failover, edit(" && now.Before(lease.Until)", ""), `^FAIL: two hosts`},
+		{"only the previous view", wholelab.Failover, edit("append(unexpired,", "append(unexpired[:0],"), `^FAIL: two hosts`},
+		{"ignores the name", wholelab.Placement, edit(", id.Identity}", "}"), `^FAIL: the third member got (0|100) of`},
 		{"no filter", wholelab.Kinds, edit(" && slices.Contains(m.Kinds, kind)", ""), `^FAIL: 3 calls to an unknown kind`},
 		{"no props", wholelab.Kinds, edit("= k\n", "= cluster.Kind{Name: k.Name}\n"), `^FAIL: 3 of 3 kinds.*no props`},
 		{"ends with its caller", wholelab.Lookup, edit("context.WithoutCancel(ctx)", "ctx"), `^FAIL: .* 2 times`},
 		{"holds nothing", wholelab.Eviction, edit("message)\n\t\treturn true", "message)[:0]\n\t\treturn false"), `^FAIL: 3 of 3 messages were lost`},
 
 		{"panics", wholelab.Placement, insert(owner, `panic("oops")`), `^FAIL: a member crashed.*03_placement/placement.go:\d+ with "panic: oops"`},
+		{"exits", wholelab.Placement, edit("import (\n", "import (\n\"log\"\n", owner, owner+`log.Fatal("oops")`+"\n"), `^FAIL: a member exited.*oops`},
 		{"recurses", wholelab.Placement, insert(owner, "return Owner(id, members)"), `^FAIL: a member crashed.*03_placement.*stack overflow`},
 		{"spins", wholelab.Placement, insert(owner, "for {}"), `^FAIL: a member hung.*Owner.*03_placement/placement.go:\d+`},
 		{"deadlocks", wholelab.Failover, insert(admit, "g.mu.Lock()"), `^FAIL: a member hung.*06_failover/failover.go:\d+`},
@@ -138,19 +142,23 @@ func (l *partsLab) testIncorrect(t *testing.T) {
 	}
 }
 
-// edit returns the reference solution with one replacement.
-func edit(before, after string) func(*testing.T) code {
+// edit returns the reference solution with replacements, given as pairs of the old and the new text.
+func edit(pairs ...string) func(*testing.T) code {
 	return func(t *testing.T) code {
 		t.Helper()
 		return func(p *variant.Plan, e *course.Exercise) error {
 			name := e.Package() + ".go"
 			text, err := os.ReadFile(e.Path(e.SolutionDir(), name))
 			require.NoError(t, err)
-			require.Contains(t, string(text), before)
+			edited := string(text)
+			for pair := range slices.Chunk(pairs, 2) {
+				require.Contains(t, edited, pair[0])
+				edited = strings.Replace(edited, pair[0], pair[1], 1)
+			}
 
 			file := filepath.Join(t.TempDir(), name)
 			p.File(e, name, file)
-			return os.WriteFile(file, []byte(strings.Replace(string(text), before, after, 1)), 0o600)
+			return os.WriteFile(file, []byte(edited), 0o600)
 		}
 	}
 }

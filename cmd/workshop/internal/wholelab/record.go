@@ -31,6 +31,7 @@ type Record struct {
 	Crash   string // a sentence on how the learner's code ended a process, or ""
 	Place   string // the file and line of that crash
 	Trouble string // a sentence on anything else that cut the current act short, or ""
+	Exited  bool   // the trouble is that a process has exited by itself, without a panic
 }
 
 // An Act is a scene as it was played.

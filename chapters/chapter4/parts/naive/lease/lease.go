@@ -3,6 +3,9 @@ package lease
 
 import "time"
 
+// Term is ignored.
+const Term = 3 * time.Second
+
 // A Lease never expires.
 type Lease struct{}
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -90,9 +91,12 @@ func (m *member) explainEnd(r *wholelab.Record) {
 		r.Trouble = fmt.Sprintf("%s crashed outside your code with %.200q.", m.name, m.crash)
 	default:
 		status := "exit status 0"
-		if err := m.process.Wait(); err != nil {
+		err := m.process.Wait()
+		if err != nil {
 			status = err.Error()
 		}
+		exit, hasStatus := errors.AsType[*exec.ExitError](err)
+		r.Exited = err == nil || hasStatus && exit.Exited()
 		r.Trouble = fmt.Sprintf("%s ended early (%s). Its last output was %.200q.", m.name, status, m.lastLine)
 	}
 }

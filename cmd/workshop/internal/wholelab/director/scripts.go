@@ -102,7 +102,7 @@ func playLookup(s *stage) {
 	s.warmUp(wholelab.Members, append(numbered("user", 15), numbered("order", 15)...)...)
 
 	s.act(wholelab.Trial, "")
-	s.stream(n1, watched, 1, 0, slowStep/2)
+	s.stream(n1, []string{watched}, 1, 0, slowStep/2)
 	s.allow(slowStep, has(wholewire.Starting))
 	for i := range 19 {
 		s.call(wholelab.Members[i%len(wholelab.Members)], watched)
@@ -128,21 +128,21 @@ func playLease(s *stage) {
 	s.finishCalls()
 
 	s.strike(host, wholewire.Resume, wholewire.Resumed)
-	s.stream(host, watched, calls, 0, time.Second)
+	s.stream(host, []string{watched}, calls, 0, time.Second)
 	s.allow(2*time.Second, func(events wholelab.Events) bool { return len(events.On(host).Of(wholewire.Called)) == calls })
 }
 
 // playFailover drops the host from the view while its own callers still reach it. Another member is killed just afterward, so that
 // the last one takes over from both, in two views.
 func playFailover(s *stage) {
-	users := append(numbered("user", 29), watched)
+	users := append(numbered("user", 59), watched) // enough that each of the others is the next owner of some
 	s.warmUp(wholelab.Members, users...)
 
 	host, others := s.host()
 	survivor, victim := others[0], others[1]
 	s.act(wholelab.Trial, host)
 	s.strike(host, wholewire.Cut, wholewire.CutOff)
-	s.stream(host, watched, 150, 100*time.Millisecond, 200*time.Millisecond)
+	s.stream(host, s.hostedBy(host), 500, 20*time.Millisecond, 200*time.Millisecond)
 	s.drop(survivor, host, 2)
 	if s.err == nil {
 		s.kill(victim)
@@ -169,7 +169,7 @@ func playEviction(s *stage) {
 	s.finishCalls()
 
 	s.act(wholelab.Trial, "")
-	s.stream(n1, wholelab.Regular, 15, 200*time.Millisecond, time.Second)
+	s.stream(n1, []string{wholelab.Regular}, 15, 200*time.Millisecond, time.Second)
 	if !s.allow(wholelab.Overdue+sweepSlack, has(wholewire.Stopping)) {
 		return
 	}

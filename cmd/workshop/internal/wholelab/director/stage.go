@@ -82,6 +82,12 @@ func playOnce(ctx context.Context, consul string, play wholelab.Play, name strin
 	}
 	defer c.close()
 
+	ctx, cancel := context.WithCancel(ctx)
+	var watching sync.WaitGroup
+	watching.Go(func() { reportStalls(ctx, c.receive) })
+	defer watching.Wait()
+	defer cancel()
+
 	s := &stage{cluster: c, ctx: ctx}
 	s.begin(wholelab.Join, "")
 	script.play(s)
@@ -90,6 +96,17 @@ func playOnce(ctx context.Context, consul string, play wholelab.Play, name strin
 		s.err = nil
 	}
 	return c.record, s.err
+}
+
+// reportStalls reports the time that the director loses, as a member does. A command that comes late can change what correct code does.
+func reportStalls(ctx context.Context, report func(wholewire.Event)) {
+	for ctx.Err() == nil {
+		due := time.Now().Round(0).Add(pollInterval / 2) // the monotonic clock would hide a laptop's sleep
+		time.Sleep(pollInterval / 2)
+		if now := time.Now().Round(0); now.Sub(due).Abs() >= pollInterval {
+			report(wholewire.Event{Kind: wholewire.Stalled, Member: "the lab", At: now, Length: now.Sub(due).Abs()})
+		}
+	}
 }
 
 // A stage has the steps of which the scripts are made. Once a step has failed, the later ones do nothing.
@@ -132,9 +149,11 @@ func (s *stage) call(name string, ids ...string) {
 	s.calls += len(ids)
 }
 
-// stream makes a member begin calls to one identity, one after another, which may fail.
-func (s *stage) stream(name, id string, calls int, gap, timeout time.Duration) {
-	s.tell(name, wholewire.Command{Verb: wholewire.Call, IDs: slices.Repeat([]string{id}, calls), Gap: gap, Timeout: timeout})
+// stream makes a member begin calls that may fail, one after another, and to each of ids in turn.
+func (s *stage) stream(name string, ids []string, calls int, gap, timeout time.Duration) {
+	if s.err == nil {
+		s.tell(name, wholewire.Command{Verb: wholewire.Call, IDs: slices.Repeat(ids, calls)[:calls], Gap: gap, Timeout: timeout})
+	}
 }
 
 // finishCalls waits for the calls that must succeed, and cuts the scene short unless all do.
@@ -154,6 +173,16 @@ func (s *stage) finishCalls() {
 	if s.err == nil && len(s.record.Events.Successes()) < s.calls {
 		s.err = errCutShort
 	}
+	s.expect("the hosts' reports", func(wholelab.Events) bool { return hasEveryAnswer(s.record.Events) })
+}
+
+// hasEveryAnswer reports whether the host has reported each call that has succeeded. A caller's report can arrive first.
+func hasEveryAnswer(events wholelab.Events) bool {
+	answered := map[string]bool{}
+	for _, e := range events.Of(wholewire.Answered) {
+		answered[e.Text] = true
+	}
+	return !slices.ContainsFunc(events.Successes(), func(e wholewire.Event) bool { return e.ID != wholewire.Ghost && !answered[e.Text] })
 }
 
 // drop makes one member remove another from the view, and waits until it has a view with the given number of members.
@@ -200,6 +229,14 @@ func (s *stage) allow(limit time.Duration, done func(wholelab.Events) bool) (rea
 func (s *stage) host() (host string, others []string) {
 	host = s.record.Events.About(wholewire.Watched).Of(wholewire.Answered).Last().Member
 	return host, allBut(host)
+}
+
+// hostedBy returns the identities that a member has started.
+func (s *stage) hostedBy(name string) (ids []string) {
+	for _, e := range s.record.Events.On(name).Of(wholewire.Starting) {
+		ids = append(ids, e.ID)
+	}
+	return ids
 }
 
 // inspect ends every scene. It has the members report their hangs, and any stall that they haven't noticed yet.
