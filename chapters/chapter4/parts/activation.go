@@ -124,8 +124,6 @@ func (m *Member) poison(id cluster.Identity) {
 // run is the life of an actor. It ends when the actor is evicted, or may no longer run on this member.
 func (m *Member) run(a *activation) {
 	for m.ctx.Err() == nil {
-		e := a.first()
-
 		// Asking only before the start is not enough, because a lease can expire and a view can change at any time.
 		if err := m.membership.admit(a.id); err != nil {
 			for _, unseen := range m.end(a) {
@@ -136,7 +134,7 @@ func (m *Member) run(a *activation) {
 			return
 		}
 
-		switch {
+		switch e := a.pop(); {
 		case e == nil:
 			select {
 			case <-a.arrived:
@@ -144,10 +142,9 @@ func (m *Member) run(a *activation) {
 			case <-m.ctx.Done():
 			}
 		case e.isPill:
-			m.end(a) // any message behind the pill is lost, so Eviction must have held them all
+			m.end(a) // a message behind the pill is lost, which is why Eviction must hold it instead
 			return
 		default:
-			a.dropFirst()
 			reply := a.actor.Receive(e.message)
 			m.passivator.Handled(a.id, e)
 			m.config.trace(a.id, "eviction.Handled", "starts its idle time, because the actor has replied")
@@ -156,8 +153,7 @@ func (m *Member) run(a *activation) {
 	}
 }
 
-// end stops the actor, tells Eviction and Lookup, and passes the held messages to the next activation.
-// It returns what is left in the mailbox.
+// end stops the actor, and tells Eviction and Lookup. It returns what is left in the mailbox.
 func (m *Member) end(a *activation) (unseen []*envelope) {
 	a.actor.Stop()
 
@@ -172,15 +168,20 @@ func (m *Member) end(a *activation) (unseen []*envelope) {
 	m.mu.Unlock()
 	m.locator.Ended(a.id, a.pid)
 
+	m.handOver(a.id, held)
+	return unseen
+}
+
+// handOver passes the messages that Eviction has held to the next activation of id, which the first of them starts.
+func (m *Member) handOver(id cluster.Identity, held []any) {
 	for _, message := range held {
 		e := message.(*envelope)
-		if next, err := m.locator.Serve(m.ctx, a.id); err != nil {
+		if next, err := m.locator.Serve(m.ctx, id); err != nil {
 			e.reply <- refuse(err)
 		} else {
 			m.post(next.ID, e)
 		}
 	}
-	return unseen
 }
 
 // push adds e to the mailbox. The caller holds a.mu.
@@ -192,18 +193,14 @@ func (a *activation) push(e *envelope) {
 	}
 }
 
-// first returns the oldest envelope in the mailbox, or nil.
-func (a *activation) first() *envelope {
+// pop removes and returns the oldest envelope in the mailbox, or nil.
+func (a *activation) pop() *envelope {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if len(a.mailbox) == 0 {
 		return nil
 	}
-	return a.mailbox[0]
-}
-
-func (a *activation) dropFirst() {
-	a.mu.Lock()
-	defer a.mu.Unlock()
+	e := a.mailbox[0]
 	a.mailbox = a.mailbox[1:]
+	return e
 }

@@ -17,9 +17,9 @@ const (
 
 var (
 	// ErrUnknownKind means that no member hosts an identity's kind.
-	ErrUnknownKind = errors.New("whole: no member hosts this kind")
+	ErrUnknownKind = errors.New("parts: no member hosts this kind")
 	// ErrNotDelivered means that a request has not arrived, and never will. The other member may be down, or only cut off.
-	ErrNotDelivered = errors.New("whole: the request was not delivered")
+	ErrNotDelivered = errors.New("parts: the request was not delivered")
 )
 
 // An Identity names a virtual actor, such as user/123.

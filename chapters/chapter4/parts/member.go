@@ -10,7 +10,7 @@
 //   - membership.go decides where the actor may run, with Placement, Lease and Failover.
 //   - activation.go runs the actor until it is idle, with Eviction.
 //
-// The registry, the network and the actors come from outside, and env.go describes them.
+// The registry, the network and the actors come from outside, and env.go describes them. config.go has the lab's settings.
 package parts
 
 import (
@@ -63,14 +63,6 @@ type Member struct {
 
 	mu      sync.Mutex
 	running map[string]*activation // by the ID of their PID
-}
-
-// Config holds what the lab changes about a member.
-type Config struct {
-	// Idle is how long an actor stays after its last message. Zero means the constant [Idle].
-	Idle time.Duration
-	// Trace, unless it is nil, is told what each function of a part does for an identity. It is called concurrently.
-	Trace func(id Identity, function, action string)
 }
 
 // Start is [Config.Start] with the defaults.
@@ -136,7 +128,7 @@ func (m *Member) attempt(ctx context.Context, id cluster.Identity, message strin
 	m.config.trace(id, "lookup.Locate", "looks for its actor")
 	pid, err := m.locator.Locate(ctx, id)
 	if err != nil {
-		return refuse(err), nil
+		return refuse(err), nil // no lookup reaches the actor
 	}
 
 	reply, err := m.env.Send(ctx, pid.Address, Request{To: id, PID: pid.ID, Message: message})
@@ -148,10 +140,11 @@ func (m *Member) attempt(ctx context.Context, id cluster.Identity, message strin
 
 // Serve answers a request from any member, including this one.
 func (m *Member) Serve(ctx context.Context, r Request) Reply {
-	if r.PID != "" {
+	if isMessage := r.PID != ""; isMessage {
 		return m.deliver(r.PID, r.Message)
 	}
 
+	// It is a lookup, which another member's Lookup has sent with node.Ask.
 	m.config.trace(r.To, "lookup.Serve", "is asked for its actor")
 	pid, err := m.locator.Serve(ctx, r.To)
 	if err != nil {
@@ -180,12 +173,6 @@ func (n node) Ask(ctx context.Context, owner cluster.Member, id cluster.Identity
 		return nil, errors.New(reply.Refusal)
 	}
 	return actor.NewPID(owner.Address, reply.PID), nil
-}
-
-func (c Config) trace(id cluster.Identity, function, format string, args ...any) {
-	if c.Trace != nil {
-		c.Trace(Identity{Kind: id.Kind, Name: id.Identity}, function, fmt.Sprintf(format, args...))
-	}
 }
 
 // sleep waits for d. It returns false if ctx is done first.

@@ -54,6 +54,7 @@ func (s *membership) follow(ctx context.Context, env Env, kinds []string) {
 
 		if answer, err := env.Heartbeat(kinds); err == nil {
 			s.install(number, answer)
+			s.config.viewed(answer)
 		}
 		sleep(ctx, heartbeatInterval)
 	}
@@ -114,7 +115,8 @@ func (s *membership) admit(id cluster.Identity) error {
 		return &cluster.MovedError{ID: id, Owner: owner}
 	}
 
-	// Lease answers yes or no, whereas the gate expects an expiry. So give it one that is just ahead, or has just passed.
+	// Lease answers yes or no, whereas the gate expects an expiry, so give it one that is just ahead or has just passed.
+	// The lease is always for the current view, because one answer brings both.
 	now := time.Now()
 	own := failover.Lease{Epoch: s.view.Epoch, Until: now.Add(-time.Millisecond)}
 	if s.lease.Serves(now.Sub(s.began)) {

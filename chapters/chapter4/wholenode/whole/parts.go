@@ -32,9 +32,10 @@ type Env interface {
 	chosen.Env
 	Idle() time.Duration
 	Trace(id Identity, function, action string)
+	Viewed(View)
 }
 
 // Start starts a member with the settings of env.
 func Start(ctx context.Context, env Env, kinds map[string]Kind) (*Member, error) {
-	return chosen.Config{Idle: env.Idle(), Trace: env.Trace}.Start(ctx, env, kinds)
+	return chosen.Config{Idle: env.Idle(), Trace: env.Trace, Viewed: env.Viewed}.Start(ctx, env, kinds)
 }

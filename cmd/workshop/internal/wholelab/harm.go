@@ -90,10 +90,15 @@ func hostsOfUsers(events Events) map[string]string {
 func measureLookup(r Record) Line {
 	_, trial := r.during(Trial)
 	calls, starts := len(trial.Of(wholewire.Calling)), len(trial.About(wholewire.Watched).Of(wholewire.Starting))
-	if starts <= 1 {
-		return green("%d first calls started %s once", calls, wholewire.Watched)
+	lookups := trial.Of(wholewire.Traced).Where(func(e wholewire.Event) bool { return e.Function == "lookup.Locate" })
+
+	switch {
+	case starts > 1:
+		return red("%d first calls started %s %d times", calls, wholewire.Watched, starts)
+	case len(lookups) > calls && len(trial.Successes()) > 0: // the member's retries must not hide that Lookup refused to wait
+		return red("%d first calls were refused %d times", calls, len(lookups)-calls)
 	}
-	return red("%d first calls started %s %d times", calls, wholewire.Watched, starts)
+	return green("%d first calls started %s once", calls, wholewire.Watched)
 }
 
 func measureLease(r Record) Line {

@@ -37,7 +37,7 @@ const (
 
 // JudgePart returns the line for the record of a part's scene.
 //
-// A crash, an exit or a hang is always red. Any other result counts only if the machine held no process up while it came about.
+// A crash, an exit or a hang is always red. Any other harm counts only if the machine held no process up in the whole scene.
 func JudgePart(part Part, r Record) Line {
 	if unstarted := r.Events.Of(wholewire.Unstarted).Last(); unstarted.Error != "" {
 		return Line{Color: Red, Text: "a member could not start", Detail: fmt.Sprintf("Its error was %#q.", unstarted.Error)}
@@ -58,12 +58,12 @@ func JudgePart(part Part, r Record) Line {
 		return Line{Color: Gray, Text: "not judged", Detail: r.Trouble}
 	}
 
-	// Harm may have come about at any time since the members met. Without harm, it matters only that the trial was a real one.
-	relevant, _ := r.during(WarmUp)
+	var since time.Time // a delay at any time may have caused harm
 	if line.Color == Green {
-		relevant, _ = r.during(Trial)
+		trial, _ := r.during(Trial) // but only one in the trial can have hidden it
+		since = trial.Began
 	}
-	if member := heldUp(r.Events, relevant.Began); member != "" {
+	if member := heldUp(r.Events, since); member != "" {
 		return Line{Color: Gray, Text: "not judged", Detail: tooSlow(member).Why}
 	}
 	return line

@@ -139,7 +139,7 @@ func TestJudgePart_BlamesNoCodeForTheMachine(t *testing.T) {
 	}{
 		{name: "harm after a stall", record: scene(unreached, stall("n3", 4, 5)), want: wholelab.Gray},
 		{name: "harm after a late heartbeat", record: scene(unreached, event("n3", wholewire.Late, 5)), want: wholelab.Gray},
-		{name: "harm after a slow launch", record: scene(unreached, stall("n3", -1, 0)), want: wholelab.Red},
+		{name: "harm after a slow launch", record: scene(unreached, stall("n3", -1, 0)), want: wholelab.Gray},
 		{name: "short stalls add up", record: scene(unreached, shortStalls(time.Second)), want: wholelab.Gray},
 		{name: "short stalls far apart", record: scene(unreached, shortStalls(2*time.Second)), want: wholelab.Red},
 		{name: "a stall before a harmless trial", record: scene(reached, stall("n3", 4, 5)), want: wholelab.Green},

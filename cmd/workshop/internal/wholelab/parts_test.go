@@ -98,6 +98,7 @@ func (l *partsLab) testBroken(t *testing.T) {
 		{"no filter", wholelab.Kinds, edit(" && slices.Contains(m.Kinds, kind)", ""), `^FAIL: 3 calls to an unknown kind`},
 		{"no props", wholelab.Kinds, edit("= k\n", "= cluster.Kind{Name: k.Name}\n"), `^FAIL: 3 of 3 kinds.*no props`},
 		{"ends with its caller", wholelab.Lookup, edit("context.WithoutCancel(ctx)", "ctx"), `^FAIL: .* 2 times`},
+		{"refuses to wait", wholelab.Lookup, edit("this caller\n\t}", "this caller\n} else if a.pid == nil { l.mu.Unlock(); return nil, actor.ErrNotDelivered }"), `^FAIL: .* refused`},
 		{"holds nothing", wholelab.Eviction, edit("message)\n\t\treturn true", "message)[:0]\n\t\treturn false"), `^FAIL: 3 of 3 messages were lost`},
 
 		{"panics", wholelab.Placement, insert(owner, `panic("oops")`), `^FAIL: a member crashed.*03_placement/placement.go:\d+ with "panic: oops"`},

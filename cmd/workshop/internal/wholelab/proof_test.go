@@ -81,5 +81,5 @@ func TestMember_HasTheEnvOfWholeCluster(t *testing.T) {
 	got, err := os.ReadFile(e.Path(wholelab.PartsDir, "env.go"))
 	require.NoError(t, err)
 
-	assert.Equal(t, strings.Replace(string(want), "package whole", "package parts", 1), string(got))
+	assert.Equal(t, strings.ReplaceAll(string(want), "whole", "parts"), string(got))
 }

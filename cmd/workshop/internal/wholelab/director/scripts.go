@@ -37,7 +37,7 @@ var (
 		},
 		wholelab.Lookup: {
 			kinds: [3][]string{{"order", "user"}, {"order", "user"}, {"order", "user"}},
-			setup: wholewire.Setup{Idle: wholelab.ShortIdle, TimeToStart: slowStep},
+			setup: wholewire.Setup{Idle: wholelab.ShortIdle, TimeToStart: slowStep, Trace: true},
 			play:  playLookup,
 		},
 		wholelab.Lease:    {kinds: onlyUsers, play: playLease},
