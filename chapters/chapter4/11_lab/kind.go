@@ -60,8 +60,9 @@ func (l *Lookup) watch(next actor.ReceiveFunc) actor.ReceiveFunc {
 		case *actor.Stopped:
 			defer idle.Ended(id)
 		}
-		idle.Deliver(id, ctx.Message())
-		defer idle.Handled(id, ctx.Message())
+		if held := idle.Deliver(id, ctx.Message()); !held { // Eviction expects Handled only for a message that it let pass
+			defer idle.Handled(id, ctx.Message())
+		}
 		next(ctx)
 	}
 }
