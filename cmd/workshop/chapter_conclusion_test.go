@@ -59,7 +59,10 @@ func TestConcludeChapter_LeadsToThePartsLabBeforeTheDockerLab(t *testing.T) {
 	}
 
 	conclude(run.route...).has("Next, run the parts lab.").excludes("lab up", "11_lab/README.md#debrief")
-	conclude(run.route[1]).has("lab up -code mine").excludes("debrief")
+	conclude(run.route[1]).has("lab up -code mine").excludes("debrief", "Without Docker")
+
+	a.tracker.ranLab("parts")
+	conclude(run.route[1]).has("lab up -code mine", "Without Docker, you've finished")
 }
 
 func TestConcludeChapter_AnnouncesARoundOnce(t *testing.T) {
