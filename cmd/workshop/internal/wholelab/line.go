@@ -37,7 +37,8 @@ const (
 
 // JudgePart returns the line for the record of a part's scene.
 //
-// A crash, an exit or a hang is always red. Any other harm counts only if the machine held no process up in the whole scene.
+// A crash, an exit or a hang is always red. Any other result counts only if the machine held no process up in the whole scene,
+// because a delay can cause harm as well as hide it.
 func JudgePart(part Part, r Record) Line {
 	if unstarted := r.Events.Of(wholewire.Unstarted).Last(); unstarted.Error != "" {
 		return Line{Color: Red, Text: "a member could not start", Detail: fmt.Sprintf("Its error was %#q.", unstarted.Error)}
@@ -57,13 +58,7 @@ func JudgePart(part Part, r Record) Line {
 	if r.Trouble != "" {
 		return Line{Color: Gray, Text: "not judged", Detail: r.Trouble}
 	}
-
-	var since time.Time // a delay at any time may have caused harm
-	if line.Color == Green {
-		trial, _ := r.during(Trial) // but only one in the trial can have hidden it
-		since = trial.Began
-	}
-	if member := heldUp(r.Events, since); member != "" {
+	if member := heldUp(r.Events); member != "" {
 		return Line{Color: Gray, Text: "not judged", Detail: tooSlow(member).Why}
 	}
 	return line
@@ -85,9 +80,9 @@ func stuckCall(part Part, events Events) wholewire.Event {
 // Contains reports whether a place is in p's exercise.
 func (p Part) Contains(place string) bool { return strings.Contains(place, "_"+string(p)+"/") }
 
-// heldUp returns a member that the machine has held up since from, or "".
-func heldUp(events Events, from time.Time) string {
-	for _, e := range events.After(from) {
+// heldUp returns a process that the machine has held up, or "".
+func heldUp(events Events) string {
+	for _, e := range events {
 		lostTooMuch := e.Kind == wholewire.Stalled && events.On(e.Member).lost(e.At.Add(-stallWindow), e.At) >= tolerableStall
 		if lostTooMuch || e.Kind == wholewire.Late {
 			return e.Member
