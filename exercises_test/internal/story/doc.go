@@ -22,6 +22,9 @@
 // [testing/synctest] bubble, and [Seeds] does so once per seed, stopping at the first
 // failure.
 //
+// [Model] compares the learner's code with a model of its contract, in random sequences of calls, and [Script] in
+// one that the test writes out. [Contend] makes calls overlap, to check that they are atomic.
+//
 // The notes recorded by [Story.Note] form the test's trace. A digest of the trace is
 // reported as the test attribute "trace", and must be the same whenever the seed is. The
 // digest ignores the order of notes recorded at the same instant.

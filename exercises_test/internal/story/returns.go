@@ -55,5 +55,7 @@ func (s *Story) returns(f func(), failure Failure, supporting ...hang.Cause) {
 // may be left over from a test that failed.
 func (s *Story) startedHere(goroutine string) bool {
 	id, _, _ := strings.Cut(goroutine, "[")
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	return !strings.Contains(s.before, id+"[")
 }

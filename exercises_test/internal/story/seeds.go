@@ -31,7 +31,7 @@ func Bubble(t *testing.T, claim string, f func(t *testing.T, s *Story)) {
 		s.timed = true
 		defer func() { trace = s.digest() }()
 		f(t, s)
-		s.print()
+		s.printTrace()
 	})
 	t.Attr("trace", trace)
 }
@@ -47,7 +47,7 @@ func Seeds(t *testing.T, n int, claim string, f func(t *testing.T, s *Story, r *
 			s := start(t, claim, seed)
 			s.timed = true
 			f(t, s, rand.New(rand.NewPCG(seed, hash(t.Name()))))
-			s.print()
+			s.printTrace()
 			fmt.Fprintln(all, seed, s.digest())
 		})
 	}
@@ -102,8 +102,8 @@ func (s *Story) digest() string {
 	return hex.EncodeToString(sum.Sum(nil))
 }
 
-// print prints the trace of a passing run, if tracing is enabled.
-func (s *Story) print() {
+// printTrace prints the trace of a passing run, if tracing is enabled.
+func (s *Story) printTrace() {
 	if os.Getenv(traceVariable) == "" {
 		return
 	}

@@ -49,6 +49,9 @@ func (s *Story) Settle(f Failure) {
 // Rest is like [Story.Settle], but allows a goroutine to be blocked on a mutex.
 func (s *Story) Rest() { awaitBlocked() }
 
+// Rest is like [Story.Rest], for a play.
+func (p *Play) Rest() { awaitBlocked() }
+
 // awaitBlocked waits until every other goroutine in the bubble is blocked, and reports whether any is blocked on a mutex.
 func awaitBlocked() (snapshot string, locked bool) {
 	for settled := false; !settled; settled, locked = parseSnapshot(snapshot) {

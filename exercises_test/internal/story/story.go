@@ -28,7 +28,7 @@ type Story struct {
 	timed   bool   // runs in a bubble, so timestamps are meaningful
 	untimed bool   // the digest ignores times and order
 	begin   time.Time
-	before  string            // set by Begin: a snapshot of the goroutines that existed then
+	before  string            // a snapshot of the goroutines that are not this story's; guarded by mu
 	usage   func() hang.Usage // set by RealTime
 
 	recovered atomic.Pointer[Failure] // the first panic in the learner's code that was logged
@@ -64,7 +64,7 @@ func Begin(t *testing.T, claim string) *Story {
 	t.Cleanup(func() {
 		t.Attr("trace", s.digest())
 		if !t.Failed() && !panicking() { // otherwise Fatal or reportPanic prints the trace
-			s.print()
+			s.printTrace()
 		}
 	})
 	return s
@@ -192,6 +192,7 @@ func (s *Story) Untimed() { s.untimed = true }
 // Fatal prints a report for f, or for a panic that [Story.Logger] has seen, and ends the test.
 func (s *Story) Fatal(f Failure) {
 	s.t.Helper()
+	anyFailed.Store(true)
 	s.excuseStall()
 	if cause := s.recovered.Load(); cause != nil {
 		f = *cause
