@@ -3,10 +3,12 @@ package diagnose
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
@@ -32,6 +34,7 @@ const (
 	sendRule   = "A send blocks until a goroutine receives, unless the channel's buffer has room."
 	notLocked  = "Unlock was called on a mutex that was not locked."
 	dataRace   = "Two goroutines accessed the same memory, and nothing ordered one access before the other."
+	stopAdvice = " Check that you stop or close everything that you start, including when you return an error."
 	overflow   = "A recursion went so deep that the stack overflowed."
 )
 
@@ -48,7 +51,7 @@ func crash(r *suite.Result, lines []string) *Diagnosis {
 		dump := lines[i:] // earlier stacks belong to other failures
 		stack := frames(r.Exercise, dump)
 		if strings.HasPrefix(text, "panic: deadlock: main bubble goroutine has exited") {
-			return leak(stack, dump)
+			return withGoroutineRule(r.Exercise, leak(stack, dump))
 		}
 		if how, ok := strings.CutPrefix(text, "panic: test hung: "); ok {
 			return hang(stack, strings.HasPrefix(how, "busy"), lines)
@@ -97,8 +100,7 @@ func leak(stack stack, dump []string) *Diagnosis {
 	if len(stack) > 0 {
 		return &Diagnosis{Kind: Leak, Where: stack.where(), Message: "A goroutine was still blocked when the test ended:"}
 	}
-	const advice = " None of the remaining goroutines is in your code. " +
-		"Check that you stop or close everything that you start, including when you return an error."
+	const advice = " None of the remaining goroutines is in your code." + stopAdvice
 	left := bubbled(dump)
 	for _, owner := range owners {
 		if strings.Contains(strings.Join(left, "\n"), "/pkg/protocluster/"+owner.pkg) {
@@ -106,6 +108,20 @@ func leak(stack stack, dump []string) *Diagnosis {
 		}
 	}
 	return &Diagnosis{Kind: Leak, Where: providedPlaces(left), Message: "Goroutines were still blocked when the test ended." + advice}
+}
+
+// goroutineRule matches the first paragraph under a heading such as "No lasting goroutines".
+var goroutineRule = regexp.MustCompile(`(?m)^#+ No .*goroutines\s+((?:\S.*\n)+)`)
+
+// withGoroutineRule starts the message of v with the rule on goroutines in e's lesson, if that has one. The
+// rule replaces the advice to stop them, because such an exercise has no method that could.
+func withGoroutineRule(e *course.Exercise, v *Diagnosis) *Diagnosis {
+	lesson, _ := os.ReadFile(e.Path(e.Page())) // a missing lesson has no rule
+	if m := goroutineRule.FindSubmatch(lesson); m != nil {
+		rule := strings.Join(strings.Fields(strings.ReplaceAll(string(m[1]), "`", "")), " ")
+		v.Message = fmt.Sprintf("The lesson says: %q %s", rule, strings.TrimSuffix(v.Message, stopAdvice))
+	}
+	return v
 }
 
 // owners names what the goroutines of the library's packages belong to. Each one uses those after it.

@@ -355,6 +355,26 @@ func TestOf_NamesWhatWasLeftRunning(t *testing.T) {
 	}
 }
 
+func TestOf_LeakQuotesTheLessonsRule(t *testing.T) {
+	e := workshop(t, []row{{name: "p", code: good}}).Exercises()[0]
+	lesson := "# P\n\n### No lasting goroutines\n\n`P` has no `Close`.\nDon't leave one running.\n\n### Next\n\nMore.\n"
+	if err := os.WriteFile(e.Path(e.Page()), []byte(lesson), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	const rule = `The lesson says: "P has no Close. Don't leave one running." `
+	loop := call("chapters/chapter9/01_p.New.func1", "/w/chapters/chapter9/01_p/p.go:3")
+	worker := call("pkg/protocluster/actor/internal/dispatch.(*worker).serve", "/w/worker.go:1")
+	for stack, want := range map[string]string{
+		loop:   rule + "A goroutine was still blocked when the test ended:",
+		worker: rule + "An actor system was still running when the test ended. None of the remaining goroutines is in your code.",
+	} {
+		if got := diagnoseDump(e, leaked+stack).Message; got != want {
+			t.Errorf("message = %q, want %q", got, want)
+		}
+	}
+}
+
 func TestOf_RaceNamesTheTestThatRaced(t *testing.T) {
 	e := workshop(t, []row{{name: "p", code: good}}).Exercises()[0]
 	tests := []*suite.Test{{Name: "TestF", Ended: suite.Failed, Output: strings.Split(race, "\n")}, {Name: "TestG", Ended: suite.Failed}}
