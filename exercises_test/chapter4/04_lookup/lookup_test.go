@@ -332,12 +332,7 @@ func TestEnded_AllowsReactivation(t *testing.T) {
 		w.notifyEnded(n1, user1, first)
 		w.notifyEnded(n1, cart1, first) // an identity that n1 has never seen
 		w.settle()
-		next := w.call(n1, user1, timeout)
-		story.Advance(time.Millisecond)
-		w.notifyEnded(n1, user1, first)
-		w.settle()
-		second, err := w.answer(next)
-		w.need(second, err)
+		second := w.locate(n1, user1)
 		w.once(user1, 2, story.Failure{
 			Happened: "user/1 stopped and was looked up again.",
 			Lesson: "After Ended, a lookup must start a new actor. Check that Ended removes the entry, and compares PIDs with " +
@@ -353,6 +348,33 @@ func TestEnded_AllowsReactivation(t *testing.T) {
 			Lesson:        "Ended refers to one activation of user/1, not to the identity. Remove the entry only if the PID matches.",
 			Read:          "when-an-actor-stops",
 		})
+	})
+}
+
+func TestEnded_LateDuringNextStart(t *testing.T) {
+	story.Bubble(t, "A late Ended call for an old actor does not affect the start of its successor.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s)
+		n1 := w.nodes[0]
+		first := w.locate(n1, user1)
+		w.end(user1)
+		w.notifyEnded(n1, user1, first)
+		w.settle()
+
+		next := w.call(n1, user1, timeout)
+		story.Advance(time.Millisecond)
+		w.notifyEnded(n1, user1, first)
+		w.settle()
+		w.need(w.answer(next))
+
+		w.locate(n1, user1)
+		times, _ := w.started(user1)
+		w.once(user1, 2, story.Failure{
+			Misconception: "any-ended-ends-the-start",
+			Happened:      fmt.Sprintf("Ended was called again for %s while its successor was starting. Later, user/1 was looked up once more.", first.ID),
+			Lesson:        "During a start, you don't know the new actor's PID yet, so you can't tell whether Ended means that actor. Decide once Start has returned.",
+			Otherwise:     "After an actor has ended, the next lookup must start one new actor, and later lookups must return it.",
+			Read:          "when-an-actor-stops",
+		}.If(times > 2))
 	})
 }
 
