@@ -118,7 +118,11 @@ func TestFailover_ResumedMemberRejectsExpiredLease(t *testing.T) {
 }
 
 func TestFailover_OneActivationAtATime(t *testing.T) {
-	story.Seeds(t, 200, "Despite crashes, pauses and partitions, an identity is active on one member at a time, and no acknowledged write is lost.",
+	seeds := 200
+	if testing.Short() { // the check for data races follows a full run, and the simulation has only one goroutine
+		seeds = 30
+	}
+	story.Seeds(t, seeds, "Despite crashes, pauses and partitions, an identity is active on one member at a time, and no acknowledged write is lost.",
 		func(_ *testing.T, s *story.Story, r *rand.Rand) {
 			w := newWorld(s, r, 3)
 			w.starts()
