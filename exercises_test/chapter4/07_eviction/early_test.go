@@ -39,6 +39,25 @@ func (w *world) describeEarly(id cluster.Identity) string {
 		id, w.now()-use.at, use.what, w.policy.Idle, w.policy.Most, len(w.used))
 }
 
+// describeGhost describes a stop of id at this moment if it is wrong, and an earlier actor of id has ended by itself.
+// Otherwise, it returns "". The caller must hold w.mu.
+func (w *world) describeGhost(id cluster.Identity) string {
+	at, quit := w.quit[id]
+	if !quit {
+		return ""
+	}
+	ended := fmt.Sprintf("An actor of %s ended by itself at %v.", id, at)
+	switch _, exists := w.used[id]; {
+	case !exists:
+		return ended + " Later, stop was called for that identity, which had no actor."
+	case w.stopping[id]:
+		return ended + " Its successor was then stopped twice."
+	case w.describeEarly(id) != "":
+		return ended + " Its successor was then stopped too early."
+	}
+	return ""
+}
+
 // reportEarly ends the test. It names a cause only if an experiment confirms it.
 func (w *world) reportEarly(happened string) {
 	w.t.Helper()

@@ -2,6 +2,7 @@ package eviction_test
 
 import (
 	"fmt"
+	"runtime/metrics"
 	"sync"
 	"testing"
 	"time"
@@ -87,6 +88,48 @@ func TestRun_LimitSparesBusyActors(t *testing.T) {
 	})
 }
 
+func TestRun_LimitCountsFromEndOfWork(t *testing.T) {
+	story.Bubble(t, "The least recently used actor is the one that has been idle the longest.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s, eviction.Policy{Sweep: sweep, Most: 1})
+		w.start(user(1))
+		w.queue(user(1), "slow work")
+		w.pass(tick)
+		w.start(user(2))
+		w.use(user(2), "quick work")
+		w.pass(tick)
+		w.handle(user(1), "slow work")
+		w.pass(tick)
+
+		if got := w.stoppedNames(); got != "[user/2]" {
+			s.Fatal(story.Failure{
+				Misconception: "used-when-it-arrived",
+				Happened:      "The limit is one. user/1 started and got its message before user/2 did, but finished it later.",
+				Got:           got, Want: "[user/2]",
+				Lesson:    "An actor is in use until it has finished its message. Check which time you sort the actors by.",
+				Otherwise: "Over the limit, a sweep must stop just enough actors, least recently used first.",
+				Read:      "limiting-the-number-of-actors",
+			}.If(got == "[user/1]"))
+		}
+	})
+}
+
+func TestEnded_ForgetsIdleActor(t *testing.T) {
+	story.Bubble(t, "An idle actor that ends by itself is not evicted later, and neither is its successor in its place.", func(t *testing.T, s *story.Story) {
+		w := newWorld(t, s, byIdle)
+		w.start(user(1))
+		w.start(user(2))
+		w.pass(idle / 2)
+		w.end(user(1))
+		w.end(user(2))
+		w.start(user(2))
+		w.pass(idle/2 + sweep)
+
+		f := story.Failure{Happened: "user/1 and user/2 ended after 5s, and user/2 started again.", Lesson: evictionRule, Read: "unknown-identities"}
+		w.spared(user(1), f)
+		w.spared(user(2), f)
+	})
+}
+
 func TestRun_EvictsAtExactlyIdle(t *testing.T) {
 	story.Bubble(t, "An actor that has been idle for exactly Policy.Idle is evicted.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, eviction.Policy{Idle: sweep - tick, Sweep: sweep})
@@ -102,6 +145,43 @@ func TestRun_EvictsAtExactlyIdle(t *testing.T) {
 			}.If(w.stops() > 0))
 		}
 	})
+}
+
+// A function that time.AfterFunc calls runs on a new goroutine, so counting those finds the timers.
+func TestPassivator_HasNoTimers(t *testing.T) {
+	story.Bubble(t, "A Passivator starts no timer or goroutine for an actor or a message.", func(t *testing.T, s *story.Story) {
+		const many = 200
+		w := newWorld(t, s, byIdle)
+		w.lingers = true
+		w.start(user(0))
+		before := goroutinesCreated()
+		for n := 1; n <= many; n++ {
+			_ = w.Started(user(n)) // other tests check the results
+			w.Deliver(user(n), "m")
+			w.Handled(user(n), "m")
+		}
+		w.cancel()
+		story.Advance(2 * idle)
+		for n := range many + 1 {
+			w.Ended(user(n))
+		}
+
+		if created := goroutinesCreated() - before; created >= many {
+			s.Fatal(story.Failure{
+				Misconception: "a-ticker-for-each",
+				Happened:      fmt.Sprintf("%d actors started, handled a message, were idle for 20s, and ended.", many),
+				Got:           "a goroutine, or a timer that fired, for each of them", Want: "none",
+				Lesson: "Record when each actor was last used, and let the sweep compare that with the clock.",
+				Read:   "no-per-actor-goroutines",
+			})
+		}
+	})
+}
+
+func goroutinesCreated() uint64 {
+	sample := []metrics.Sample{{Name: "/sched/goroutines-created:goroutines"}}
+	metrics.Read(sample)
+	return sample[0].Value.Uint64()
 }
 
 // The race detector reports any access that a solution leaves unguarded.

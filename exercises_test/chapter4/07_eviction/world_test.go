@@ -39,9 +39,11 @@ type world struct {
 	mu       sync.Mutex
 	stopped  []stop
 	stopping map[cluster.Identity]bool
-	twice    string                       // the first actor that was stopped while already stopping
-	used     map[cluster.Identity]lastUse // the actors that start has started, until they end
-	early    string                       // describes the first stop that the policy cannot justify
+	quit     map[cluster.Identity]time.Duration // when an actor last ended without having been stopped
+	ghost    string                             // describes the first stop that seems to be meant for such an actor
+	twice    string                             // the first actor that was stopped while already stopping
+	used     map[cluster.Identity]lastUse       // the actors that start has started, until they end
+	early    string                             // describes the first stop that the policy cannot justify
 }
 
 type stop struct {
@@ -51,7 +53,7 @@ type stop struct {
 
 func newWorld(t *testing.T, s *story.Story, policy eviction.Policy) *world {
 	w := &world{t: t, s: s, policy: policy, began: time.Now(), ran: make(chan struct{}), over: make(chan struct{}),
-		stopping: make(map[cluster.Identity]bool), used: make(map[cluster.Identity]lastUse)}
+		stopping: make(map[cluster.Identity]bool), quit: make(map[cluster.Identity]time.Duration), used: make(map[cluster.Identity]lastUse)}
 	w.Passivator = eviction.New(policy, w.stop)
 	ctx, cancel := context.WithCancel(t.Context())
 	w.cancel = cancel
@@ -70,6 +72,9 @@ func (w *world) stop(id cluster.Identity) {
 	w.s.NoteAs(story.Message("Passivator", id.String(), "stop"), id.String(), "is stopped")
 	w.mu.Lock()
 	w.stopped = append(w.stopped, stop{id, time.Since(w.began)})
+	if w.ghost == "" && w.twice == "" && w.early == "" {
+		w.ghost = w.describeGhost(id)
+	}
 	if w.stopping[id] && w.twice == "" {
 		w.twice = id.String()
 	}
@@ -95,6 +100,9 @@ func (w *world) stop(id cluster.Identity) {
 // end ends an actor and returns its buffered messages.
 func (w *world) end(id cluster.Identity) []any {
 	w.mu.Lock()
+	if _, started := w.used[id]; started && !w.stopping[id] {
+		w.quit[id] = w.now()
+	}
 	delete(w.stopping, id)
 	delete(w.used, id)
 	w.mu.Unlock()
@@ -117,7 +125,16 @@ func (w *world) pass(d time.Duration) {
 		w.mu.Lock()
 		twice := w.twice
 		early := w.early
+		ghost := w.ghost
 		w.mu.Unlock()
+		if ghost != "" {
+			w.s.Fatal(story.Failure{
+				Misconception: "an-ended-actor-stays-listed",
+				Happened:      ghost,
+				Lesson:        "An actor can end without being evicted. Check that Ended removes it from everything that sweep looks at.",
+				Read:          "unknown-identities",
+			})
+		}
 		if early != "" {
 			w.reportEarly(early)
 		}
