@@ -183,7 +183,7 @@ func TestRegistry_ConcurrentWriters(t *testing.T) {
 			if one != "" || other != "" {
 				s.Fatal(story.Failure{
 					Happened: "Two goroutines registered kinds at once. " + max(one, other),
-					Lesson:   "Each method must be atomic. Check for work that is split between two critical sections, or done on a copy that may be stale.",
+					Lesson:   "Register must be atomic. Check for work that is split between two critical sections, or done on a copy that may be stale.",
 					Read:     "concurrency",
 				})
 			}
