@@ -27,7 +27,7 @@ type activation struct {
 	actor   Actor
 	arrived chan struct{} // has a value if the mailbox may have grown
 
-	mu      sync.Mutex // also held while Eviction is told of a message or of the end, so that it sees them in the same order
+	mu      sync.Mutex // also held during Deliver and Ended, so that Eviction sees the same order as the mailbox
 	mailbox []*envelope
 	ended   bool
 }

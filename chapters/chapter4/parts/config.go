@@ -11,9 +11,9 @@ import (
 type Config struct {
 	// Idle is how long an actor stays after its last message. Zero means the constant [Idle].
 	Idle time.Duration
-	// Trace, unless it is nil, is told what each function of a part does for an identity. It is called concurrently.
+	// Trace, unless it is nil, is called with what each function of a part does for an identity. It must be safe for concurrent use.
 	Trace func(id Identity, function, action string)
-	// Viewed, unless it is nil, is told of each heartbeat's view, once the member goes by it.
+	// Viewed, unless it is nil, is called with each heartbeat's view, once the member has installed it.
 	Viewed func(View)
 }
 
