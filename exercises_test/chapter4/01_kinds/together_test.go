@@ -103,6 +103,7 @@ func TestRegistry_ConcurrentReaders(t *testing.T) {
 	story.AfterExamples(t)
 	story.Bubble(t, "Several goroutines can read the table of kinds at once.", func(_ *testing.T, s *story.Story) {
 		register(s, kinds.New(), kind("user"))
+		s.Restart()
 		k, names := kind(""), make([]string, 200)
 		for i := range names {
 			names[i] = fmt.Sprint("kind", i*37%len(names))
@@ -138,6 +139,7 @@ func TestHosts_ConcurrentUse(t *testing.T) {
 	story.AfterExamples(t)
 	story.Bubble(t, "Several goroutines can call Hosts with the same members.", func(_ *testing.T, s *story.Story) {
 		register(s, kinds.New(), kind("user"))
+		s.Restart()
 		members := []cluster.Member{
 			{ID: "n2", Status: cluster.Up, Kinds: []string{"user", "cart"}},
 			{ID: "n1", Status: cluster.Up, Kinds: []string{"order", "cart"}},
@@ -165,6 +167,7 @@ func TestRegistry_ConcurrentWriters(t *testing.T) {
 	story.AfterExamples(t)
 	story.Bubble(t, "Once Register has returned, Lookup and Kinds both show the name, whatever other goroutines do.", func(_ *testing.T, s *story.Story) {
 		register(s, kinds.New(), kind("user"))
+		s.Restart()
 		story.Contend(40, func(round *story.Round) {
 			r := kinds.New()
 			for i := range namesEach { // a small map doesn't hash a long name
