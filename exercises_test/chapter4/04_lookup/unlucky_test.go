@@ -90,6 +90,9 @@ func TestLocator_RetryGetsNewStart(t *testing.T) {
 				for range 20 {
 					pid, err := l.Locate(t.Context(), user1)
 					nth := startOf(pid, err)
+					if isOwnError := err != nil && nth == 0; isOwnError {
+						continue // another caller may have ended the actor that this one was waiting for
+					}
 					if nth <= previous {
 						problem.CompareAndSwap(nil, staleResult(pid, err))
 					}
