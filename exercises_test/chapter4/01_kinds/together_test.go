@@ -168,7 +168,7 @@ func TestRegistry_ConcurrentWriters(t *testing.T) {
 	story.Bubble(t, "Once Register has returned, Lookup and Kinds both show the name, whatever other goroutines do.", func(_ *testing.T, s *story.Story) {
 		register(s, kinds.New(), kind("user"))
 		s.Restart()
-		story.Contend(40, func(round *story.Round) {
+		story.Contend(60, func(round *story.Round) {
 			r := kinds.New()
 			for i := range namesEach { // a small map doesn't hash a long name
 				_ = r.Register(kind(fmt.Sprint("sensor", i)))
@@ -196,11 +196,11 @@ func TestRegistry_ConcurrentWriters(t *testing.T) {
 
 const namesEach = 10
 
-// registerAndRead registers names that every caller tries, and names of its own. It describes the first that it can't read back.
+// registerAndRead registers names of its own, and names that every caller tries. It describes the first that it can't read back.
 func registerAndRead(r *kinds.Registry, own string) (problem string) {
 	k := kind("")
 	for i := range namesEach {
-		for _, k.Name = range []string{fmt.Sprint("user", i), fmt.Sprint(own, i)} {
+		for _, k.Name = range []string{fmt.Sprint(own, i), fmt.Sprint("user", i)} {
 			err := r.Register(k)
 			got, found := r.Lookup(k.Name)
 			listed := slices.Contains(r.Kinds(), k.Name)
