@@ -100,9 +100,13 @@ func playOnce(ctx context.Context, consul string, play wholelab.Play, name strin
 
 // reportStalls reports the time that the director loses, as a member does. A command that comes late can change what correct code does.
 func reportStalls(ctx context.Context, report func(wholewire.Event)) {
-	for ctx.Err() == nil {
+	for {
 		due := time.Now().Round(0).Add(pollInterval / 2) // the monotonic clock would hide a laptop's sleep
-		time.Sleep(pollInterval / 2)
+		select {
+		case <-time.After(pollInterval / 2):
+		case <-ctx.Done():
+			return
+		}
 		if now := time.Now().Round(0); now.Sub(due).Abs() >= pollInterval {
 			report(wholewire.Event{Kind: wholewire.Stalled, Member: "the lab", At: now, Length: now.Sub(due).Abs()})
 		}
