@@ -10,7 +10,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 )
 
-// upToEviction returns a walker who has passed the exercises of cluster-day before the Docker lab.
+// upToEviction returns a walker that has passed the exercises of cluster-day before the Docker lab.
 func upToEviction(t *testing.T, ranPartsLab bool) *walker {
 	t.Helper()
 	w := newWalker(t)

@@ -75,7 +75,7 @@ func (s *stage) warmUp(members []string, ids ...string) {
 	}
 }
 
-// playKinds has each member call every kind, and one that nobody hosts.
+// playKinds makes each member call every kind, and one that no member hosts.
 func playKinds(s *stage) {
 	s.launch(wholelab.Members...)
 	s.act(wholelab.WarmUp, "")
