@@ -10,17 +10,17 @@ type Host interface {
 	// Installed reports a new view, and therefore a new placement, in which the node is
 	// the member self. The host must respond by calling Membership.Released. If the view
 	// marks self as leaving, the host must also call Membership.Drained once it has no
-	// activations. The node does not serve until Regained is called.
+	// activations. The existing ones use up the previous view's lease, but claims fail
+	// until the node has a lease in this view.
 	Installed(self string, view *sealedview.View)
 	// Evicted reports that view has permanently removed self. The host must discard all
 	// its activations without saving them. Unless the node is leaving, it rejoins under a
 	// new ID after Evicted returns.
 	Evicted(self string, view *sealedview.View)
 	// Lapsed reports that the lease has expired, so the results of running handlers must
-	// be discarded. Every new view also starts without a lease, but in that case Lapsed
-	// is called only if there is still no lease when the previous one would have expired.
+	// be discarded.
 	Lapsed()
-	// Regained reports that the node has a lease, either for the first time in the
-	// current view or after a lapse. Existing activations and their state remain valid.
+	// Regained reports that the node has a lease, either its first or one after a lapse.
+	// Existing activations and their state remain valid.
 	Regained()
 }

@@ -30,8 +30,9 @@ type Membership struct {
 	phase phase
 	nodeState
 	departure
-	hostLease hostLease
-	stats     Stats // counters only
+	hostLease   hostLease
+	leasedUntil time.Duration // node.LeasedUntil after the last step
+	stats       Stats         // counters only
 }
 
 // nodeState holds the protocol state.
@@ -124,8 +125,8 @@ type Answer struct {
 // Claimed is the result of Claim.
 type Claimed struct {
 	sealedview.Stamp          // the installed view, or zero if there is none
-	Serves           bool     // the lease is valid
-	Mine             bool     // the lease is valid and the view assigns the identity to this node
+	Leased           bool     // the node has a lease in that view, and not only one from an earlier view
+	Mine             bool     // it is leased, and the view assigns the identity to this node
 	Owing            []string // members that may still hold it; ask them or wait for their barriers
 	// Changed is closed when another Claim might have a different result. It is nil if
 	// hold was called.
@@ -163,7 +164,7 @@ func (m *Membership) claim(owner func(*sealedview.View) string, hold func(epoch 
 		return c, todo
 	}
 	now := m.clock.Now()
-	c.Stamp, c.Serves = view.Stamp, m.node.Serves(now)
+	c.Stamp, c.Leased = view.Stamp, m.node.Leased(now)
 	c.Owing, c.Mine = m.node.Owing(now, owner)
 	c.Owing = slices.DeleteFunc(c.Owing, func(member string) bool { return slices.Contains(answers, Answer{view.Stamp, member}) })
 	if c.Held() {

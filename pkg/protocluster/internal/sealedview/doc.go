@@ -11,6 +11,7 @@
 //
 //   - While Serves is true on a node, no other node may activate an identity that it
 //     holds. Serves becomes false in time even if the node receives no further events.
+//     A new view does not interrupt it.
 //   - For a given identity, MayActivate is true on at most one node, and only after every
 //     possible previous holder has released the identity or permanently lost its lease.
 //   - A node installs only views that were written to the store, in increasing epoch

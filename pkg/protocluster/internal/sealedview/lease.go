@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Lease is a member's right to serve in one view. It requires unexpired grants from a
+// Lease is a member's right to serve, as granted in one view. It requires unexpired grants from a
 // majority of the view's voters, a recent confirmation that the store still holds the
 // view, and a sealed view. A view is sealed when so many voters have left its predecessor
 // that no lease can be granted there, or in any other successor of it.

@@ -56,7 +56,7 @@ func (n *Node) knocked(from *Member) bool {
 func (n *Node) hear(p *peer, m Message) bool {
 	switch m := m.(type) {
 	case Renew:
-		if m.Serves {
+		if m.Leased {
 			p.fit = n.now
 		} else if n.now-n.lease.confirmed > n.p.Renew {
 			n.store.wanted = true // the peer may need a newer confirmation and be unable to reach the store

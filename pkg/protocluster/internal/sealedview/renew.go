@@ -65,7 +65,7 @@ func (rn *renewer) renew() {
 
 // mayGrantItself returns true except on a sole voter that has lost its lease, which must
 // first confirm that the store still holds its view. The store must normally be settled,
-// but one confirmation is enough while the lease from the previous view would still be
+// but one confirmation is enough while the lease from the previous view is still
 // valid, because no other cluster can have started in that time.
 func (rn *renewer) mayGrantItself() bool {
 	unbroken := rn.now < rn.lease.inherited || rn.store.settled(rn.now)

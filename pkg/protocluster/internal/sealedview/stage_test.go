@@ -126,7 +126,7 @@ func (s *stage) player(id string) *player {
 func (s *stage) serves(id string) bool {
 	s.Helper()
 	p := s.player(id)
-	return !p.down && p.Serves(s.now)
+	return !p.down && p.Leased(s.now)
 }
 
 // may reports whether a node may activate the identity.

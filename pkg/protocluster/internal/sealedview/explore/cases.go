@@ -11,7 +11,7 @@ func caseOf(mutation model.Mutation) model.Config {
 	switch mutation {
 	case model.AnyMemberGrants:
 		c = model.Config{Nodes: 4, Plan: "-2", Ranking: "2013"}
-	case model.PromisesForgotten:
+	case model.PromisesForgotten, model.CarriedTooLong:
 		c = model.Config{Nodes: 3, Initial: 2, Plan: "+2,-0"}
 	case model.NoR2:
 		c = model.Config{Nodes: 2, Initial: 1, Plan: "+1,-0"}

@@ -5,8 +5,8 @@ package model
 // reachable without it. Unless Config.Plain is set, it omits:
 //
 //   - Renewals by a member that neither holds the identity nor owns it in its view. The
-//     lease enables nothing and ends with the view, and the grant only delays the
-//     member's removal. (This does not apply if grants outlive views.)
+//     lease enables nothing, because only a running activation carries it into the next
+//     view, and the grant only delays the member's removal. (This does not apply if grants outlive views.)
 //   - Renewals by a member that can no longer reach a quorum in its view, for the same
 //     reasons. The set of voters that could still grant only shrinks.
 //   - Exclusions in views other than the newest, and exclusions of members that no

@@ -80,7 +80,7 @@ func (c *checker) stepped(p *process, local time.Duration) {
 	if had != has {
 		c.trace.add(note{what: noteLease, proc: p.id, flag: has})
 	}
-	c.trackLease(p, has)
+	c.trackLease(p, p.node.Leased(local))
 	p.until = until
 	if had || !has || p.host.held == 0 {
 		return

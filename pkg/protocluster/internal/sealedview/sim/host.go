@@ -108,7 +108,7 @@ func (h *host) owes(owed identities, member string) bool {
 func (c *cluster) activate(p *process, local time.Duration) {
 	h := &p.host
 	wanted := h.own &^ h.held
-	if wanted == 0 || p.dead || !p.node.Serves(local) {
+	if wanted == 0 || p.dead || !p.node.Leased(local) {
 		return
 	}
 	for ; wanted != 0; wanted &= wanted - 1 {

@@ -68,7 +68,7 @@ func (l *liveness) lostMajority() bool {
 		p := l.procs.byID[v.Members[i].ID]
 		u := p.node.View()
 		alive = alive || !p.dead
-		sealed = sealed || !p.dead && u != nil && u.Stamp == v.Stamp && p.node.Until() > never
+		sealed = sealed || !p.dead && u != nil && u.Stamp == v.Stamp && p.node.LeasedUntil() > never
 	}
 	return !alive || !l.procs.majorityAlive(v.Voters(), nil) || !sealed && !l.procs.majorityAlive(v.Previous, nil)
 }

@@ -175,7 +175,7 @@ func stampText(s sealedview.Stamp) string { return fmt.Sprintf("%d/%s", s.Epoch%
 func describe(m sealedview.Message) string {
 	switch m := m.(type) {
 	case sealedview.Renew:
-		return fmt.Sprintf("renew %s #%d serves=%t", stampText(m.View), m.Seq, m.Serves)
+		return fmt.Sprintf("renew %s #%d leased=%t", stampText(m.View), m.Seq, m.Leased)
 	case sealedview.Grant:
 		return fmt.Sprintf("grant %s #%d granted=%t sealed=%t age=%v", stampText(m.View), m.Seq, m.Granted, m.Sealed, m.StoreAge)
 	case sealedview.Exclude:
