@@ -137,6 +137,9 @@ func TestRun_RegressionSeeds(t *testing.T) {
 		{Mode: sim.Liveness, Seed: 6378}, // an ordinary write error doesn't count as a full view
 		// the only member cancels an intent although it has drained
 		{Mode: sim.Liveness, Profile: sim.Full, Seed: 3168},
+		// a member that installs a view or wakes doesn't serve beside a new cluster
+		{Mode: sim.Safety, Profile: sim.Backup, Seed: 100280, Delays: true},
+		{Mode: sim.Safety, Profile: sim.Backup, Seed: 203518, Delays: true},
 	} {
 		if r := sim.Run(c); r.Fault != "" {
 			t.Errorf("%s", r)
