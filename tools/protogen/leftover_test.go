@@ -171,6 +171,24 @@ func TestRun_KeepsTheOutputOfAnotherRun(t *testing.T) {
 	assert.NoFileExists(t, "gen/z.pb.go", "other/z.proto belongs to another package")
 }
 
+func TestRun_ChecksCodeWhoseSourceIsOutsideTheModule(t *testing.T) {
+	contracts := t.TempDir()
+	project(t, files{
+		filepath.Join(contracts, "money/m.proto"): schema("gen/money", "m", "message M {}"),
+		"api/o.proto": schema("gen/order", "o", `import "money/m.proto"; message O { m.M m = 1; }`),
+		"main.go":     program("example.com/shop/gen/money"),
+	})
+	g := generator{module: "example.com/shop", includes: []string{contracts}}
+	require.NoError(t, generate(t, generator{module: g.module}, contracts))
+	require.NoError(t, generate(t, g, "api"))
+	g.check = true
+	require.NoError(t, generate(t, g, "api"))
+
+	write(t, files{"api/o.proto": schema("gen/order", "o", "message O {}")})
+	require.NoError(t, generate(t, generator{module: g.module}, "api"))
+	assert.ErrorContains(t, generate(t, generator{module: g.module, check: true}, "api"), "add its directory with -I")
+}
+
 // The header of a grain's code doesn't show whether protoc ran the plugin.
 func TestLeftovers_KeepsEverythingThatProtocWrote(t *testing.T) {
 	t.Chdir(t.TempDir())
