@@ -1,6 +1,7 @@
 package activation
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -47,6 +48,29 @@ func TestLifecycle_Transitions(t *testing.T) {
 			transitions[step](&l)
 		}
 		assert.Equal(t, want, state{l.how, l.move, l.ending(), l.mayKeepServing(), l.staying()}, "after %q", steps)
+	}
+}
+
+func TestLifecycle_Start(t *testing.T) {
+	errReported, errFailed, errFenced := errors.New("reported"), errors.New("failed"), errors.New("fenced")
+	transitions := map[string]func(*lifecycle){
+		"report": func(l *lifecycle) { l.report(errReported) },
+		"serve":  func(l *lifecycle) { l.settle(serving, nil) },
+		"fail":   func(l *lifecycle) { l.settle(failed, errFailed) },
+		"fence":  func(l *lifecycle) { l.settle(fenced, errFenced) },
+	}
+	for steps, want := range map[string]lifecycle{
+		"report":            {start: starting, err: errReported},
+		"report serve":      {start: serving},
+		"serve report fail": {start: serving},
+		"report fail serve": {start: failed, err: errFailed},
+		"fence report fail": {start: fenced, err: errFenced},
+	} {
+		var l lifecycle
+		for step := range strings.FieldsSeq(steps) {
+			transitions[step](&l)
+		}
+		assert.Equal(t, want, l, "after %q", steps)
 	}
 }
 

@@ -105,7 +105,7 @@ func (t *Table) Status(id inspect.Identity) inspect.Status {
 	}
 	t.mu.Lock()
 	a := t.active[Identity(id)]
-	if s.Starting = a != nil && a.pid == nil; s.Starting {
+	if s.Starting = a != nil && a.life.start != serving; s.Starting {
 		s.Queued = len(a.waiting)
 	} else if a != nil {
 		s.Stay = a.stay()
