@@ -20,7 +20,7 @@ func viewOf(epoch uint64, id string, state sealedview.State) *sealedview.View {
 func TestLogged(t *testing.T) {
 	const (
 		lapsed  = `level=WARN msg="membership: lease expired; holding messages for strict kinds" epoch=1` + "\n"
-		evicted = `level=WARN msg="membership: this member was removed from the cluster; discarding its strict activations and rejoining" id=a epoch=2` + "\n"
+		evicted = `level=WARN msg="membership: this member was removed from the cluster; discarding its activations and rejoining" id=a epoch=2` + "\n"
 	)
 	up, leaving := sealedview.Active, sealedview.Leaving
 	rows := []struct {
