@@ -19,7 +19,7 @@ if [ -n "${PREBUILT:-}" ] && [ -f "$archive" ] && command -v xz >/dev/null &&
 	sums=$module/prebuilt.sha256
 	[ ! -f "$PREBUILT/$name.sha256" ] || sums=$PREBUILT/$name.sha256
 	if [ "$(sha256sum <"$partial" | cut -c 1-64)" != "$(cut -c 1-64 "$sums")" ]; then
-		echo "$archive does not match $sums. If it is your own build, see PREBUILT in CONTRIBUTING.md." >&2
+		echo "$archive does not match $sums. If it is your own build, see PREBUILT in .ci/run." >&2
 		exit 1
 	fi
 else
