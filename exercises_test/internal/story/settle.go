@@ -55,7 +55,10 @@ func (p *Play) Rest() { awaitBlocked() }
 // awaitBlocked waits until every other goroutine in the bubble is blocked, and reports whether any is blocked on a mutex.
 func awaitBlocked() (snapshot string, locked bool) {
 	for settled := false; !settled; settled, locked = parseSnapshot(snapshot) {
-		runtime.Gosched() // runnable goroutines often block after one turn
+		// Runnable goroutines often block after one turn, and a turn for each costs much less than a premature snapshot.
+		for range runtime.NumGoroutine() {
+			runtime.Gosched()
+		}
 		snapshot = hang.Snapshot()
 	}
 	return snapshot, locked
