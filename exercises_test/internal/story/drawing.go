@@ -150,8 +150,9 @@ func (s *Story) savePage(f *Failure) string {
 	s.mu.Lock()
 	all, external := slices.Clone(s.drawn), slices.Clone(s.external)
 	lanes, verdict := s.lanes, s.verdict
+	noSteps := s.restarted > 0 && s.restarted == len(s.events) // the page would show only an instance that didn't fail
 	s.mu.Unlock()
-	if !ok || len(all) == 0 {
+	if !ok || len(all) == 0 || f != nil && noSteps {
 		return ""
 	}
 	page := trace.Trace{Title: s.place.exercise + " " + t.Name(), Claim: s.claim, Seed: s.seed, Replay: s.replay(), Untimed: s.untimed}

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/protocluster/workshop/internal/trace"
 )
 
 func TestChild_Restarting(t *testing.T) {
@@ -23,6 +25,22 @@ func TestRestart_OmitsEarlierSteps(t *testing.T) {
 	got := child(t, "TestChild_Restarting")
 	assert.Contains(t, got, "the second counter counts")
 	assert.NotContains(t, got, "the first counter")
+}
+
+func TestChild_FailingAfterRestart(t *testing.T) {
+	if os.Getenv(childVariable) == "" {
+		return
+	}
+	s := Begin(t, "Every counter counts.")
+	s.Note("", "the first counter counts")
+	s.Restart()
+	s.Fatal(Failure{Happened: "The second counter lost count."})
+}
+
+func TestRestart_NoTraceWithoutLaterSteps(t *testing.T) {
+	dir := trace.DirVariable + "=" + t.TempDir()
+	assert.Contains(t, child(t, "TestChild_Restarting", dir), "trace:")
+	assert.NotContains(t, child(t, "TestChild_FailingAfterRestart", dir), "trace:")
 }
 
 func TestChild_PanicAside(t *testing.T) {
