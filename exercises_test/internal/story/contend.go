@@ -15,14 +15,15 @@ import (
 type Round struct {
 	number     int
 	overlapped bool
-	waits      atomic.Int64 // how often a call waited in vain for another core
+	waits      atomic.Int64 // how often a call timed out waiting for another to start on a second core
 }
 
 // jammedRounds is the number of rounds that jam the learner's mutex: one for each order of the calls.
 const jammedRounds = 2
 
 // Contend calls f, which must call [Round.Together], until n rounds have overlapped. A busy machine needs more rounds
-// for that than an idle one, and a single core may never get there, so Contend stops once it has waited in vain 10n times.
+// for that than an idle one, and calls may never overlap on a single core. Contend therefore also stops after 10n timeouts,
+// in which one call was ready and no other had started.
 // It runs only a few rounds in the check for data races, which needs no overlap.
 func Contend(n int, f func(r *Round)) {
 	last, waits := jammedRounds+10*n, 10*n
