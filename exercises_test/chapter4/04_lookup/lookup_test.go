@@ -352,7 +352,7 @@ func TestEnded_AllowsReactivation(t *testing.T) {
 }
 
 func TestEnded_LateDuringNextStart(t *testing.T) {
-	story.Bubble(t, "A late Ended call for an old actor does not affect the start of its successor.", func(t *testing.T, s *story.Story) {
+	story.Bubble(t, "A late Ended for an old actor does not affect the start of its successor.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s)
 		n1 := w.nodes[0]
 		first := w.locate(n1, user1)
@@ -367,14 +367,19 @@ func TestEnded_LateDuringNextStart(t *testing.T) {
 		w.need(w.answer(next))
 
 		w.locate(n1, user1)
-		times, _ := w.started(user1)
+		if times, _ := w.started(user1); times > 2 {
+			s.Fatal(story.Failure{
+				Misconception: "any-ended-ends-the-start",
+				Happened:      fmt.Sprintf("After a second Ended for %s, a lookup started an extra actor.", first.ID),
+				Lesson:        "During a start, you don't know the new actor's PID yet, so you can't tell whether Ended means that actor. Decide once Start has returned.",
+				Read:          "when-an-actor-stops",
+			})
+		}
 		w.once(user1, 2, story.Failure{
-			Misconception: "any-ended-ends-the-start",
-			Happened:      fmt.Sprintf("Ended was called again for %s while its successor was starting. Later, user/1 was looked up once more.", first.ID),
-			Lesson:        "During a start, you don't know the new actor's PID yet, so you can't tell whether Ended means that actor. Decide once Start has returned.",
-			Otherwise:     "After an actor has ended, the next lookup must start one new actor, and later lookups must return it.",
-			Read:          "when-an-actor-stops",
-		}.If(times > 2))
+			Happened: fmt.Sprintf("Ended was called twice for %s, and user/1 was looked up after each call.", first.ID),
+			Lesson:   "After an actor has ended, the next lookup must start one new actor, and later lookups must return it.",
+			Read:     "when-an-actor-stops",
+		})
 	})
 }
 
@@ -414,6 +419,7 @@ func TestEnded_BeforeStartReturns(t *testing.T) {
 func TestLimitation_StaleViewDuplicatesActor(t *testing.T) {
 	story.Seeds(t, 10, "A member with a stale view starts an actor that is already active elsewhere.", func(t *testing.T, s *story.Story, rng *rand.Rand) {
 		w := newWorld(t, s)
+		w.start = func(cluster.Identity, int) (time.Duration, error) { return 10 * time.Millisecond, nil }
 		late := w.nodes[1+rng.IntN(2)]
 		w.locate(w.nodes[0], user1)
 		w.place(func(asked *node, _ cluster.Identity) (cluster.Member, error) {
