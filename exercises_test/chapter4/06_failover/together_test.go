@@ -151,7 +151,7 @@ func (g *generator) changeDuringAdmit() {
 }
 
 func TestRound3_HasNoSizeLimit(t *testing.T) {
-	advice := story.Failure{Lesson: "Check for a fixed limit on what the gate remembers. Only its age is a reason to forget something."}
+	advice := story.Failure{Lesson: "Check for a fixed limit. The gate may forget a view only because of its age."}
 	story.Script(t, "The rules hold for thousands of views and members.", advice, func(p *story.Play) {
 		const many = 2100
 		m, epoch := newModel(p, term, noon()), uint64(0)

@@ -15,11 +15,11 @@ import (
 // These tests look for unlucky timing, in which a call comes between two steps that should be one. The race
 // detector can't find that if each step takes the lock.
 
-// largeView returns a view of the given members and fifty others, which Change takes a moment to go through.
+// largeView returns a view of the given members and 200 others, which Change takes a moment to go through.
 func largeView(epoch uint64, members ...string) *cluster.View {
 	var others []string
-	for i := range 50 {
-		others = append(others, fmt.Sprintf("m%02d", i))
+	for i := range 200 {
+		others = append(others, fmt.Sprintf("m%03d", i))
 	}
 	return view(epoch, append(others, members...)...)
 }
@@ -32,8 +32,8 @@ func slowOwner(id cluster.Identity, members []cluster.Member) (cluster.Member, e
 	return preferred(id, members)
 }
 
-// slow returns a function that takes a while, and holds the gate's lock meanwhile if Admit calls Owner with it.
-func slow(g *failover.Gate, now time.Time) func() {
+// slowAdmit returns a function that takes a while, and holds the gate's lock meanwhile if Admit calls Owner with it.
+func slowAdmit(g *failover.Gate, now time.Time) func() {
 	return func() {
 		for epoch := range uint64(5) { // one of them is current
 			_ = g.Admit(now, failover.Lease{Epoch: epoch, Until: now.Add(term)}, cart1)
@@ -41,27 +41,40 @@ func slow(g *failover.Gate, now time.Time) func() {
 	}
 }
 
+// slowChange returns a function that holds the gate's lock for a while, even if Admit never does.
+// It installs the members of v again, under the next epoch. A round calls it fewer than a thousand times.
+func slowChange(g *failover.Gate, now func() time.Time, v *cluster.View) func() {
+	var calls atomic.Uint64
+	return func() { g.Change(now(), &cluster.View{Epoch: v.Epoch + calls.Add(1), Members: v.Members}) }
+}
+
+// fastClock returns a clock that advances by one lease duration each time it is read, so that a gate need not keep old views.
+func fastClock() (now func() time.Time) {
+	var reads atomic.Int64
+	return func() time.Time { return noon().Add(time.Duration(reads.Add(1)) * term) }
+}
+
 func TestRound3_NewerViewWins(t *testing.T) {
 	story.AfterExamples(t)
 	story.Bubble(t, "Two concurrent calls of Change act as if one came after the other.", func(_ *testing.T, s *story.Story) {
 		s.Need(notImplemented(s), story.Failure{Read: "round-3-concurrency"})
-		earlier, first, second, third := largeView(0), largeView(1, "n1"), largeView(2, "n2"), largeView(3, "n3")
-		later := noon().Add(term)
+		earlier, first, second, third := largeView(0), largeView(1, "n1"), largeView(2000, "n2"), largeView(3000, "n3")
 
 		story.Contend(150, func(round *story.Round) {
-			g := failover.New(slowOwner, term)
-			g.Change(noon().Add(-term), earlier)
-			g.Change(noon(), first)
+			g := failover.New(preferred, term)
+			now := fastClock()
+			g.Change(now(), earlier)
+			g.Change(now(), first)
 
 			var goneInSecond, goneInThird []cluster.Member
-			round.Together(slow(g, noon()),
-				func() { goneInSecond = g.Change(noon(), second) },
-				func() { goneInThird = g.Change(noon(), third) },
+			round.Together(slowChange(g, now, first),
+				func() { goneInSecond = g.Change(now(), second) },
+				func() { goneInThird = g.Change(now(), third) },
 			)
 
 			got := fmt.Sprintf("[%s] and [%s]", list(&cluster.View{Members: goneInSecond}), list(&cluster.View{Members: goneInThird}))
 			f := story.Failure{
-				Happened: "n1 was in view 1. Then two goroutines called Change at once, for view 2 with n2 and view 3 with n3 in its place.",
+				Happened: "n1 was in view 1. Then two goroutines called Change at once, for view 2000 with n2 and view 3000 with n3 in its place.",
 				Lesson:   "Check that Change compares the epochs and installs its view in one atomic step, and that only a newer view can make it give up.",
 				Read:     "round-3-concurrency",
 			}
@@ -69,8 +82,9 @@ func TestRound3_NewerViewWins(t *testing.T) {
 				f.Got, f.Want = "gone: "+got, "gone: [n1] and [n2], or [] and [n1]"
 				s.Fatal(f)
 			}
-			if err := g.Admit(later, failover.Lease{Epoch: 3, Until: later.Add(term)}, user1); err != nil {
-				f.Got, f.Want = err, "user/1 is admitted later, with a lease for epoch 3"
+			later := now()
+			if err := g.Admit(later, failover.Lease{Epoch: third.Epoch, Until: later.Add(term)}, user1); err != nil {
+				f.Got, f.Want = err, "user/1 is admitted later, with a lease for epoch 3000"
 				s.Fatal(f)
 			}
 		})
@@ -99,7 +113,7 @@ func TestRound3_AdmitSeesWholeChange(t *testing.T) {
 				now := noon().Add(row.admitAt)
 				var jam func()
 				if row.view.Epoch == 3 { // the gate then has a view to ask Owner about
-					jam = slow(g, now)
+					jam = slowAdmit(g, now)
 				}
 
 				var changed atomic.Bool
