@@ -49,7 +49,7 @@ func (w *world) describeGhost(id cluster.Identity) string {
 	ended := fmt.Sprintf("An actor of %s ended by itself at %v.", id, at)
 	switch _, exists := w.used[id]; {
 	case !exists:
-		return ended + " Later, stop was called for that identity, which had no actor."
+		return ended + " A sweep stopped it anyway."
 	case w.stopping[id]:
 		return ended + " Its successor was then stopped twice."
 	case w.describeEarly(id) != "":

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	eviction "github.com/protocluster/workshop/chapters/chapter4/07_eviction"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
@@ -24,6 +25,7 @@ type sweeper struct {
 }
 
 // newSweeper starts the actors ids. They have all been idle for long enough when the next sweep begins.
+// The first has been idle the longest, so a sweep that sorts them meets them in the same order as the test's calls.
 func newSweeper(ctx context.Context, s *story.Story, ids []cluster.Identity) *sweeper {
 	resume, decoy := make(chan struct{}), cluster.NewClusterIdentity("decoy", "1")
 	p := &sweeper{s: s, sweep: func() { close(resume) }}
@@ -37,16 +39,17 @@ func newSweeper(ctx context.Context, s *story.Story, ids []cluster.Identity) *sw
 
 	p.start(decoy)
 	go p.Run(ctx)
-	story.Advance(sweep) // the first sweep stops the decoy
-	p.start(ids...)
-	story.Advance(sweep) // the second one is overdue
+	story.Advance(sweep / 2)
+	for _, id := range ids {
+		p.start(id)
+		story.Advance(time.Nanosecond)
+	}
+	story.Advance(3 * sweep / 2) // the first sweep stops the decoy, and the second one is overdue
 	return p
 }
 
-func (p *sweeper) start(ids ...cluster.Identity) {
-	for _, id := range ids {
-		p.s.Need(p.Started(id), story.Failure{Happened: "Started rejected an identity that has no actor.", Read: "one-activation-at-a-time"})
-	}
+func (p *sweeper) start(id cluster.Identity) {
+	p.s.Need(p.Started(id), story.Failure{Happened: "Started rejected an identity that has no actor.", Read: "one-activation-at-a-time"})
 }
 
 func (p *sweeper) wasStopped(id cluster.Identity) bool {
