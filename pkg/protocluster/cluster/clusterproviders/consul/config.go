@@ -37,7 +37,7 @@ type Config struct {
 	// TLS enables and configures TLS. If it is nil, TLS is used when the address is an
 	// https URL or CONSUL_HTTP_SSL is true. It is then configured by CONSUL_CACERT,
 	// CONSUL_CAPATH, CONSUL_CLIENT_CERT, CONSUL_CLIENT_KEY, CONSUL_TLS_SERVER_NAME and
-	// CONSUL_HTTP_SSL_VERIFY.
+	// CONSUL_HTTP_SSL_VERIFY, and the files are reread when they change.
 	TLS *tls.Config
 	// Prefix is the key prefix in Consul's key-value store. Each cluster stores its keys
 	// under Prefix/name/. The default is [DefaultPrefix].

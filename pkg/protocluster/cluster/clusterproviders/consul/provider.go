@@ -2,6 +2,7 @@ package consul
 
 import (
 	"context"
+	"log/slog"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/viewstore"
@@ -32,7 +33,7 @@ func New(opts ...Option) *Provider {
 // Check implements [cluster.Checker]. It reports all configuration errors without
 // contacting Consul.
 func (p *Provider) Check(_ context.Context, network remote.Network) error {
-	_, err := dial(p.config, network)
+	_, err := dial(p.config, network, slog.New(slog.DiscardHandler))
 	return err
 }
 
@@ -43,12 +44,13 @@ func (p *Provider) Run(ctx context.Context, node cluster.Node) error {
 
 // OpenStore implements [cluster.ViewStore].
 func (p *Provider) OpenStore(node cluster.Node) (cluster.Store, error) {
-	agent, err := dial(p.config, node.Network())
+	name := node.ClusterName()
+	log := node.Logger().With("cluster", name, "consul", p.config.address())
+	agent, err := dial(p.config, node.Network(), log)
 	if err != nil {
 		return nil, err
 	}
-	name := node.ClusterName()
-	s := &store{agent: agent, showMu: keepalive.NewMutex(), log: node.Logger().With("cluster", name, "consul", agent.address)}
+	s := &store{agent: agent, showMu: keepalive.NewMutex(), log: log}
 	s.announced = keepalive.NewSlot(keepalive.NewOutage(s.log, "consul", "join request"), s.lockFailed)
 	s.showing = keepalive.NewOutage(s.log, "consul", "service registration")
 	s.folder = p.config.prefix() + "/" + viewstore.Segment(name) + "/"

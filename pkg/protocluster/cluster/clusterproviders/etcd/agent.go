@@ -3,8 +3,8 @@ package etcd
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"net"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -12,6 +12,7 @@ import (
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/credentials"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/keepalive"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
@@ -32,6 +33,7 @@ const (
 // on top of the official client, which it creates on the first request.
 type agent struct {
 	config  Config
+	secure  credentials.TransportCredentials
 	network remote.Network
 	address string // as shown in errors
 	lost    atomic.Pointer[error]
@@ -42,12 +44,12 @@ type agent struct {
 }
 
 // newAgent validates c and returns an agent.
-func newAgent(c Config, network remote.Network) (*agent, error) {
-	_, err := c.tlsConfig()
+func newAgent(c Config, network remote.Network, log *slog.Logger) (*agent, error) {
+	secure, err := c.credentials(log)
 	if err := errors.Join(c.validate(), err); err != nil {
 		return nil, err
 	}
-	return &agent{config: c, network: network, address: strings.Join(c.redactedEndpoints(), ","), opMu: keepalive.NewMutex()}, nil
+	return &agent{config: c, secure: secure, network: network, address: c.address(), opMu: keepalive.NewMutex()}, nil
 }
 
 // Invoke implements [grpc.ClientConnInterface].
@@ -78,15 +80,12 @@ func (a *agent) connect(ctx context.Context) (*grpc.ClientConn, error) {
 	if a.client != nil {
 		return a.client.ActiveConnection(), nil
 	}
-	tlsConfig, err := a.config.tlsConfig()
-	if err != nil {
-		return nil, err
-	}
 	client, err := clientv3.New(clientv3.Config{
-		Endpoints: a.config.endpoints(), TLS: tlsConfig, Context: context.WithoutCancel(ctx), Logger: zap.NewNop(),
+		Endpoints: a.config.endpoints(), Context: context.WithoutCancel(ctx), Logger: zap.NewNop(),
 		MaxUnaryRetries:   1, // a single attempt; call does the retrying
 		DialKeepAliveTime: pingAfter, DialKeepAliveTimeout: pingTimeout,
 		DialOptions: []grpc.DialOption{
+			grpc.WithTransportCredentials(a.secure), // overrides the client's own
 			grpc.WithContextDialer(a.dial),
 			grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxResponse)),
 			// Reconnect quickly: members must agree on a view within two seconds of

@@ -37,8 +37,8 @@ type Config struct {
 	PasswordFile string
 	// TLS enables and configures TLS. If it is nil, TLS is used when the endpoints are
 	// https URLs or when ETCDCTL_CACERT, ETCDCTL_CERT or ETCDCTL_KEY is set. Those
-	// variables then configure it, and the client certificate is reread for each
-	// connection.
+	// variables then configure it, and each new connection rereads the files if they have
+	// changed.
 	TLS *tls.Config
 	// Prefix is the key prefix. Each cluster stores its keys under Prefix/name/. The
 	// default is [DefaultPrefix].
@@ -83,6 +83,9 @@ func (c Config) redactedEndpoints() []string {
 	return all
 }
 
+// address returns the endpoints as errors show them.
+func (c Config) address() string { return strings.Join(c.redactedEndpoints(), ",") }
+
 // user returns the username and its current password. The name is empty if the node does
 // not log in.
 func (c Config) user() (name, password string, err error) {
@@ -104,34 +107,6 @@ func (c Config) user() (name, password string, err error) {
 		return "", "", fmt.Errorf("etcd: the user %q has no password; set Password, PasswordFile or %s", name, passwordVariable)
 	}
 	return name, password, nil
-}
-
-// tlsConfig returns the TLS configuration, or nil if TLS is not used.
-func (c Config) tlsConfig() (*tls.Config, error) {
-	if c.TLS != nil {
-		return c.TLS.Clone(), nil
-	}
-	ca, cert, key := os.Getenv(caVariable), os.Getenv(certVariable), os.Getenv(keyVariable)
-	if ca+cert+key == "" && !strings.HasPrefix(c.endpoints()[0], "https://") {
-		return nil, nil //nolint:nilnil // nil means no TLS
-	}
-	config := &tls.Config{MinVersion: tls.VersionTLS12}
-	if ca != "" {
-		var err error
-		if config.RootCAs, err = textfile.CertPool(ca); err != nil {
-			return nil, fmt.Errorf("etcd: %s: %w", caVariable, err)
-		}
-	}
-	if cert+key != "" {
-		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			pair, err := textfile.KeyPair(cert, key)
-			return &pair, err
-		}
-		if _, err := config.GetClientCertificate(nil); err != nil {
-			return nil, fmt.Errorf("etcd: %s and %s: %w", certVariable, keyVariable, err)
-		}
-	}
-	return config, nil
 }
 
 // validate returns the errors in c that can be detected without contacting etcd.

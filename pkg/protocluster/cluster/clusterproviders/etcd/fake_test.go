@@ -29,6 +29,8 @@ type fake struct {
 	pb.UnimplementedLeaseServer
 	pb.UnimplementedAuthServer
 
+	stop func() // stops the server before the test ends
+
 	mu                sync.Mutex
 	revision          int64
 	keys              map[string]*mvccpb.KeyValue
@@ -66,11 +68,12 @@ func serveAt(t testing.TB, network *testkit.Network, host string, options ...grp
 		defer close(done)
 		_ = server.Serve(listener) // returns when the server is stopped
 	}()
-	t.Cleanup(func() {
+	f.stop = func() {
 		server.Stop()
 		f.reset()
 		<-done
-	})
+	}
+	t.Cleanup(f.stop)
 	return f
 }
 

@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"context"
+	"log/slog"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -35,7 +36,7 @@ func New(opts ...Option) *Provider {
 // Check implements [cluster.Checker]. It reports all configuration errors without
 // contacting etcd.
 func (p *Provider) Check(_ context.Context, network remote.Network) error {
-	_, err := newAgent(p.config, network)
+	_, err := newAgent(p.config, network, slog.New(slog.DiscardHandler))
 	return err
 }
 
@@ -46,11 +47,11 @@ func (p *Provider) Run(ctx context.Context, node cluster.Node) error {
 
 // OpenStore implements [cluster.ViewStore].
 func (p *Provider) OpenStore(node cluster.Node) (cluster.Store, error) {
-	a, err := newAgent(p.config, node.Network())
+	log := node.Logger().With("cluster", node.ClusterName(), "etcd", p.config.address())
+	a, err := newAgent(p.config, node.Network(), log)
 	if err != nil {
 		return nil, err
 	}
-	log := node.Logger().With("cluster", node.ClusterName(), "etcd", a.address)
 	s := &store{
 		agent: a, keys: clientv3.NewKVFromKVClient(pb.NewKVClient(a), nil), watches: pb.NewWatchClient(a), leases: pb.NewLeaseClient(a),
 		folder: p.config.prefix() + "/" + viewstore.Segment(node.ClusterName()) + "/", access: "readwrite",

@@ -5,7 +5,9 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"net/http/httptest"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -13,6 +15,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/etcd"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/storetest"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -45,4 +48,48 @@ func TestTLS_AsForEtcdctl(t *testing.T) {
 	assert.ErrorContains(t, read(), "certificate signed by unknown authority", "logging in must not hide the cause")
 	t.Setenv("ETCDCTL_CACERT", dir+"/cert")
 	require.NoError(t, read())
+}
+
+func TestTLS_FollowsTheFiles(t *testing.T) {
+	dir := t.TempDir()
+	files := storetest.TLSFiles{CA: dir + "/ca", Certificate: dir + "/cert", Key: dir + "/key"}
+	t.Setenv("ETCDCTL_CACERT", files.CA)
+	t.Setenv("ETCDCTL_CERT", files.Certificate)
+	t.Setenv("ETCDCTL_KEY", files.Key)
+	synctest.Test(t, func(t *testing.T) {
+		network := testkit.NewNetwork()
+		var server *fake
+		restart := func(config *tls.Config) {
+			if server != nil {
+				server.stop()
+			}
+			server = serve(t, network, grpc.Creds(credentials.NewTLS(config)))
+			testkit.Advance(2 * time.Second)
+		}
+
+		node := storetest.Node{Name: "shop", Over: network.Host("node"), Log: new(storetest.Journal)}
+		store := sync.OnceValue(func() cluster.Store { return open(t, node, etcd.WithEndpoints("example.com:2379")) })
+		storetest.TestRenewal(t, files, "example.com", restart, func() error {
+			_, err := store().Read((&fixture{T: t}).within(5 * time.Second))
+			return err
+		})
+		require.NoError(t, store().Close(t.Context()))
+		assert.Equal(t, 4, node.Log.Lines("failed to load the changed TLS files"), "one warning for each broken state of the files")
+	})
+}
+
+// As for etcdctl, an http URL takes precedence over the variables.
+func TestTLS_NotForHTTP(t *testing.T) {
+	ca := t.TempDir() + "/ca"
+	writeFile(t, ca, storetest.NewCertificate(t, "example.com").PEM)
+	t.Setenv("ETCDCTL_CACERT", ca)
+	synctest.Test(t, func(t *testing.T) {
+		network := testkit.NewNetwork()
+		serve(t, network)
+		store := open(t, storetest.Node{Name: "shop", Over: network.Host("node"), Log: new(storetest.Journal)},
+			etcd.WithEndpoints("http://example.com:2379"))
+		defer store.Close(t.Context())
+		_, err := store.Read((&fixture{T: t}).within(5 * time.Second))
+		require.NoError(t, err)
+	})
 }
