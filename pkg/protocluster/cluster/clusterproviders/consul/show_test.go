@@ -1,12 +1,17 @@
 package consul_test
 
 import (
+	"os"
+	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul/consultest"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/storetest"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -108,6 +113,25 @@ func TestShow_FailsAtFirst(t *testing.T) {
 		testkit.Advance(12 * time.Second)
 		b.shows(registration)
 	})
+}
+
+// An agent updates the catalog with the token that registered the service, which is about to be revoked.
+func TestShow_ReregistersWithARotatedToken(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "token")
+	require.NoError(t, os.WriteFile(path, []byte("one"), 0o600))
+	inBubble(t, func(t *testing.T, b *fixture) {
+		b.Permit("one", "service:write")
+		b.Permit("two", "service:write")
+		require.NoError(t, b.store.Show(b.within(time.Second), storetest.Member()))
+		testkit.Advance(time.Minute)
+
+		require.NoError(t, os.WriteFile(path, []byte("two"), 0o600))
+		testkit.Advance(time.Minute)
+		if got := len(b.Requests("service/register")); got != 2 {
+			t.Errorf("registered %d times, want once with each token", got)
+		}
+		b.shows(registration)
+	}, consul.WithTokenFile(path))
 }
 
 func TestShow_NewMemberID(t *testing.T) {
