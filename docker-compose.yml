@@ -73,7 +73,7 @@ services:
 
   # No service depends on PostgreSQL, because members can run without MEMBER_STORE.
   postgres:
-    image: ${POSTGRES_IMAGE:-postgres:17.5}
+    image: ${POSTGRES_IMAGE:-postgres:17.12}
     environment: {POSTGRES_HOST_AUTH_METHOD: trust} # only the members can reach it
     user: "999:999"
     read_only: true

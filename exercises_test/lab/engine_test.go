@@ -121,7 +121,7 @@ func (e engine) image(t *testing.T, setting string) string {
 	}
 	names := map[string][]string{
 		"CONSUL_IMAGE":   {"hashicorp/consul:1.19.2", "protocluster-lab/consul:1.19.2"},
-		"POSTGRES_IMAGE": {"postgres:17.5", "protocluster-lab/postgres:latest"},
+		"POSTGRES_IMAGE": {"postgres:17.12", "protocluster-lab/postgres:latest"},
 	}[setting]
 	for _, name := range names {
 		if _, err := e.Client.InspectImage(name); err == nil {

@@ -35,7 +35,7 @@ func consulImage() image {
 }
 
 func postgresImage() image {
-	return image{"POSTGRES_IMAGE", "postgres:17.5", "protocluster-lab/postgres:latest", withoutPostgres, buildPostgres}
+	return image{"POSTGRES_IMAGE", "postgres:17.12", "protocluster-lab/postgres:latest", withoutPostgres, buildPostgres}
 }
 
 // consulProgram returns the static Linux build of Consul that "make images" has found installed, or else the one that it creates.

@@ -75,7 +75,7 @@ func TestUp_WithoutPostgreSQL(t *testing.T) {
 	}{
 		{"image available", up, "", false, "starting Consul, PostgreSQL, three members", "--no-build client postgres MEMBER_STORE=unset"},
 		{"image unavailable", none + up, "", false,
-			"image postgres:17.5 is not available locally and cannot be pulled; run \"make images\" to build it without " +
+			"image postgres:17.12 is not available locally and cannot be pulled; run \"make images\" to build it without " +
 				"an image registry; the lab works without PostgreSQL, but users lose their visit counts when they are " +
 				"deactivated", "--no-build client MEMBER_STORE="},
 		{"disabled", up, "", true, "starting Consul, three members", "--no-build client MEMBER_STORE="},
