@@ -13,10 +13,22 @@ func (c *cell) setReceiveTimeout(d time.Duration) {
 	if d <= 0 {
 		return
 	}
+	if d < time.Millisecond {
+		c.warnOfShortTimeout(d)
+	}
+
 	t := &receiveTimer{after: d}
 	extras := c.ensureExtras()
 	extras.timer, extras.lastUsed = t, time.Now()
 	t.timer = time.AfterFunc(d, func() { c.postSystem(inTurn(func() { c.checkIdle(t) })) })
+}
+
+// warnOfShortTimeout warns, once for each system, of a timeout that protoactor-go would have ignored.
+func (c *cell) warnOfShortTimeout(d time.Duration) {
+	if c.system.warnedOfTimeout.CompareAndSwap(false, true) {
+		c.system.logger.Warn("actor: a receive timeout is less than a millisecond, so it fires constantly; check its unit, or use 0 for none",
+			"pid", c.pid.String(), "timeout", d)
+	}
 }
 
 func (c *cell) cancelReceiveTimeout() {

@@ -42,6 +42,8 @@ type System struct {
 
 	missing names.Fallbacks[Envelope]
 
+	warnedOfTimeout atomic.Bool // a receive timeout below a millisecond has been logged
+
 	onRemoteTerminated atomic.Pointer[func(who *PID)] // see internals.OnRemoteTerminated
 	cancellations      cancellations
 
