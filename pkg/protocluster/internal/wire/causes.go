@@ -28,6 +28,12 @@ const (
 // statusType is the Type of a Cause that holds a gRPC status.
 const statusType = "google.rpc.Status"
 
+// An *actor.CycleError travels as a named error whose text lists the actors. Nodes up to v0.15.0 pass it on without reading it.
+const (
+	cycleType      = "actor.cycle"
+	cycleSeparator = "\xff" // never occurs in UTF-8
+)
+
 // named identifies an error across nodes by its type and text. An error from errors.New
 // has no other identity.
 type named struct{ typ, text string }
@@ -116,6 +122,11 @@ func (t *Types) eachCause(err error, yield func(*remotepb.Cause) bool) bool {
 		return t.eachCause(e.cause, yield)
 	case found:
 		return yield(textCause(e.named))
+	case *actor.CycleError:
+		// The receiver can rebuild only the error of a request that was not delivered.
+		if e.Is(actor.ErrNotDelivered) && !yield(textCause(named{cycleType, strings.Join(e.Actors, cycleSeparator)})) {
+			return false
+		}
 	}
 	if !t.causeItself(err, yield) {
 		return false
@@ -212,8 +223,8 @@ func (t *Types) cause(c *remotepb.Cause) error {
 	return err
 }
 
-// found is an unregistered error from errors.New or fmt.Errorf on another node. It
-// matches any local error with the same type and text.
+// found is an unregistered error from errors.New or fmt.Errorf on another node, which
+// matches any local error with the same type and text. It can also stand for an *actor.CycleError.
 type found struct{ named }
 
 func (f found) Error() string { return f.text }
@@ -221,6 +232,16 @@ func (f found) Error() string { return f.text }
 // Is reports whether target has the same type and text as f. A class is identified only by its code.
 func (f found) Is(target error) bool {
 	return plain(target) && !isClass(target) && nameOf(target) == f.named
+}
+
+// As rebuilds an *actor.CycleError. It is not part of the error's tree, so that only the failure's code determines the outcome.
+func (f found) As(target any) bool {
+	cycle, ok := target.(**actor.CycleError)
+	if !ok || f.typ != cycleType {
+		return false
+	}
+	*cycle = &actor.CycleError{Actors: strings.Split(f.text, cycleSeparator)}
+	return true
 }
 
 // As finds the first error in the original error's tree that matches target.
