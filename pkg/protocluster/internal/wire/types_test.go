@@ -124,6 +124,11 @@ func TestNewTypesReportsAllErrors(t *testing.T) {
 	}
 }
 
+func TestDecode_UnknownTypeSuggestsAnOlderRelease(t *testing.T) {
+	_, err := newTypes(t).Decode("shop.NewMethodRequest", nil)
+	assert.ErrorContains(t, err, "older release")
+}
+
 func TestDecodeErrors(t *testing.T) {
 	types := newTypes(t, order{}, point{}, fragile{})
 	const path = "go:github.com/protocluster/workshop/pkg/protocluster/internal/wire_test."
