@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 )
 
 // A Directive is a supervisor's response to the failure of a child.
@@ -112,7 +113,7 @@ func (s *Strategy) directive(child *cell, reason error) (d Directive) {
 	}
 	defer func() {
 		if v := recover(); v != nil {
-			child.system.logger.Error("actor: Decide panicked, escalating", "pid", child.pid.String(), "panic", v)
+			logs.Panic(child.system.logger, "actor: Decide panicked, escalating", v, "pid", child.pid.String())
 			d = DirectiveEscalate
 		}
 	}()

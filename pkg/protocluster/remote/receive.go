@@ -5,6 +5,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/remote/internal/link"
@@ -46,6 +47,7 @@ func (r inbound) undecodable(m wire.Message, err error) error {
 func (r inbound) deliverMessage(from link.Peer, m wire.Message) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
+			logs.Panic(r.system.Logger(), "remote: delivering a message panicked", v, "to", m.To)
 			err = wire.Fault(ErrMalformed, "panic while delivering a message: %v", v)
 		}
 	}()

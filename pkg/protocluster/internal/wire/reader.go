@@ -220,7 +220,7 @@ func (r *Reader) Message() (m Message, err error) {
 	if err != nil {
 		return m, err
 	}
-	if e.Message, err = decode.decode(m.Type, r.payload); err == nil {
+	if e.Message, err = r.types.decode(decode, m.Type, r.payload); err == nil {
 		m.Envelope = e
 	}
 	return m, err

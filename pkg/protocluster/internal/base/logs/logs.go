@@ -1,5 +1,5 @@
 // Package logs keeps a blocked log destination from blocking the program. Otherwise, a
-// full pipe would stall every goroutine that logs. It also throttles recurring warnings.
+// full pipe would stall every goroutine that logs. It also throttles recurring warnings and panics.
 package logs
 
 import (
@@ -89,7 +89,8 @@ func (l *line) write() {
 
 // queue holds unwritten records. A goroutine writes them for as long as there are any.
 type queue struct {
-	root slog.Handler // receives the warning about dropped records
+	root   slog.Handler // receives the warning about dropped records
+	panics sync.Map     // a *Throttle for each place
 
 	mu      sync.Mutex
 	lines   []*line

@@ -12,10 +12,12 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/codec"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/journal"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
 // A Format is a state.Type or a state.Journal, without its type parameters. It never changes.
@@ -49,6 +51,7 @@ func (f Format) Equals(other Format) bool {
 func (f Format) Read(ctx context.Context, store driver.Store, id cluster.Identity, r *driver.Record) (value any, err error) {
 	defer func() {
 		if v := recover(); v != nil { // in Lift or Apply
+			logs.Panic(storecall.Logger(ctx), "state: reading a stored state panicked", v, "identity", id.String())
 			err = fmt.Errorf("%w: panic: %v", wire.ErrUnreadable, v)
 		}
 		if err != nil {
