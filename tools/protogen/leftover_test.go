@@ -239,3 +239,16 @@ func TestRun_KeepsAnotherRunsFileThatSharesOneName(t *testing.T) {
 	require.ErrorContains(t, generate(t, g, "second"), "Empty")
 	assert.FileExists(t, "gen/x.pb.go")
 }
+
+// A copy in a hidden directory, such as a git worktree, is not a source.
+func TestRun_RemovesStaleCodeDespiteAHiddenCopy(t *testing.T) {
+	old := schema("pb", "p", "message Old {}")
+	project(t, files{"pb/a.proto": schema("pb", "p", "message A {}"), "pb/old.proto": old, ".worktrees/fix/pb/old.proto": old})
+	require.NoError(t, generate(t, generator{includes: []string{"."}}, "pb"))
+	require.FileExists(t, "pb/old.pb.go")
+
+	require.NoError(t, os.Remove("pb/old.proto"))
+	assert.Error(t, generate(t, generator{includes: []string{"."}, check: true}, "pb"), "-check")
+	require.NoError(t, generate(t, generator{includes: []string{"."}}, "pb"))
+	assert.NoFileExists(t, "pb/old.pb.go")
+}
