@@ -43,15 +43,9 @@ func slowAdmit(g *failover.Gate, now time.Time) func() {
 
 // slowChange returns a function that holds the gate's lock for a while, even if Admit never does.
 // It installs the members of v again, under the next epoch. A round calls it fewer than a thousand times.
-func slowChange(g *failover.Gate, now func() time.Time, v *cluster.View) func() {
+func slowChange(g *failover.Gate, now time.Time, v *cluster.View) func() {
 	var calls atomic.Uint64
-	return func() { g.Change(now(), &cluster.View{Epoch: v.Epoch + calls.Add(1), Members: v.Members}) }
-}
-
-// fastClock returns a clock that advances by one lease duration each time it is read, so that a gate need not keep old views.
-func fastClock() (now func() time.Time) {
-	var reads atomic.Int64
-	return func() time.Time { return noon().Add(time.Duration(reads.Add(1)) * term) }
+	return func() { g.Change(now, &cluster.View{Epoch: v.Epoch + calls.Add(1), Members: v.Members}) }
 }
 
 func TestRound3_NewerViewWins(t *testing.T) {
@@ -60,16 +54,16 @@ func TestRound3_NewerViewWins(t *testing.T) {
 		s.Need(notImplemented(s), story.Failure{Read: "round-3-concurrency"})
 		earlier, first, second, third := largeView(0), largeView(1, "n1"), largeView(2000, "n2"), largeView(3000, "n3")
 
-		story.Contend(150, func(round *story.Round) {
+		changeTwice := func(round *story.Round) {
 			g := failover.New(preferred, term)
-			now := fastClock()
-			g.Change(now(), earlier)
-			g.Change(now(), first)
+			g.Change(noon().Add(term), earlier)
+			g.Change(noon().Add(2*term), first)
 
 			var goneInSecond, goneInThird []cluster.Member
-			round.Together(slowChange(g, now, first),
-				func() { goneInSecond = g.Change(now(), second) },
-				func() { goneInThird = g.Change(now(), third) },
+			at := noon().Add(3 * term) // one time for all the calls, so that it doesn't go back in any order
+			round.Together(slowChange(g, at, first),
+				func() { goneInSecond = g.Change(at, second) },
+				func() { goneInThird = g.Change(at, third) },
 			)
 
 			got := fmt.Sprintf("[%s] and [%s]", list(&cluster.View{Members: goneInSecond}), list(&cluster.View{Members: goneInThird}))
@@ -82,12 +76,15 @@ func TestRound3_NewerViewWins(t *testing.T) {
 				f.Got, f.Want = "gone: "+got, "gone: [n1] and [n2], or [] and [n1]"
 				s.Fatal(f)
 			}
-			later := now()
+			later := at.Add(term)
 			if err := g.Admit(later, failover.Lease{Epoch: third.Epoch, Until: later.Add(term)}, user1); err != nil {
 				f.Got, f.Want = err, "user/1 is admitted later, with a lease for epoch 3000"
 				s.Fatal(f)
 			}
-		})
+		}
+		for range 2 { // each Contend jams the lock anew, and a jam can miss
+			story.Contend(75, changeTwice)
+		}
 	})
 }
 

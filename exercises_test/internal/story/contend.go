@@ -42,7 +42,7 @@ func Contend(n int, f func(r *Round)) {
 }
 
 // Together runs each call on a goroutine of its own, and waits for them. Most rounds start the calls at the same moment,
-// which takes several cores. The first rounds use slow, unless it is nil, to interleave the calls even on one core.
+// which takes several cores. The first rounds use slow, unless it is nil, to interleave the calls on a busy machine too.
 // That function must hold the learner's mutex for a while, and must not affect the calls; see [LongName].
 func (r *Round) Together(slow func(), calls ...func()) {
 	first := r.number / 2 % len(calls) // varies the order
