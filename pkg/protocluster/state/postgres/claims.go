@@ -33,8 +33,8 @@ func (c save) claims() (all []uniqueKey) {
 
 // saveClaims saves a batch of changes that claim keys. If any of them has lost its key, it finds all the losers
 // with one query, and leaves the others to a later batch.
-func (s *Store) saveClaims(ctx context.Context, batch []*saveCall) error {
-	err := s.save(ctx, firstClaims(batch))
+func (s *Store) saveClaims(ctx context.Context, batch []*saveCall, skips bool) error {
+	err := s.save(ctx, firstClaims(batch), skips)
 	if !errors.Is(err, driver.ErrDuplicate) || len(batch) == 1 {
 		return err
 	}

@@ -14,13 +14,16 @@ func (s *Store) UseOnlyArrays() { s.onlyArrays = true }
 // Pool returns the pool of the store's transactions.
 func (s *Store) Pool() *pgxpool.Pool { return s.pool }
 
+// ExpectsLocks reports whether batches skip locked rows.
+func (s *Store) ExpectsLocks() bool { return s.conns.ExpectsLocks() }
+
 // SaveBatch saves the changes as one batch, and returns the error of each.
 func (s *Store) SaveBatch(ctx context.Context, changes ...*driver.Change) (each []error, err error) {
 	var batch []*saveCall
 	for _, c := range changes {
 		batch = append(batch, &saveCall{Key: c.ID, In: save{Change: c}})
 	}
-	err = s.save(ctx, batch)
+	err = s.save(ctx, batch, s.ExpectsLocks())
 	for _, c := range batch {
 		each = append(each, c.Err)
 	}
