@@ -57,8 +57,8 @@ func (q *joinQueue) update(announced []Member) {
 	present := make(map[string]bool, len(announced))
 	for _, m := range announced {
 		present[m.ID] = true
-		if w := m.Was; q.view.Before.Epoch >= w.View.Epoch {
-			q.lease.hasMoved(w.ID) // the check above rules out a move to a fork
+		if m.Was.seals(q.view) {
+			q.lease.hasMoved(m.Was.ID)
 		}
 		if q.byID[m.ID] == nil && !q.view.Has(m.ID) {
 			q.byID[m.ID] = &joiner{

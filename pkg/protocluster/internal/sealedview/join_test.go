@@ -111,6 +111,30 @@ func TestJoin_PreviousIncarnationSealsView(t *testing.T) {
 	}
 }
 
+// A removed voter that has helped to seal one view must not help a fork of that view through its next incarnation.
+func TestJoin_PreviousIncarnationSealsNoFork(t *testing.T) {
+	s := newStage(t)
+	s.enter("a", "b", "c")
+	s.cut([]string{"c"}, "a", "b", "store")
+	s.applied = func(author string) {
+		s.applied = nil
+		s.crash(author)
+	}
+	s.until("a has removed c and crashed", func() bool { return s.members() == "a, b" })
+	fork := *s.view
+	fork.Seal, fork.Nonce = "fork", "fork"
+	s.event(s.player("c"), sealedview.Received{From: &s.player("a").self, Message: sealedview.Push{View: &fork}})
+
+	if s.was = s.player("c").Past(); s.was.ID != "c" {
+		t.Fatal("the fork has not evicted c")
+	}
+	s.announce("c2")
+	s.advance(2 * time.Second)
+	if s.serves("b") {
+		t.Error("b serves in a view that c has sealed as well as its fork")
+	}
+}
+
 // A node that disagrees about a kind's consistency is not admitted and causes no view
 // change.
 func TestJoin_RejectsMixedConsistency(t *testing.T) {

@@ -10,7 +10,7 @@ type restorer struct {
 	store *storeClient
 	lease *leaseKeeper
 
-	overwritten string // the ID of another cluster whose record this node overwrote
+	overwritten *View // the record of another cluster that this node last tried to overwrite, or nil
 }
 
 // lost handles a store whose record is missing, is corrupt or belongs to another cluster.
@@ -90,7 +90,11 @@ func (rs *restorer) mayRestore() bool {
 		return false
 	}
 	v := rs.store.stored
-	return v == nil || v.Cluster == rs.view.Cluster || rs.overwritten != v.Cluster
+	if v == nil || v.Cluster == rs.view.Cluster || rs.overwritten == nil {
+		return true
+	}
+	writeFailed := v.Nonce == rs.overwritten.Nonce
+	return writeFailed || v.Cluster != rs.overwritten.Cluster
 }
 
 // restore writes the installed view back to the store under a new epoch.
@@ -102,7 +106,7 @@ func (rs *restorer) restore(why error) {
 	if v := rs.store.stored; v != nil {
 		epoch = max(epoch, v.Epoch+1)
 		if v.Cluster != rs.view.Cluster {
-			rs.overwritten = v.Cluster
+			rs.overwritten = v
 		}
 	}
 	if why == nil {

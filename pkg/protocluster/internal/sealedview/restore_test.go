@@ -36,6 +36,23 @@ func TestRestore_MembersWriteTheirViewBack(t *testing.T) {
 	}
 }
 
+// A member overwrites another cluster's record only once, but a write that has failed doesn't count.
+func TestRestore_RetriesAFailedWriteOverAnotherCluster(t *testing.T) {
+	other := newStage(t)
+	other.enter("x")
+	s := newStage(t)
+	s.enter("a")
+	s.advance(5 * time.Second)
+
+	s.failedWrites = 1
+	s.put(other.view)
+	s.tell()
+	s.advance(time.Second)
+	if s.wantMembers("a"); s.player("a").evicted {
+		t.Error("a has given way to the other cluster")
+	}
+}
+
 // A member without a lease cannot know whether the others have moved on, so it must not
 // restore its view.
 func TestRestore_RequiresLease(t *testing.T) {

@@ -36,6 +36,8 @@ type stage struct {
 	reads   map[string]int      // successful reads per node, if non-nil
 	applied func(author string) // called after a write, before any node learns of it
 
+	failedWrites int // how many of the next writes fail without being applied
+
 	limit    int // the size in bytes of the largest record that the store accepts; 0 means any
 	rejected int // writes that exceeded the limit
 	needed   int // the size of the last such write
@@ -333,6 +335,11 @@ func (s *stage) read(p *player) sealedview.Event {
 
 func (s *stage) write(p *player, w sealedview.WriteStore) sealedview.Event {
 	result := sealedview.Wrote{Sent: s.now, Nonce: w.View.Nonce}
+	if s.failedWrites > 0 {
+		s.failedWrites--
+		result.Err = errCut
+		return result
+	}
 	cut := [2]string{p.self.ID, "store"}
 	if !s.cuts[cut] && s.limit > 0 && s.size(w.View)+w.Padding > s.limit {
 		s.rejected++

@@ -53,8 +53,14 @@ func (m *Member) Clash(o *Member) (kind string, clash bool) {
 // Past identifies a process's previous incarnation. That member is permanently gone,
 // which may be the last vote needed to seal a view.
 type Past struct {
-	ID   string `json:"id"`
-	View Stamp  `json:"view"` // its last installed view
+	ID    string `json:"id"`
+	View  Stamp  `json:"view"`           // its last installed view
+	Voted Stamp  `json:"voted,omitzero"` // the view that it helped to seal as it ended, if any; v0.15.0 and older omit it
+}
+
+// seals reports whether p counts toward sealing v. It doesn't if it has installed a fork of v, or has voted for one.
+func (p Past) seals(v *View) bool {
+	return v.Before.Epoch >= p.View.Epoch && (p.Voted == Stamp{} || p.Voted == v.Stamp)
 }
 
 // Stamp identifies a view. Epochs order views. After a store rollback, two views can have

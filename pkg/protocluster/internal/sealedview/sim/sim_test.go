@@ -140,6 +140,10 @@ func TestRun_RegressionSeeds(t *testing.T) {
 		// a member that installs a view or wakes doesn't serve beside a new cluster
 		{Mode: sim.Safety, Profile: sim.Backup, Seed: 100280, Delays: true},
 		{Mode: sim.Safety, Profile: sim.Backup, Seed: 203518, Delays: true},
+		// a removed voter seals only one of two forks
+		{Mode: sim.Safety, Profile: sim.Backup, Seed: 1021750, Delays: true},
+		// a member tries again to overwrite another cluster's record after its write has failed
+		{Mode: sim.Safety, Profile: sim.Backup, Seed: 1023206, Delays: true},
 	} {
 		if r := sim.Run(c); r.Fault != "" {
 			t.Errorf("%s", r)
