@@ -240,15 +240,18 @@ func TestRun_KeepsAnotherRunsFileThatSharesOneName(t *testing.T) {
 	assert.FileExists(t, "gen/x.pb.go")
 }
 
-// A copy in a hidden directory, such as a git worktree, is not a source.
-func TestRun_RemovesStaleCodeDespiteAHiddenCopy(t *testing.T) {
+// A copy further below an include directory, as in a Git worktree, is not a source.
+func TestRun_RemovesStaleCodeDespiteACopy(t *testing.T) {
 	old := schema("pb", "p", "message Old {}")
 	project(t, files{"pb/a.proto": schema("pb", "p", "message A {}"), "pb/old.proto": old, ".worktrees/fix/pb/old.proto": old})
-	require.NoError(t, generate(t, generator{includes: []string{"."}}, "pb"))
+	worktrees := t.TempDir()
+	write(t, files{filepath.Join(worktrees, "fix/pb/old.proto"): old})
+	includes := []string{".", worktrees}
+	require.NoError(t, generate(t, generator{includes: includes}, "pb"))
 	require.FileExists(t, "pb/old.pb.go")
 
 	require.NoError(t, os.Remove("pb/old.proto"))
-	assert.Error(t, generate(t, generator{includes: []string{"."}, check: true}, "pb"), "-check")
-	require.NoError(t, generate(t, generator{includes: []string{"."}}, "pb"))
+	assert.Error(t, generate(t, generator{includes: includes, check: true}, "pb"), "-check")
+	require.NoError(t, generate(t, generator{includes: includes}, "pb"))
 	assert.NoFileExists(t, "pb/old.pb.go")
 }
