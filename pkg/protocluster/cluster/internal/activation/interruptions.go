@@ -1,31 +1,28 @@
 package activation
 
-import "time"
-
-const (
-	// maxExcused is how many starts of an identity in a row a lapse may interrupt before that counts as a failure.
-	// A leave is two views, and a slow network can make the lease lapse in each.
-	maxExcused = 3
-	// interruptionMemory is how long after the latest interrupted start the counts are kept.
-	interruptionMemory = time.Minute
-)
+// maxExcused is how many starts of an identity in a row a lapse may interrupt, in one view, before that counts as a failure.
+// A few seconds of a slow network can make the lease lapse more than once.
+const maxExcused = 3
 
 // interruptions counts the starts that a lapse of the lease has interrupted. An interrupted start keeps its messages, and is
 // tried again. But it may itself cause the lapse, by keeping every processor busy, and then stalls the member each time.
+// On a slow network, every new view causes a lapse too, so each view has its own counts.
 type interruptions struct {
-	inARow map[Identity]int
-	latest time.Time
+	epoch  uint64
+	inARow map[Identity]int // in that view; each is from 1 to maxExcused
 }
 
-// excuse records that a start of id has been interrupted, and reports whether it should be tried again.
-func (i *interruptions) excuse(id Identity, now time.Time) bool {
-	if now.Sub(i.latest) > interruptionMemory {
-		i.inARow = make(map[Identity]int)
+// excuse records that a start of id has been interrupted in the given view, and reports whether it should be tried again.
+func (i *interruptions) excuse(id Identity, epoch uint64) bool {
+	if i.inARow == nil || i.epoch != epoch {
+		i.epoch, i.inARow = epoch, make(map[Identity]int)
 	}
-	i.latest = now
+	if i.inARow[id] == maxExcused {
+		return false
+	}
 	i.inARow[id]++
-	return i.inARow[id] <= maxExcused
+	return true
 }
 
-// started records that id has started.
-func (i *interruptions) started(id Identity) { delete(i.inARow, id) }
+// forget ends the row of id, which has started or failed.
+func (i *interruptions) forget(id Identity) { delete(i.inARow, id) }
