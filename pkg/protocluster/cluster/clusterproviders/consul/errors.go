@@ -12,6 +12,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/viewstore"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
 // A PermissionError reports that Consul's ACL system denied an operation. The operation
@@ -24,7 +25,7 @@ type PermissionError struct {
 }
 
 func (e *PermissionError) Error() string {
-	if strings.Contains(e.Err.Error(), "ACL not found") {
+	if e.unknownToken() {
 		return fmt.Sprintf("consul: %s: the agent at %s does not recognize the token; set a valid one with WithToken, "+
 			"WithTokenFile, %s or %s: %v",
 			e.Doing, e.Address, api.HTTPTokenEnvName, api.HTTPTokenFileEnvName, e.Err)
@@ -33,10 +34,16 @@ func (e *PermissionError) Error() string {
 		e.Doing, e.Address, e.Rule, e.Err)
 }
 
+func (e *PermissionError) unknownToken() bool {
+	return e.Err != nil && strings.Contains(e.Err.Error(), "ACL not found")
+}
+
 func (e *PermissionError) Unwrap() error { return e.Err }
 
 // Is reports whether target is [cluster.ErrDenied].
-func (e *PermissionError) Is(target error) bool { return target == cluster.ErrDenied }
+func (e *PermissionError) Is(target error) bool {
+	return target == cluster.ErrDenied || target == wire.ErrUnknownToken && e.unknownToken()
+}
 
 // errUnexpectedResponse reports a response that cannot have come from Consul.
 var errUnexpectedResponse = errors.New("the response is not from Consul; check the address and any proxy")

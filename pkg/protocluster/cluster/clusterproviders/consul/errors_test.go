@@ -10,6 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/storetest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
 // calls returns the store calls that Consul can deny, with the rule that each needs.
@@ -73,6 +74,9 @@ func TestPermissionError_UnknownToken(t *testing.T) {
 			if _, ok := errors.AsType[*consul.PermissionError](err); !ok || !strings.Contains(err.Error(), "does not recognize the token") ||
 				!strings.Contains(err.Error(), "CONSUL_HTTP_TOKEN") || strings.Contains(err.Error(), "nonsense") {
 				t.Errorf("%s with an unknown token = %v, want the cause and how to set a token", c.name, err)
+			}
+			if !errors.Is(err, wire.ErrUnknownToken) {
+				t.Errorf("%s with an unknown token = %v, which a join would not retry", c.name, err)
 			}
 		}
 		b.Permit("nonsense", "session:write", "service:write")
