@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"runtime"
 	"runtime/debug"
+	"sync"
 	"time"
 )
 
@@ -13,17 +14,24 @@ const panicInterval = 10 * time.Second
 // A place identifies where a panic happened and was recovered, by the innermost frames of the stack.
 type place [8]uintptr
 
+// defaultPanics holds the throttle of each place for the default logger.
+var defaultPanics sync.Map //nolint:gochecknoglobals // like that logger
+
 // Panic logs the recovered value v with the stack of its panic, so the deferred function that recovered must call it. If l comes
 // from [Patient], each place in the code is logged at most once every 10 seconds, so that one bug neither floods the log nor
-// hides another. Panic does nothing if l is nil.
+// hides another. If l is nil, as in a query from outside an actor, Panic uses the default logger in the same way.
 func Panic(l *slog.Logger, message string, v any, args ...any) {
+	var throttles *sync.Map
 	if l == nil {
-		return
+		l, throttles = slog.Default(), &defaultPanics
+	} else if h, ok := l.Handler().(*handler); ok {
+		throttles = &h.queue.panics
 	}
-	if h, ok := l.Handler().(*handler); ok {
+
+	if throttles != nil {
 		var at place
 		runtime.Callers(2, at[:]) // starts with the deferred function
-		throttle, _ := h.queue.panics.LoadOrStore(at, new(Throttle))
+		throttle, _ := throttles.LoadOrStore(at, new(Throttle))
 		if !throttle.(*Throttle).Allow(panicInterval) {
 			return
 		}
