@@ -1,57 +1,42 @@
 package activation
 
-import (
-	"fmt"
-	"time"
+import "time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/actor"
-)
+// An activation whose save is waiting for a locked row is held: it is not evicted. The next activation would need the same row, and the
+// messages that have been accepted meanwhile would be lost. To bound their memory, a kind with a limit holds only as many activations
+// again. Further saves give up. Refusing new activations instead would shut out the grains that have no lock.
 
-// An activation whose save is waiting for a locked row is not evicted. The next activation would need the same row, and the messages
-// that have been accepted meanwhile would be lost. To bound their memory, a kind with a limit refuses new activations while it has
-// as many that are waiting.
+// minHeld is how many activations a kind with a smaller limit may hold.
+const minHeld = 64
 
-const (
-	// minLocked keeps a few locked rows from closing a kind that has a small limit.
-	minLocked = 64
-	// unlockedAfter is how long the caller of a refused activation should wait before it retries.
-	unlockedAfter = time.Second
-)
-
-// AwaitLock records that a save of a is waiting for a locked row, until EndLock is called, and takes back any eviction.
-// It reports whether a keeps serving, which it doesn't if it is already stopping, or is ending for another reason.
-func (a *Activation) AwaitLock() (serves bool) {
+// AwaitLock is called when a save of a has found its row locked. It holds a until EndLock is called, and takes back any eviction.
+// It doesn't if too many are held, or if a is ending: it is already stopping, or has another reason to.
+func (a *Activation) AwaitLock() (held, ending bool) {
 	t, k := a.table, a.kind
 	t.mu.Lock()
-	if k.locked == nil {
-		k.locked = make(map[*Activation]bool)
-	}
-	k.locked[a] = true
-	if !a.life.stopping {
+	full := k.MaxActive > 0 && !k.held[a] && len(k.held) >= max(k.MaxActive, minHeld)
+	if !full && !a.life.stopping {
 		a.life.spare()
 	}
-	serves, refusal := !a.life.ending(), k.refuseForLocks()
+	ending = a.life.ending()
+	if held = !full && !ending; held {
+		if k.held == nil {
+			k.held = make(map[*Activation]bool)
+		}
+		k.held[a] = true
+	}
 	t.mu.Unlock()
 
-	if refusal != nil && k.lockRefusals.Allow(time.Minute) {
-		t.System.Logger().Warn("cluster: refusing new activations while rows stay locked", "error", refusal)
+	if full && k.overflows.Allow(time.Minute) {
+		t.System.Logger().Warn("cluster: too many grains are waiting for locked rows, so further saves may be lost; "+
+			"end the transaction that holds the locks", "kind", k.Name)
 	}
-	return serves
+	return held, ending
 }
 
 // EndLock records that the save of a has succeeded or given up.
 func (a *Activation) EndLock() {
 	a.table.mu.Lock()
 	defer a.table.mu.Unlock()
-	delete(a.kind.locked, a)
-}
-
-// refuseForLocks returns an error if too many activations are waiting for locked rows. It requires Table.mu to be held.
-func (k *Kind) refuseForLocks() error {
-	if k.MaxActive <= 0 || len(k.locked) < max(k.MaxActive, minLocked) {
-		return nil
-	}
-	why := fmt.Errorf("%w: %d grains of kind %q are waiting for locked rows on one member; end the transaction that holds the locks",
-		actor.ErrOverloaded, len(k.locked), k.Name)
-	return &actor.RejectedError{Reason: why, RetryAfter: unlockedAfter}
+	delete(a.kind.held, a)
 }
