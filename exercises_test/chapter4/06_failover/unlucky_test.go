@@ -82,7 +82,7 @@ func TestRound3_NewerViewWins(t *testing.T) {
 				s.Fatal(f)
 			}
 		}
-		for range 2 { // each Contend jams the lock anew, and a jam can miss
+		for range 2 { // each Contend jams the lock again, and a jam can miss
 			story.Contend(75, changeTwice)
 		}
 	})

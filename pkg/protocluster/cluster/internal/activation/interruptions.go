@@ -5,14 +5,14 @@ package activation
 const maxExcused = 3
 
 // interruptions counts the starts that a lapse of the lease has interrupted. An interrupted start keeps its messages, and is
-// tried again. But it may itself cause the lapse, by keeping every processor busy, and then stalls the member each time.
+// retried. But it may itself cause the lapse, by keeping every processor busy, and then stalls the member each time.
 // On a slow network, every new view causes a lapse too, so each view has its own counts.
 type interruptions struct {
 	epoch  uint64
 	inARow map[Identity]int // in that view; each is from 1 to maxExcused
 }
 
-// excuse records that a start of id has been interrupted in the given view, and reports whether it should be tried again.
+// excuse records that a start of id has been interrupted in the given view, and reports whether it should be retried.
 func (i *interruptions) excuse(id Identity, epoch uint64) bool {
 	if i.inARow == nil || i.epoch != epoch {
 		i.epoch, i.inARow = epoch, make(map[Identity]int)

@@ -142,7 +142,7 @@ func TestRun_RegressionSeeds(t *testing.T) {
 		{Mode: sim.Safety, Profile: sim.Backup, Seed: 203518, Delays: true},
 		// a removed voter seals only one of two forks
 		{Mode: sim.Safety, Profile: sim.Backup, Seed: 1021750, Delays: true},
-		// a member tries again to overwrite another cluster's record after its write has failed
+		// a member retries a failed write over the record of another cluster
 		{Mode: sim.Safety, Profile: sim.Backup, Seed: 1023206, Delays: true},
 	} {
 		if r := sim.Run(c); r.Fault != "" {
