@@ -88,7 +88,7 @@ func (g *generator) checkOrphans() error {
 	var errs []error
 	for _, name := range g.orphans {
 		errs = append(errs, fmt.Errorf("%s is imported, but no .proto file generates it; restore that file, "+
-			"add its directory with -I if it is outside the module, or remove the imports and generate again", display(name)))
+			"add the directory that you generated it from with -I, or remove the imports and generate again", display(name)))
 	}
 	return errors.Join(errs...)
 }

@@ -186,7 +186,7 @@ func TestRun_ChecksCodeWhoseSourceIsOutsideTheModule(t *testing.T) {
 
 	write(t, files{"api/o.proto": schema("gen/order", "o", "message O {}")})
 	require.NoError(t, generate(t, generator{module: g.module}, "api"))
-	assert.ErrorContains(t, generate(t, generator{module: g.module, check: true}, "api"), "add its directory with -I")
+	assert.ErrorContains(t, generate(t, generator{module: g.module, check: true}, "api"), "you generated it from with -I")
 }
 
 // The header of a grain's code doesn't show whether protoc ran the plugin.
