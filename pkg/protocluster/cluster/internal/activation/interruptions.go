@@ -1,28 +1,24 @@
 package activation
 
-// maxExcused is how many starts of an identity in a row a lapse may interrupt, in one view, before that counts as a failure.
-// A few seconds of a slow network can make the lease lapse more than once.
-const maxExcused = 3
+// maxExcused is how many starts of an identity in a row a lapse may interrupt before that counts as a failure. It is a compromise.
+// On a slow network, each new view makes the lease lapse, and a leave is two views. But a start may also cause the lapse itself,
+// by keeping every processor busy, and then stalls the member each time. Neither the time nor the view tells the two apart.
+const maxExcused = 5
 
-// interruptions counts the starts that a lapse of the lease has interrupted. An interrupted start keeps its messages, and is
-// retried. But it may itself cause the lapse, by keeping every processor busy, and then stalls the member each time.
-// On a slow network, every new view causes a lapse too, so each view has its own counts.
-type interruptions struct {
-	epoch  uint64
-	inARow map[Identity]int // in that view; each is from 1 to maxExcused
-}
+// interruptions counts the starts in a row that a lapse of the lease has interrupted, from 1 to maxExcused for each identity.
+type interruptions map[Identity]int
 
-// excuse records that a start of id has been interrupted in the given view, and reports whether it should be retried.
-func (i *interruptions) excuse(id Identity, epoch uint64) bool {
-	if i.inARow == nil || i.epoch != epoch {
-		i.epoch, i.inARow = epoch, make(map[Identity]int)
+// excuse records that a start of id has been interrupted, and reports whether it should be retried with its messages.
+func (i interruptions) excuse(id Identity) bool {
+	if i[id] == 0 && len(i) >= maxStartFailures { // an identity that has moved leaves its count behind
+		clear(i)
 	}
-	if i.inARow[id] == maxExcused {
+	if i[id] == maxExcused {
 		return false
 	}
-	i.inARow[id]++
+	i[id]++
 	return true
 }
 
-// forget ends the row of id, which has started or failed.
-func (i *interruptions) forget(id Identity) { delete(i.inARow, id) }
+// forget ends the row of id, which has started.
+func (i interruptions) forget(id Identity) { delete(i, id) }
