@@ -26,7 +26,8 @@ func (c *cell) setReceiveTimeout(d time.Duration) {
 // warnOfShortTimeout warns, once for each system, of a timeout that protoactor-go would have ignored.
 func (c *cell) warnOfShortTimeout(d time.Duration) {
 	if c.system.warnedOfTimeout.CompareAndSwap(false, true) {
-		c.system.logger.Warn("actor: a receive timeout is less than a millisecond, so it fires constantly; check its unit, or use 0 for none",
+		c.system.logger.Warn("actor: a receive timeout is less than a millisecond, so it fires constantly; "+
+			"check its unit, or use 0 for none",
 			"pid", c.pid.String(), "timeout", d)
 	}
 }

@@ -96,7 +96,7 @@ func (m Mutation) text() [2]string {
 		AnyMemberGrants:   {"any-member-grants", "the fixed voting set: any member's grant counts toward the quorum"},
 		PromisesForgotten: {"promises-forgotten", "grants across epochs: a voter forgets its grants when it installs a view"},
 		VoterRestarts:     {"grantor-restarts", "unique incarnations: a voter restarts under the same ID and loses its state"},
-		CarriedTooLong:    {"carried-too-long", "the end of a carried lease: an activation gets a whole lease from each view that it enters"},
+		CarriedTooLong:    {"carried-too-long", "the end of a carried lease: each view gives an activation a whole lease"},
 
 		NoWait:           {"no-wait", "R1's wait: a member is removed before its grants expire"},
 		WaitTooShort:     {"wait-too-short", "the drift bound: the wait is one tick shorter than the lease, as if drift exceeded rho"},

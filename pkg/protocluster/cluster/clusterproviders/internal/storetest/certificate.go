@@ -45,7 +45,8 @@ func (c Certificate) Demanding(client Certificate) *tls.Config {
 	clients := x509.NewCertPool()
 	clients.AppendCertsFromPEM([]byte(client.PEM))
 	return &tls.Config{
-		MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{c.Pair}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: clients,
+		MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{c.Pair},
+		ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: clients,
 	}
 }
 
