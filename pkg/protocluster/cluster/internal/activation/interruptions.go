@@ -1,24 +1,40 @@
 package activation
 
-// maxExcused is how many starts of an identity in a row a lapse may interrupt before that counts as a failure. It is a compromise.
-// On a slow network, each new view makes the lease lapse, and a leave is two views. But a start may also cause the lapse itself,
-// by keeping every processor busy, and then stalls the member each time. Neither the time nor the view tells the two apart.
-const maxExcused = 5
+import "github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 
-// interruptions counts the starts in a row that a lapse of the lease has interrupted, from 1 to maxExcused for each identity.
-type interruptions map[Identity]int
+// A lapse of the lease that interrupts a start is no failure of that start, unless it keeps happening: a start can cause the lapse
+// itself, by keeping every processor busy, and then stalls the member each time. On a slow network, each join and leave also causes
+// lapses. The members tell the two apart, but the epoch doesn't, because a long lapse produces a view with the same members.
+const (
+	maxExcusedAmongSameMembers = 5
+	maxExcused                 = maxHops // a start can also get members removed; the message that caused it has no hops left by then
+)
 
-// excuse records that a start of id has been interrupted, and reports whether it should be retried with its messages.
-func (i interruptions) excuse(id Identity) bool {
-	if i[id] == 0 && len(i) >= maxStartFailures { // an identity that has moved leaves its count behind
+// interruptions records, for each identity, the starts that a lapse has interrupted since its last successful one.
+type interruptions map[Identity]interrupted
+
+type interrupted struct {
+	excused   int          // at most maxExcused
+	amongSame int          // how many of the last of those had the members of view; at most maxExcusedAmongSameMembers
+	view      *roster.View // at the last of them
+}
+
+// excuse records that a start of id has been interrupted in view, and reports whether it should be retried with its messages.
+func (i interruptions) excuse(id Identity, view *roster.View) bool {
+	row, known := i[id]
+	if !known && len(i) >= maxStartFailures { // an identity that has moved leaves its record behind
 		clear(i)
 	}
-	if i[id] == maxExcused {
+	if known && !view.HasMembersOf(row.view) {
+		row.amongSame = 0
+	}
+
+	if row.excused == maxExcused || row.amongSame == maxExcusedAmongSameMembers {
 		return false
 	}
-	i[id]++
+	i[id] = interrupted{excused: row.excused + 1, amongSame: row.amongSame + 1, view: view}
 	return true
 }
 
-// forget ends the row of id, which has started.
+// forget drops the record of id, which has started.
 func (i interruptions) forget(id Identity) { delete(i, id) }
