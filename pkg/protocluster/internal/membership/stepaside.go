@@ -32,7 +32,7 @@ func (m *Membership) StayOut(out bool) {
 
 // PingStore reads the view store and returns the error. It blocks for up to two leases. The protocol doesn't see the result.
 func (m *Membership) PingStore(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, m.store.bound())
+	ctx, cancel := context.WithTimeout(ctx, m.store.config.Params.StoreTimeout())
 	defer cancel()
 	_, err := m.config.Store.Read(ctx)
 	return err

@@ -47,10 +47,6 @@ func (u *storage) init(config *Config, remains func() string) {
 	u.announces.what = "send a join request to the view store"
 }
 
-// bound returns the timeout for reads and writes. The protocol cannot use a later
-// response.
-func (u *storage) bound() time.Duration { return 2 * u.config.Params.Lease }
-
 // late returns the latency above which a warning is logged. Lease renewal does not
 // involve the store, but every view change does.
 func (u *storage) late() time.Duration { return u.config.Params.Lease / 2 }
@@ -59,7 +55,7 @@ func (u *storage) late() time.Duration { return u.config.Params.Lease / 2 }
 // resulting event, and the record if the read succeeded.
 func (u *storage) read(ctx context.Context, sent time.Duration) (sealedview.Read, *Record) {
 	e := sealedview.Read{Sent: sent}
-	ctx, cancel := context.WithTimeout(ctx, u.bound())
+	ctx, cancel := context.WithTimeout(ctx, u.config.Params.StoreTimeout())
 	defer cancel()
 	asked := time.Now()
 	r, err := u.config.Store.Read(ctx)
@@ -154,7 +150,7 @@ func admissible(m sealedview.Member) bool {
 // resulting event.
 func (u *storage) write(ctx context.Context, sent time.Duration, w sealedview.WriteStore) sealedview.Wrote {
 	e := sealedview.Wrote{Sent: sent, Nonce: w.View.Nonce}
-	ctx, cancel := context.WithTimeout(ctx, u.bound())
+	ctx, cancel := context.WithTimeout(ctx, u.config.Params.StoreTimeout())
 	defer cancel()
 	data, err := encodeRecord(w.View, w.Padding)
 	if err == nil {
