@@ -4,13 +4,13 @@ import "github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roste
 
 // A lapse of the lease that interrupts a start is no failure of that start, unless it keeps happening: a start can cause the lapse
 // itself, by keeping every processor busy, and then stalls the member each time. On a slow network, each join and leave also causes
-// lapses. The members tell the two apart, but the epoch doesn't, because a long lapse produces a view with the same members.
+// lapses, so a change of the members renews the excuses. A new epoch doesn't, because a long lapse produces one by itself.
 const (
 	maxExcusedAmongSameMembers = 5
 	maxExcused                 = maxHops // a start can also get members removed; the message that caused it has no hops left by then
 )
 
-// interruptions records, for each identity, the starts that a lapse has interrupted since its last successful one.
+// interruptions records, for each identity, the starts that a lapse has interrupted since its last successful one on this member.
 type interruptions map[Identity]interrupted
 
 type interrupted struct {
