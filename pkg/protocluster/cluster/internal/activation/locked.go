@@ -10,15 +10,16 @@ import "time"
 const minHeld = 64
 
 // AwaitLock is called when a save of a has found its row locked. It holds a until EndLock is called, and takes back any eviction.
-// It doesn't if the kind has no room for that, or if a is already stopping, or is ending for another reason.
-func (a *Activation) AwaitLock() (held, room bool) {
+// It doesn't if too many are held, or if a is ending: it is already stopping, or has another reason to.
+func (a *Activation) AwaitLock() (held, ending bool) {
 	t, k := a.table, a.kind
 	t.mu.Lock()
 	full := k.MaxActive > 0 && !k.held[a] && len(k.held) >= max(k.MaxActive, minHeld)
 	if !full && !a.life.stopping {
 		a.life.spare()
 	}
-	if held = !full && !a.life.ending(); held {
+	ending = a.life.ending()
+	if held = !full && !ending; held {
 		if k.held == nil {
 			k.held = make(map[*Activation]bool)
 		}
@@ -30,7 +31,7 @@ func (a *Activation) AwaitLock() (held, room bool) {
 		t.System.Logger().Warn("cluster: too many grains are waiting for locked rows, so further saves may be lost; "+
 			"end the transaction that holds the locks", "kind", k.Name)
 	}
-	return held, !full
+	return held, ending
 }
 
 // EndLock records that the save of a has succeeded or given up.
