@@ -245,6 +245,9 @@ func checkCopies(t *testing.T, dump string, restore func(t *testing.T) opener) {
 	if strings.Contains(dump, "traceparent") {
 		t.Run("slow queue", func(t *testing.T) { checkSlowQueue(t, restore(t)) })
 	}
+	if strings.Contains(dump, "'meter'") {
+		t.Run("intervals", func(t *testing.T) { checkIntervals(t, restore(t)) })
+	}
 	if strings.Contains(dump, "/places'") {
 		t.Run("places", func(t *testing.T) { checkPlaces(t, restore(t)) })
 	}
