@@ -44,6 +44,9 @@ func (h *History) Load(ctx context.Context, r driver.Record) (any, error) {
 // Replica returns the copy of the state. Whatever resets or rolls back the state must do the same to the replica.
 func (h *History) Replica() any { return h.replica }
 
+// Blank reports whether neither a snapshot nor an event is stored.
+func (h *History) Blank() bool { return h.blank }
+
 // Apply applies an event to the state value, and its stored form to the replica.
 func (h *History) Apply(value, event any, stored driver.Value) error {
 	h.journal.apply(value, event)
