@@ -25,9 +25,9 @@ import (
 
 // sensorKind returns the kind of [statefixture.Ada], which counts alarms in its state or in a journal.
 func sensorKind(store state.Store, journal bool, onAlarm func()) cluster.Kind {
-	durable := state.Edition2026.Durable(store, state.Type[int]{})
+	durable := state.Durable(store, state.Type[int]{})
 	if journal {
-		durable = state.Edition2026.Durable(store, state.Journal[int, int]{Apply: func(n, more *int) { *n += *more }})
+		durable = state.Durable(store, state.Journal[int, int]{Apply: func(n, more *int) { *n += *more }})
 	}
 	return cluster.NewKind("account", actor.PropsFromFunc(func(ctx actor.Context) {
 		switch ctx.Message() {
