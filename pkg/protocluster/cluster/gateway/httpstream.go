@@ -16,7 +16,8 @@ const (
 	spreadPerStream = time.Millisecond
 )
 
-// serveStream serves a streaming method, whose request is body.
+// serveStream serves a streaming method, whose request is body. Hijacking the connection would save memory, but middleware and
+// http.Server.Shutdown would lose the stream.
 func (h *handler) serveStream(w *timed.Writer, r *http.Request, body []byte, next http.Handler) {
 	spread := time.Duration(inspect.Of(h.gateway.node).Gateways.Streams.Load()) * spreadPerStream
 	w.Header().Set(spreadHeader, strconv.FormatInt(spread.Milliseconds(), 10))

@@ -34,7 +34,8 @@ type Turner interface{ TakeTurn() }
 //
 // The run queue has one shard per processor. A worker prefers the shard of the processor
 // it is running on, where the job and its data are in the cache. It checks the other
-// shards only when yielding brings no work.
+// shards only when yielding brings no work. One shared queue, with workers pinned to
+// their processors, gains little for asks and makes tells to many actors much slower.
 //
 // Push locks mu only if no worker is about to check the queue (seeking) and one can be
 // woken or started (able). Therefore, code that decrements seeking or sets able must

@@ -58,7 +58,15 @@ func (c *codel) rejects(now, waited time.Duration) bool {
 	return true
 }
 
-// With -v, this prints the comparison in docs/performance-notes.md.
+// This simulates a mailbox with 10 ms handlers, under overload with 1 s deadlines, and in a burst that fits its 5 s deadlines.
+// No setting of a rule that ignores deadlines does well in both. With -v, it prints these figures:
+//
+//	Rule (target, interval)                            Useful work at 2 and 10 times the capacity   Rejections after the burst
+//	Backlog                                            100%, 100%                                   0
+//	CoDel (5 ms, 100 ms)                               96%, 75%                                     501
+//	CoDel (500 ms, 1 s)                                24%, 0%                                      80
+//	Reject everything above the target (500 ms, 5 s)   100%, 100%                                   328
+//	The same (4.8 s, 100 ms)                           18%, 0%                                      0
 func TestBacklog_ComparedWithCoDel(t *testing.T) {
 	meetsGoals := func(name string, start func(*simulation) server) bool {
 		run := func(streams ...stream) *simulation {

@@ -3,7 +3,7 @@
 //
 // A briefly held mutex around a slice that is swapped as a whole is faster than a
 // lock-free queue whenever the consumer finds more than one item, and it allocates
-// nothing per item.
+// nothing per item. A lock-free queue of segments also costs more per item.
 package mpsc
 
 import (

@@ -8,7 +8,8 @@ import (
 )
 
 // directSendThreshold is the number of consecutive single-message frames after which senders write
-// directly. A lower threshold would shrink the batches of concurrent senders.
+// directly. A lower threshold would shrink the batches of concurrent senders. Sending directly whenever the link is
+// idle gives an ask the same latency, and many callers less throughput.
 const directSendThreshold = 16
 
 // An outlet writes a lane's batches to one session. It is also the mem.BufferPool for its

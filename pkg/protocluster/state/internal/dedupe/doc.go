@@ -5,6 +5,9 @@
 // that reply. A [Table] (table.go) looks for an earlier reply. It remembers which keys its identity has stored, so a new key
 // usually costs no read. Package digest hashes the request itself, which detects a key that is reused for another request.
 //
+// A store orders the replies by identity. Ordering them by expiry would let inserts only append, which makes requests faster, but
+// every activation and lookup would have to scan the table.
+//
 // If a save fails, the handler runs again, and so repeats its calls to other actors. Those calls get keys that are derived
 // from the request's key and their content (nested.go), so their receivers recognize the repeats.
 //

@@ -9,7 +9,8 @@ import (
 )
 
 // A transaction costs a database as much as several calls, and each member has only its share of the calls. A small batch
-// therefore lets others join before it starts.
+// therefore lets others join before it starts. It waits for them only while the store is congested: always waiting would save
+// the database's CPU, but give a few callers much less throughput.
 const (
 	ampleBatch = 32               // a batch of this size has little to gain
 	fewCallers = 4                // with no more than these, hardly any would join
