@@ -120,7 +120,7 @@ func (o *Office) Decline(customer string, seat int32, f story.Failure) history.C
 
 // RollbackLesson explains a seat that is still held after Buy has returned an error for a declined card.
 const RollbackLesson = "A decline must free the seat. If your Buy does free it, return the free seat instead of an error, " +
-	"because Durable undoes the changes of a method that returns an error."
+	"because the library undoes the changes of a method that returns an error."
 
 // Click starts to buy a seat, and returns 20 ms later whether or not there is a reply. A design may
 // reply before or after the payment, so this is how a test acts while a payment is in progress.
