@@ -43,7 +43,7 @@ func WithOutgoingFilters(filters ...Filter) Option {
 // propagates through the filters. An error returned by a filter becomes the reply,
 // whether or not the filter called next. A filter must not return before next does.
 //
-// With state.Durable or state.RollbackOnError, the changes of a run that fails are discarded before next
+// In a kind that saves its state automatically, the changes of a run that fails are discarded before next
 // returns, whatever the filter then does. So are those of a run that the filter repeats with an equal Message.
 //
 // The context passed to next must be derived from the filter's own. The handler sees its

@@ -168,7 +168,7 @@ func TestStream_WaitsForSave(t *testing.T) {
 // A reader gets the messages of the saved steps in a batch, and none of a step that is rolled back.
 func TestStream_OmitsARolledBackStep(t *testing.T) {
 	kind := shoppb.NewCartKind(func() shoppb.CartGrain { return &savedCart{} },
-		state.Keep(&slowStore{Store: memory.New()}, state.Type[revision]{}), state.BatchCommits(), state.RollbackOnError())
+		state.Keep(&slowStore{Store: memory.New()}, state.Type[revision]{}), state.BatchCommits())
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		ctx, carts := within(t, time.Minute), shoppb.NewCartGrainClient(c.Node(0).Cluster, "1")
 		var got []int64
@@ -191,7 +191,7 @@ func TestStream_OmitsARolledBackStep(t *testing.T) {
 
 func TestStream_MethodThatSendsAndFailsIsRolledBack(t *testing.T) {
 	store := &slowStore{Store: memory.New()}
-	kind := shoppb.NewCartKind(func() shoppb.CartGrain { return &savedCart{} }, state.Keep(store, state.Type[revision]{}), state.RollbackOnError())
+	kind := shoppb.NewCartKind(func() shoppb.CartGrain { return &savedCart{} }, state.Keep(store, state.Type[revision]{}))
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		var errs []error
 		for _, err := range shoppb.NewCartGrainClient(c.Node(0).Cluster, "fail").Watch(within(t, time.Minute), &shoppb.WatchRequest{}) {

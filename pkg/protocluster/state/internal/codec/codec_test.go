@@ -41,7 +41,7 @@ func (c customer) MarshalJSON() ([]byte, error) {
 
 func codecOf[T any](t *testing.T, variants map[string]T) *codec.Codec {
 	t.Helper()
-	c, err := codec.New(1, nil, nil, variants, false)
+	c, err := codec.New(1, nil, nil, variants)
 	require.NoError(t, err)
 	return c
 }
@@ -92,6 +92,6 @@ func TestCodec_RefusesCycles(t *testing.T) {
 // Go 1.27 could write these keys, but a member built with Go 1.26 could not read them.
 func TestCodec_RefusesFloatKeys(t *testing.T) {
 	type prices struct{ Levels map[float64]int }
-	_, err := codec.New[prices](1, nil, nil, nil, false)
+	_, err := codec.New[prices](1, nil, nil, nil)
 	assert.ErrorContains(t, err, "unsupported type")
 }

@@ -109,7 +109,7 @@ func sameEncoding(x, y reflect.Value) bool {
 	encode := func(v reflect.Value) ([]byte, error) {
 		p := reflect.New(v.Type()) // the encoder may have a pointer receiver
 		p.Elem().Set(v)
-		return encoder{}.marshal(p.Interface())
+		return marshal(p.Interface())
 	}
 	a, errA := encode(x)
 	b, errB := encode(y)

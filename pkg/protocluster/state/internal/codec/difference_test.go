@@ -40,7 +40,6 @@ func order(t *testing.T, replacements ...string) protoreflect.MessageDescriptor 
 func TestDifference_Protobuf(t *testing.T) {
 	for _, row := range []struct {
 		name, old, now string
-		enumNames      bool
 		want           string // empty if the change is compatible
 	}{
 		{name: "rename a field", old: "total_cents", now: "cents", want: ".totalCents was removed"},
@@ -54,11 +53,10 @@ func TestDifference_Protobuf(t *testing.T) {
 		{name: "move into a oneof", old: "number: 4", now: "number: 4 oneof_index: 0", want: "oneof"},
 		{name: "add a value", old: `number: 1 }`, now: `number: 1 } value { name: "HELD" number: 2 }`},
 		{name: "rename a value", old: "PAID", now: "SETTLED", want: "lost its value PAID"},
-		{name: "rename a stored name", old: "PAID", now: "SETTLED", enumNames: true, want: "lost its value PAID"},
 		{name: "renumber a value", old: `number: 1 }`, now: `number: 2 }`, want: "PAID from 1 to 2"},
 		{name: "remove a value", old: `value { name: "PAID" number: 1 }`, want: "lost its value PAID"},
 	} {
-		d := difference{enumNames: row.enumNames}
+		var d difference
 		d.compare("", messageShape(order(t), nil), messageShape(order(t, row.old, row.now), nil))
 		if row.want == "" {
 			assert.Empty(t, d.Breaking, row.name)

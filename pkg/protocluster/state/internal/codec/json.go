@@ -11,14 +11,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 )
 
-// An encoder holds the options for writing JSON.
-type encoder struct{ enumNumbers bool }
-
 // marshal encodes v deterministically.
-func (e encoder) marshal(v any) ([]byte, error) {
+func marshal(v any) ([]byte, error) {
 	if m, ok := v.(proto.Message); ok {
 		var text bytes.Buffer
-		data, err := protojson.MarshalOptions{UseEnumNumbers: e.enumNumbers}.Marshal(m)
+		data, err := protojson.MarshalOptions{UseEnumNumbers: true}.Marshal(m)
 		if err == nil {
 			err = json.Compact(&text, data) // protojson adds random whitespace
 		}

@@ -7,28 +7,18 @@ import (
 
 // A Record describes what a type stores and has stored. Applications check its JSON in; see testkit.CheckSchema.
 type Record struct {
-	Version   int             `json:"version"`
-	Lifts     bool            `json:"lifts,omitzero"`
-	Lowers    bool            `json:"lowers,omitzero"`    // the previous version is the one that is stored
-	Unstored  bool            `json:"unstored,omitzero"`  // every release with this version has had Lower
-	EnumNames bool            `json:"enumNames,omitzero"` // a release has stored enums as names
-	Shape     *shape          `json:"shape"`
-	Older     map[int]earlier `json:"older,omitempty"` // by version
+	Version  int             `json:"version"`
+	Lifts    bool            `json:"lifts,omitzero"`
+	Lowers   bool            `json:"lowers,omitzero"`   // the previous version is the one that is stored
+	Unstored bool            `json:"unstored,omitzero"` // every release with this version has had Lower
+	Shape    *shape          `json:"shape"`
+	Older    map[int]earlier `json:"older,omitempty"` // by version
 }
 
 func (c *Codec) record() *Record {
 	r := &Record{Version: c.version, Lifts: c.lift != nil && c.version > 1, Lowers: c.lower != nil, Shape: c.shape()}
-	r.Unstored, r.EnumNames = r.Lowers, !c.enumNumbers && r.Shape.hasEnum()
+	r.Unstored = r.Lowers
 	return r
-}
-
-func (s *shape) hasEnum() bool {
-	for _, f := range s.Fields {
-		if f.hasEnum() {
-			return true
-		}
-	}
-	return s.Type == enumType || s.Elem != nil && s.Elem.hasEnum()
 }
 
 // Evolve compares the type with its record, which is nil if the type is new. It returns the record that replaces old,
@@ -38,10 +28,10 @@ func (c *Codec) Evolve(old *Record) (*Record, Findings) {
 	if old == nil {
 		return next, Findings{}
 	}
-	next.EnumNames, next.Older = next.EnumNames || old.EnumNames, map[int]earlier{}
+	next.Older = map[int]earlier{}
 	next.Unstored = next.Lowers && (c.version > old.Version || c.version == old.Version && old.Unstored)
 	maps.Copy(next.Older, old.Older)
-	d := &difference{enumNames: next.EnumNames, convert: fmt.Sprintf(
+	d := &difference{convert: fmt.Sprintf(
 		"set Version to %d with a Lift and a Lower function, and remove Lower in the release after that", old.Version+1)}
 	switch previous, recorded := old.Older[c.version]; {
 	case c.version == old.Version && next.Unstored: // it may still change

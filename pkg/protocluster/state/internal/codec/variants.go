@@ -64,7 +64,7 @@ func (vs *variants) set(into any, v reflect.Value) bool {
 	return true
 }
 
-func (vs *variants) encode(e encoder, v any) ([]byte, error) {
+func (vs *variants) encode(v any) ([]byte, error) {
 	concrete := reflect.ValueOf(v).Elem().Elem()
 	if !concrete.IsValid() {
 		return []byte("null"), nil
@@ -73,11 +73,11 @@ func (vs *variants) encode(e encoder, v any) ([]byte, error) {
 	if !ok || concrete.Type() != vs.types[name] {
 		return nil, fmt.Errorf("%v is nil or is not listed in Type.Variants", concrete.Type())
 	}
-	data, err := e.marshal(p.Interface())
+	data, err := marshal(p.Interface())
 	if err != nil {
 		return nil, err
 	}
-	return e.marshal(map[string]json.RawMessage{name: data})
+	return marshal(map[string]json.RawMessage{name: data})
 }
 
 func (vs *variants) decode(data []byte, into any) error {

@@ -95,7 +95,7 @@ func (o *observer) next(s commit.Step, resumes bool, result save) (violated stri
 	case s.Interrupted && s.End != commit.Panicked && first && !arrival.Durable() && arrival != commit.OneWay &&
 		outcome != commit.Rerun:
 		return "the caller of an interrupted request is told to retry"
-	case changes && o.failed && o.policy.Rollback:
+	case changes && o.failed && !o.policy.Manual:
 		return "a failed message changes nothing more"
 	case arrival == commit.Posted && plan.Then == commit.Retry && o.changed:
 		return "a posted message is retried only if it has changed nothing"
@@ -136,7 +136,10 @@ func TestMessage_Invariants(t *testing.T) {
 	}
 	for arrival := commit.OneWay; arrival <= commit.Reminder; arrival++ {
 		for bits := range 4 {
-			p := commit.Policy{Rollback: bits&1 != 0, NoSideEffects: bits&2 != 0}
+			p := commit.Policy{Manual: bits&1 != 0, NoSideEffects: bits&2 != 0}
+			if p.Manual && arrival.HasKey() {
+				continue
+			}
 			search(observer{message: commit.New(p, arrival), policy: p, arrival: arrival}, fmt.Sprintf("arrival %d, %+v", arrival, p))
 		}
 	}

@@ -9,8 +9,8 @@
 // store after each transaction. Each line of the contract is a named invariant of that trace, and has
 // planted bugs that break only that invariant.
 //
-// A history with a setup runs on kinds of an edition. setup_test.go adds limits, pauses and a call that crashes its
-// member, with four more invariants. renewal_test.go judges a schedule that is set, changed and canceled, or that
+// setup_test.go adds short retries, limits, pauses and a call that crashes its member, and has the invariants
+// of those and of pruning. renewal_test.go judges a schedule that is set, changed and canceled, or that
 // follows a calendar while the clocks change.
 //
 // Read its history_test.go, trace_test.go and invariants_test.go first. Handlers and filters are rows

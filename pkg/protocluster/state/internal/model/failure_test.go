@@ -19,7 +19,7 @@ func (m *model) stop() {
 			m.interrupt(s)
 		}
 	}
-	m.visible, m.failing, m.mayStop, m.mustStop, m.tainted = m.stored, false, false, false, false
+	m.visible, m.failing, m.mayStop, m.mustStop = m.stored, false, false, false
 }
 
 // failSave is the table "Failed saves".

@@ -22,12 +22,12 @@ type history struct {
 const maxMessages = 3
 
 // options is a set of kind options.
-type options struct{ journal, batch, dedupe, pure, rollback bool }
+type options struct{ journal, batch, dedupe, pure bool }
 
 // allOptions lists every combination.
 var allOptions = func() (all []options) {
-	for i := range 32 {
-		all = append(all, options{i&1 != 0, i&2 != 0, i&4 != 0, i&8 != 0, i&16 != 0})
+	for i := range 16 {
+		all = append(all, options{i&1 != 0, i&2 != 0, i&4 != 0, i&8 != 0})
 	}
 	return all
 }()
@@ -37,9 +37,9 @@ func (o options) String() string {
 	if o.journal {
 		text = "journal"
 	}
-	for i, set := range []bool{o.batch, o.dedupe, o.pure, o.rollback} {
+	for i, set := range []bool{o.batch, o.dedupe, o.pure} {
 		if set {
-			text += []string{"+batch", "+dedupe", "+pure", "+rollback"}[i] // pure is NoSideEffects
+			text += []string{"+batch", "+dedupe", "+pure"}[i] // pure is NoSideEffects
 		}
 	}
 	return text

@@ -35,7 +35,7 @@ func (w *workload) violations(j *job, marks map[cluster.Identity][]string) error
 		require(done == last && !j.parked, "a posted message changes the state exactly once")
 	default:
 		require(begun == last && done <= last, "each step of a posted message changes the state at most once, and the first exactly once")
-		require(done == last || j.parked || j.peerEnd == final && w.options[j.peer.Kind].rollback, "an unfinished posted message is parked")
+		require(done == last || j.parked || j.peerEnd == final, "an unfinished posted message is parked")
 	}
 	require(min(count(j.to, "r"), 1) == min(last, 1), "a reminder fires if and only if it was saved")
 	require(len(j.serials) <= 1 || !o.dedupe || j.arrival == oneWay || j.end == reject, "a keyed request makes its nested call once")
@@ -47,7 +47,7 @@ func (w *workload) violations(j *job, marks map[cluster.Identity][]string) error
 	for _, a := range j.answers {
 		switch {
 		case a == ordinaryError:
-			require(last == 0 == o.rollback, "an error keeps the changes, except with RollbackOnError")
+			require(last == 0, "an error discards the changes")
 		case a.isPlain():
 			seen := strings.TrimSuffix(string(a), ")")
 			require(strings.HasPrefix(state, seen) && strings.HasSuffix(seen, j.mark("a")), "a reply shows the saved state after its step")

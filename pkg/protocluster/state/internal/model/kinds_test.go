@@ -52,9 +52,9 @@ func (o options) kind(store state.Store, props *actor.Props) cluster.Kind {
 	if o.journal {
 		opts[1] = state.KeepJournal(store, state.Journal[Ledger, Edit]{Apply: (*Ledger).apply, Every: 2})
 	}
-	for i, set := range []bool{o.batch, o.dedupe, o.pure, o.rollback} {
+	for i, set := range []bool{o.batch, o.dedupe, o.pure} {
 		if set {
-			opts = append(opts, []cluster.KindOption{state.BatchCommits(), state.Deduplicate(time.Hour), state.SafeToRepeat(), rollbackOnError()}[i])
+			opts = append(opts, []cluster.KindOption{state.BatchCommits(), state.Deduplicate(time.Hour), state.SafeToRepeat()}[i])
 		}
 	}
 	return cluster.NewKind(o.kindName(), props, opts...)
@@ -74,7 +74,7 @@ func respond(ctx actor.Context, end word) {
 	case fail:
 		ctx.Respond(errFailed)
 	case final:
-		ctx.Respond(markFinal(errFailed))
+		ctx.Respond(state.Final(errFailed))
 	case reject:
 		ctx.Respond(rejection(0))
 	case busy:

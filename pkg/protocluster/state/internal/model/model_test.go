@@ -22,7 +22,6 @@ type model struct {
 	applying bool // the store is applying those saves nevertheless
 	mayStop  bool // the activation has a reason to stop
 	mustStop bool // it must not start another handler
-	tainted  bool // it has discarded changes, and must stop once it has no pending continuations
 	cut      bool // answers are being lost
 }
 
@@ -155,7 +154,7 @@ func (m *model) happen(e event) (problem string) {
 	case saveRefused:
 		m.mustStop = m.mustStop || m.failing
 	case stops:
-		if !m.mayStop && (!m.tainted || m.hasContinuations()) {
+		if !m.mayStop {
 			return "the activation has no reason to stop"
 		}
 		m.stop()
@@ -187,8 +186,7 @@ func (m *model) admit(s *subject, n int) (problem string) {
 		return ""
 	case s.run != nil || n != first:
 		return "the step is out of turn"
-	case m.mustStop && (!m.failing || s.steps[n].call == ""), // a save may fail while a handler waits for its call
-		m.tainted && !m.hasContinuations():
+	case m.mustStop && (!m.failing || s.steps[n].call == ""): // a save may fail while a handler waits for its call
 		return "the activation must be replaced first"
 	case !m.isWaiting(s):
 		return "the handler must not run now"
@@ -199,10 +197,6 @@ func (m *model) admit(s *subject, n int) (problem string) {
 		s.run.caller.waiting = true
 	}
 	return ""
-}
-
-func (m *model) hasContinuations() bool {
-	return slices.ContainsFunc(m.subjects, func(s *subject) bool { return s.run != nil && s.run.awaits == "" })
 }
 
 // isWaiting reports whether s is to be passed to the handler.
@@ -231,7 +225,7 @@ func (m *model) unfinished() (problem string) {
 			return fmt.Sprintf("%c must be handled first", 'a'+s.index)
 		}
 	}
-	if m.mustStop || m.tainted {
+	if m.mustStop {
 		return "the activation must be replaced first"
 	}
 	return ""

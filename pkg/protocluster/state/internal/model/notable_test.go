@@ -43,7 +43,7 @@ var notable = []string{
 	"keep healthy request:mark,park posted:mark,fail",
 	"keep healthy request:mark,park oneway:mark,poison",
 	// A handler fails after it has replied.
-	"keep+rollback healthy request:mark,reply,late,mark,fail",
+	"keep healthy request:mark,reply,late,mark,fail",
 	// A message is stashed when its activation stops.
 	"keep+batch+pure takeover@1 request:mark,reply request:stash,mark,reply",
 	// A discarded change doesn't interrupt another message's continuation.

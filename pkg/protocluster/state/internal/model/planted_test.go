@@ -4,7 +4,7 @@ const machine = "internal/commit/message.go"
 
 // mutations lists the bugs that the short sample of histories must catch.
 var mutations = []mutation{
-	{"a failed posted message keeps its changes", machine, "retriable := m.runsOnce() && m.trace == noTrace", "retriable := false"},
+	{"a failed message keeps its changes", machine, "!m.policy.Manual || retriable", "retriable"},
 	{"a posted message that has saved changes runs again", machine, "if changed && m.runsOnce() {", "if false {"},
 	{"steps after a discarded one are kept", machine, "\t\treturn !m.Undoable()", "\t\treturn true"},
 	{"an unfinished request doesn't store its key", machine, "\tcase changed:", "\tcase changed && s.End == Saving:"},
@@ -20,7 +20,6 @@ var mutations = []mutation{
 	{"a saved step is forgotten after a failed save", machine, " && m.trace != written", ""},
 	{"an unconfirmed save counts as not written", "internal/stored/reply.go", "failure := commit.MaybeWritten", "failure := commit.NotWritten"},
 	{"a discarded step answers another caller", "internal/stored/seal.go", "x.answerOther(e, o, void || o.void)", "x.answerOther(e, o, false)"},
-	{"an activation outlives discarded changes", "internal/stored/step.go", "!wholly || !rn.rollback", "!wholly"},
 	{"every call is safe to repeat", "internal/dedupe/nested.go", "n.unsafe = true", ""},
 	{"a derived key ignores the identity", "internal/dedupe/call.go", "c.nested.id = id", ""},
 	{"a posted message overtakes an unfinished one", "internal/outbox/inbox.go", "return in.blocker(&p.Message) == nil", "return true"},

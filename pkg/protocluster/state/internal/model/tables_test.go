@@ -71,7 +71,7 @@ func (m *model) step(s *subject, n int) {
 // awaitRefusal lets the rest of a batch see a step that the store is going to refuse. Those steps
 // have failed saves.
 func (m *model) awaitRefusal(s *subject, n int, after data) {
-	if _, shared := m.sharesTransaction(s, n); m.failing || shared && (!m.rollback || m.either()) {
+	if _, shared := m.sharesTransaction(s, n); m.failing || shared && m.either() {
 		m.visible, m.failing = after, true
 		m.visible.deleted[s.index] = s.arrival.isPosted()
 	}
@@ -99,11 +99,10 @@ func (m *model) change(s *subject, n int, end word) (after data) {
 		after = m.apply(after, "!")
 	}
 	r, changed := s.run, after != m.visible || end.in(nan, badPost)
-	r.discarding = r.discarding || m.discards(s, end)
+	r.discarding = r.discarding || discards(end)
 	if r.discarding {
 		m.mustStop = m.mustStop || end == panics
-		m.tainted = m.tainted || changed && !m.rollback && end != poison
-		m.mayStop = m.mayStop || end.in(panics, poison) || end.in(nan, badPost) && !m.rollback
+		m.mayStop = m.mayStop || end.in(panics, poison)
 		return after
 	}
 	m.visible, r.kept = after, r.kept || changed
@@ -114,14 +113,8 @@ func (m *model) change(s *subject, n int, end word) (after data) {
 }
 
 // discards is the column "Its changes" of the tables.
-func (m *model) discards(s *subject, end word) bool {
-	switch end {
-	case panics, nan, badPost, poison:
-		return true
-	case fail, final, reject, busy, passOn:
-		return m.rollback || s.arrival.isPosted() && !s.run.kept
-	}
-	return false
+func discards(end word) bool {
+	return end.in(panics, nan, badPost, poison, fail, final, reject, busy, passOn)
 }
 
 func (m *model) apply(d data, edit string) data {

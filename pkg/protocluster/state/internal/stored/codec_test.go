@@ -15,21 +15,20 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 )
 
-func TestType_EnumNumbers(t *testing.T) {
+func TestType_StoresEnumsAsNumbers(t *testing.T) {
 	type format = state.Type[typepb.Field]
-	lowered := format{EnumNumbers: true, Version: 2, Lower: func(f *typepb.Field) any { return f },
+	lowered := format{Version: 2, Lower: func(f *typepb.Field) any { return f },
 		Lift: func(_ int, data []byte, f *typepb.Field) error { return protojson.Unmarshal(data, f) }}
 	for _, tt := range []struct {
 		name       string
 		format     format
 		from, want string
 	}{
-		{"names by default", format{}, `8`, `"TYPE_BOOL"`},
-		{"numbers", format{EnumNumbers: true}, `"TYPE_BOOL"`, `8`},
-		{"manual", format{EnumNumbers: true, Manual: true}, `"TYPE_BOOL"`, `8`},
+		{"a name", format{}, `"TYPE_BOOL"`, `8`},
+		{"a number", format{}, `8`, `8`},
+		{"manual", format{Manual: true}, `"TYPE_BOOL"`, `8`},
 		{"lowered", lowered, `"TYPE_BOOL"`, `8`},
-		{"unknown number", format{EnumNumbers: true}, `99`, `99`},
-		{"unknown number without the option", format{}, `99`, `99`},
+		{"unknown number", format{}, `99`, `99`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			store := storeWithEnum(t, tt.from)
@@ -60,10 +59,10 @@ func storeWithEnum(t *testing.T, kind string) *memory.Store {
 func TestType_NeverDropsAnUnknownEnumName(t *testing.T) {
 	statefixture.RunScript(t, func(s statefixture.Script) {
 		assert.ErrorContains(s, s.Try(func(actor.Context) {}), "TYPE_NEW")
-	}, statefixture.Scripted(nil, state.Keep(storeWithEnum(t, `"TYPE_NEW"`), state.Type[typepb.Field]{EnumNumbers: true})))
+	}, statefixture.Scripted(nil, state.Keep(storeWithEnum(t, `"TYPE_NEW"`), state.Type[typepb.Field]{})))
 }
 
-func TestJournal_EnumNumbers(t *testing.T) {
+func TestJournal_StoresEnumsAsNumbers(t *testing.T) {
 	store := memory.New()
 	statefixture.RunScript(t, func(s statefixture.Script) {
 		s.Do(func(ctx actor.Context) {
@@ -71,8 +70,7 @@ func TestJournal_EnumNumbers(t *testing.T) {
 			state.Raise(ctx, &typepb.Field{Kind: typepb.Field_TYPE_BOOL})
 		})
 	}, statefixture.Scripted(nil, state.KeepJournal(store, state.Journal[typepb.Field, any]{
-		State: state.Type[typepb.Field]{EnumNumbers: true},
-		Event: state.Type[any]{EnumNumbers: true, Variants: map[string]any{"set": &typepb.Field{}}},
+		Event: state.Type[any]{Variants: map[string]any{"set": &typepb.Field{}}},
 		Apply: func(f *typepb.Field, e *any) { f.Kind = (*e).(*typepb.Field).GetKind() },
 		Every: 1,
 	})))

@@ -66,14 +66,14 @@ func (rp *replier) expectAnswer(r *result) {
 }
 
 // deferRejection postpones the answer o until the next continuation of its request, if o is a rejection and a
-// continuation is pending. A rejection tells the caller that nothing has happened, which the continuation could still
-// make untrue. deferRejection reports whether it postponed o. The caller must hold rp.mu.
+// continuation is pending. A rejection tells the caller that nothing has happened, which the continuation of a Manual kind
+// could still make untrue. deferRejection reports whether it postponed o. The caller must hold rp.mu.
 func (rp *replier) deferRejection(o output) bool {
 	r := o.answers
 	if r == nil || r.pending == 0 {
 		return false
 	}
-	mayStillSave := !rp.rollback && rp.failure == nil
+	mayStillSave := rp.manual && rp.failure == nil
 	hasCaller := r.arrival != commit.OneWay && !r.arrival.Durable()
 	firstAnswer := r.rejection == nil && r.Unanswered()
 	if !mayStillSave || !hasCaller || !firstAnswer || o.classify() != commit.Rejection {

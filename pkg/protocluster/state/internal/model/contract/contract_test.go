@@ -24,12 +24,14 @@ var notable = []string{
 	"state lapse@5 keyed:waitflaky",
 	"state move@5 doubled:waitflaky",
 	"journal straggler@5 keyed:write plain:erase",
+	"journal+unique pruned@5 posted:erase plain@2000:write",
+	"journal prunedlease@5 posted:erase keyed@400:wait",
 	"state cutoff@5 plain:write",
 	"state crash@5 plain:direct",
-	"state unready@5 posted:find",
-	"state healthy@5 posted:broken posted:write",
+	"state/impatient unready@5 posted:find",
+	"state/impatient healthy@5 posted:broken posted:write",
 	"journal healthy@5 self:erase self:write posted:write recurring:write",
-	"state/edition healthy@5 renewed:slow plain:every20 plain@21000:every20 plain@45000:cancel",
+	"state healthy@5 renewed:slow plain:every20 plain@21000:every20 plain@45000:cancel",
 }
 
 const (
@@ -115,13 +117,13 @@ func checkLuck(t *testing.T, traces []*trace) {
 	}
 }
 
-// TestSample_MostlyUsesTheEdition guards against a change that leaves the edition to the few histories with another setup.
-func TestSample_MostlyUsesTheEdition(t *testing.T) {
+// TestSample_MostlyUsesTheDefaults guards against a change that leaves the default retries, or parking, to few histories.
+func TestSample_MostlyUsesTheDefaults(t *testing.T) {
 	for seed := range uint64(4) {
 		const n = 300
-		without := len(slices.DeleteFunc(sample(seed, n), func(h history) bool { return h.setup == edition }))
-		if without < n/10 || without > n*2/5 {
-			t.Errorf("seed %d: %d of %d histories have no edition, want about a quarter", seed, without, n)
+		others := len(slices.DeleteFunc(sample(seed, n), func(h history) bool { return h.setup == "" }))
+		if others < n/10 || others > n*2/5 {
+			t.Errorf("seed %d: %d of %d histories are impatient, want about a quarter", seed, others, n)
 		}
 	}
 }

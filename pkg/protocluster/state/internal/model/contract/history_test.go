@@ -19,12 +19,12 @@ import (
 // arrival, shape and optional filter of each call. The calls are named a, b, c and so on, and are
 // a millisecond apart. In
 //
-//	state/edition down@20005 renewed:write plain:every20 plain@75000:cancel
+//	state/limited down@20005 renewed:write plain:every20 plain@75000:cancel
 //
 // the kind has a setup, and the last call is 75,000 milliseconds later.
 type history struct {
 	kind  kind
-	setup setup // empty for a kind without an edition
+	setup setup
 	fault fault
 	lead  int
 	calls []call
@@ -53,7 +53,11 @@ const (
 	unconfirmed fault = "unconfirmed" // saves take effect, but their responses are lost
 	straggler   fault = "straggler"   // the member is killed, and its saves arrive days later, after empty records are deleted
 	unready     fault = "unready"     // the index is not ready
-	poisoned    fault = "poisoned"    // the member is killed whenever a handler asks for it; only for the setup edition
+	poisoned    fault = "poisoned"    // the member is killed whenever a handler asks for it; only without a setup
+
+	// In these, the grains begin with empty records, which are deleted whenever they are idle for a moment.
+	pruned      fault = "pruned"      // nothing else happens
+	prunedLease fault = "prunedlease" // as in lostlease
 
 	// In these, another host joins, so that grains with a call in Await stay. The rest happens during their stays.
 	handOver  fault = "handover"  // the member leaves
@@ -63,11 +67,12 @@ const (
 )
 
 var faults = []fault{healthy, crash, move, lostLease, lapse, lostReply, cutOff, down, unconfirmed, straggler, unready,
-	handOver, handBack, stayCrash, stayLapse}
+	pruned, prunedLease, handOver, handBack, stayCrash, stayLapse}
 
 func (f fault) hasStays() bool {
 	return f == handOver || f == handBack || f == stayCrash || f == stayLapse
 }
+func (f fault) prunes() bool    { return f == pruned || f == prunedLease }
 func (f fault) isPlanned() bool { return f == move || f == handOver || f == handBack }
 
 // slowCalls are calls for which a grain stays.
@@ -93,7 +98,7 @@ const (
 	delayed   arrival = "delayed"   // posted by another grain, with a delay
 	scheduled arrival = "scheduled" // once
 	recurring arrival = "recurring" // scheduled, with two occurrences during the history
-	renewed   arrival = "renewed"   // by the schedule that the history's handlers set and cancel; only as call a, and with a setup
+	renewed   arrival = "renewed"   // by the schedule that the history's handlers set and cancel; only as call a
 )
 
 var arrivals = []arrival{plain, keyed, doubled, hasty, posted, overtaken, self, delayed, scheduled, recurring}
@@ -140,7 +145,7 @@ func (h history) isValid() bool {
 		switch {
 		case !known, !slices.Contains(arrivals, c.arrival) && (c.arrival != renewed || i > 0), c.filter != "" && filters[c.filter] == nil:
 			return false
-		case h.setup == "" && (s.needsSetup || c.arrival == renewed), h.setup != "" && s.neverSucceeds: // an edition retries for a week
+		case h.setup == impatient && (s.special || c.arrival == renewed), h.setup != impatient && s.neverSucceeds: // it would be retried for a week
 			return false
 		case s.needsUnique && !h.kind.isUnique():
 			return false
@@ -156,8 +161,8 @@ func (h history) isValid() bool {
 			return false
 		}
 	}
-	knownFault := slices.Contains(faults, h.fault) || h.fault == poisoned && h.setup == edition
-	return len(h.calls) > 0 && slices.Contains(kinds, h.kind) && knownFault && (h.setup == "" || slices.Contains(setups, h.setup))
+	knownFault := slices.Contains(faults, h.fault) || h.fault == poisoned && h.setup == ""
+	return len(h.calls) > 0 && slices.Contains(kinds, h.kind) && knownFault && slices.Contains(setups, h.setup)
 }
 
 func (h history) hasFilter() bool {
@@ -169,12 +174,12 @@ func (h history) killer() int {
 	return slices.IndexFunc(h.calls, func(c call) bool { return c.shape == "kill" })
 }
 
-// everyCall combines all arrivals, shapes and filters that need no setup.
+// everyCall combines all arrivals, filters and shapes that are not special.
 func everyCall() (calls []call) {
 	for _, a := range arrivals {
 		for _, shape := range slices.Sorted(maps.Keys(shapes)) {
 			for _, filter := range append(slices.Sorted(maps.Keys(filters)), "") {
-				if !shapes[shape].needsSetup {
+				if !shapes[shape].special {
 					calls = append(calls, call{arrival: a, shape: shape, filter: filter})
 				}
 			}
@@ -187,7 +192,7 @@ func everyCall() (calls []call) {
 var leads = []int{5, 15, 25, 35, 45, 55}
 
 // singleCalls returns every call on its own with every fault, before and after its save takes effect.
-// The seed selects the kinds, and those that use the edition.
+// The seed selects the kinds, and those that are impatient.
 func singleCalls(seed uint64) (histories []history) {
 	random := rand.New(rand.NewPCG(seed, 1))
 	for _, c := range everyCall() {
@@ -197,7 +202,7 @@ func singleCalls(seed uint64) (histories []history) {
 			}
 			for _, lead := range leads[:2] {
 				for _, k := range random.Perm(len(kinds)) {
-					h := history{kind: kinds[k], fault: f, lead: lead, calls: []call{c}}
+					h := history{kind: kinds[k], setup: impatient, fault: f, lead: lead, calls: []call{c}}
 					if !shapes[c.shape].neverSucceeds {
 						h.setup = h.sampledSetup(seed)
 					}
@@ -212,7 +217,7 @@ func singleCalls(seed uint64) (histories []history) {
 	return histories
 }
 
-// sample returns n histories of up to four calls. Half of them run on members without filters, and about three quarters use the edition.
+// sample returns n histories of up to four calls. Half of them run on members without filters, and about a quarter are impatient.
 func sample(seed uint64, n int) (histories []history) {
 	random, calls := rand.New(rand.NewPCG(seed, 0)), everyCall()
 	for len(histories) < n {
@@ -227,10 +232,12 @@ func sample(seed uint64, n int) (histories []history) {
 				h.calls[i].arrival = h.calls[i-1].arrival
 			}
 		}
-		if h.fault.hasStays() { // the other calls may come before, during or after the stay
+		if h.fault.hasStays() || h.fault.prunes() { // the other calls may come before, during or after a stay or a deletion
 			for i := 1; i < len(h.calls); i++ {
 				h.calls[i].offset = max(h.calls[i-1].offset, pick(random, []int{0, 400, 1000, 2000}))
 			}
+		}
+		if h.fault.hasStays() {
 			h.calls[0] = pick(random, slowCalls)
 		}
 		if h.setup = h.sampledSetup(seed); h.isValid() {
@@ -240,7 +247,7 @@ func sample(seed uint64, n int) (histories []history) {
 	return histories
 }
 
-// sampledSetup returns the edition, or else no setup. It depends only on what the histories of a lab have in common, so that a
+// sampledSetup returns impatient, or else no setup. It depends only on what the histories of a lab have in common, so that a
 // sample needs few labs. Successive seeds take the labs in turn.
 func (h history) sampledSetup(seed uint64) setup {
 	turn := seed + uint64(slices.Index(faults, h.fault))
@@ -248,9 +255,9 @@ func (h history) sampledSetup(seed uint64) setup {
 		turn += 2
 	}
 	if turn%4 == 0 {
-		return ""
+		return impatient
 	}
-	return edition
+	return ""
 }
 
 func pick[T any](random *rand.Rand, list []T) T { return list[random.IntN(len(list))] }

@@ -30,7 +30,7 @@ var invariants = [10]invariant{
 	{"EraseDeletesAll", eraseDeletesAll},
 }
 
-// allInvariants returns the ten lines, and the promises of limits, pauses and stays.
+// allInvariants returns the ten lines, and the promises of limits, pauses, stays and pruning.
 func allInvariants() []invariant { return slices.Concat(invariants[:], controls) }
 
 // violations returns the first violation of each invariant that t breaks, by name.
@@ -171,7 +171,7 @@ func postedOnceInOrder(t *trace, require requireFunc) {
 	}
 }
 
-// onlyGuiltyAreParked includes scheduled calls, which an edition posts.
+// onlyGuiltyAreParked includes scheduled calls, which are posted once they are due.
 func onlyGuiltyAreParked(t *trace, require requireFunc) {
 	for i := range t.calls {
 		failures := t.runsWhere(func(r *run) bool { return r.call == i && r.guilty })
@@ -179,7 +179,8 @@ func onlyGuiltyAreParked(t *trace, require requireFunc) {
 		require(len(kills) == 0 || t.parked[i] && len(kills) < maxKills, "%v have crashed members, and are not parked in time", kills)
 		if t.parked[i] {
 			effects := t.effects(operation{call: i})
-			guilty := len(failures) >= maxAttempts || len(kills) > 1
+			keptFailing := t.setup == impatient && len(failures) > 1 && failures[len(failures)-1].at.Sub(failures[0].at) >= patience
+			guilty := keptFailing || len(kills) > 1
 			excused := guilty || t.isUnlucky(i)
 			require(excused && len(effects) == 0, "%s is parked after the failures %v and effects %v", callName(i), failures, effects)
 		}
@@ -197,9 +198,6 @@ func (t *trace) isUnlucky(i int) bool {
 	}
 	return t.fault == poisoned && t.parked[i] && shapes[t.calls[i].shape].awaits > shapes["kill"].awaits && unended >= crashes.Limit
 }
-
-// maxAttempts is the number of failures after which a posted call is parked.
-const maxAttempts = 10
 
 // 8. Each occurrence of a schedule takes effect once, unless it fails finally, is parked or is erased.
 // A schedule that is set again follows the table in renewal_test.go.

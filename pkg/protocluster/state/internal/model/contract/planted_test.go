@@ -27,7 +27,9 @@ type bug struct {
 	durable   func(s state.Store) []cluster.KindOption // replaces state.Durable for the kinds without a journal
 	send      func(ctx context.Context, c *cluster.Call, next cluster.CallFunc) (any, error)
 
-	checksLate bool // a sender learns its receiver's latest change only after the receiver has read the call
+	savesFailures bool // the changes of a handler that fails are saved
+	claimsOnce    bool // an activation cannot claim its record again
+	checksLate    bool // a sender learns its receiver's latest change only after the receiver has read the call
 
 	limit       state.Limit          // replaces the limit
 	hold        func(h *driver.Hold) // changes what is stored about a call that waits, or that may crash its member
@@ -58,17 +60,17 @@ var plants = []plant{
 		tx.Indexes = []driver.IndexKeys{{Name: tx.Indexes[0].Name}}
 	})},
 
-	{"FailureSavesNothing", "an error is not rolled back", "state healthy@5 plain:flaky", durableMeans(state.Deduplicate(0))},
+	{"FailureSavesNothing", "an error is not rolled back", "state healthy@5 plain:flaky", bug{savesFailures: true}},
 	{"FailureSavesNothing", "a unique key is not claimed", "state+unique healthy@5 plain:race", corrupting(func(tx *transaction) {
 		tx.Indexes = []driver.IndexKeys{{Name: tx.Indexes[0].Name, Keys: tx.Indexes[0].Keys}}
 	})},
 
 	{"OnlySavedIsSeen", "steps are batched unasked", "state healthy@5 posted:write posted:write",
-		durableMeans(state.Deduplicate(0), state.RollbackOnError(), state.BatchCommits())},
+		durableMeans(state.Deduplicate(0), state.BatchCommits())},
 	{"OnlySavedIsSeen", "a stream doesn't wait for the save", "state healthy@5 scheduled:write", bug{skipsWait: true}},
 
 	{"AtMostOnce", "keys are not stored", "state crash@15 plain:write", corrupting(func(tx *transaction) { tx.Replies = nil })},
-	{"AtMostOnce", "keys expire early", "state healthy@5 keyed:write", durableMeans(state.Deduplicate(23*time.Hour), state.RollbackOnError())},
+	{"AtMostOnce", "keys expire early", "state healthy@5 keyed:write", durableMeans(state.Deduplicate(23 * time.Hour))},
 	{"AtMostOnce", "principals share their keys", "state healthy@5 keyed:write", bug{
 		send: func(ctx context.Context, c *cluster.Call, next cluster.CallFunc) (any, error) {
 			return next(cluster.ContextWithPrincipal(ctx, "ada"), c)
@@ -117,7 +119,8 @@ var plants = []plant{
 	{"PostedOnceInOrder", "the newest call comes first", "state healthy@5 posted:write posted:write", bug{inbox: slices.Reverse[[]driver.Message]}},
 	{"PostedOnceInOrder", "a call is parked too soon", "state healthy@5 overtaken:flaky", bug{inbox: func(messages []driver.Message) {
 		for i := range messages {
-			messages[i].Attempts, messages[i].Error = maxAttempts, "an earlier failure"
+			failure := delivery.Failure{Cause: "an earlier failure", Since: messages[i].Due.Add(-never), Until: messages[i].Due.Add(-time.Hour)}
+			messages[i].Attempts, messages[i].Error = 10, failure.String()
 		}
 	}}},
 	{"PostedOnceInOrder", "a nudge carries a consumed call", "state healthy@5 overtaken:write", bug{checksLate: true}},
@@ -177,15 +180,16 @@ var plants = []plant{
 	{"WaitingIsNoFailure", "waiting starts the retry period", backlog, bug{hold: func(h *driver.Hold) {
 		h.Attempts, h.Error = 1, delivery.Failure{Cause: "waiting", Since: h.Due.Add(-time.Second)}.String()
 	}}},
-	{"RunningCallsFinish", "a stay ends too soon", "state/edition handover@55 posted:awaitlong", bug{drainTime: time.Millisecond}},
+	{"RunningCallsFinish", "a stay ends too soon", "state handover@55 posted:awaitlong", bug{drainTime: time.Millisecond}},
+	{"PruningLosesNothing", "a record is not put back", "state pruned@5 plain:write", bug{claimsOnce: true}},
 }
 
 // The longer histories of plants.
 const (
-	besideKiller = "state/edition poisoned@5 delayed:kill posted:awaitlong scheduled:awaitlong"
-	resumed      = "state/edition healthy@5 renewed:write plain:every20 plain@25000:cancel plain@30000:every20 plain@45000:cancel"
-	withdrawn    = "state/edition healthy@5 renewed:stubborn plain:every20 plain@10000:cancel"
-	changed      = "state/edition healthy@5 renewed:stubborn plain:every20 plain@5000:every10 plain@45000:cancel"
+	besideKiller = "state poisoned@5 delayed:kill posted:awaitlong scheduled:awaitlong"
+	resumed      = "state healthy@5 renewed:write plain:every20 plain@25000:cancel plain@30000:every20 plain@45000:cancel"
+	withdrawn    = "state healthy@5 renewed:stubborn plain:every20 plain@10000:cancel"
+	changed      = "state healthy@5 renewed:stubborn plain:every20 plain@5000:every10 plain@45000:cancel"
 	backlog      = "state/limited healthy@5 posted:write posted:write posted:write posted:write posted:write posted:write " +
 		"delayed@5000:awaitlong delayed@5000:awaitlong scheduled@5000:awaitlong"
 )

@@ -9,31 +9,34 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
-// A setup gives the kinds of a lab state.Edition2026, and something more.
+// A setup is what the kinds of a lab have besides state.Durable. The empty setup is nothing more.
 type setup string
 
 const (
-	edition setup = "edition" // nothing more
-	limited setup = "limited" // the method has a limit
-	paused  setup = "paused"  // it is paused from before the fault until after it
-	spring  setup = "spring"  // the clocks go forward
-	autumn  setup = "autumn"  // the clocks go back
+	impatient setup = "impatient" // a failing call is parked after patience, instead of a week
+	limited   setup = "limited"   // the method has a limit
+	paused    setup = "paused"    // it is paused from before the fault until after it
+	spring    setup = "spring"    // the clocks go forward
+	autumn    setup = "autumn"    // the clocks go back
 )
 
-var setups = []setup{edition, limited, paused, spring, autumn}
+var setups = []setup{"", impatient, limited, paused, spring, autumn}
+
+const patience = 3 * time.Second
 
 var limit = state.Limit{InProgress: 2, PerSecond: 4}
 
 // A pause begins pausedBefore the fault, and ends pausedAfter it. A member may take pauseLag to notice it.
 const pausedBefore, pausedAfter, pauseLag = 1500 * time.Millisecond, 20 * time.Second, time.Second
 
-// controls are the promises of limits, pauses and stays. They only delay calls, so the ten lines hold as well.
+// controls are the promises of limits, pauses, stays and pruning. They only delay calls, so the ten lines hold as well.
 var controls = []invariant{
 	{"LimitHolds", limitHolds},
 	{"PauseHolds", pauseHolds},
 	{"WaitingEnds", waitingEnds},
 	{"WaitingIsNoFailure", waitingIsNoFailure},
 	{"RunningCallsFinish", runningCallsFinish},
+	{"PruningLosesNothing", pruningLosesNothing},
 }
 
 // A limit bounds the attempts in progress and their rate, for all identities together. A fault may double the load, and a
@@ -96,6 +99,16 @@ func runningCallsFinish(t *trace, require requireFunc) {
 	}
 }
 
+// The deletion of an active grain's empty record doesn't make a save fail. A filter may discard a run that has succeeded.
+func pruningLosesNothing(t *trace, require requireFunc) {
+	if t.fault != pruned || t.hasFilter() {
+		return
+	}
+	for _, r := range t.runsWhere(func(r *run) bool { return r.succeeded && !r.duplicate && len(r.wrote) > 0 }) {
+		require(r.isSaved(), "%v has succeeded, but is not saved", r)
+	}
+}
+
 // recovery is how long after a fault the cluster may take to work normally.
 const recovery = 15 * time.Second
 
@@ -103,13 +116,13 @@ func (t *trace) isDisturbed(at time.Time) bool {
 	return t.fault != healthy && !at.Before(t.faultAt) && at.Sub(t.faultAt) < recovery
 }
 
-// sampleSetups returns the histories of some rounds. A round has a lab of n histories for each setup, and one with a killer.
+// sampleSetups returns the histories of some rounds. A round has a lab of n histories for each setup that is patient, and one with a killer.
 // Successive rounds and seeds take the faults in turn.
 func sampleSetups(seed uint64, rounds, n int) (histories []history) {
 	random := rand.New(rand.NewPCG(seed, 2))
 	usable := []fault{crash, move, down, lostLease, unconfirmed, healthy, lapse, lostReply, handOver, stayCrash, stayLapse}
 	for round := range rounds {
-		for i, s := range setups {
+		for i, s := range []setup{"", limited, paused, spring, autumn} {
 			draw, f := drawBacklog, usable[(int(seed)+round+i*i)%len(usable)]
 			if s != limited && s != paused {
 				draw = drawRenewals
@@ -119,7 +132,7 @@ func sampleSetups(seed uint64, rounds, n int) (histories []history) {
 			}
 		}
 		for i := range n {
-			h := drawBacklog(random, history{kind: pick(random, kinds), setup: edition, fault: poisoned})
+			h := drawBacklog(random, history{kind: pick(random, kinds), fault: poisoned})
 			if i == 0 {
 				h.calls[0].shape = "kill"
 			}

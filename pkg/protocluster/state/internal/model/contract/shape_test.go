@@ -21,7 +21,7 @@ type shape struct {
 	everyRun      bool          // otherwise only the call's first run has the shape, and later runs just write
 	awaits        time.Duration // the run is the continuation of a slow call that takes this long
 	needsUnique   bool
-	needsSetup    bool
+	special       bool // only sampleSetups draws it
 	neverSucceeds bool
 }
 
@@ -65,10 +65,10 @@ var shapes = map[string]shape{
 	"cancel":  setting(canceled),
 
 	// These keep a scheduled call unfinished beyond the next time of its schedule.
-	"stubborn": {handle: handler.failAtFirst, everyRun: true, needsSetup: true},
-	"slow":     {handle: handler.write, awaits: 24 * time.Second, needsSetup: true},
+	"stubborn": {handle: handler.failAtFirst, everyRun: true, special: true},
+	"slow":     {handle: handler.write, awaits: 24 * time.Second, special: true},
 
-	"kill": {handle: handler.kill, awaits: time.Second, everyRun: true, needsSetup: true},
+	"kill": {handle: handler.kill, awaits: time.Second, everyRun: true, special: true},
 }
 
 // A handler performs one run, and records what it does.
@@ -108,7 +108,11 @@ func (h handler) edit(e *Edit) { h.kind.edit(h.ctx, e) }
 
 func (h handler) writeAndFail() error {
 	h.note(func(r *run) { r.guilty = true })
-	return cmp.Or(h.write(), errors.New(ownError+h.run.tag))
+	err := h.write()
+	if h.lab.bug.savesFailures {
+		err = cmp.Or(err, state.Save(h.ctx))
+	}
+	return cmp.Or(err, errors.New(ownError+h.run.tag))
 }
 
 // failAtFirst fails until 24 seconds after the time that its scheduled call is for.

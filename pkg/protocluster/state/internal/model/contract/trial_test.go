@@ -100,7 +100,13 @@ func (t *trial) mayKill() (may bool) {
 // prepare opens a stream, and arranges the calls that wait for their time in the store.
 func (t *trial) prepare(ctx context.Context) {
 	client := clientOf(t.lab.member.Cluster, t.id)
-	unused := t.fault == straggler // an identity's first save expects no version, so only its token can fence it
+	// An identity's first save expects no version, so only its token can fence it. And only an empty record is pruned.
+	unused := t.fault == straggler || t.fault.prunes()
+	if t.fault.prunes() { // activates the grain, without storing a key
+		if _, err := t.lab.member.Locate(ctx, t.id); err != nil {
+			t.lab.t.Error(err)
+		}
+	}
 	if !unused {
 		t.lab.watchers.Go(func() {
 			for message, err := range grain.Read[*text](ctx, client, watch, &text{}) {
