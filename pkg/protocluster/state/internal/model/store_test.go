@@ -10,6 +10,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
@@ -79,11 +80,16 @@ func (s faultyStore) Inbox(ctx context.Context, id cluster.Identity, now time.Ti
 	return s.Store.Inbox(ctx, id, now, limit)
 }
 
-// Postpone implements [driver.EffectStore]. It records the number of attempts.
+// Postpone implements [driver.EffectStore]. It records the number of attempts, and lets the retry period run out in time for
+// attempt number maxAttempts to be the last.
 func (s faultyStore) Postpone(ctx context.Context, m driver.Message) error {
 	if t := s.lab.trials[m.To]; t != nil {
 		i := decode[int](s.lab.t, s.lab.types, m)
 		t.update(func() { t.got.results[i].attempts = m.Attempts })
+	}
+	if failure := delivery.ParseFailure(m.Error); m.Attempts == maxAttempts-1 && !failure.Until.IsZero() {
+		failure.Since, failure.Until = time.Now().Add(-failure.Until.Sub(failure.Since)), time.Now()
+		m.Error = failure.String()
 	}
 	m.Wake = s.retryTime(m.Wake)
 	return s.Store.Postpone(ctx, m)
@@ -98,7 +104,7 @@ func (s faultyStore) Settle(ctx context.Context, reminders []driver.Reminder) er
 	return s.Store.Settle(ctx, reminders)
 }
 
-// retryTime replaces a random backoff of up to a minute with a short and predictable one.
+// retryTime replaces a random backoff with a short and predictable one.
 func (s faultyStore) retryTime(wake time.Time) time.Time {
 	if wake.IsZero() {
 		return wake

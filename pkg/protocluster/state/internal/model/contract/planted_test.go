@@ -29,6 +29,7 @@ type bug struct {
 
 	savesFailures bool // the changes of a handler that fails are saved
 	claimsOnce    bool // an activation cannot claim its record again
+	parksAtOnce   bool // a call is parked when it first fails
 	checksLate    bool // a sender learns its receiver's latest change only after the receiver has read the call
 
 	limit       state.Limit          // replaces the limit
@@ -117,12 +118,7 @@ var plants = []plant{
 		tx.Claimed = false
 	})},
 	{"PostedOnceInOrder", "the newest call comes first", "state healthy@5 posted:write posted:write", bug{inbox: slices.Reverse[[]driver.Message]}},
-	{"PostedOnceInOrder", "a call is parked too soon", "state healthy@5 overtaken:flaky", bug{inbox: func(messages []driver.Message) {
-		for i := range messages {
-			failure := delivery.Failure{Cause: "an earlier failure", Since: messages[i].Due.Add(-never), Until: messages[i].Due.Add(-time.Hour)}
-			messages[i].Attempts, messages[i].Error = 10, failure.String()
-		}
-	}}},
+	{"PostedOnceInOrder", "a call is parked too soon", "state healthy@5 overtaken:flaky", bug{parksAtOnce: true}},
 	{"PostedOnceInOrder", "a nudge carries a consumed call", "state healthy@5 overtaken:write", bug{checksLate: true}},
 	{"PostedOnceInOrder", "crashes are not counted", besideKiller, bug{hold: func(h *driver.Hold) { h.Crashes = 0 }}},
 	{"PostedOnceInOrder", "a call is parked for another's crashes", besideKiller, bug{hold: func(h *driver.Hold) {

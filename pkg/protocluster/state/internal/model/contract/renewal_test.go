@@ -39,7 +39,7 @@ func nights(s setup) []time.Time {
 
 // setting returns the shape that gives the named timetable to the schedule of call a.
 func setting(name string) shape {
-	return shape{everyRun: true, needsSetup: true, handle: func(h handler) (err error) {
+	return shape{everyRun: true, special: true, handle: func(h handler) (err error) {
 		h.note(func(r *run) { r.sets = name })
 		own, request := clientOf(h.ctx.Cluster(), h.id), wrapperspb.String(callName(0))
 		switch table := timetables[name]; {

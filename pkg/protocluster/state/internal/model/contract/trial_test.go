@@ -160,7 +160,7 @@ const requestHeader = "request"
 // request makes call i and records its answer.
 func (t *trial) request(i int, principal string, timeout time.Duration) {
 	q := &request{operation: t.operationOf(i, principal), calm: time.Now().After(t.lab.faultAt)}
-	if t.fault.hasStays() { // such a fault lasts through the history's own calls
+	if t.fault.hasStays() || t.fault.prunes() { // such a fault lasts through the history's own calls
 		q.calm = q.calm && time.Now().After(t.due(i))
 	}
 	t.record(func(now moment) { q.id, q.sent = fmt.Sprint(now), now })
