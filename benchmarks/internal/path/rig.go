@@ -17,7 +17,7 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/process"
 )
 
-// maxPrepared is the number of grains that are activated before the first run. It exceeds the edition's limit on active
+// maxPrepared is the number of grains that are activated before the first run. It exceeds Durable's limit on active
 // grains, so that with a larger population each measured activation also causes an eviction.
 const maxPrepared = 12_000
 

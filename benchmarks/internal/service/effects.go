@@ -36,7 +36,7 @@ func Effects(quick bool) []bench.Workload {
 		if s.name == "postgres" {
 			far := newEffects(distantStore(), quick)
 			all = append(all, far.key(), near.keyOnThree(), near.transfer(), far.transfer())
-			all = append(all, near.editionWorkloads()...)
+			all = append(all, near.durableWorkloads()...)
 			all = append(all, near.transferHot(), near.transferLatency(), far.transferLatency())
 			all = append(all, near.limitWorkloads()...)
 		}

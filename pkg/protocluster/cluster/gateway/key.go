@@ -48,8 +48,8 @@ func (g *gateway) guardRoute(ctx context.Context) context.Context {
 
 // keyOptions returns the options that pass on the idempotency key in the call's metadata.
 //
-// The key is passed as the caller spelled it, with its other spelling as an alias. Normalizing it
-// would execute a retry twice if only one attempt went through an earlier release, which doesn't.
+// The key is passed as the caller spelled it, with its other spelling as an alias. Stored keys have
+// either spelling, so normalizing it could execute a retry twice.
 func (m *method) keyOptions(ctx context.Context) ([]cluster.CallOption, error) {
 	keys := metadata.ValueFromIncomingContext(ctx, idempotencyKey)
 	if len(keys) == 0 && m.requiresKeys && !m.Idempotent {

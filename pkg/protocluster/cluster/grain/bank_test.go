@@ -27,6 +27,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -211,7 +212,9 @@ func TestSchedule_LogsNoRequests(t *testing.T) {
 		require.NoError(t, err)
 		testkit.Advance(2 * time.Second)
 	}, testkit.WithKinds(banktest.Accounts(banktest.Account{Before: fail})(memory.New())...), testkit.WithClusterLogger(slog.New(slog.NewTextHandler(&log, nil))))
-	assert.Contains(t, log.String(), " name=Transfer() ")
+	assert.Contains(t, log.String(), " method=Transfer ")
+	assert.NotContains(t, log.String(), "secret")
+	assert.NotContains(t, log.String(), grains.ScheduledCall{Method: "Transfer", Type: "bank.TransferRequest"}.Name())
 }
 
 // The filters guide relies on this to admit the calls that have no caller.

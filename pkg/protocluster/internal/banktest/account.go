@@ -95,5 +95,5 @@ func AddCharge(ctx grain.Context) error {
 // ErrProviderDown is an error that is worth retrying.
 var ErrProviderDown = errors.New("the provider is down")
 
-// Week is how long an edition retries a call.
+// Week is how long a kind retries a call by default.
 const Week = 7 * 24 * time.Hour

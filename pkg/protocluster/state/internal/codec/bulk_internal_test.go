@@ -201,7 +201,7 @@ func TestBulk_MustBeMuchOfTheState(t *testing.T) {
 		Signature []byte
 		Times     []time.Time
 	}
-	c, err := New[signed](1, nil, nil, nil, false)
+	c, err := New[signed](1, nil, nil, nil)
 	require.NoError(t, err)
 
 	for times, omitted := range map[int]int{1: 1, 1000: 0} {
@@ -223,7 +223,7 @@ func TestBulk_Fields(t *testing.T) {
 		Set      map[string]bool
 		Codes    []byte
 	}
-	c, err := New[stock](1, nil, nil, nil, false)
+	c, err := New[stock](1, nil, nil, nil)
 	require.NoError(t, err)
 
 	p := product{Name: strings.Repeat("x", 80), Count: 1}

@@ -96,7 +96,7 @@ func TestSample_IsValidWrapper(t *testing.T) {
 
 func TestGuesses_NestedAndProtobuf(t *testing.T) {
 	type line struct{ Item, Note string }
-	nested, err := New[struct{ Lines []line }](1, nil, nil, nil, false)
+	nested, err := New[struct{ Lines []line }](1, nil, nil, nil)
 	require.NoError(t, err)
 	assert.Equal(t, []any{&struct{ Lines []line }{[]line{{"tea", ""}}}, &struct{ Lines []line }{[]line{{"tea", "hot"}}}},
 		nested.Guesses(1, []byte(`{"Lines":[{"Item":"tea","Noet":"hot"}]}`)))

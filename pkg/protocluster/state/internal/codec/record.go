@@ -7,12 +7,13 @@ import (
 
 // A Record describes what a type stores and has stored. Applications check its JSON in; see testkit.CheckSchema.
 type Record struct {
-	Version  int             `json:"version"`
-	Lifts    bool            `json:"lifts,omitzero"`
-	Lowers   bool            `json:"lowers,omitzero"`   // the previous version is the one that is stored
-	Unstored bool            `json:"unstored,omitzero"` // every release with this version has had Lower
-	Shape    *shape          `json:"shape"`
-	Older    map[int]earlier `json:"older,omitempty"` // by version
+	Version   int             `json:"version"`
+	Lifts     bool            `json:"lifts,omitzero"`
+	Lowers    bool            `json:"lowers,omitzero"`    // the previous version is the one that is stored
+	Unstored  bool            `json:"unstored,omitzero"`  // every release with this version has had Lower
+	EnumNames bool            `json:"enumNames,omitzero"` // up to v0.16.0, enums were stored as names; it is only copied, so that the file stays current
+	Shape     *shape          `json:"shape"`
+	Older     map[int]earlier `json:"older,omitempty"` // by version
 }
 
 func (c *Codec) record() *Record {
@@ -28,7 +29,7 @@ func (c *Codec) Evolve(old *Record) (*Record, Findings) {
 	if old == nil {
 		return next, Findings{}
 	}
-	next.Older = map[int]earlier{}
+	next.EnumNames, next.Older = old.EnumNames, map[int]earlier{}
 	next.Unstored = next.Lowers && (c.version > old.Version || c.version == old.Version && old.Unstored)
 	maps.Copy(next.Older, old.Older)
 	d := &difference{convert: fmt.Sprintf(
@@ -76,6 +77,7 @@ func (c *Codec) EvolveSnapshot(old *Record) (*Record, Findings) {
 		return c.Evolve(old)
 	}
 	next := c.record()
+	next.EnumNames = old.EnumNames
 	var d difference
 	var f Findings
 	if c.version == old.Version {

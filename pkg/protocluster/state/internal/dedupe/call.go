@@ -70,7 +70,7 @@ func (c *Call) Erased() { c.erased = true }
 const GeneratedGrace = time.Minute
 
 // KeysOf returns the idempotency key in header, prefixed with the scope that keeps one caller's keys apart from
-// another's. If members of another release may have stored the key in a different form, alias is that form. The prefix
+// another's. If the key may be stored in a different form, alias is that form. The prefix
 // is not valid UTF-8, so no caller can forge it.
 func KeysOf(header map[string]string) (key, alias string) {
 	key, alias = header[grains.Key], header[grains.KeyAlias]

@@ -2,9 +2,8 @@
 // must not change between releases.
 //
 // A request's digest is a hash of its method, its type's name, and a canonical encoding of its
-// message (see json.go and proto.go). Earlier releases hash the standard encoding
-// instead. The two are equal whenever there is nothing to normalize, so that members of those
-// releases match most of the digests that are stored here.
+// message (see json.go and proto.go). The digests that v0.3.0 has stored are of the standard encoding
+// instead. The two are equal whenever there is nothing to normalize.
 package digest
 
 import (
@@ -98,7 +97,7 @@ func TypeName(message any) string {
 	return stablejson.TypeString(reflect.TypeOf(message))
 }
 
-// standardEncoding returns the encoding that earlier releases hash. If the message cannot be
+// standardEncoding returns the encoding that v0.3.0 has hashed. If the message cannot be
 // encoded, only its type counts.
 func standardEncoding(message any) []byte {
 	if m, ok := message.(proto.Message); ok {

@@ -20,8 +20,7 @@ const RecordKind = "protocluster.queue"
 // update doesn't matter, and isn't worth a second write for each call.
 const slowRate = time.Second
 
-// A record is what a method's lane must know after every member has restarted. It is apart from the ledger, because a leader of release
-// v0.7.0 rewrites it. Its LastStart is how the two releases learn of each other's starts.
+// A record is what a method's lane must know after every member has restarted. It is stored apart from the ledger.
 type record struct {
 	LastStart time.Time `json:"lastStart,omitzero"`
 	Paused    bool      `json:"paused,omitempty"`

@@ -4,7 +4,7 @@
 // The message is stored as usual. Before the sender's transaction adds it, an inbox check ([Check]) finds that the
 // receiver's inbox is empty, so nothing precedes the message. The check also notes the receiver's latest change. The
 // receiver's [Guard] admits the message only if it has saved that change itself, and has seen no message since. In
-// every other case the nudge is an ordinary one, as it is for a release that ignores what a nudge carries.
+// every other case the nudge is an ordinary one.
 //
 // A change is identified by its random Writer. Its version would not do, because versions start again after pruning.
 package piggyback

@@ -6,8 +6,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
 
-// editionWorkloads returns the workloads that need state.Edition2026.
-func (e effects) editionWorkloads() []bench.Workload {
+// durableWorkloads returns the workloads that use state.Durable.
+func (e effects) durableWorkloads() []bench.Workload {
 	return []bench.Workload{e.throughput("transfer-3members", "Transfers through the outbox, 3 members", transferToAny,
 		entry{bench.Protocluster, e.some, grainBank{members: 3, keep: durable}.open},
 		entry{oneMember, e.some, grainBank{members: 1, keep: durable}.open},
