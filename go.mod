@@ -8,12 +8,15 @@ tool github.com/protocluster/workshop/cmd/workshop
 
 require (
 	connectrpc.com/connect v1.21.1
+	// v1 of automemlimit removes functions, and a service may require v1. Use only those that both have.
 	github.com/KimMachineGun/automemlimit v0.7.5
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/bufbuild/protocompile v0.14.1
+	// v1.34.4 of consul/api needs a version of serf that does not build with go-metrics v0.7.
 	github.com/hashicorp/consul/api v1.34.3
 	github.com/hashicorp/memberlist v0.7.0
 	github.com/jackc/pgx/v5 v5.14.1
+	// Keep go-cron at v0.15, because v0.18 rejects ranges in calendars that earlier releases have stored.
 	github.com/netresearch/go-cron v0.15.1
 	github.com/prometheus/client_golang v1.25.0
 	github.com/prometheus/client_model v0.6.3
