@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -27,7 +26,7 @@ import (
 // A member with the limits of docker-compose.yml stays below the 256 MB that the
 // file allows it, whatever the callers of its gateway do.
 func TestGateway_MemoryIsBounded(t *testing.T) {
-	program := buildMember(t, filepath.Join("..", ".."))
+	program := buildProgram(t, checkout, "./cmd/member")
 	for name, load := range map[string]func(ctx context.Context, t *testing.T, dial func() *grpc.ClientConn){
 		"long identities":        longIdentities,
 		"calls without requests": callsWithoutRequests,

@@ -25,22 +25,13 @@ import (
 
 // This test needs a limit on open files of 16,384.
 func TestViewers_TenThousand(t *testing.T) {
-	current := buildShow(t, filepath.Join("..", ".."))
+	current := buildService(t, checkout, "show")
 	testViewers(t, 10_000, current, current)
 }
 
-// The update fits in the send queue, because a member of v0.8.0 would otherwise lose it.
 func TestViewers_MixedVersions(t *testing.T) {
-	all := releases(t)
-	released := buildShow(t, all[len(all)-1])
-	testViewers(t, 300, released, buildShow(t, filepath.Join("..", "..")), released)
-}
-
-func buildShow(t *testing.T, module string) string {
-	t.Helper()
-	source, err := filepath.Abs(filepath.Join("testdata", "show", "main.go"))
-	require.NoError(t, err)
-	return buildProgram(t, module, source)
+	released := buildBackported(t, "show")
+	testViewers(t, 300, released, buildService(t, checkout, "show"), released)
 }
 
 // testViewers starts three members with the first program, and deploys each of the others in turn. All viewers watch one grain.

@@ -1,5 +1,5 @@
 // Show is the service of the tests in viewers_integration_test.go. Each booking sends the watchers an update of 20 kB.
-// It must use only what v0.8.0 exports.
+// It must also build with the latest release.
 package main
 
 import (
@@ -43,6 +43,6 @@ func (s *show) Book(ctx grain.Context, order *theater.Order) (*theater.Seat, err
 func main() {
 	service.Main("show", func(store state.Store) []cluster.Kind {
 		return []cluster.Kind{theater.NewShowKind(func() theater.ShowGrain { return new(show) },
-			state.Edition2026.Durable(store, state.Type[int32]{}))}
+			state.Durable(store, state.Type[int32]{}))}
 	})
 }
