@@ -67,6 +67,9 @@ func (s *show) Buy(ctx grain.Context, order *theater.Order) (*theater.Seat, erro
 	switch {
 	case errors.Is(err, payments.ErrDeclined):
 		s.put(ctx, number, seat{})
+		if err := state.Save(ctx); err != nil { // otherwise the error below would undo that change
+			return nil, err
+		}
 		return nil, status.Errorf(codes.FailedPrecondition, "the payment failed: %v", err)
 	case err != nil:
 		return nil, status.Errorf(codes.FailedPrecondition, "the provider did not answer: %v", err)

@@ -54,7 +54,7 @@ func (c cashier) collect(ctx grain.Context, sale *event) (paid bool, err error) 
 	if !errors.Is(err, payments.ErrDeclined) {
 		return true, err
 	}
-	_, err = ctx.Cluster().Request(ctx, wallet, &withdraw{-credit}, cluster.WithIdempotencyKey(key+" refund"))
+	_, err = cluster.Request[int64](ctx, ctx.Cluster(), wallet, &withdraw{-credit}, cluster.WithIdempotencyKey(key+" refund"))
 	return false, err
 }
 
