@@ -133,6 +133,9 @@ func WithMailboxLimit(n int) PropsOption { return func(p *Props) { p.own().mailb
 // they handle their queued messages before they stop. By default, they stop after their
 // current message. While the actor waits for them, it rejects new messages and does not
 // receive their [Terminated] messages.
+//
+// A virtual actor poisons its children even without this option; see [PoisonPill]. With the option, it does so before
+// [Stopping] rather than after, and a child may spend any time on one message.
 func WithPoisonedChildren() PropsOption { return func(p *Props) { p.own().poisonChildren = true } }
 
 // WithReceiveTimeout sets the actor's initial receive timeout. See

@@ -132,11 +132,11 @@ func (c *cell) abandon() {
 func (c *cell) poisoned() {
 	if c.props.poisonChildren && c.extras != nil {
 		for child := range c.extras.children {
-			child.poison()
+			c.poisonChild(child)
 		}
 	}
 	if !c.unfinished() {
-		c.beginStop(nil)
+		c.stopGracefully()
 		return
 	}
 	c.phase = finishing
@@ -155,7 +155,7 @@ func (s *System) finishActor(pid *PID) {
 	}
 	c.postSystem(inTurn(func() {
 		switch c.phase {
-		case finishing: // already stopping soon
+		case finishing, stopping: // already stopping soon
 		case running:
 			c.poisoned()
 		default:
@@ -181,18 +181,18 @@ func (c *cell) awaitsChildren() bool {
 func (c *cell) startFinishTimer() {
 	time.AfterFunc(finishTimeout, func() {
 		c.postSystem(inTurn(func() {
-			if c.awaitsChildren() {
+			switch {
+			case c.phase != finishing:
+			case c.awaitsChildren():
 				c.startFinishTimer()
-				return
+			default:
+				c.stopGracefully()
 			}
-			c.beginStop(nil)
 		}))
 	})
 }
 
-// finish runs the queued continuations and sets other messages aside as undelivered. An
-// actor that is waiting for its children and has no AfterStop hook rejects those messages
-// immediately, because a child may be blocked on one of them.
+// finish runs the queued continuations and sets other messages aside as undelivered.
 func (c *cell) finish() {
 	for c.phase == finishing && c.unfinished() {
 		empty := c.run.Empty() && !c.fetch()
@@ -209,17 +209,12 @@ func (c *cell) finish() {
 		if k, ok := message.(*continuation); ok {
 			c.reenter(k)
 			c.returned(with.sender)
-		} else if c.props.poisonChildren && c.props.afterStop == nil {
-			c.disposeUndelivered(unhandled(nil, message, with))
 		} else {
-			c.extras.behind.Add(message, with)
-			if c.limit > 0 && c.props.afterStop != nil {
-				c.waiting.Add(1) // a successor has no more room than this mailbox
-			}
+			c.setAside(message, with)
 		}
 		c.run.Done()
 	}
 	if c.phase == finishing {
-		c.beginStop(nil)
+		c.stopGracefully()
 	}
 }

@@ -71,7 +71,7 @@ type pastFailure struct {
 // childFailed applies the strategy to a child, unless c is about to stop the child
 // anyway.
 func (c *cell) childFailed(child *cell, f failure) {
-	if c.phase == running || c.phase == finishing || c.phase == failing {
+	if c.phase == running || c.phase == finishing || c.phase == failing || c.draining() {
 		c.strategy().decide(c, child, f)
 	}
 }
@@ -81,11 +81,11 @@ func (c *cell) childFailed(child *cell, f failure) {
 func (s *Strategy) decide(parent, child *cell, f failure) {
 	directive, delay := s.directive(child, f.reason), time.Duration(0)
 	if directive == DirectiveEscalate {
-		if parent != nil {
+		if parent != nil && !parent.draining() {
 			parent.fail(f.reason)
 			return
 		}
-		directive = DirectiveStop // the guardian has no supervisor
+		directive = DirectiveStop // the guardian has no supervisor, and a draining parent is already stopping
 	}
 	if directive == DirectiveRestart {
 		limit, within := cmp.Or(s.MaxRestarts, 10), cmp.Or(s.Within, 10*time.Second)
