@@ -73,7 +73,8 @@ func TestKinds_FollowsAllRules(t *testing.T) {
 func kindWithOptions() cluster.Kind {
 	k := cluster.NewKind("", kind("").Props, cluster.WithBackground(func(context.Context, *cluster.Cluster) {}))
 	k.IdleTimeout, k.MaxActive, k.MaxQueuedBytes = time.Minute, 1000, 1<<20
-	k.NoLoadShedding, k.Consistency = true, cluster.OneAtMost
+	k.NoLoadShedding = true
+	cluster.Strict()(&k)
 	return k
 }
 

@@ -26,7 +26,7 @@ var errCallerCanceled = fmt.Errorf("actor: request canceled by the caller: %w", 
 func WhileAwaited(ctx context.Context) (awaited context.Context, cancel context.CancelFunc) {
 	awaited, end := context.WithCancelCause(ctx)
 	c, ok := FromContext(ctx)
-	if !ok || !c.sender.IsFuture() {
+	if !ok || !c.sender.isFuture() {
 		return awaited, func() { end(nil) }
 	}
 	q, l := &c.cell.system.cancellations, &listener{end}
@@ -54,8 +54,8 @@ func (s *System) standIn(requester *PID, address string, timeout time.Duration) 
 		switch {
 		case errors.Is(err, errCallerCanceled): // the caller is no longer waiting
 		// an actor does not expect to be told about a missing reply
-		case errors.Is(err, ErrUnknownOutcome) && !requester.IsFuture():
-		case err != nil && requester.IsFuture():
+		case errors.Is(err, ErrUnknownOutcome) && !requester.isFuture():
+		case err != nil && requester.isFuture():
 			s.Send(requester, replyFor(err))
 		case err != nil:
 			s.Send(requester, err)
@@ -118,12 +118,12 @@ func (q *cancellations) tell(requester *PID) {
 
 // notifyCanceled notifies the handler of f's request that the caller has canceled. It does
 // nothing if the deadline passed, because the handler knows the deadline.
-func (f *Future) notifyCanceled(why error, route Route, id string) {
+func (f *Future) notifyCanceled(why error, via route, id string) {
 	if errors.Is(why, context.DeadlineExceeded) || f.state.Load()&sent == 0 {
 		return
 	}
 	f.system.cancellations.tell(&f.pid)
-	if r, ok := route.(interface{ GiveUp(requester string) }); ok {
+	if r, ok := via.(interface{ GiveUp(requester string) }); ok {
 		r.GiveUp(id)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 )
 
 func TestContext_Accessors(t *testing.T) {
@@ -45,8 +46,6 @@ func TestContext_Become(t *testing.T) {
 		var j journal
 		as := func(name string) actor.ReceiveFunc { return func(ctx actor.Context) { j.act(name, ctx) } }
 		become := func(name string) do { return func(ctx actor.Context) { ctx.Become(as(name)) } }
-		stacked := func(name string) do { return func(ctx actor.Context) { ctx.BecomeStacked(as(name)) } }
-		back := do(func(ctx actor.Context) { ctx.Unbecome() })
 
 		pid := s.Spawn(j.puppet("itself", actor.WithReceiverMiddleware(func(next actor.ReceiveFunc) actor.ReceiveFunc {
 			return func(ctx actor.Context) {
@@ -56,14 +55,10 @@ func TestContext_Become(t *testing.T) {
 				next(ctx)
 			}
 		})))
-		for _, pid := range []*actor.PID{pid} {
-			sends[any](s, pid, back, "1", stacked("a"), "2", stacked("b"), "3", back, "4", back, "5")
-			j.check(t, "itself: Started, itself: 1', a: 2', b: 3', a: 4', itself: 5'")
-			sends[any](s, pid, stacked("a"), become("b"), "6", back, "7")
-			j.check(t, "b: 6', itself: 7'")
-			sends[any](s, pid, become("a"), stacked("b"), fail("no"), "8", back, "9")
-			j.check(t, "b: Restarting, itself: Started, itself: 8', itself: 9'")
-		}
+		sends[any](s, pid, "1", become("a"), "2", become("b"), "3")
+		j.check(t, "itself: Started, itself: 1', a: 2', b: 3'")
+		sends[any](s, pid, fail("no"), "4")
+		j.check(t, "b: Restarting, itself: Started, itself: 4'")
 	})
 }
 
@@ -108,7 +103,7 @@ func TestContext_HandleNext(t *testing.T) {
 		pid := s.Spawn(j.puppet("it", actor.WithMailboxLimit(4)))
 		sends[any](s, pid, do(func(ctx actor.Context) {
 			pass(time.Second)
-			ctx.HandleNext([]actor.Envelope{{Message: "a"}, {Message: "b"}, {Message: "c"}})
+			actor.Internal(bridge.Key{}).HandleNext(ctx, []actor.Envelope{{Message: "a"}, {Message: "b"}, {Message: "c"}})
 		}), "d", "e")
 		pass(2 * time.Second)
 		j.check(t, "it: Started, dead c: actor: not delivered: mailbox full, it: a, it: b, it: d, it: e")

@@ -71,9 +71,9 @@ func (s *System) key(pid *PID) pidKey {
 	return key
 }
 
-// IsFuture reports whether p refers to a local or remote future, which accepts a single
+// isFuture reports whether p refers to a local or remote future, which accepts a single
 // reply.
-func (p *PID) IsFuture() bool {
+func (p *PID) isFuture() bool {
 	return p != nil && (p.future != nil || strings.HasPrefix(p.ID, futurePrefix))
 }
 

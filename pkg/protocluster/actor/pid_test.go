@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 )
 
 func TestPID(t *testing.T) {
@@ -32,7 +33,8 @@ func TestPID(t *testing.T) {
 			t.Errorf("String() = %q, want %q", got, row.text)
 		}
 	}
-	if nobody.IsFuture() || actor.NewPID("", "x").IsFuture() || !a.IsFuture() {
+	isFuture := actor.Internal(bridge.Key{}).IsFuture
+	if isFuture(nobody) || isFuture(actor.NewPID("", "x")) || !isFuture(a) {
 		t.Error("IsFuture is wrong")
 	}
 }

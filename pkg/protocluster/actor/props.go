@@ -13,7 +13,7 @@ import (
 type Props struct {
 	*common // nil in the zero Props
 
-	guard Guard
+	guard guard
 	value value
 	fence Token
 }
@@ -31,7 +31,7 @@ type common struct {
 	lifecycle      func(ctx Context, next ReceiveFunc)
 	afterStop      AfterStop
 	unasked        func(ctx Context, reply any) (taken bool)
-	reentry        func(ctx Context, then Continuation) Continuation
+	reentry        func(ctx Context, then grains.Continuation) grains.Continuation
 	shedding       *grains.Shedding // nil unless the actor is virtual
 	poisonChildren bool             // a PoisonPill is passed on to the children
 	incomplete     bool             // one of the options was nil
@@ -155,9 +155,9 @@ func WithSenderMiddleware(m ...func(next SendFunc) SendFunc) PropsOption {
 	return func(p *Props) { own := p.own(); own.senders = append(own.senders, m...) }
 }
 
-// WithOuterSenderMiddleware is like [WithSenderMiddleware], but places m outside any
+// withOuterSenderMiddleware is like [WithSenderMiddleware], but places m outside any
 // middleware added earlier.
-func WithOuterSenderMiddleware(m ...func(next SendFunc) SendFunc) PropsOption {
+func withOuterSenderMiddleware(m ...func(next SendFunc) SendFunc) PropsOption {
 	return func(p *Props) { own := p.own(); own.senders = slices.Concat(m, own.senders) }
 }
 
@@ -185,10 +185,10 @@ func WithValue(key, val any) PropsOption {
 // Value returns the value that [WithValue] associated with key, or nil.
 func (p *Props) Value(key any) any { return p.value.get(key) }
 
-// WithLifecycle makes f intercept [Started], [Terminated], [ReceiveTimeout],
+// withLifecycle makes f intercept [Started], [Terminated], [ReceiveTimeout],
 // [Restarting], [Stopping] and [Stopped]. f runs outside all middleware, and calls next
 // to pass the message on.
-func WithLifecycle(f func(ctx Context, next ReceiveFunc)) PropsOption {
+func withLifecycle(f func(ctx Context, next ReceiveFunc)) PropsOption {
 	return func(p *Props) { p.own().lifecycle = f }
 }
 
@@ -205,9 +205,9 @@ func WithAfterStop(f AfterStop) PropsOption {
 	return func(p *Props) { p.own().afterStop = f }
 }
 
-// WithUnasked makes [Context.Respond] call f when the message has no sender. f runs on
+// withUnasked makes [Context.Respond] call f when the message has no sender. f runs on
 // the responding goroutine. If it returns false, the reply becomes a dead letter.
-func WithUnasked(f func(ctx Context, reply any) (taken bool)) PropsOption {
+func withUnasked(f func(ctx Context, reply any) (taken bool)) PropsOption {
 	return func(p *Props) { p.own().unasked = f }
 }
 

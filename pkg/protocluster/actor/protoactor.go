@@ -101,8 +101,8 @@ func (s *System) endFuture(pid *PID, end func(*PID)) *Future {
 }
 
 // Behavior is a stack of message handlers that an actor keeps in a field and calls from its
-// Receive method. The zero value is an empty stack. [Context.Become] does the same without
-// a field.
+// Receive method. The zero value is an empty stack. [Context.Become] replaces a single
+// handler without a field.
 type Behavior []ReceiveFunc
 
 // NewBehavior returns an empty Behavior.

@@ -11,18 +11,14 @@ import (
 // future may never complete.
 const finishTimeout = 30 * time.Second
 
-// A Continuation is a function that [Context.ReenterAfter] calls with the result of a
-// [Future].
-type Continuation = func(value any, err error)
-
-// WithReentry adds middleware for continuations, which [WithReceiverMiddleware] does not
+// withReentry adds middleware for continuations, which [WithReceiverMiddleware] does not
 // see. [Context.ReenterAfter] calls f with its own Context and registers the continuation
 // that f returns. Middleware added earlier is outermost.
-func WithReentry(f func(ctx Context, then Continuation) Continuation) PropsOption {
+func withReentry(f func(ctx Context, then grains.Continuation) grains.Continuation) PropsOption {
 	return func(p *Props) {
 		own := p.own()
 		if outer := own.reentry; outer != nil {
-			own.reentry = func(ctx Context, then Continuation) Continuation { return outer(ctx, f(ctx, then)) }
+			own.reentry = func(ctx Context, then grains.Continuation) grains.Continuation { return outer(ctx, f(ctx, then)) }
 			return
 		}
 		own.reentry = f
@@ -31,7 +27,7 @@ func WithReentry(f func(ctx Context, then Continuation) Continuation) PropsOptio
 
 // continuation is the message that ReenterAfter queues when its future completes.
 type continuation struct {
-	then        Continuation
+	then        grains.Continuation
 	value       any
 	err         error
 	sender      *PID         // the original message's sender, which may be waiting for a reply
@@ -117,7 +113,7 @@ func (c *cell) abandon() {
 		if c.givesUp(k) && k.interrupted != nil {
 			k.interrupted()
 		}
-		if k.sender.IsFuture() {
+		if k.sender.isFuture() {
 			why := fmt.Errorf("%w: %v stopped or restarted before it replied", ErrUnknownOutcome, &c.pid)
 			// an error means that the caller is gone
 			_ = c.system.send(k.sender, Envelope{Message: &RejectedError{Reason: why}})

@@ -190,7 +190,7 @@ func (s *System) admitStart(p *Props, e Envelope) error {
 
 // hasDeadline reports whether a caller is waiting with a deadline.
 func (a attached) hasDeadline() bool {
-	return a.meta != nil && !a.meta.Deadline.IsZero() && a.sender.IsFuture()
+	return a.meta != nil && !a.meta.Deadline.IsZero() && a.sender.isFuture()
 }
 
 // timeLeft returns the time until the deadline of a request, or false if it has none.

@@ -21,7 +21,7 @@ type feeder interface{ Feed(f *grains.Feed) }
 func (c Context) respondThrough(f *grains.Feed, message any) {
 	node, to := c.cell.system.attachment.Load(), c.sender
 	t, feeds := node.transport.(feeder)
-	remote := to.IsFuture() && to.future == nil && !node.local(to.Address)
+	remote := to.isFuture() && to.future == nil && !node.local(to.Address)
 	if !feeds || !remote || to.Address != f.Address {
 		c.Respond(message)
 		return

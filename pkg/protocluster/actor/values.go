@@ -19,9 +19,9 @@ type messageWithValues struct {
 
 type contextKey struct{}
 
-// WithValues returns a copy of c that has the values of ctx, which must be derived from
+// withValues returns a copy of c that has the values of ctx, which must be derived from
 // c. Cancellation and the deadline are unchanged. It is intended for middleware.
-func (c Context) WithValues(ctx context.Context) Context {
+func (c Context) withValues(ctx context.Context) Context {
 	c.message = &messageWithValues{ctx, c.ownScope(), c.Message()}
 	return c
 }

@@ -16,17 +16,18 @@ func TestConnectionsOfIdleMembers(t *testing.T) {
 	const members = 16
 	for _, row := range []struct {
 		name        string
-		consistency cluster.Consistency
+		consistency cluster.KindOption
+		short       bool
 	}{
-		{"strict kinds", cluster.OneAtMost},
-		{"eventual kinds", cluster.OneInTheEnd},
+		{"strict kinds", cluster.Strict(), true},
+		{"eventual kinds", cluster.Eventual(), false},
 	} {
-		if testing.Short() && row.consistency != cluster.OneAtMost {
+		if testing.Short() && !row.short {
 			continue
 		}
 		t.Run(row.name, func(t *testing.T) {
 			kind := newChecker().kind("user")
-			kind.Consistency = row.consistency
+			row.consistency(&kind)
 			testkit.Run(t, members, func(t *testing.T, c *testkit.Cluster) {
 				testkit.Advance(20 * time.Second)
 				pairs := 0

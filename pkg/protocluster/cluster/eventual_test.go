@@ -149,7 +149,7 @@ func TestEventualHandoff_MemberStepsAside(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var o overlaps
 			kind := o.kind(func(string) time.Duration { return 2 * time.Second })
-			kind.Consistency = cluster.OneInTheEnd
+			cluster.Eventual()(&kind)
 			s := new(shut)
 			testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 				for _, n := range c.Nodes() {

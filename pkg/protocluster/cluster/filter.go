@@ -7,6 +7,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
@@ -90,7 +91,8 @@ func (n *node) filterIncoming() []actor.PropsOption {
 			}
 		}
 	}
-	return []actor.PropsOption{actor.WithOuterSenderMiddleware(activation.KeepReplies), actor.WithReceiverMiddleware(wrap),
+	return []actor.PropsOption{actor.Internal(bridge.Key{}).WithOuterSenderMiddleware(activation.KeepReplies),
+		actor.WithReceiverMiddleware(wrap),
 		actor.WithValue(grains.Filters{}, wrap)}
 }
 

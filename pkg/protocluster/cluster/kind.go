@@ -35,17 +35,14 @@ type Kind struct {
 	// NoLoadShedding disables the early rejection of requests that cannot be answered before
 	// their deadline.
 	NoLoadShedding bool
-	// Consistency selects the guarantee on duplicate activations. The default depends on
-	// the lookup. It must be the same on every member that hosts the kind. If the
-	// provider has a view store, Join checks this and fails with a [MixedKindError].
-	Consistency Consistency
 	// Service describes the methods of a typed grain, and is nil for other kinds. Package
 	// grain sets it. Members use it to detect incompatible versions, and the gateway uses
 	// it to expose the service.
 	Service protoreflect.ServiceDescriptor
 
-	background *backgroundFunc // the last one added, or nil
-	optionErr  error           // errors from options
+	consistency consistency
+	background  *backgroundFunc // the last one added, or nil
+	optionErr   error           // errors from options
 }
 
 // A backgroundFunc is an element of an immutable list. Unlike a slice, the list keeps Kind
@@ -55,28 +52,20 @@ type backgroundFunc struct {
 	previous *backgroundFunc
 }
 
-// Consistency is a kind's guarantee about duplicate activations of an identity.
-type Consistency uint8
+// consistency is a kind's guarantee about duplicate activations of an identity.
+type consistency uint8
 
-// The consistency levels.
 const (
-	// OfLookup, the default, means [OneAtMost] if the lookup's [Locator] is a [Placer],
-	// as in package partition, and [OneInTheEnd] otherwise.
-	OfLookup Consistency = iota
-	// OneAtMost makes a kind strict: an identity never has two activations, even during
-	// crashes, pauses and network partitions. Messages wait while the identity's host has
-	// no lease. Join fails if the lookup cannot provide this guarantee.
-	OneAtMost
-	// OneInTheEnd makes a kind eventual: an identity may have two activations until the
-	// members agree on its owner. Messages never wait for a lease.
-	OneInTheEnd
+	ofLookup consistency = iota // strict if the lookup's Locator is a Placer, and otherwise eventual
+	declaredStrict
+	declaredEventual
 )
 
 // A KindOption configures a [Kind].
 type KindOption func(*Kind)
 
 // NewKind returns a kind with the given name whose actors are created from props. The
-// cluster overrides any [actor.WithLifecycle] and [actor.WithAfterStop] options in props.
+// cluster overrides any [actor.WithAfterStop] option in props.
 func NewKind(name string, props *actor.Props, opts ...KindOption) Kind {
 	k := Kind{Name: name, Props: props}
 	for _, opt := range opts {
@@ -126,11 +115,17 @@ func WithBackground(f func(ctx context.Context, c *Cluster)) KindOption {
 	}
 }
 
-// Strict sets the kind's consistency to [OneAtMost].
-func Strict() KindOption { return func(k *Kind) { k.Consistency = OneAtMost } }
+// Strict makes a kind strict: an identity never has two activations, even during crashes, pauses and network partitions.
+// Messages wait while the identity's host has no lease. Join fails if the lookup cannot provide this guarantee.
+//
+// By default, a kind is strict if the lookup's [Locator] is a [Placer], as in package partition, and otherwise [Eventual]. The
+// choice must be the same on every member that hosts the kind. If the provider has a view store, Join checks this and fails
+// with a [MixedKindError].
+func Strict() KindOption { return func(k *Kind) { k.consistency = declaredStrict } }
 
-// Eventual sets the kind's consistency to [OneInTheEnd].
-func Eventual() KindOption { return func(k *Kind) { k.Consistency = OneInTheEnd } }
+// Eventual makes a kind eventual: an identity may have two activations until the members agree on its owner. Messages never
+// wait for a lease. See [Strict] for the default.
+func Eventual() KindOption { return func(k *Kind) { k.consistency = declaredEventual } }
 
 // Refuse records a configuration error for [Kind.Validate], and therefore Join, to
 // report. It lets a [KindOption] defined in another package reject its arguments.

@@ -105,7 +105,7 @@ func (n *node) clusterConfig() *cluster.Config {
 	c := n.config
 	listen := remote.Configure(c.Host, c.Port)
 	if c.Host == "" {
-		listen = remote.Configure("", 0, remote.WithoutListener())
+		listen = remote.Configure("", 0, asClient)
 	}
 	provider, lookup := c.system()
 	kind := cluster.NewKind(probeKind, actor.PropsFromProducer(func() actor.Actor { return &probe{reporter: n.reporter, process: c.Process} }))
@@ -198,3 +198,6 @@ func (n *node) halt() (*loadResult, error) {
 	}
 	return r.stop(), nil
 }
+
+// asClient is the option of a node that does not listen.
+func asClient(c *remote.Config) { c.Client = true }

@@ -96,7 +96,7 @@ func (f *testCluster) connect() *cluster.Cluster {
 	}
 	network := remote.WithNetwork(faultnet.New(remote.TCP{})) // like the members, which would not receive UDP gossip
 	node := cluster.New(actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler))),
-		cluster.Configure(f.name, provider, lookup, remote.Configure("", 0, remote.WithoutListener(), network, messages())))
+		cluster.Configure(f.name, provider, lookup, remote.Configure("", 0, asClient, network, messages())))
 	require.NoError(f, node.Connect(f.Context()))
 	f.Cleanup(func() { _ = node.Close() })
 	return node

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
@@ -140,7 +141,7 @@ func messageMetrics() []metric {
 			values: func(now *scrapeState) map[string]float64 {
 				rejected := make(map[string]float64)
 				if remote := now.node.Remote(); remote != nil {
-					for reason, n := range remote.Rejected() {
+					for reason, n := range remote.Internal(bridge.Key{}).Rejected() {
 						rejected[reason] = float64(n)
 					}
 				}

@@ -61,18 +61,12 @@ type Config struct {
 	// DeadAfter is how long a node may be silent or unreachable before it is considered
 	// dead. It is also the connection timeout. Zero means 5 seconds.
 	DeadAfter time.Duration
-	// DialFilter, if not nil, is called before dialing a node that is not already
-	// connected to this one. If it returns an error, the message is rejected. It is
-	// called concurrently and must not block.
-	DialFilter func(address string) error
-	// IsMember reports whether the node at address belongs to the cluster. A node that
-	// does not has only a client's permissions. If IsMember is nil, every node that
-	// listens is a member. It is called concurrently and must not block. Package cluster
-	// sets it to consult the current view.
-	IsMember func(address string) bool
 	// ClientsMayStop allows clients and other non-members to stop and poison this node's
 	// actors.
 	ClientsMayStop bool
+
+	dialFilter func(address string) error // see statics.WithDialFilter
+	isMember   func(address string) bool  // see statics.WithMembership
 }
 
 // An Option sets a field of a [Config].
@@ -93,9 +87,6 @@ func (c *Config) With(opts ...Option) *Config {
 	}
 	return &d
 }
-
-// WithoutListener makes the node a client. See [Config.Client].
-func WithoutListener() Option { return func(c *Config) { c.Client = true } }
 
 // WithAdvertised sets the host:port at which other nodes reach this one. The default is
 // the listening address.
@@ -154,16 +145,6 @@ func WithMaxMessageBytes(n int) Option { return func(c *Config) { c.MaxMessageBy
 // messages are rejected with [actor.ErrMailboxFull]. The default is 16 MiB.
 func WithQueueBytes(n int) Option { return func(c *Config) { c.QueueBytes = n } }
 
-// WithDialFilter sets [Config.DialFilter]. By default, any address may be dialed.
-func WithDialFilter(f func(address string) error) Option {
-	return func(c *Config) { c.DialFilter = f }
-}
-
-// WithMembership sets [Config.IsMember]. By default, every node that listens is a member.
-func WithMembership(isMember func(address string) bool) Option {
-	return func(c *Config) { c.IsMember = isMember }
-}
-
 // complete returns a copy of c with the defaults filled in.
 func (c *Config) complete() *Config {
 	d := c.With()
@@ -197,7 +178,7 @@ func (c *Config) Validate() error {
 	}
 	if !d.Client {
 		check(d.Host != "" && !strings.HasPrefix(d.Host, link.ClientPrefix),
-			`the host is empty or starts with "client-"; use "127.0.0.1", a name of this machine, or WithoutListener`)
+			`the host is empty or starts with "client-"; use "127.0.0.1" or a name of this machine, or set Config.Client`)
 		check(d.TLS == nil || len(d.TLS.Certificates) > 0 || d.TLS.GetCertificate != nil,
 			"TLS is enabled without a certificate; set Certificates in WithTLS")
 		check(d.Port >= 0 && d.Port <= 65535, "invalid port %d; use 1 to 65535, or 0 for any free port", d.Port)

@@ -22,7 +22,7 @@ func TestValidate(t *testing.T) {
 		{"default", remote.Configure("127.0.0.1", 0), nil},
 		{"zero client", &remote.Config{Client: true}, nil},
 		{"advertised", remote.Configure("0.0.0.0", 80, remote.WithAdvertised("shop.example:80")), nil},
-		{"the host is empty", remote.Configure("", 0), []string{"the host is empty", "WithoutListener"}},
+		{"the host is empty", remote.Configure("", 0), []string{"the host is empty", "Config.Client"}},
 		{"any host", remote.Configure("0.0.0.0", 0), []string{"WithAdvertised"}},
 		{"port", remote.Configure("x", 65536), []string{"port 65536", "1 to 65535"}},
 		{"advertised without a port", remote.Configure("x", 1, remote.WithAdvertised("y")), []string{`"y" is not a dialable host:port`}},
@@ -57,7 +57,7 @@ func TestValidate(t *testing.T) {
 
 func TestWithCopies(t *testing.T) {
 	base := remote.Configure("x", 1, remote.WithTypes(1))
-	copied := base.With(remote.WithTypes(2), remote.WithService(&echoDesc, prefixFunc(nil)), remote.WithKinds(map[string]*actor.Props{"k": nil}), remote.WithoutListener())
+	copied := base.With(remote.WithTypes(2), remote.WithService(&echoDesc, prefixFunc(nil)), remote.WithKinds(map[string]*actor.Props{"k": nil}), asClient)
 	if len(base.Types) != 1 || len(base.Services) != 0 || base.Kinds != nil || base.Client {
 		t.Errorf("the original became %+v", base)
 	}

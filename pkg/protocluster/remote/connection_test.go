@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -86,7 +87,7 @@ func (l *large) UnmarshalBinary(b []byte) error {
 // On both sides, messages from a broken connection are delivered before those from the
 // next one, however long that takes.
 func TestOrderAcrossReconnects_OfLargeMessages(t *testing.T) {
-	for name, opts := range map[string][]remote.Option{"a node": nil, "a client": {remote.WithoutListener()}} {
+	for name, opts := range map[string][]remote.Option{"a node": nil, "a client": {asClient}} {
 		t.Run("to "+name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, n *testkit.Network) {
 				types := remote.WithTypes(large(0))
@@ -322,7 +323,7 @@ func TestDisconnectIsPermanent(t *testing.T) {
 			failed <- err
 		}()
 		testkit.Advance(time.Second)
-		a.Disconnect(b.Address(), b.system.ID(), errors.New("evicted"))
+		a.Internal(bridge.Key{}).Disconnect(b.Address(), b.system.ID(), errors.New("evicted"))
 		err := <-failed
 		if !errors.Is(err, actor.ErrUnknownOutcome) || errors.Is(err, actor.ErrNotDelivered) {
 			t.Fatalf("the request in flight got %v, want only ErrUnknownOutcome", err)
@@ -346,7 +347,7 @@ func TestDisconnectIsPermanent(t *testing.T) {
 func TestDialFilter(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a := start(t, on(n, "a"))
-		b := start(t, on(n, "b", remote.WithDialFilter(func(address string) error { return errors.New("not a member") })))
+		b := start(t, on(n, "b", remote.Internal(bridge.Key{}).WithDialFilter(func(address string) error { return errors.New("not a member") })))
 		b.echo(t, "echo")
 		if err := b.system.TrySend(a.at("x"), 1); !errors.Is(err, actor.ErrNotDelivered) || !strings.Contains(err.Error(), "not a member") {
 			t.Errorf("got %v, want the filter's reason", err)
@@ -361,7 +362,7 @@ func TestDialFilter(t *testing.T) {
 func TestClient(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a := start(t, on(n, "a"))
-		c := start(t, on(n, "c", remote.WithoutListener()))
+		c := start(t, on(n, "c", asClient))
 		if want := "client-" + c.system.ID(); c.Address() != want {
 			t.Errorf("address %q, want %q", c.Address(), want)
 		}

@@ -35,8 +35,8 @@
 // listen only on a trusted network. Input from peers is size-checked before it is
 // decoded, and a peer can act only for its own actors. Clients and other non-members
 // cannot stop actors, and only the kinds in [Config.Kinds] can be spawned.
-// [Remote.Rejected] counts rejected input. Services added with [WithService] must
-// authorize their own callers; see [Remote.Verify].
+// Package monitor counts rejected input. Services added with [WithService] must
+// authorize their own callers.
 //
 // # Goroutines
 //

@@ -144,7 +144,7 @@ func TestHeartbeatAfterAPause(t *testing.T) {
 		network := &counted{Network: n.Host("a")}
 		from, to := on(n, "a"), on(n, "b")
 		from.Network, to.DeadAfter = network, time.Minute
-		a, b, client := start(t, from), start(t, to), start(t, on(n, "c", remote.WithoutListener()))
+		a, b, client := start(t, from), start(t, to), start(t, on(n, "c", asClient))
 		b.echo(t, "echo")
 		a.echo(t, "echo")
 		_, err := a.ask(t, b.at("echo"), 1, time.Second)

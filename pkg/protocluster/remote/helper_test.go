@@ -138,3 +138,6 @@ func replies(t *testing.T, a, b *node, all map[string]any) func(what string) (an
 		return reply, err
 	}
 }
+
+// asClient is the option of a node that does not listen.
+func asClient(c *remote.Config) { c.Client = true }

@@ -67,7 +67,7 @@ func TestMutualTLSOnLoopback(t *testing.T) {
 		{"other authority", remote.WithTLS(stranger), "unknown certificate authority"},
 		{"expired", remote.WithTLS(ca.tls("x", -time.Hour)), "expired certificate"},
 	} {
-		a := start(t, remote.Configure("", 0, remote.WithoutListener(), row.opt))
+		a := start(t, remote.Configure("", 0, asClient, row.opt))
 		_, err := a.ask(t, b.at("echo"), 1, time.Second)
 		if row.want == "" && err != nil || row.want != "" && (err == nil || !strings.Contains(err.Error(), row.want)) {
 			t.Errorf("%s: got %v, want %q", row.name, err, row.want)

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"log/slog"
 	"strings"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -38,7 +39,7 @@ func (r inbound) Receive(from link.Peer, batch *wire.Reader) (bounces []*remotep
 // caller gets ErrReplyLost.
 func (r inbound) undecodable(m wire.Message, err error) error {
 	lost := wire.ReplyFailure(nil, err)
-	if !actor.NewPID("", m.To).IsFuture() || r.system.Receive(m.To, actor.Envelope{Message: lost}) != nil {
+	if !actor.Internal(bridge.Key{}).IsFuture(actor.NewPID("", m.To)) || r.system.Receive(m.To, actor.Envelope{Message: lost}) != nil {
 		return err
 	}
 	return lost
@@ -54,7 +55,7 @@ func (r inbound) deliverMessage(from link.Peer, m wire.Message) (err error) {
 	stop, isStop := m.Message.(*actor.Stop)
 	_, isPoison := m.Message.(*actor.PoisonPill)
 	if isStop || isPoison {
-		if err := r.MayStop(from.Address); err != nil {
+		if err := r.mayStop(from.Address); err != nil {
 			return err
 		}
 	}
@@ -65,17 +66,17 @@ func (r inbound) deliverMessage(from link.Peer, m wire.Message) (err error) {
 	return r.system.Receive(m.To, m.Envelope)
 }
 
-// MayStop returns nil if the node at address may stop this node's actors, and otherwise
-// an error that matches [ErrForbidden]. See [Config.IsMember] and
-// [Config.ClientsMayStop]. It is intended for actors that relay stop messages.
-func (r *Remote) MayStop(address string) error {
+// mayStop returns nil if the node at address may stop this node's actors, and otherwise
+// an error that matches [ErrForbidden]. See statics.WithMembership and
+// [Config.ClientsMayStop]. An actor that relays stop messages must call it too.
+func (r *Remote) mayStop(address string) error {
 	c := r.config
 	switch {
 	case c.ClientsMayStop, address == r.Address(), address == localAddress, address == "":
 		return nil
 	case strings.HasPrefix(address, link.ClientPrefix):
 		return wire.Fault(ErrForbidden, "clients may not stop actors on %s; set Config.ClientsMayStop there to allow it", r.Address())
-	case c.IsMember != nil && !c.IsMember(address):
+	case c.isMember != nil && !c.isMember(address):
 		return wire.Fault(ErrForbidden, "%s is not a cluster member and may not stop actors on %s; "+
 			"join the cluster, or set Config.ClientsMayStop there", address, r.Address())
 	}
@@ -86,3 +87,6 @@ func (r *Remote) MayStop(address string) error {
 func (r inbound) GaveUp(address, requester string) {
 	r.system.Internal(bridge.Key{}).GaveUp(actor.NewPID(address, requester))
 }
+
+// Logger implements link.Node.
+func (r inbound) Logger() *slog.Logger { return r.system.Logger() }

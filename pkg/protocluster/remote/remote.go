@@ -55,7 +55,7 @@ func New(system *actor.System, config *Config) *Remote {
 	}
 	r.endpoint = link.New(inbound{r}, link.Config{
 		System: system.ID(), Cluster: config.Cluster, Client: config.Client, Types: types, TLS: config.TLS,
-		Dial: config.Network.Dial, DialFilter: config.DialFilter, Services: config.Services, Lanes: config.Lanes,
+		Dial: config.Network.Dial, DialFilter: config.dialFilter, Services: config.Services, Lanes: config.Lanes,
 		MaxMessageBytes: config.MaxMessageBytes, QueueBytes: config.QueueBytes,
 		Heartbeat: config.Heartbeat, AdaptiveHeartbeat: adaptive, DeadAfter: config.DeadAfter, ClientCertificates: clientCertificates,
 	})
@@ -120,18 +120,6 @@ func (r *Remote) Address() string { return r.system.Address() }
 
 // Types returns the node's message codec.
 func (r *Remote) Types() *Types { return r.types }
-
-// Rejected returns the number of times this node has rejected input from other nodes, by
-// reason.
-func (r *Remote) Rejected() map[string]int { return r.endpoint.Rejected() }
-
-// Disconnect closes the connections to the node with the given address and system ID, and
-// refuses to connect to it again. Requests in flight fail with [actor.ErrUnknownOutcome],
-// and watchers of its actors receive [actor.Terminated] with reason. If systemID is
-// empty, Disconnect applies to whichever node is at address, and that node may reconnect.
-func (r *Remote) Disconnect(address, systemID string, reason error) {
-	r.endpoint.Disconnect(address, systemID, reason)
-}
 
 // Stop rejects new messages, flushes the messages queued for connected nodes, notifies
 // those nodes, and closes all connections. It stops flushing when ctx is done or after

@@ -34,8 +34,8 @@ func WithService(desc *grpc.ServiceDesc, impl any) Option {
 }
 
 // Dial returns a dedicated connection for calling the additional services of the node at
-// address. It uses this node's network and TLS configuration, and bypasses
-// [Config.DialFilter]. Dial does not block: the first call establishes the connection,
+// address. It uses this node's network and TLS configuration, and also reaches a node
+// outside the cluster. Dial does not block: the first call establishes the connection,
 // and fails if it cannot. The caller must close the connection; [Remote.Stop] does not.
 func (r *Remote) Dial(address string) (*grpc.ClientConn, error) {
 	conn, err := r.endpoint.Dial(address)
@@ -45,11 +45,7 @@ func (r *Remote) Dial(address string) (*grpc.ClientConn, error) {
 	return conn, nil
 }
 
-// Explain returns a one-line description of a connection error from a call made through
-// [Remote.Dial], with a hint about what to check.
-func Explain(err error) string { return link.Explain(err) }
-
-// Verify returns an error unless the caller of a [Service] handler presented a member
+// verify returns an error unless the caller of a [Service] handler presented a member
 // certificate for the host in address. ctx is the handler's context. Without TLS, every
 // caller passes.
 //
@@ -57,7 +53,7 @@ func Explain(err error) string { return link.Explain(err) }
 // certificate that is valid only for client authentication fails. The exception is a node
 // that itself uses separate client and server certificates or sets InsecureSkipVerify.
 // Such a node checks only the name, and [New] logs a warning.
-func (r *Remote) Verify(ctx context.Context, address string) error {
+func (r *Remote) verify(ctx context.Context, address string) error {
 	host, _, err := net.SplitHostPort(address)
 	if err == nil {
 		err = r.endpoint.Verify(ctx, host)

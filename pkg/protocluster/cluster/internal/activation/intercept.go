@@ -95,7 +95,7 @@ func KeepReplies(next actor.SendFunc) actor.SendFunc {
 			if h, ok := from.Value(handlingKey{}).(*handling); ok && h.keep(e.Message) {
 				return
 			}
-		} else if e.Sender.IsFuture() && e.Sender == from.Sender() {
+		} else if isFuture(e.Sender) && e.Sender == from.Sender() {
 			noteKeptReply(from)
 		}
 		next(from, to, e)
@@ -140,7 +140,7 @@ func (h *handling) run(ctx context.Context, message any) (reply any, err error) 
 	h.mu.Lock()
 	h.reached, h.taken, h.replies = true, false, nil // discard replies from an earlier call to next
 	h.mu.Unlock()
-	h.next(h.ctx.WithValues(ctx).WithMessage(message))
+	h.next(actor.Internal(bridge.Key{}).WithValues(h.ctx, ctx).WithMessage(message))
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.taken = len(h.replies) > 0; !h.taken {

@@ -25,7 +25,7 @@ func (a *Activation) Owe(ctx actor.Context) {
 	caller := ctx.Sender()
 	passedOn := a.passedOn.Swap(nil) == caller
 	deadline, waits := ctx.Deadline() // a posted call has none
-	if passedOn || !waits || !caller.IsFuture() {
+	if passedOn || !waits || !isFuture(caller) {
 		return
 	}
 	o := a.owed.Load()

@@ -86,10 +86,10 @@ func (q *queues) takeRequests(id Identity) (requests []actor.Envelope) {
 	defer q.mu.Unlock()
 	if w := q.waiting[id]; w != nil {
 		w.messages = slices.DeleteFunc(w.messages, func(e actor.Envelope) bool {
-			if e.Sender.IsFuture() {
+			if isFuture(e.Sender) {
 				requests = append(requests, e)
 			}
-			return e.Sender.IsFuture()
+			return isFuture(e.Sender)
 		})
 	}
 	return requests

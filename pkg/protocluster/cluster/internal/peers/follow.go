@@ -103,7 +103,7 @@ func (f *Follower) install(view *roster.View, joined map[string]bool) {
 		if !lost && !restarted {
 			f.disconnectLater(m, cause)
 		} else {
-			f.Remote.Disconnect(m.Address, id, cause)
+			f.Remote.Internal(bridge.Key{}).Disconnect(m.Address, id, cause)
 		}
 		if joined[m.ID] && view.Stamp.Epoch == 0 {
 			f.logDeparture(m, view)
@@ -123,7 +123,8 @@ func (f *Follower) DisconnectRemoved() {
 	}
 	for _, m := range others(f.Roster) {
 		if !report.View.Has(m.ID) {
-			f.Remote.Disconnect(m.Address, "", fmt.Errorf("cluster: member %s at %s left by epoch %d", m.ID, m.Address, report.View.Epoch))
+			left := fmt.Errorf("cluster: member %s at %s left by epoch %d", m.ID, m.Address, report.View.Epoch)
+			f.Remote.Internal(bridge.Key{}).Disconnect(m.Address, "", left)
 		}
 	}
 }
@@ -135,13 +136,13 @@ const disconnectGrace = 2 * time.Second
 // disconnectLater disconnects from a member that left gracefully after a grace period,
 // unless its address has rejoined by then.
 func (f *Follower) disconnectLater(m roster.Member, cause error) {
-	f.Remote.Redirect(m.Address, cause) // reroute messages that have not reached it yet
+	f.Remote.Internal(bridge.Key{}).Redirect(m.Address, cause) // reroute messages that have not reached it yet
 	f.Tasks.Go("delayed disconnect", func(ctx context.Context) {
 		if !background.Sleep(ctx, disconnectGrace) {
 			return
 		}
 		if _, back := f.Roster.View().At(m.Address); !back {
-			f.Remote.Disconnect(m.Address, "", cause)
+			f.Remote.Internal(bridge.Key{}).Disconnect(m.Address, "", cause)
 		}
 	})
 }
@@ -214,7 +215,7 @@ func (f *Follower) RecordDeparture(ctx context.Context, id, from string) {
 		return !in || m.Status >= roster.Leaving || m.Address != from
 	})
 	if m, in := f.Roster.View().Member(id); in {
-		f.Remote.Settle(ctx, m.Address)
+		f.Remote.Internal(bridge.Key{}).Settle(ctx, m.Address)
 	}
 }
 

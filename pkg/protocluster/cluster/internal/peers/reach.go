@@ -13,6 +13,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 )
 
 const (
@@ -122,7 +123,7 @@ func (r *Reach) redirect(ctx context.Context) {
 			}
 			if m.Status == roster.Joining {
 				aside := errors.New("the member has stepped aside")
-				r.Remote.Redirect(m.Address, aside)
+				r.Remote.Internal(bridge.Key{}).Redirect(m.Address, aside)
 				r.redirectLater(m.ID, roster.Joining, fallbackTimeout, aside) // for the handoff's own requests
 				continue
 			}
@@ -140,7 +141,7 @@ func (r *Reach) redirectLater(id string, status roster.Status, delay time.Durati
 			return
 		}
 		if m, in := r.Roster.View().Member(id); in && m.Status == status {
-			r.Remote.Redirect(m.Address, reason)
+			r.Remote.Internal(bridge.Key{}).Redirect(m.Address, reason)
 		}
 	})
 }
@@ -149,11 +150,11 @@ func (r *Reach) redirectLater(id string, status roster.Status, delay time.Durati
 // is false, it waits until there is none. It returns nil when ctx is done.
 func (r *Reach) verdict(ctx context.Context, against bool) error {
 	for ctx.Err() == nil {
-		look, unreached := r.Remote.Unreached()
+		look, unreached := r.Remote.Internal(bridge.Key{}).Unreached()
 		lost, accessChanged := r.Access.lost.Load()
 		if (cmp.Or(unreached, lost) != nil) == against {
 			background.Sleep(ctx, settling)
-			_, unreached = r.Remote.Unreached()
+			_, unreached = r.Remote.Internal(bridge.Key{}).Unreached()
 			if cause := cmp.Or(unreached, r.Access.Lost()); (cause != nil) == against {
 				return cause
 			}
@@ -203,7 +204,7 @@ func (r *Reach) proven(ctx context.Context) error {
 	var reached atomic.Bool
 	for i, m := range members {
 		asked.Go(func() {
-			proven, err := r.Remote.Prove(ctx, m.Address)
+			proven, err := r.Remote.Internal(bridge.Key{}).Prove(ctx, m.Address)
 			if errs[i] = err; proven {
 				reached.Store(true)
 				cancel()

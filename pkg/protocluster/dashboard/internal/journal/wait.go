@@ -28,7 +28,7 @@ type Wait struct {
 }
 
 // Reenter is reentry middleware that records and times the continuations of messages.
-func (j *Journal) Reenter(ctx actor.Context, then actor.Continuation) actor.Continuation {
+func (j *Journal) Reenter(ctx actor.Context, then grains.Continuation) grains.Continuation {
 	_, started := ctx.Message().(*actor.Started)
 	e := j.entryOf(ctx)
 	if e == nil || started && !e.runs(starting) { // package state registers its own continuations with that context

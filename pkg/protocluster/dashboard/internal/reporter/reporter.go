@@ -14,6 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/journal"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/work"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/tally"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
@@ -66,7 +67,8 @@ func (r *Reporter) Watch(c *cluster.Config, server dashboardpb.ReporterServer) *
 	for _, k := range c.Kinds {
 		if k.Props != nil {
 			r.kinds[k.Name] = watch(k)
-			k.Props = k.Props.With(actor.WithReceiverMiddleware(r.journal.Watch), actor.WithReentry(r.journal.Reenter),
+			k.Props = k.Props.With(actor.WithReceiverMiddleware(r.journal.Watch),
+				actor.Internal(bridge.Key{}).WithReentry(r.journal.Reenter),
 				actor.WithSenderMiddleware(r.journal.Send), actor.WithValue(inspect.TimersKey{}, r.journal))
 		}
 		d.Kinds = append(d.Kinds, k)

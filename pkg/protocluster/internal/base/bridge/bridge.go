@@ -1,10 +1,10 @@
-// Package bridge restricts the internal operations of an actor system to this library:
+// Package bridge restricts the internal operations of the public packages to this library:
 //
 //	system.Internal(bridge.Key{}).Kill(pid)
 //
-// The operations are listed in actor/bridge.go.
+// The operations are listed in the files bridge*.go of actor, remote and cluster.
 package bridge
 
-// Key is the argument of actor.System.Internal. Its field keeps code outside the library
+// Key is the argument of each function or method named Internal. Its field keeps code outside the library
 // from passing a struct literal instead.
 type Key struct{ _ [0]func() }

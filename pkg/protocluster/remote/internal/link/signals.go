@@ -7,6 +7,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
@@ -36,7 +37,7 @@ func (s *session) sendBounce(bounce *remotepb.Signal) error {
 			return nil
 		}
 		var err error
-		if actor.NewPID(s.Address, bounce.To).IsFuture() {
+		if actor.Internal(bridge.Key{}).IsFuture(actor.NewPID(s.Address, bounce.To)) {
 			select {
 			case <-room:
 				continue
@@ -141,7 +142,8 @@ func (s *session) bounced(signal *remotepb.Signal) {
 	switch f := s.asked(signal.To); {
 	case f != nil && wire.FailRequest(f, err):
 		s.e.node.Failed(s.Address, m, err)
-	case s.link == nil && !to.IsFuture() && !s.e.table.route(s.Address).both: // this session carried only replies
+	case s.link == nil && !actor.Internal(bridge.Key{}).IsFuture(to) && !s.e.table.route(s.Address).both:
+		// This session carried only replies.
 		s.e.Reject("bounce of nothing")
 	default:
 		s.e.node.Undelivered(s.Address, m, err)

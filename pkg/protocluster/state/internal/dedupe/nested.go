@@ -10,6 +10,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
@@ -35,7 +36,7 @@ type nestedCalls struct {
 
 // In returns the context for a run of the request's handler, in which its calls to other actors get derived keys.
 func (c *Call) In(ctx actor.Context) actor.Context {
-	return ctx.WithValues(&callsContext{ctx, &c.nested})
+	return actor.Internal(bridge.Key{}).WithValues(ctx, &callsContext{ctx, &c.nested})
 }
 
 // Answered records that the request has succeeded. It will not run again, so later calls need no derived keys.

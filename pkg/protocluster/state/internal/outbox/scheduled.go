@@ -54,7 +54,7 @@ type scheduledForKey struct{}
 
 // WithScheduledFor returns a context for which ScheduledFor returns at.
 func WithScheduledFor(ctx actor.Context, at time.Time) actor.Context {
-	return ctx.WithValues(context.WithValue(ctx, scheduledForKey{}, at.UTC()))
+	return actor.Internal(bridge.Key{}).WithValues(ctx, context.WithValue(ctx, scheduledForKey{}, at.UTC()))
 }
 
 // waitPastDue waits until this member's clock has left the millisecond that a scheduled call is for. Otherwise a call that schedules itself

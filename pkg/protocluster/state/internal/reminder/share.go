@@ -8,6 +8,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
@@ -58,14 +59,16 @@ func newDeliveryKind(kinds []cluster.Kind) cluster.Kind {
 	first := slices.MinFunc(kinds, func(a, b cluster.Kind) int { return strings.Compare(a.Name, b.Name) })
 	s.name = grains.DeliveryPrefix + first.Name
 	kind := newKind(s.name, first.Props.Value(grains.StateKey{}).(persistent).Database().(Database), s)
-	kind.Consistency = first.Consistency // all members agree on the consistency of first
+	if isEventual(first) { // all members agree on the consistency of first
+		cluster.Eventual()(&kind)
+	}
 	if killed := first.Props.Value(grains.Killed{}); killed != nil {
 		kind.Props = kind.Props.With(actor.WithValue(grains.Killed{}, killed))
 	}
 	return kind
 }
 
-func isEventual(k cluster.Kind) bool { return k.Consistency == cluster.OneInTheEnd }
+func isEventual(k cluster.Kind) bool { return k.Internal(bridge.Key{}).IsEventual() }
 
 // A share is the part of a store's reminders that one delivery kind delivers.
 type share struct {

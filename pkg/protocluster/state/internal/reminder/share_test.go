@@ -165,7 +165,7 @@ func TestJoin_SchedulersAreStrictIfAnyKindIs(t *testing.T) {
 	var log alarmLog
 	store := memory.New()
 	eventual := log.kind("a", store)
-	eventual.Consistency = cluster.OneInTheEnd
+	cluster.Eventual()(&eventual)
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		self, _ := c.Node(0).Self()
 		assert.Equal(t, []string{"a", "b", "reminders-for:b"}, self.Kinds)

@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/undo"
 )
 
@@ -104,7 +104,7 @@ func (rn *runner) undoRun(s *step) {
 
 // continuationOf returns a function that calls then, and discards its changes if run has been undone. It still
 // calls then, which may have to release something.
-func (rn *runner) continuationOf(run *handlerRun, then actor.Continuation) actor.Continuation {
+func (rn *runner) continuationOf(run *handlerRun, then grains.Continuation) grains.Continuation {
 	return func(value any, err error) {
 		if !run.undone {
 			then(value, err)

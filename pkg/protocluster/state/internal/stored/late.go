@@ -51,7 +51,7 @@ func (rp *replier) expectAnswer(r *result) {
 	if q.key == "" {
 		rp.requests.remove(q)
 		nothingToCheck := q.Traceless() && !q.working()
-		if nothingToCheck || !q.sender.IsFuture() {
+		if nothingToCheck || !isFuture(q.sender) {
 			return
 		}
 		r.Sender = rp.standIn(q).Sender()
@@ -124,7 +124,7 @@ func (rn *runner) recordLate() {
 // reveal changes that were discarded, so an error replaces it.
 func (x *sealing) answerOther(e *entry, o output, void bool) {
 	if void {
-		if o.answers == nil && !o.caller().IsFuture() {
+		if o.answers == nil && !isFuture(o.caller()) {
 			return
 		}
 		o = output{answers: o.answers, from: o.from, to: o.caller(), next: o.next, Envelope: actor.Envelope{Message: errVoid()}}

@@ -22,7 +22,7 @@ type output struct {
 
 // forwards reports whether o passes a request on to another actor.
 func (o *output) forwards() bool {
-	return o.Sender != nil && !o.to.IsFuture() && !o.Sender.Equal(o.from.Self())
+	return o.Sender != nil && !isFuture(o.to) && !o.Sender.Equal(o.from.Self())
 }
 
 // caller returns the PID that is waiting for o or for the answer to it.
@@ -106,3 +106,6 @@ type outputGate interface {
 	ReleaseKept() // any goroutine may call it
 	ReleaseOutput(saved bool)
 }
+
+// isFuture reports whether pid refers to a local or remote future, which means that a caller waits for one reply.
+func isFuture(pid *actor.PID) bool { return actor.Internal(bridge.Key{}).IsFuture(pid) }

@@ -50,7 +50,7 @@ func (rp *replier) intercept(o output) bool {
 			rp.noteError(o)
 		}
 		return false
-	case o.to.IsFuture():
+	case isFuture(o.to):
 		return rp.route(o)
 	case sender == nil:
 	case sender.Equal(o.to), o.forwards() && sender.Equal(o.Sender):
@@ -124,7 +124,7 @@ func (rp *replier) route(o output) bool {
 // requestOf returns the request for which caller waits, or nil. The caller must hold rp.mu.
 func (rp *replier) requestOf(caller *actor.PID, from actor.Context) *request {
 	if s := rp.current; s != nil && s.sender.Equal(caller) {
-		if caller.IsFuture() || sameMessage(s.ctx, from) { // an actor can be the sender of many messages
+		if isFuture(caller) || sameMessage(s.ctx, from) { // an actor can be the sender of many messages
 			return s.request
 		}
 	}
@@ -162,7 +162,7 @@ func (rp *replier) abort(entries []*entry, err error) {
 		for i := range e.results {
 			r := &e.results[i]
 			if r.request == nil {
-				if own := e.results[0].request; r.answers != own && r.caller().IsFuture() {
+				if own := e.results[0].request; r.answers != own && isFuture(r.caller()) {
 					_ = e.ctx.System().TrySend(r.caller(), errVoid()) // fails if the caller is gone
 				}
 				continue

@@ -40,7 +40,7 @@ func (r *trial) instrument(n *rig.Node, c *cluster.Config) *cluster.Config {
 	h := &nodeHooks{r, n}
 	return rig.WithProps(c.With(cluster.WithOutgoingFilters(h.call)),
 		actor.WithValue(hooksKey{}, h), actor.WithReceiverMiddleware(h.receive), actor.WithSenderMiddleware(h.send),
-		actor.WithOuterSenderMiddleware(h.respond), actor.WithReentry(h.reenter))
+		actor.Internal(bridge.Key{}).WithOuterSenderMiddleware(h.respond), actor.Internal(bridge.Key{}).WithReentry(h.reenter))
 }
 
 func (h *nodeHooks) killed() bool { return h.node.Killed.Load() }
@@ -142,7 +142,7 @@ func (h *nodeHooks) handle(ctx actor.Context, id cluster.Identity, next actor.Re
 }
 
 // reenter wraps a continuation.
-func (h *nodeHooks) reenter(ctx actor.Context, then actor.Continuation) actor.Continuation {
+func (h *nodeHooks) reenter(ctx actor.Context, then grains.Continuation) grains.Continuation {
 	return func(value any, err error) { h.run(ctx, func() { then(value, err) }) }
 }
 
@@ -199,7 +199,7 @@ func (h *nodeHooks) respond(next actor.SendFunc) actor.SendFunc {
 func (h *nodeHooks) send(next actor.SendFunc) actor.SendFunc {
 	r, n := h.trial, h.node
 	return func(from actor.Context, to *actor.PID, e actor.Envelope) {
-		if !to.IsFuture() || isInternal(e.Message) {
+		if !actor.Internal(bridge.Key{}).IsFuture(to) || isInternal(e.Message) {
 			next(from, to, e)
 			return
 		}

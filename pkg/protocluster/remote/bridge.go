@@ -1,0 +1,83 @@
+package remote
+
+import (
+	"context"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/remote/internal/link"
+)
+
+// Internal gives the other packages of this library access to operations that programs do
+// not need. Its argument can be named only inside the library.
+func (r *Remote) Internal(bridge.Key) internals { return internals{r} } //nolint:revive // unexported, to stay out of the docs
+
+// internals exports operations of a Remote to the library.
+type internals struct{ r *Remote }
+
+// Unreached returns an error that matches [ErrUnreachable] if most of this node's peers
+// repeatedly report that they cannot dial it, and nil otherwise. The channel is closed
+// when the result may have changed.
+func (i internals) Unreached() (look <-chan struct{}, why error) {
+	u, look := i.r.endpoint.Unreached()
+	if u != nil {
+		why = u
+	}
+	return look, why
+}
+
+// Connected reports whether this node has an outbound connection to address. For a
+// client, that connection also carries the other node's messages.
+func (i internals) Connected(address string) bool { return i.r.endpoint.Connected(address) }
+
+// Settle waits until a pending connection to address is established or abandoned, or
+// until ctx is done. It does not start a connection.
+func (i internals) Settle(ctx context.Context, address string) { i.r.endpoint.Settle(ctx, address) }
+
+// Redirect rejects the messages queued for address with [ErrUnreachable], unless that
+// node is connected.
+func (i internals) Redirect(address string, reason error) { i.r.endpoint.Redirect(address, reason) }
+
+// Prove asks the node at address to dial this one. It returns true if that succeeds, and
+// an error if it fails or ctx is done first. If the node reports neither within 2 seconds,
+// Prove returns false and a nil error.
+func (i internals) Prove(ctx context.Context, address string) (bool, error) {
+	return i.r.endpoint.Prove(ctx, address)
+}
+
+// Rejected returns the number of times this node has rejected input from other nodes, by
+// reason.
+func (i internals) Rejected() map[string]int { return i.r.endpoint.Rejected() }
+
+// Disconnect closes the connections to the node with the given address and system ID, and
+// refuses to connect to it again. Requests in flight fail with actor.ErrUnknownOutcome,
+// and watchers of its actors receive actor.Terminated with reason. If systemID is
+// empty, Disconnect applies to whichever node is at address, and that node may reconnect.
+func (i internals) Disconnect(address, systemID string, reason error) {
+	i.r.endpoint.Disconnect(address, systemID, reason)
+}
+
+func (i internals) MayStop(address string) error { return i.r.mayStop(address) }
+
+func (i internals) Verify(ctx context.Context, address string) error { return i.r.verify(ctx, address) }
+
+// Internal is like [Remote.Internal], for the options and operations that need no Remote.
+func Internal(bridge.Key) statics { return statics{} } //nolint:revive // unexported, to stay out of the docs
+
+// statics exports functions of this package to the library.
+type statics struct{}
+
+// WithDialFilter makes the node call f before it dials a node that is not already connected to this one. If f returns an error,
+// the message is rejected. It is called concurrently and must not block. By default, any address may be dialed.
+func (statics) WithDialFilter(f func(address string) error) Option {
+	return func(c *Config) { c.dialFilter = f }
+}
+
+// WithMembership sets the function that reports whether the node at address belongs to the cluster. A node that does not has
+// only a client's permissions. It is called concurrently and must not block. By default, every node that listens is a member.
+func (statics) WithMembership(isMember func(address string) bool) Option {
+	return func(c *Config) { c.isMember = isMember }
+}
+
+// Explain returns a one-line description of a connection error from a call made through
+// [Remote.Dial], with a hint about what to check.
+func (statics) Explain(err error) string { return link.Explain(err) }
