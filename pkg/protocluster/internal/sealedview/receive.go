@@ -62,7 +62,7 @@ func (n *Node) hear(p *peer, m Message) bool {
 			n.store.wanted = true // the peer may need a newer confirmation and be unable to reach the store
 		}
 		n.renewer.syncView(p, m.View)
-		if p.spares = m.Spares; !m.Idle {
+		if !m.Idle {
 			p.asked = n.now
 			n.do(Send{p.Member, n.renewer.grant(p.ID, m)})
 		}

@@ -16,7 +16,7 @@ func (rn *renewer) sendRenewals() {
 		case !rn.steady || p.chosen:
 		case !rn.peers.isMonitor:
 			ask.Idle, p.heard = true, rn.now // no reply is expected
-		case p.spares && rn.now-p.asked <= rn.p.Renew+rn.p.Renew/2:
+		case rn.now-p.asked <= rn.p.Renew+rn.p.Renew/2:
 			continue // this node's grants serve as its heartbeat
 		}
 		rn.do(Send{p.Member, ask})

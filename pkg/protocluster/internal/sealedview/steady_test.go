@@ -95,27 +95,6 @@ func TestSteady_MissedGrantAsksAllVoters(t *testing.T) {
 	}
 }
 
-// Older members do not treat a grant as a heartbeat, so they still receive every renewal.
-func TestSteady_OlderMembersGetEveryRenewal(t *testing.T) {
-	s := newStage(t)
-	s.altered = func(m sealedview.Message) sealedview.Message {
-		if r, ok := m.(sealedview.Renew); ok {
-			r.Idle, r.Spares = false, false
-			return r
-		}
-		return m
-	}
-	s.enter("a", "b", "c")
-	s.advance(s.params.Lease)
-	if got, want := s.asks(), "a>b a>c b>a b>c c>a c>b"; got != want {
-		t.Errorf("renewals:\n%s, want\n%s", got, want)
-	}
-	s.advance(20 * s.params.Lease)
-	if s.wantMembers("a, b, c"); !s.onOneView("a", "b", "c") {
-		t.Error("not all members serve")
-	}
-}
-
 // If only one member can reach the store, it confirms the view for all, even if no member
 // needs its grant.
 func TestSteady_AsksOnlyMemberWithStoreAccess(t *testing.T) {

@@ -54,8 +54,8 @@ func TestClient_AdoptsOnlyALaterViewOfItsOwnCluster(t *testing.T) {
 		{name: "the same epoch", answer: &clusterpb.ContractReply{View: view("ours", 5)}, epochs: []uint64{5}},
 		{name: "an earlier view", answer: &clusterpb.ContractReply{View: view("ours", 4)}, epochs: []uint64{5}},
 		{name: "another cluster", answer: &clusterpb.ContractReply{View: view("theirs", 6)}, epochs: []uint64{5}},
-		{name: "an old member that ignores the question", answer: &clusterpb.ContractReply{}, epochs: []uint64{5}},
-		{name: "an old member that rejects it", answer: &actor.RejectedError{Reason: actor.ErrPermanent}, epochs: []uint64{5}},
+		{name: "no later view", answer: &clusterpb.ContractReply{}, epochs: []uint64{5}},
+		{name: "a rejection", answer: &actor.RejectedError{Reason: actor.ErrPermanent}, epochs: []uint64{5}, silent: true},
 		{name: "no answer", epochs: []uint64{5}, silent: true},
 	} {
 		t.Run(row.name, func(t *testing.T) {
