@@ -243,10 +243,10 @@ func TestRun_ReportsOverTLS(t *testing.T) {
 	assert.Equal(t, 7, p.status(t))
 }
 
-// An older member does not implement the exit report, which must not affect the parent.
-func TestRun_ToleratesOlderMembers(t *testing.T) {
-	old := &other{address: serve(t, seatpb.UnimplementedSeatServer{})}
-	assert.Equal(t, 7, start(t, old, "exit").status(t))
+// A member that rejects the exit report must not affect the exit status.
+func TestRun_ToleratesRejectedReport(t *testing.T) {
+	rejecting := &other{address: serve(t, seatpb.UnimplementedSeatServer{})}
+	assert.Equal(t, 7, start(t, rejecting, "exit").status(t))
 }
 
 func TestRun_NoReportAfterGracefulLeave(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 const askTimeout = time.Second
 
 // ActorName returns the name of the actor that speaks for the attempts at a kind's calls on one member. It answers
-// statepb.Census. Release v0.6.0 has none.
+// statepb.Census.
 func ActorName(kind string) string { return "cluster/attempts/" + kind }
 
 // Send sends a request to that actor on every member that may be running calls of kind. It returns the replies by member ID.

@@ -7,8 +7,7 @@ import (
 
 // A Failure is the record of a posted message that has failed and will be retried.
 //
-// It is stored as the text of the message's error, so that it needs nothing new from a store, and earlier releases
-// display it:
+// It is stored as the text of the message's error, so that it needs nothing new from a store:
 //
 //	provider is down [failing since 2026-01-02T15:04:05Z until 2026-01-06T15:04:05Z]
 type Failure struct {

@@ -150,5 +150,5 @@ func OriginalID(id string) string {
 }
 
 // MayHaveHold reports whether a store may have Queued and Crashes for the message that r was made from, which saves most
-// calls a read. Release v0.6.0 postpones a queued call by only an hour.
+// calls a read. A queued call that v0.6.0 has stored is postponed by only an hour.
 func (r Row) MayHaveHold() bool { return r.Attempts > 0 || r.Wake.Sub(r.Due) >= time.Hour }

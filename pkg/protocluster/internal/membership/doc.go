@@ -80,7 +80,7 @@
 //   - Lease traffic: peers.go routes messages, peer.go and progress.go manage outgoing
 //     connections, service.go and returnpath.go manage incoming ones, inbound.go handles
 //     received frames, and frame.go encodes and decodes them. The service is called Seat
-//     in seat.proto for compatibility with older members.
+//     in seat.proto, and that name is part of the wire protocol.
 //
 // To read the tests, start with helper_test.go.
 package membership

@@ -136,7 +136,7 @@ func TestFullView_AdmissionLeavesRoom(t *testing.T) {
 	}
 }
 
-// Older releases admit members without a reserve, so no other write may require one.
+// A stored view may have been filled without a reserve, so no other write may require one.
 func TestFullView_RecoversWithoutReserve(t *testing.T) {
 	for name, event := range map[string]func(*stage){
 		"leave":    func(s *stage) { s.event(s.player("a"), sealedview.Leave{}) },

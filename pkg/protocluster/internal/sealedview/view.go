@@ -55,7 +55,7 @@ func (m *Member) Clash(o *Member) (kind string, clash bool) {
 type Past struct {
 	ID    string `json:"id"`
 	View  Stamp  `json:"view"`           // its last installed view
-	Voted Stamp  `json:"voted,omitzero"` // the view that it helped to seal as it ended, if any; v0.15.0 and older omit it
+	Voted Stamp  `json:"voted,omitzero"` // the view that it helped to seal as it ended, if any; a view stored before v0.16.0 lacks it
 }
 
 // seals reports whether p counts toward sealing v. It doesn't if it has installed a fork of v, or has voted for one.
@@ -85,7 +85,7 @@ type View struct {
 	Override string   `json:"override,omitempty"` // the nonce of the pending override intent, if any
 	Forced   bool     `json:"forced,omitempty"`   // created by an override, which invalidates all earlier views
 
-	// Older versions omit the following fields, which is safe.
+	// A stored view may lack the following fields, which is safe.
 	Stood time.Duration     `json:"stood,omitempty"` // a lower bound on how long Override had been pending at this write
 	Why   map[string]string `json:"why,omitempty"`   // why each member was removed; graceful leaves are not listed
 }

@@ -28,7 +28,7 @@ const (
 // statusType is the Type of a Cause that holds a gRPC status.
 const statusType = "google.rpc.Status"
 
-// An *actor.CycleError travels as a named error whose text lists the actors. Nodes up to v0.15.0 pass it on without reading it.
+// An *actor.CycleError travels as a named error whose text lists the actors.
 const (
 	cycleType      = "actor.cycle"
 	cycleSeparator = "\xff" // never occurs in UTF-8

@@ -15,9 +15,8 @@ import (
 // goType is a type registered with WithTypes.
 //
 // Its values are sent as JSON. Anything that JSON loses follows in the exact encoding,
-// written as white space so that older nodes, which know only JSON, ignore it. A value
-// that JSON cannot represent at all is sent as exactMark followed by the exact encoding,
-// which older nodes reject.
+// written as white space; see whitespace.go. A value that JSON cannot represent at all is
+// sent as exactMark followed by the exact encoding.
 type goType struct {
 	name    string
 	open    bool // the type has no custom encoding
@@ -124,8 +123,7 @@ func (t *Types) complete(message any, text []byte, failed error) ([]byte, error)
 }
 
 // encodeCompact encodes message without redundancy, within the given size. It tries the exact
-// encoding, which older nodes reject, and then plain JSON. It returns nil if neither
-// fits.
+// encoding, and then plain JSON. It returns nil if neither fits.
 func (t *Types) encodeCompact(message any, limit int) []byte {
 	g := t.byType[reflect.TypeOf(message)]
 	if g == nil || !g.open {

@@ -112,8 +112,8 @@ func TestGoTypes_AreLossless(t *testing.T) {
 	assert.Equal(t, "proto", got.(*parcel).Any.(*wrapperspb.StringValue).Value)
 }
 
-// Older nodes can still read the payloads as JSON, and their plain JSON can be read.
-func TestGoTypes_CompatibleWithOlderNodes(t *testing.T) {
+// The payloads are valid JSON, and plain JSON can be read.
+func TestGoTypes_CompatibleWithPlainJSON(t *testing.T) {
 	type setting struct {
 		Name  string
 		Value any

@@ -15,7 +15,7 @@ func TestFailure_Overloaded(t *testing.T) {
 	f := wire.PackFailure(&actor.RejectedError{Reason: actor.ErrOverloaded, RetryAfter: time.Second})
 	require.ErrorIs(t, wire.UnpackFailure(f), actor.ErrOverloaded)
 
-	f.Overloaded = false // an older node ignores the field
+	f.Overloaded = false // without the field, the mailbox is full
 	var rejected *actor.RejectedError
 	require.ErrorAs(t, wire.UnpackFailure(f), &rejected)
 	require.ErrorIs(t, rejected, actor.ErrMailboxFull)

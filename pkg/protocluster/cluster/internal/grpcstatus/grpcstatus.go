@@ -105,7 +105,7 @@ func find(err error) (*status.Status, bool) {
 		}
 		return s, s.Code() != codes.OK
 	}
-	// Older members send only the error text, so parse the code out of it.
+	// A reply that a release up to v0.4.0 has stored holds only the error text, so parse the code out of it.
 	unmarked := wire.UnmarkedText(err)
 	before, rest, _ := strings.Cut(unmarked, "rpc error: code = ")
 	name, text, ok := strings.Cut(rest, " desc = ")

@@ -190,7 +190,7 @@ func (r *Reach) Prove(ctx context.Context) error {
 }
 
 // proven asks a few members to dial this one. It succeeds if any of them does, or if none
-// answers, since older versions do not support the request.
+// reports a result, which is no evidence that this member is unreachable.
 func (r *Reach) proven(ctx context.Context) error {
 	members := others(r.Roster)
 	if len(members) == 0 {

@@ -41,7 +41,7 @@ func (c *Commands) run(ctx context.Context, request *dashboardpb.AskRequest) (re
 	switch command {
 	case "reminders":
 		return c.reminders(ctx, limit)
-	case "parked", "messages", "calls":
+	case "parked", "messages", "calls": // the admin command of v0.16.0 sends "calls" and "retry-calls"
 		return c.messages(ctx, request, command == "parked")
 	case "retry", "drop":
 		return c.changeCall(ctx, arg, command == "drop")

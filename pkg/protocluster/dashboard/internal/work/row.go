@@ -16,7 +16,7 @@ import (
 // stuckThreshold is how long a call must have been running or failing, or a queue stalled, to be pointed out.
 const stuckThreshold = inspect.Patience
 
-// A Row describes the posted and scheduled calls of one method. The page gets it as JSON, possibly from an earlier release.
+// A Row describes the posted and scheduled calls of one method. The page gets it as JSON, possibly from a member of the previous release.
 type Row struct {
 	Kind      string           `json:"kind"`
 	Method    string           `json:"method"`

@@ -1610,15 +1610,14 @@ func (x *AskRequest) GetFilter() *Filter {
 
 // Filter selects posted calls. An empty field matches all of them.
 type Filter struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	To     string                 `protobuf:"bytes,1,opt,name=to,proto3" json:"to,omitempty"`       // KIND or KIND/IDENTITY
-	From   string                 `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`   // KIND or KIND/IDENTITY
-	Type   string                 `protobuf:"bytes,3,opt,name=type,proto3" json:"type,omitempty"`   // part of the method or the type
-	Error  string                 `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"` // part of the last error
-	Parked bool                   `protobuf:"varint,5,opt,name=parked,proto3" json:"parked,omitempty"`
-	// Earlier releases ignore these fields, so they are sent only with commands that those releases reject.
-	Method        string `protobuf:"bytes,6,opt,name=method,proto3" json:"method,omitempty"`    // the whole name; also the method to pause or resume
-	Waiting       bool   `protobuf:"varint,7,opt,name=waiting,proto3" json:"waiting,omitempty"` // a bulk command also selects calls that are not parked
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	To            string                 `protobuf:"bytes,1,opt,name=to,proto3" json:"to,omitempty"`       // KIND or KIND/IDENTITY
+	From          string                 `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`   // KIND or KIND/IDENTITY
+	Type          string                 `protobuf:"bytes,3,opt,name=type,proto3" json:"type,omitempty"`   // part of the method or the type
+	Error         string                 `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"` // part of the last error
+	Parked        bool                   `protobuf:"varint,5,opt,name=parked,proto3" json:"parked,omitempty"`
+	Method        string                 `protobuf:"bytes,6,opt,name=method,proto3" json:"method,omitempty"`    // the whole name; also the method to pause or resume
+	Waiting       bool                   `protobuf:"varint,7,opt,name=waiting,proto3" json:"waiting,omitempty"` // a bulk command also selects calls that are not parked
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1794,7 +1793,7 @@ func (*HeirsRequest) Descriptor() ([]byte, []int) {
 type HeirsReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Heirs         map[string]uint64      `protobuf:"bytes,1,rep,name=heirs,proto3" json:"heirs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // identities by destination address; "" if their kind has no other host
-	DrainTime     int64                  `protobuf:"varint,2,opt,name=drain_time,json=drainTime,proto3" json:"drain_time,omitempty"`                                                  // in nanoseconds; zero from release v0.8.0 or earlier
+	DrainTime     int64                  `protobuf:"varint,2,opt,name=drain_time,json=drainTime,proto3" json:"drain_time,omitempty"`                                                  // in nanoseconds
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -471,7 +471,7 @@ type Renew struct {
 	Seq           uint64                 `protobuf:"varint,2,opt,name=seq,proto3" json:"seq,omitempty"`
 	Serves        bool                   `protobuf:"varint,3,opt,name=serves,proto3" json:"serves,omitempty"`
 	Idle          bool                   `protobuf:"varint,4,opt,name=idle,proto3" json:"idle,omitempty"`     // no reply is needed
-	Spares        bool                   `protobuf:"varint,5,opt,name=spares,proto3" json:"spares,omitempty"` // the sender accepts a Grant with leased set as a heartbeat
+	Spares        bool                   `protobuf:"varint,5,opt,name=spares,proto3" json:"spares,omitempty"` // always set; it tells a member of v0.16.0 that the sender accepts a Grant with leased set as a heartbeat
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -37,7 +37,6 @@ type SeatClient interface {
 	Tell(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[Frame, Frame], error)
 	// Ended reports that a member's process has exited. The caller is its parent
 	// process, which authenticates with the secret whose digest is in the view.
-	// Older members do not implement this method.
 	Ended(ctx context.Context, in *Ending, opts ...grpc.CallOption) (*Buried, error)
 }
 
@@ -82,7 +81,6 @@ type SeatServer interface {
 	Tell(grpc.BidiStreamingServer[Frame, Frame]) error
 	// Ended reports that a member's process has exited. The caller is its parent
 	// process, which authenticates with the secret whose digest is in the view.
-	// Older members do not implement this method.
 	Ended(context.Context, *Ending) (*Buried, error)
 	mustEmbedUnimplementedSeatServer()
 }

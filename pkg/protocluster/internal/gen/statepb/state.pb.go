@@ -436,47 +436,9 @@ func (x *Piggyback) GetTraceParent() string {
 	return ""
 }
 
-// RollCall is what a leader of release v0.7.0 asks the members. Later releases reject it, and that leader then counts its own turns.
-type RollCall struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RollCall) Reset() {
-	*x = RollCall{}
-	mi := &file_statepb_state_proto_msgTypes[5]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RollCall) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RollCall) ProtoMessage() {}
-
-func (x *RollCall) ProtoReflect() protoreflect.Message {
-	mi := &file_statepb_state_proto_msgTypes[5]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RollCall.ProtoReflect.Descriptor instead.
-func (*RollCall) Descriptor() ([]byte, []int) {
-	return file_statepb_state_proto_rawDescGZIP(), []int{5}
-}
-
 // Census asks a member about its attempts at the calls of one kind. The reply is Attempts.
 //
-// It also carries the messages about limits, because a member of release v0.7.0 would log an unknown type. That member ignores
-// the fields, and replies with Attempts.
+// It also carries the messages about limits, which members of v0.16.0 expect in this envelope.
 type Census struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Places        *Places                `protobuf:"bytes,1,opt,name=places,proto3" json:"places,omitempty"`                  // the reply, if one is wanted, is Grants
@@ -488,7 +450,7 @@ type Census struct {
 
 func (x *Census) Reset() {
 	*x = Census{}
-	mi := &file_statepb_state_proto_msgTypes[6]
+	mi := &file_statepb_state_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -500,7 +462,7 @@ func (x *Census) String() string {
 func (*Census) ProtoMessage() {}
 
 func (x *Census) ProtoReflect() protoreflect.Message {
-	mi := &file_statepb_state_proto_msgTypes[6]
+	mi := &file_statepb_state_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -513,7 +475,7 @@ func (x *Census) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Census.ProtoReflect.Descriptor instead.
 func (*Census) Descriptor() ([]byte, []int) {
-	return file_statepb_state_proto_rawDescGZIP(), []int{6}
+	return file_statepb_state_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Census) GetPlaces() *Places {
@@ -561,7 +523,7 @@ type Places struct {
 
 func (x *Places) Reset() {
 	*x = Places{}
-	mi := &file_statepb_state_proto_msgTypes[7]
+	mi := &file_statepb_state_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -573,7 +535,7 @@ func (x *Places) String() string {
 func (*Places) ProtoMessage() {}
 
 func (x *Places) ProtoReflect() protoreflect.Message {
-	mi := &file_statepb_state_proto_msgTypes[7]
+	mi := &file_statepb_state_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -586,7 +548,7 @@ func (x *Places) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Places.ProtoReflect.Descriptor instead.
 func (*Places) Descriptor() ([]byte, []int) {
-	return file_statepb_state_proto_rawDescGZIP(), []int{7}
+	return file_statepb_state_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Places) GetMethod() string {
@@ -697,7 +659,7 @@ type Grants struct {
 
 func (x *Grants) Reset() {
 	*x = Grants{}
-	mi := &file_statepb_state_proto_msgTypes[8]
+	mi := &file_statepb_state_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -709,7 +671,7 @@ func (x *Grants) String() string {
 func (*Grants) ProtoMessage() {}
 
 func (x *Grants) ProtoReflect() protoreflect.Message {
-	mi := &file_statepb_state_proto_msgTypes[8]
+	mi := &file_statepb_state_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -722,7 +684,7 @@ func (x *Grants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grants.ProtoReflect.Descriptor instead.
 func (*Grants) Descriptor() ([]byte, []int) {
-	return file_statepb_state_proto_rawDescGZIP(), []int{8}
+	return file_statepb_state_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Grants) GetWaits() []int64 {
@@ -744,7 +706,7 @@ type Queued struct {
 
 func (x *Queued) Reset() {
 	*x = Queued{}
-	mi := &file_statepb_state_proto_msgTypes[9]
+	mi := &file_statepb_state_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -756,7 +718,7 @@ func (x *Queued) String() string {
 func (*Queued) ProtoMessage() {}
 
 func (x *Queued) ProtoReflect() protoreflect.Message {
-	mi := &file_statepb_state_proto_msgTypes[9]
+	mi := &file_statepb_state_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -769,7 +731,7 @@ func (x *Queued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Queued.ProtoReflect.Descriptor instead.
 func (*Queued) Descriptor() ([]byte, []int) {
-	return file_statepb_state_proto_rawDescGZIP(), []int{9}
+	return file_statepb_state_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Queued) GetMethod() string {
@@ -804,7 +766,7 @@ type Groups struct {
 
 func (x *Groups) Reset() {
 	*x = Groups{}
-	mi := &file_statepb_state_proto_msgTypes[10]
+	mi := &file_statepb_state_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -816,7 +778,7 @@ func (x *Groups) String() string {
 func (*Groups) ProtoMessage() {}
 
 func (x *Groups) ProtoReflect() protoreflect.Message {
-	mi := &file_statepb_state_proto_msgTypes[10]
+	mi := &file_statepb_state_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -829,7 +791,7 @@ func (x *Groups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Groups.ProtoReflect.Descriptor instead.
 func (*Groups) Descriptor() ([]byte, []int) {
-	return file_statepb_state_proto_rawDescGZIP(), []int{10}
+	return file_statepb_state_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Groups) GetMethod() string {
@@ -852,14 +814,14 @@ type Attempts struct {
 	Running       []*Attempts_Running    `protobuf:"bytes,1,rep,name=running,proto3" json:"running,omitempty"`
 	Paces         []*Attempts_Pace       `protobuf:"bytes,2,rep,name=paces,proto3" json:"paces,omitempty"`
 	Uptime        int64                  `protobuf:"varint,3,opt,name=uptime,proto3" json:"uptime,omitempty"`
-	Claims        bool                   `protobuf:"varint,4,opt,name=claims,proto3" json:"claims,omitempty"` // the member claims a place for each limited call
+	Claims        bool                   `protobuf:"varint,4,opt,name=claims,proto3" json:"claims,omitempty"` // always set; a leader of v0.16.0 otherwise assumes that the member runs limited calls without claiming a place
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Attempts) Reset() {
 	*x = Attempts{}
-	mi := &file_statepb_state_proto_msgTypes[11]
+	mi := &file_statepb_state_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -871,7 +833,7 @@ func (x *Attempts) String() string {
 func (*Attempts) ProtoMessage() {}
 
 func (x *Attempts) ProtoReflect() protoreflect.Message {
-	mi := &file_statepb_state_proto_msgTypes[11]
+	mi := &file_statepb_state_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -884,7 +846,7 @@ func (x *Attempts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts.ProtoReflect.Descriptor instead.
 func (*Attempts) Descriptor() ([]byte, []int) {
-	return file_statepb_state_proto_rawDescGZIP(), []int{11}
+	return file_statepb_state_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Attempts) GetRunning() []*Attempts_Running {
@@ -926,7 +888,7 @@ type Places_Claim struct {
 
 func (x *Places_Claim) Reset() {
 	*x = Places_Claim{}
-	mi := &file_statepb_state_proto_msgTypes[12]
+	mi := &file_statepb_state_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -938,7 +900,7 @@ func (x *Places_Claim) String() string {
 func (*Places_Claim) ProtoMessage() {}
 
 func (x *Places_Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_statepb_state_proto_msgTypes[12]
+	mi := &file_statepb_state_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -951,7 +913,7 @@ func (x *Places_Claim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Places_Claim.ProtoReflect.Descriptor instead.
 func (*Places_Claim) Descriptor() ([]byte, []int) {
-	return file_statepb_state_proto_rawDescGZIP(), []int{7, 0}
+	return file_statepb_state_proto_rawDescGZIP(), []int{6, 0}
 }
 
 func (x *Places_Claim) GetId() string {
@@ -988,7 +950,7 @@ type Attempts_Running struct {
 
 func (x *Attempts_Running) Reset() {
 	*x = Attempts_Running{}
-	mi := &file_statepb_state_proto_msgTypes[14]
+	mi := &file_statepb_state_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1000,7 +962,7 @@ func (x *Attempts_Running) String() string {
 func (*Attempts_Running) ProtoMessage() {}
 
 func (x *Attempts_Running) ProtoReflect() protoreflect.Message {
-	mi := &file_statepb_state_proto_msgTypes[14]
+	mi := &file_statepb_state_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1013,7 +975,7 @@ func (x *Attempts_Running) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts_Running.ProtoReflect.Descriptor instead.
 func (*Attempts_Running) Descriptor() ([]byte, []int) {
-	return file_statepb_state_proto_rawDescGZIP(), []int{11, 0}
+	return file_statepb_state_proto_rawDescGZIP(), []int{10, 0}
 }
 
 func (x *Attempts_Running) GetId() string {
@@ -1069,7 +1031,7 @@ type Attempts_Pace struct {
 
 func (x *Attempts_Pace) Reset() {
 	*x = Attempts_Pace{}
-	mi := &file_statepb_state_proto_msgTypes[15]
+	mi := &file_statepb_state_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1081,7 +1043,7 @@ func (x *Attempts_Pace) String() string {
 func (*Attempts_Pace) ProtoMessage() {}
 
 func (x *Attempts_Pace) ProtoReflect() protoreflect.Message {
-	mi := &file_statepb_state_proto_msgTypes[15]
+	mi := &file_statepb_state_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1094,7 +1056,7 @@ func (x *Attempts_Pace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempts_Pace.ProtoReflect.Descriptor instead.
 func (*Attempts_Pace) Descriptor() ([]byte, []int) {
-	return file_statepb_state_proto_rawDescGZIP(), []int{11, 1}
+	return file_statepb_state_proto_rawDescGZIP(), []int{10, 1}
 }
 
 func (x *Attempts_Pace) GetMethod() string {
@@ -1201,9 +1163,7 @@ const file_statepb_state_proto_rawDesc = "" +
 	"\x04type\x18\x06 \x01(\tR\x04type\x12\x12\n" +
 	"\x04data\x18\a \x01(\fR\x04data\x12\x15\n" +
 	"\x06due_ms\x18\b \x01(\x03R\x05dueMs\x12!\n" +
-	"\ftrace_parent\x18\t \x01(\tR\vtraceParent\"\n" +
-	"\n" +
-	"\bRollCall\"\xa7\x01\n" +
+	"\ftrace_parent\x18\t \x01(\tR\vtraceParent\"\xa7\x01\n" +
 	"\x06Census\x122\n" +
 	"\x06places\x18\x01 \x01(\v2\x1a.protocluster.state.PlacesR\x06places\x122\n" +
 	"\x06queued\x18\x02 \x01(\v2\x1a.protocluster.state.QueuedR\x06queued\x125\n" +
@@ -1278,36 +1238,35 @@ func file_statepb_state_proto_rawDescGZIP() []byte {
 	return file_statepb_state_proto_rawDescData
 }
 
-var file_statepb_state_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_statepb_state_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_statepb_state_proto_goTypes = []any{
 	(*Reminder)(nil),         // 0: protocluster.state.Reminder
 	(*Done)(nil),             // 1: protocluster.state.Done
 	(*Look)(nil),             // 2: protocluster.state.Look
 	(*Sender)(nil),           // 3: protocluster.state.Sender
 	(*Piggyback)(nil),        // 4: protocluster.state.Piggyback
-	(*RollCall)(nil),         // 5: protocluster.state.RollCall
-	(*Census)(nil),           // 6: protocluster.state.Census
-	(*Places)(nil),           // 7: protocluster.state.Places
-	(*Grants)(nil),           // 8: protocluster.state.Grants
-	(*Queued)(nil),           // 9: protocluster.state.Queued
-	(*Groups)(nil),           // 10: protocluster.state.Groups
-	(*Attempts)(nil),         // 11: protocluster.state.Attempts
-	(*Places_Claim)(nil),     // 12: protocluster.state.Places.Claim
-	nil,                      // 13: protocluster.state.Places.HeldEntry
-	(*Attempts_Running)(nil), // 14: protocluster.state.Attempts.Running
-	(*Attempts_Pace)(nil),    // 15: protocluster.state.Attempts.Pace
+	(*Census)(nil),           // 5: protocluster.state.Census
+	(*Places)(nil),           // 6: protocluster.state.Places
+	(*Grants)(nil),           // 7: protocluster.state.Grants
+	(*Queued)(nil),           // 8: protocluster.state.Queued
+	(*Groups)(nil),           // 9: protocluster.state.Groups
+	(*Attempts)(nil),         // 10: protocluster.state.Attempts
+	(*Places_Claim)(nil),     // 11: protocluster.state.Places.Claim
+	nil,                      // 12: protocluster.state.Places.HeldEntry
+	(*Attempts_Running)(nil), // 13: protocluster.state.Attempts.Running
+	(*Attempts_Pace)(nil),    // 14: protocluster.state.Attempts.Pace
 }
 var file_statepb_state_proto_depIdxs = []int32{
 	4,  // 0: protocluster.state.Look.piggyback:type_name -> protocluster.state.Piggyback
 	3,  // 1: protocluster.state.Look.senders:type_name -> protocluster.state.Sender
-	7,  // 2: protocluster.state.Census.places:type_name -> protocluster.state.Places
-	9,  // 3: protocluster.state.Census.queued:type_name -> protocluster.state.Queued
-	10, // 4: protocluster.state.Census.group_of:type_name -> protocluster.state.Groups
-	13, // 5: protocluster.state.Places.held:type_name -> protocluster.state.Places.HeldEntry
-	12, // 6: protocluster.state.Places.claims:type_name -> protocluster.state.Places.Claim
-	14, // 7: protocluster.state.Attempts.running:type_name -> protocluster.state.Attempts.Running
-	15, // 8: protocluster.state.Attempts.paces:type_name -> protocluster.state.Attempts.Pace
-	14, // 9: protocluster.state.Attempts.Pace.turns:type_name -> protocluster.state.Attempts.Running
+	6,  // 2: protocluster.state.Census.places:type_name -> protocluster.state.Places
+	8,  // 3: protocluster.state.Census.queued:type_name -> protocluster.state.Queued
+	9,  // 4: protocluster.state.Census.group_of:type_name -> protocluster.state.Groups
+	12, // 5: protocluster.state.Places.held:type_name -> protocluster.state.Places.HeldEntry
+	11, // 6: protocluster.state.Places.claims:type_name -> protocluster.state.Places.Claim
+	13, // 7: protocluster.state.Attempts.running:type_name -> protocluster.state.Attempts.Running
+	14, // 8: protocluster.state.Attempts.paces:type_name -> protocluster.state.Attempts.Pace
+	13, // 9: protocluster.state.Attempts.Pace.turns:type_name -> protocluster.state.Attempts.Running
 	10, // [10:10] is the sub-list for method output_type
 	10, // [10:10] is the sub-list for method input_type
 	10, // [10:10] is the sub-list for extension type_name
@@ -1320,14 +1279,14 @@ func file_statepb_state_proto_init() {
 	if File_statepb_state_proto != nil {
 		return
 	}
-	file_statepb_state_proto_msgTypes[15].OneofWrappers = []any{}
+	file_statepb_state_proto_msgTypes[14].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_statepb_state_proto_rawDesc), len(file_statepb_state_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   16,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -77,8 +77,8 @@ func (e *Endpoint) Redirect(address string, reason error) {
 	}
 }
 
-// Prove asks the node at address to dial this one, and returns true once it has. An older
-// node ignores the request, in which case Prove returns false and a nil error.
+// Prove asks the node at address to dial this one, and returns true once it has. If the
+// node reports no result in time, Prove returns false and a nil error.
 func (e *Endpoint) Prove(ctx context.Context, address string) (bool, error) {
 	l, err := e.Link(address, false)
 	if err != nil {
