@@ -82,6 +82,9 @@ func (c *config) openStore(ctx context.Context, logger *slog.Logger) (closeStore
 	if err != nil {
 		return nil, fmt.Errorf("member: -store: %w", err)
 	}
+	if err := store.Check(); err != nil && c.clientFlag() == "" { // a client uses only the view
+		return nil, errors.Join(fmt.Errorf("member: -store: %w", err), store.Close())
+	}
 	c.openedStore = store
 	return func() { _ = store.Close() }, nil // acknowledged writes are already durable
 }

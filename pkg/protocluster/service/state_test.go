@@ -3,6 +3,7 @@ package service
 import (
 	"bytes"
 	"context"
+	"database/sql"
 	"flag"
 	"fmt"
 	"log/slog"
@@ -99,6 +100,27 @@ func TestStoreAt_AddressIsNeverAFileName(t *testing.T) {
 	files, err := os.ReadDir(".")
 	require.NoError(t, err)
 	assert.Empty(t, files)
+}
+
+func TestOpenStore_RefusesAnIncompleteSchema(t *testing.T) {
+	c := &config{program: new(program.Program), store: filepath.Join(t.TempDir(), "shop.db")}
+	store, err := storeAt(t.Context(), c.store, true)
+	require.NoError(t, err)
+	id := cluster.Identity{Kind: "user", Identity: "1"}
+	require.NoError(t, store.Save(t.Context(), &driver.Change{ID: id, Version: 1, State: driver.Value{Type: 1, JSON: []byte(`5`)}}))
+	require.NoError(t, store.Close())
+	db, err := sql.Open("sqlite", c.store)
+	require.NoError(t, err)
+	defer db.Close()
+	_, err = db.ExecContext(t.Context(), "DROP TABLE grain_pause") // the rest of the file is there, so the store cannot apply it
+	require.NoError(t, err)
+
+	_, err = c.openStore(t.Context(), slog.New(slog.DiscardHandler))
+	require.ErrorContains(t, err, "; apply work.sql from")
+
+	var out bytes.Buffer
+	require.NoError(t, command(t.Context(), testProgram([]string{"state", "-store", c.store, "user/1"}, environment(nil), &out), nil))
+	assert.Contains(t, out.String(), "user/1, version 1")
 }
 
 // A SQLite file that an earlier version named after a connection string holds data.

@@ -23,4 +23,4 @@ func TestStore_QueuedFrom(t *testing.T) { storetest.TestQueuedFrom(t, memory.New
 
 func TestStore_Inspect(t *testing.T) { storetest.TestInspect(t, memory.New()) }
 
-func TestStore_TraceParent(t *testing.T) { storetest.TestTraceParent(t, memory.New(), true) }
+func TestStore_TraceParent(t *testing.T) { storetest.TestTraceParent(t, memory.New()) }

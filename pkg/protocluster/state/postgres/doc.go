@@ -1,5 +1,4 @@
-// Package postgres implements [driver.Store] and the optional interfaces of package driver
-// on PostgreSQL, for clusters that span several machines.
+// Package postgres implements [driver.Store] on PostgreSQL, for clusters that span several machines.
 //
 // The store is as durable as the server's commits. Acknowledged changes can be lost if
 // synchronous_commit is off or a lagging standby is promoted.
@@ -9,8 +8,9 @@
 // [OpenPool]. Each round trip times out after five seconds. The package internal/connection
 // explains how the store recovers from a failover or a stalled server.
 //
-// [Open] creates or upgrades the tables. They are documented in this package's schema
-// directory, and docs/databases.md explains how to operate them.
+// [Open] creates or upgrades the tables, and [Store.Check] reports what it had to leave to an
+// administrator. The tables are documented in this package's schema directory, and
+// docs/databases.md explains how to operate them.
 //
 // [Store.Provider] keeps the cluster's membership in the same database, so that strict kinds
 // need no other server.

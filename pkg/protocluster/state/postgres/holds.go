@@ -75,7 +75,7 @@ func (s *Store) findHolds(ctx context.Context, batch []*group.Call[string, struc
 		h.Message, err = scanMessageAnd(row, &queued, &h.Crashes)
 		h.Queued = zeroIfNull(queued)
 		return h, err
-	}, s.traces.Select(findHolds), ids...)
+	}, findHolds, ids...)
 	for _, h := range found {
 		*calls[h.ID] = h
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -63,23 +62,14 @@ func indexAndEarlierTransaction(t *testing.T, server *postgrestest.Server) {
 	require.NoError(t, errors.Join(run("COMMIT"), openIndex("third")))
 }
 
-func indexWithoutMigration(t *testing.T, server *postgrestest.Server) {
+func roleWithoutIndex(t *testing.T, server *postgrestest.Server) {
 	url := server.URL()
-	require.NoError(t, open(t, url).Save(t.Context(), change(0, `1`)))
-	store, err := postgres.Open(t.Context(), url, postgres.WithoutMigration())
-	require.NoError(t, err)
-	defer store.Close()
-	_, err = store.OpenIndex(t.Context(), tag)
-	require.ErrorIs(t, err, state.ErrRefused)
-	require.ErrorContains(t, err, "apply state_indexes.sql")
-
-	file, err := os.ReadFile("schema/state_indexes.sql")
-	require.NoError(t, err)
-	server.Exec(url, string(file))
-	_, err = store.OpenIndex(t.Context(), tag)
+	store := open(t, url)
+	require.NoError(t, store.Save(t.Context(), change(0, `1`)))
+	_, err := store.OpenIndex(t.Context(), tag)
 	require.NoError(t, err)
 
-	// A role from before the index has no privileges on its tables.
+	// A role that edits states, or runs the previous release, may have no privileges on the tables of indexes.
 	_, schema, _ := strings.Cut(url, "search_path=")
 	server.Exec(url, "CREATE ROLE unindexed LOGIN; GRANT USAGE ON SCHEMA "+schema+" TO unindexed;"+
 		"GRANT SELECT, INSERT, UPDATE, DELETE ON grain_schema, grain_state, grain_event, grain_reminder, grain_outbox, grain_reply TO unindexed")
@@ -181,6 +171,7 @@ func indexWithoutTriggers(t *testing.T, server *postgrestest.Server) {
 	require.ErrorIs(t, err, state.ErrRefused)
 	require.ErrorContains(t, err, "partial restore")
 	server.Exec(url, "DROP TABLE grain_index, grain_index_entry, grain_index_stale")
+	server.Exec(url, storetest.SchemaFile(t, "state_indexes.sql"))
 	_, err = store.OpenIndex(t.Context(), tag)
 	require.NoError(t, err)
 	server.Exec(url, "TRUNCATE grain_state, grain_index_entry")

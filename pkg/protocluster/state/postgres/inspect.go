@@ -2,26 +2,16 @@ package postgres
 
 import (
 	"context"
-	_ "embed"
 	"fmt"
-	"log/slog"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
 )
-
-//go:embed schema/senders.sql
-var sendersSchema string
-
-//go:embed schema/failing.sql
-var failingSchema string
 
 const (
 	// selectEntry must be followed by a condition and an order that match one index.
@@ -54,37 +44,6 @@ const (
 		) SELECT kind FROM kinds LIMIT $1`
 )
 
-// migrateInspection creates the indexes of senders.sql and failing.sql, if create is true. It reports whether the second exists.
-func migrateInspection(ctx context.Context, pool *pgxpool.Pool, create bool) bool {
-	if create {
-		if _, err := migrateIndex(ctx, pool, create, "grain_outbox_sender", sendersSchema); err != nil {
-			slog.DebugContext(ctx, "postgres: failed to create the inspector's index of senders.sql", "error", err)
-		}
-	}
-	exists, err := migrateIndex(ctx, pool, create, "grain_outbox_failing", failingSchema)
-	if !exists {
-		slog.WarnContext(ctx, "postgres: "+schema.NoFailingIndex, "error", err)
-	}
-	return exists
-}
-
-// migrateIndex runs the file that creates an index of the outbox, if create is true, the index is missing, and that does not block
-// saves for long. It reports whether the index can be used.
-func migrateIndex(ctx context.Context, pool *pgxpool.Pool, create bool, name, file string) (valid bool, err error) {
-	err = withSchemaLock(ctx, pool, func(tx pgx.Tx) error {
-		var small, missing bool
-		err := tx.QueryRow(ctx, `SELECT pg_relation_size('grain_outbox') <= $1, count(*) = 0, bool_or(indisvalid) IS TRUE
-			FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid WHERE indrelid = 'grain_outbox'::regclass AND relname = $2`,
-			pgx.QueryExecModeExec, maxIndexedBytes, name).Scan(&small, &missing, &valid)
-		if err == nil && create && small && missing {
-			valid = true
-			_, err = tx.Exec(ctx, "SET LOCAL lock_timeout = '400ms';\n"+strings.ReplaceAll(file, "INDEX CONCURRENTLY", "INDEX"))
-		}
-		return err
-	})
-	return valid && err == nil, err
-}
-
 // Inspect gives package state access to queries that programs do not need. Its first argument can be
 // named only inside the library.
 func (s *Store) Inspect(_ bridge.Key, store any) inspect.Tables {
@@ -104,8 +63,6 @@ func (t tables) Messages(ctx context.Context, q inspect.Query) ([]inspect.Entry,
 		text, args = entriesByID, []any{q.Limit, q.IDs[0], q.IDs[1]}
 	case q.Postponed:
 		text, args = entriesByWake, []any{q.Limit}
-	case q.Failing != "" && !t.s.findsFailing:
-		return nil, nil
 	case q.Failing != "":
 		text, args = entriesFailing, []any{q.Limit, q.Failing}
 	case q.ID != "":
@@ -159,10 +116,6 @@ func (t tables) Kinds(ctx context.Context, table inspect.Table) ([]string, error
 
 // UnbuiltIndexes implements inspect.Tables.
 func (t tables) UnbuiltIndexes(ctx context.Context) ([]inspect.Index, error) {
-	readable, err := query(ctx, t.s, pgx.RowTo[bool], `SELECT has_table_privilege(to_regclass('grain_index'), 'SELECT') IS TRUE`)
-	if err != nil || !readable[0] {
-		return nil, err
-	}
 	return query(ctx, t.s, func(row pgx.CollectableRow) (ix inspect.Index, err error) {
 		err = row.Scan(&ix.Kind, &ix.Name, &ix.Scanned)
 		return ix, err

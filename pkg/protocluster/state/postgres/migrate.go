@@ -18,11 +18,21 @@ import (
 //go:embed schema/*.sql
 var schemas embed.FS
 
-//go:embed schema/effects.sql
-var effectsSchema string
+// files lists what every database needs after 1.sql, in order. Those that a large outbox leaves to an administrator come last.
+func files() []schema.File {
+	return []schema.File{
+		{Name: "effects.sql", Objects: []string{"grain_outbox", "grain_reply"}},
+		{Name: "work.sql", Objects: []string{"grain_schedule", "grain_hold", "grain_pause"}},
+		{Name: "state_indexes.sql", Objects: []string{"grain_index", "grain_index_entry", "grain_index_stale"}},
+		{Name: "traces.sql", Objects: []string{traceColumn}},
+		{Name: "indexes.sql", ScansOutbox: true,
+			Objects: []string{"grain_outbox_ready", "grain_outbox_timed", "grain_outbox_holding", "grain_outbox_parked"}},
+		{Name: "senders.sql", Objects: []string{"grain_outbox_sender"}, ScansOutbox: true},
+		{Name: "failing.sql", Objects: []string{"grain_outbox_failing"}, ScansOutbox: true},
+	}
+}
 
-//go:embed schema/indexes.sql
-var indexesSchema string
+const traceColumn = "grain_outbox.traceparent"
 
 // Keys of the advisory locks, chosen so that other applications are unlikely to use them.
 const (
@@ -30,9 +40,32 @@ const (
 	lockEvents
 )
 
-// migrate upgrades the tables to this program's schema version. With
-// WithoutMigration, it only checks the version.
+// migrate brings the schema up to date as far as it can, and sets s.unusable if that is not enough.
 func (s *Store) migrate(ctx context.Context) error {
+	if err := s.migrateVersion(ctx); err != nil {
+		return err
+	}
+
+	var unusable error
+	err := s.require(ctx, files()...)
+	if _, lacks := errors.AsType[*schema.LackError](err); lacks {
+		unusable, err = err, nil // a program that only reads must still start
+	} else if err == nil {
+		unusable, err = s.checkGrants(ctx)
+	}
+	if unusable != nil {
+		s.unusable = fmt.Errorf("postgres: %s: %w", connection.Where(s.pool.Config().ConnConfig), unusable)
+	}
+	return err
+}
+
+// Check implements [driver.Store]. It returns an error if, when the store was opened, the database lacked part of the
+// schema, or the role lacked a privilege on a table. The error names the schema files or the statement to run.
+func (s *Store) Check() error { return s.unusable }
+
+// migrateVersion upgrades the tables to this program's schema version. With
+// WithoutMigration, it only checks the version.
+func (s *Store) migrateVersion(ctx context.Context) error {
 	steps, err := schema.Steps(schemas)
 	if err != nil {
 		return err
@@ -98,74 +131,61 @@ func schemaVersion(ctx context.Context, tx pgx.Tx) (version int, err error) {
 	return version, err
 }
 
-// migrateEffects creates the tables of effects.sql if they are missing and create is true. It
-// returns an error if they are still missing.
-func migrateEffects(ctx context.Context, pool *pgxpool.Pool, create bool) error {
-	return migrateOptional(ctx, pool, create, optionalTables{"grain_outbox", effectsSchema, schema.ErrNoEffects})
-}
+// lockAttempts is how often the store tries a file that needs a lock on a table that running members are using.
+const lockAttempts = 3
 
-// optionalTables describes a schema file that has no version.
-type optionalTables struct {
-	first   string // the name of its first table
-	sql     string
-	missing error
-}
-
-// migrateOptional creates the tables if they are missing and create is true. It returns an error
-// if they are still missing.
-func migrateOptional(ctx context.Context, pool *pgxpool.Pool, create bool, tables optionalTables) error {
-	return withSchemaLock(ctx, pool, func(tx pgx.Tx) error {
-		// The tables belong in the schema that has grain_state.
-		var name string
-		var exist bool
-		err := tx.QueryRow(ctx, `SELECT relnamespace::regnamespace::text,
-				EXISTS (SELECT FROM pg_class o WHERE o.relname = $1 AND o.relnamespace = s.relnamespace)
-			FROM pg_class s WHERE s.oid = to_regclass('grain_schema')`, pgx.QueryExecModeExec, tables.first).Scan(&name, &exist)
-		switch {
-		case err != nil || exist:
-			return err
-		case !create:
-			return tables.missing
-		}
-		_, err = tx.Exec(ctx, "SET LOCAL search_path = "+name+";\n"+tables.sql)   // regnamespace quotes the name
-		if err == nil || connection.SQLState(err) == connection.CodeLockTimeout { // applying the file by hand would meet the same lock
-			return err
-		}
-		return fmt.Errorf("%w (creating them failed: %w)", tables.missing, err)
-	})
-}
-
-// maxIndexedBytes is the size of the largest outbox whose indexes the store creates. That blocks writes,
-// for about half a second at this size.
-const maxIndexedBytes = 32 << 20
-
-// migrateIndexes creates the indexes of indexes.sql if they are missing and create is true. It reports
-// whether they exist, and logs a warning if not.
-func migrateIndexes(ctx context.Context, pool *pgxpool.Pool, create bool) bool {
-	err := withSchemaLock(ctx, pool, func(tx pgx.Tx) error {
-		var exist, invalid int
-		var size int64
-		err := tx.QueryRow(ctx, `SELECT count(*), count(*) FILTER (WHERE NOT indisvalid), pg_relation_size('grain_outbox')
-			FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid
-			WHERE indrelid = 'grain_outbox'::regclass
-				AND relname IN ('grain_outbox_ready', 'grain_outbox_timed', 'grain_outbox_holding', 'grain_outbox_parked')`,
-			pgx.QueryExecModeExec).Scan(&exist, &invalid, &size)
-		switch {
-		case err != nil || exist == 4 && invalid == 0:
-			return err
-		case invalid > 0:
-			return errors.New("an index is still being built, or its build was interrupted and it must be dropped first")
-		case !create:
-			return errors.New("the store was opened with WithoutMigration")
-		case size > maxIndexedBytes:
-			return errors.New("the outbox is so large that creating them here would block saves")
-		}
-		_, err = tx.Exec(ctx, "SET LOCAL lock_timeout = '400ms';\n"+strings.ReplaceAll(indexesSchema, "INDEX CONCURRENTLY", "INDEX"))
+// require applies those of the given files that the database lacks. It returns a *schema.LackError if it has to leave
+// one to an administrator.
+func (s *Store) require(ctx context.Context, files ...schema.File) error {
+	var found catalog
+	err := withSchemaLock(ctx, s.pool, func(tx pgx.Tx) (err error) {
+		found, err = readCatalog(ctx, tx)
 		return err
 	})
 	if err != nil {
-		slog.WarnContext(ctx, "postgres: the outbox lacks indexes, so a backlog of messages will be slow; "+
-			"apply indexes.sql from the store package's schema directory, then restart this program", "reason", err)
+		return err
 	}
-	return err == nil
+	lacking := schema.Lacking(found.objects, files...)
+	for i, f := range lacking {
+		refusal, err := s.apply(ctx, f)
+		for n := 1; n < lockAttempts && connection.SQLState(refusal) == connection.CodeLockTimeout; n++ {
+			refusal, err = s.apply(ctx, f)
+		}
+		if err != nil {
+			return fmt.Errorf("apply %s: %w", f.Name, err)
+		}
+		if refusal != nil {
+			return &schema.LackError{Files: lacking[i:], Cause: refusal}
+		}
+	}
+	return nil
+}
+
+// apply runs f in a transaction, unless another member has applied it. It returns a refusal if the store may not run f
+// or the server rejects it, and an error if the server cannot be reached.
+func (s *Store) apply(ctx context.Context, f schema.File) (refusal, err error) {
+	if s.noMigration {
+		return schema.ErrNoMigration, nil
+	}
+	text, err := schemas.ReadFile("schema/" + f.Name)
+	if err != nil {
+		return nil, err
+	}
+	err = withSchemaLock(ctx, s.pool, func(tx pgx.Tx) error {
+		found, err := readCatalog(ctx, tx)
+		if err != nil || len(schema.Lacking(found.objects, f)) == 0 {
+			return err
+		}
+		if refusal = found.obstacle(f); refusal != nil {
+			return nil
+		}
+		// Saves wait behind a statement that waits for its lock. A transaction cannot build an index concurrently.
+		_, err = tx.Exec(ctx, "SET LOCAL lock_timeout = '400ms'; SET LOCAL search_path = "+found.schema+";\n"+
+			strings.ReplaceAll(string(text), "INDEX CONCURRENTLY", "INDEX"))
+		return err
+	})
+	if connection.IsRejection(err) {
+		return err, nil
+	}
+	return refusal, err
 }

@@ -48,10 +48,10 @@ func pgBouncer(t *testing.T, server *postgrestest.Server) {
 	})
 	statetest.TestStore(t, func(t testing.TB) state.Store {
 		t.Helper()
-		s := open(t, url)
-		server.Exec(url, "TRUNCATE grain_schedule, grain_hold, grain_pause, grain_outbox, grain_reply, grain_state, grain_event, grain_reminder; DROP FUNCTION IF EXISTS grain_index_watch, grain_index_attach, grain_index_wait CASCADE;"+
-			"DROP TABLE IF EXISTS grain_index, grain_index_entry, grain_index_stale")
-		return s
+		open(t, url)
+		server.Exec(url, "TRUNCATE grain_schedule, grain_hold, grain_pause, grain_outbox, grain_reply, grain_state, grain_event, grain_reminder; DROP FUNCTION grain_index_watch, grain_index_attach, grain_index_wait CASCADE;"+
+			"DROP TABLE grain_index, grain_index_entry, grain_index_stale")
+		return open(t, url)
 	})
 }
 
@@ -116,7 +116,7 @@ func existingPool(t *testing.T, server *postgrestest.Server) {
 }
 
 // The error must name the lock, and not suggest that a schema file is missing.
-func tablesBehindTransaction(t *testing.T, server *postgrestest.Server) {
+func indexBehindWriter(t *testing.T, server *postgrestest.Server) {
 	url := server.URL()
 	s := open(t, url)
 	require.NoError(t, session(t, url)("BEGIN; UPDATE grain_state SET version = version + 1"))

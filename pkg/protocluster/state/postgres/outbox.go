@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// selectMessage must be followed by the payload column, or by NULL. The query must be passed through Store.traces.
+	// selectMessage must be followed by the payload column, or by NULL.
 	selectMessage = `SELECT id, from_kind, from_identity, kind, identity, method, type, due, delayed, wake, attempts, error, traceparent, `
 	// receivers is the input of the queries for inboxes.
 	receivers = ` FROM unnest($2::text[], $3::text[], $4::bigint[]) AS q (to_kind, to_identity, most), `
@@ -91,11 +91,7 @@ const (
 		SELECT wake, kind, identity, from_kind, from_identity, id, due, attempts, wake = 'epoch' AND NOT ` + notBlocked + `
 		FROM heads m LIMIT $7`
 
-	// inboxes and backlog work without the indexes of indexes.sql, but read the messages that wait.
-	inboxes = selectMessage + `payload` + receivers + `LATERAL (
-			SELECT * FROM grain_outbox m WHERE` + toThem + `AND wake <= $1 AND ` + notBlocked + `
-			ORDER BY position LIMIT most) inbox
-		ORDER BY position`
+	// backlog reads the messages that wait, unlike scanOutbox.
 	backlog = selectMessage + `NULL::bytea FROM (
 		SELECT DISTINCT ON (kind, identity) * FROM grain_outbox m
 		WHERE wake <= $1 AND (kind, identity) > ($2, $3) AND ` + notBlocked + `
@@ -146,7 +142,7 @@ func (s *Store) Inbox(ctx context.Context, id cluster.Identity, now time.Time, l
 func (s *Store) readInboxes(ctx context.Context, batch []*inboxCall) error {
 	var long, others []*inboxCall
 	for _, c := range batch {
-		if c.In.search != nil && c.In.search.Long && s.indexed {
+		if c.In.search != nil && c.In.search.Long {
 			long = append(long, c)
 		} else {
 			others = append(others, c)
@@ -172,7 +168,7 @@ func (s *Store) readStarts(ctx context.Context, batch []*inboxCall) (long []*inb
 	rows, err := queryDurable(ctx, s, func(from pgx.CollectableRow) (r row, err error) {
 		r.Message, err = scanMessageAnd(from, &r.ready)
 		return r, err
-	}, s.traces.Select(firstMessages), inboxArgs(batch, schema.InboxSlack)...)
+	}, firstMessages, inboxArgs(batch, schema.InboxSlack)...)
 	if err != nil {
 		return nil, err
 	}
@@ -199,17 +195,13 @@ func (s *Store) searchInboxes(ctx context.Context, batch []*inboxCall) error {
 	if len(batch) == 0 {
 		return nil
 	}
-	search, args := inboxes, inboxArgs(batch, 0)
-	if s.indexed {
-		named := make([]*string, len(batch))
-		for i, c := range batch {
-			if c.Out.narrowed = c.In.search != nil; c.Out.narrowed {
-				named[i] = new(scan.JSON(c.In.search.SendersWith(c.Out.messages)))
-			}
+	named := make([]*string, len(batch))
+	for i, c := range batch {
+		if c.Out.narrowed = c.In.search != nil; c.Out.narrowed {
+			named[i] = new(scan.JSON(c.In.search.SendersWith(c.Out.messages)))
 		}
-		search, args = searchInboxes, append(args, named)
 	}
-	messages, err := queryDurable(ctx, s, scanMessage, s.traces.Select(search), args...)
+	messages, err := queryDurable(ctx, s, scanMessage, searchInboxes, append(inboxArgs(batch, 0), named)...)
 	found := make(map[cluster.Identity][]driver.Message, len(batch))
 	for _, m := range messages {
 		found[m.To] = append(found[m.To], m)
@@ -238,7 +230,7 @@ func (s *Store) Backlog(ctx context.Context, now time.Time, after cluster.Identi
 	var found []driver.Message
 	p := newPipeline()
 	p.queue(connection.FreePlans)
-	queueRows(p, &found, scanMessage, s.traces.Select(backlog), now, after.Kind, after.Identity, limit)
+	queueRows(p, &found, scanMessage, backlog, now, after.Kind, after.Identity, limit)
 	if err := s.send(ctx, p); err != nil {
 		return nil, err
 	}
@@ -248,7 +240,7 @@ func (s *Store) Backlog(ctx context.Context, now time.Time, after cluster.Identi
 // Internal gives package state access to an operation that programs do not need. Its first argument can
 // be named only inside the library.
 func (s *Store) Internal(_ bridge.Key, store any) scan.Func {
-	if store != any(s) || !s.indexed {
+	if store != any(s) {
 		return nil
 	}
 	return s.scan
@@ -264,7 +256,7 @@ func (s *Store) scan(ctx context.Context, after scan.Key, until time.Time, limit
 
 // Parked implements [driver.EffectStore].
 func (s *Store) Parked(ctx context.Context, limit int) ([]driver.Message, error) {
-	return query(ctx, s, scanMessage, s.traces.Select(parked), limit)
+	return query(ctx, s, scanMessage, parked, limit)
 }
 
 func scanMessage(row pgx.CollectableRow) (driver.Message, error) { return scanMessageAnd(row) }

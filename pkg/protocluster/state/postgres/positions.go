@@ -8,13 +8,12 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
 )
 
 //go:embed schema/positions.sql
 var positionsSchema string
-
-var errNoOrigin = errors.New("the database lacks the table grain_origin and its trigger")
 
 const (
 	// selectSkipFunction returns the schema and the source of the trigger's function, if the role owns it and the server is writable.
@@ -26,17 +25,20 @@ const (
 	checkOrigin = `SELECT pg_walfile_name(pg_current_wal_lsn()) FROM pg_control_system()`
 )
 
-// migratePositions applies positions.sql, or updates its function, if create is true. It returns an error if the
+// migratePositions applies positions.sql, or updates its function, if the store may. It returns an error if the
 // positions are not protected.
-func migratePositions(ctx context.Context, pool *pgxpool.Pool, create bool) error {
-	if err := migrateOptional(ctx, pool, create, optionalTables{"grain_origin", positionsSchema, errNoOrigin}); err != nil {
+func (s *Store) migratePositions(ctx context.Context) error {
+	err := s.require(ctx, schema.File{Name: "positions.sql", Objects: []string{"grain_origin"}})
+	if lack, ok := errors.AsType[*schema.LackError](err); ok {
+		return lack.Cause // warnOfReuse names the file
+	} else if err != nil {
 		return err
 	}
-	err := withSchemaLock(ctx, pool, func(tx pgx.Tx) error {
+	err = withSchemaLock(ctx, s.pool, func(tx pgx.Tx) error {
 		var name, source string
 		err := tx.QueryRow(ctx, selectSkipFunction, pgx.QueryExecModeExec).Scan(&name, &source)
 		// Up to v0.5.0, the function had no handler, and failed where checkOrigin does.
-		if err == nil && create && !strings.Contains(source, "EXCEPTION") {
+		if err == nil && !s.noMigration && !strings.Contains(source, "EXCEPTION") {
 			_, err = tx.Exec(ctx, "SET LOCAL search_path = "+name+";\n"+skipFunction()) // regnamespace quotes the name
 		}
 		return err
@@ -45,7 +47,7 @@ func migratePositions(ctx context.Context, pool *pgxpool.Pool, create bool) erro
 		return nil
 	}
 	if err == nil {
-		_, err = pool.Exec(ctx, checkOrigin, pgx.QueryExecModeExec)
+		_, err = s.pool.Exec(ctx, checkOrigin, pgx.QueryExecModeExec)
 	}
 	return err
 }

@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"context"
-	_ "embed"
 	"fmt"
 	"time"
 
@@ -14,9 +13,6 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/viewstore"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres/internal/connection"
 )
-
-//go:embed schema/membership.sql
-var membershipSchema string
 
 const (
 	// viewPoll is the interval at which each node looks for a new view or join request.
@@ -40,7 +36,7 @@ const (
 func (s *Store) Provider(ctx context.Context) (cluster.ViewStore, error) {
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
-	if err := migrateMembership(ctx, s.pool, !s.noMigration); err != nil {
+	if err := s.require(ctx, schema.File{Name: "membership.sql", Objects: []string{"grain_view", "grain_join"}}); err != nil {
 		return nil, fmt.Errorf("postgres: open %s: %w", connection.Where(s.pool.Config().ConnConfig), connection.Explain(err))
 	}
 	connections := viewstore.Connections{PerMember: int(s.pool.Config().MaxConns) + 1, Limit: connectionLimit(ctx, s.pool)}
@@ -71,9 +67,4 @@ func connectionLimit(ctx context.Context, pool *pgxpool.Pool) (limit int) {
 		return 0
 	}
 	return limit
-}
-
-// migrateMembership creates the tables of membership.sql if they are missing and create is true.
-func migrateMembership(ctx context.Context, pool *pgxpool.Pool, create bool) error {
-	return migrateOptional(ctx, pool, create, optionalTables{"grain_view", membershipSchema, schema.ErrNoMembership})
 }

@@ -7,8 +7,9 @@
 // Only one process writes at a time, and a process that is suspended during a write blocks
 // the others until it resumes or exits.
 //
-// [Open] creates or upgrades the tables. They are documented in this package's schema
-// directory, and docs/databases.md explains how to operate them.
+// [Open] creates or upgrades the tables, and [Store.Check] reports what it had to leave to an
+// administrator. The tables are documented in this package's schema directory, and
+// docs/databases.md explains how to operate them.
 //
 // [Store.Provider] keeps the cluster's membership in the same file, so that strict kinds
 // need no server.

@@ -3,11 +3,9 @@ package sqlite
 import (
 	"context"
 	"database/sql"
-	_ "embed"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"time"
 
@@ -17,12 +15,6 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
 )
-
-//go:embed schema/senders.sql
-var sendersSchema string
-
-//go:embed schema/failing.sql
-var failingSchema string
 
 const (
 	selectEntry = `SELECT id, position, from_kind, from_identity, kind, identity, method, type, due, delayed, wake, attempts, error,
@@ -50,31 +42,6 @@ const (
 		) SELECT kind FROM kinds WHERE kind IS NOT NULL LIMIT ?`
 )
 
-// migrateInspection creates the indexes of senders.sql and failing.sql, if create is true. It reports whether the second exists.
-func (s *Store) migrateInspection(ctx context.Context, create bool) bool {
-	if _, err := s.migrateIndex(ctx, create, "grain_outbox_sender", sendersSchema); err != nil {
-		slog.DebugContext(ctx, "sqlite: failed to create the inspector's index of senders.sql", "error", err)
-	}
-	exists, err := s.migrateIndex(ctx, create, "grain_outbox_failing", failingSchema)
-	if !exists && code(err) != codeReadOnly {
-		slog.WarnContext(ctx, "sqlite: "+schema.NoFailingIndex, "error", err)
-	}
-	return exists
-}
-
-// migrateIndex runs the file that creates an index of the outbox, if create is true, the index is missing, and that does not block
-// saves for long. It reports whether the index exists.
-func (s *Store) migrateIndex(ctx context.Context, create bool, name, file string) (exists bool, err error) {
-	var large bool
-	err = s.reader.db.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM sqlite_schema WHERE name = ?),
-		EXISTS (SELECT 1 FROM grain_outbox LIMIT 1 OFFSET 100000)`, name).Scan(&exists, &large)
-	if err != nil || exists || large || !create {
-		return exists, err
-	}
-	_, err = s.writer.db.ExecContext(ctx, file)
-	return err == nil, err
-}
-
 // Inspect gives package state access to queries that programs do not need. Its first argument can be
 // named only inside the library.
 func (s *Store) Inspect(_ bridge.Key, store any) inspect.Tables {
@@ -94,8 +61,6 @@ func (t tables) Messages(ctx context.Context, q inspect.Query) ([]inspect.Entry,
 		return t.entries(ctx, selectEntry+`WHERE id >= $2 AND id < $3 ORDER BY id LIMIT $1`, q.Limit, q.IDs[0], q.IDs[1])
 	case q.Postponed:
 		return t.entries(ctx, selectEntry+`INDEXED BY grain_outbox_wake WHERE wake > `+immediately+` ORDER BY wake LIMIT $1`, q.Limit)
-	case q.Failing != "" && !t.s.findsFailing:
-		return nil, nil
 	case q.Failing != "":
 		return t.entries(ctx, selectEntry+`WHERE `+schema.FailingTo, q.Limit, q.Failing)
 	case q.ID != "":
@@ -177,9 +142,6 @@ func (t tables) UnbuiltIndexes(ctx context.Context) ([]inspect.Index, error) {
 	found, err := collect(ctx, t.s.reader.query, func(rows *sql.Rows, ix *inspect.Index) error {
 		return rows.Scan(&ix.Kind, &ix.Name, &ix.Scanned)
 	}, schema.UnbuiltIndexes)
-	if t.s.lacksStateIndexes(ctx, err) {
-		return nil, nil
-	}
 	return found, t.s.notApplied(err)
 }
 

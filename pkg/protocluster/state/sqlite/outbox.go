@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// selectMessage must be followed by the payload column, or by NULL. The query must be passed through Store.traces.
+	// selectMessage must be followed by the payload column, or by NULL.
 	selectMessage = `SELECT id, from_kind, from_identity, kind, identity, method, type, due, delayed, wake, attempts, error, traceparent, `
 	toReceiver    = ` kind = $2 AND identity = $3 `
 	immediately   = `'1970-01-01 00:00:00.000'` // scan.Immediately
@@ -77,9 +77,6 @@ const (
 	firstFrom = `SELECT position FROM grain_outbox INDEXED BY grain_outbox_ready
 		WHERE wake <= $1 AND (wake, kind, identity, from_kind, from_identity) >= `
 
-	// inbox and backlog work without the indexes of indexes.sql, but read the messages that wait.
-	inbox = selectMessage + `payload FROM grain_outbox m INDEXED BY grain_outbox_inbox
-		WHERE wake <= $1 AND` + toReceiver + `AND ` + notBlocked + ` ORDER BY position LIMIT $4`
 	// backlog names its index so that it never scans the messages that are not due yet.
 	backlog = selectMessage + `NULL FROM grain_outbox WHERE position IN (
 			SELECT min(position) FROM grain_outbox m INDEXED BY grain_outbox_wake
@@ -93,7 +90,7 @@ const (
 // Inbox implements [driver.EffectStore].
 func (s *Store) Inbox(ctx context.Context, id cluster.Identity, now time.Time, limit int) ([]driver.Message, error) {
 	args := []any{text(now), id.Kind, id.Identity, limit}
-	if search := scan.SearchOf(ctx); search != nil && search.Long && s.indexed {
+	if search := scan.SearchOf(ctx); search != nil && search.Long {
 		return s.searchInbox(ctx, args, nil)
 	}
 	var found []driver.Message
@@ -104,14 +101,12 @@ func (s *Store) Inbox(ctx context.Context, id cluster.Identity, now time.Time, l
 			found = append(found, m)
 		}
 		return err
-	}, s.traces.Select(firstMessages), text(now), id.Kind, id.Identity, limit+schema.InboxSlack)
+	}, firstMessages, text(now), id.Kind, id.Identity, limit+schema.InboxSlack)
 	switch {
 	case err != nil:
 		return nil, s.notApplied(err)
 	case len(first) < limit+schema.InboxSlack || len(found) >= limit:
 		return found[:min(len(found), limit)], nil
-	case !s.indexed:
-		return s.messages(ctx, inbox, args...)
 	}
 	return s.searchInbox(ctx, args, found)
 }
@@ -133,7 +128,7 @@ func (s *Store) Backlog(ctx context.Context, now time.Time, after cluster.Identi
 // Internal gives package state access to an operation that programs do not need. Its first argument can
 // be named only inside the library.
 func (s *Store) Internal(_ bridge.Key, store any) scan.Func {
-	if store != any(s) || !s.indexed {
+	if store != any(s) {
 		return nil
 	}
 	return s.scan
@@ -156,7 +151,6 @@ func (s *Store) Parked(ctx context.Context, limit int) ([]driver.Message, error)
 }
 
 func (s *Store) messages(ctx context.Context, query string, args ...any) ([]driver.Message, error) {
-	query = s.traces.Select(query)
 	found, err := collect(ctx, s.reader.query, func(r *sql.Rows, m *driver.Message) error { return scanMessage(r, m) }, query, args...)
 	return found, s.notApplied(err)
 }

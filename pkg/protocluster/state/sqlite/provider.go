@@ -3,8 +3,6 @@ package sqlite
 import (
 	"context"
 	"crypto/sha256"
-	"database/sql"
-	_ "embed"
 	"fmt"
 	"path/filepath"
 	"time"
@@ -14,9 +12,6 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/viewstore"
 )
-
-//go:embed schema/membership.sql
-var membershipSchema string
 
 // viewPoll is the interval at which each node looks for a new view or join request.
 const viewPoll = 100 * time.Millisecond
@@ -35,7 +30,7 @@ const viewPoll = 100 * time.Millisecond
 func (s *Store) Provider(ctx context.Context) (cluster.ViewStore, error) {
 	file, err := filepath.EvalSymlinks(s.file) // as SQLite does, so that all members use the same locks
 	if err == nil {
-		err = s.migrateMembership(ctx)
+		err = s.require(ctx, schema.File{Name: "membership.sql", Objects: []string{"grain_view", "grain_join"}})
 	}
 	if err == nil {
 		err = s.files.watch(ctx, s.reader.db, file)
@@ -60,26 +55,4 @@ func (s *Store) Provider(ctx context.Context) (cluster.ViewStore, error) {
 		}
 		return viewstore.New(node, config, t.others), nil
 	}), nil
-}
-
-// migrateMembership creates the tables of membership.sql if they are missing and the store may do so.
-func (s *Store) migrateMembership(ctx context.Context) error {
-	var found int
-	err := s.reader.db.QueryRowContext(ctx, "SELECT count(*) FROM sqlite_schema WHERE name IN ('grain_view', 'grain_join')").Scan(&found)
-	switch {
-	case err != nil || found == 2:
-		return err
-	case s.noMigration:
-		return schema.ErrNoMembership
-	}
-	ctx, cancel := context.WithTimeout(ctx, txTimeout)
-	defer cancel()
-	err = whileBusy(ctx, s.writer.db, func(ctx context.Context, conn *sql.Conn) error {
-		_, err := conn.ExecContext(ctx, membershipSchema) // idempotent, so it needs no transaction
-		return err
-	})
-	if err != nil {
-		return fmt.Errorf("%w (creating them failed: %w)", schema.ErrNoMembership, err)
-	}
-	return nil
 }

@@ -35,7 +35,7 @@ func TestWrite_ReportsATimeout(t *testing.T) {
 				assert.ErrorContains(t, err, "timed out")
 				assert.ErrorIs(t, err, actor.ErrNotDelivered)
 				var applied bool
-				require.NoError(t, s.reader.db.QueryRowContext(t.Context(), hasTable, "late").Scan(&applied))
+				require.NoError(t, s.reader.db.QueryRowContext(t.Context(), "SELECT count(*) > 0 FROM sqlite_schema WHERE name = 'late'").Scan(&applied))
 				assert.False(t, applied)
 			})
 		})

@@ -23,8 +23,8 @@ CREATE TABLE grain_state (
 	PRIMARY KEY (kind, identity)
 ) WITH (fillfactor = 80);      -- leaves room for updates on the same page
 
--- Deleting a state keeps its row, so that the version never goes backward. A strict kind of
--- state.Edition2026 deletes such rows once nothing can need them.
+-- Deleting a state keeps its row, so that the version never goes backward. A strict kind with
+-- state.Durable deletes such rows once nothing can need them.
 
 -- The journals of event-sourced kinds.
 CREATE TABLE grain_event (

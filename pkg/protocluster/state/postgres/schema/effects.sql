@@ -2,7 +2,6 @@
 -- 1.sql. If you open it with postgres.WithoutMigration, apply this file yourself, and then
 -- restart the members: psql -1 -f effects.sql
 --
--- The schema version stays at 1, so releases that don't use these tables keep working.
 -- The store needs SELECT, INSERT, UPDATE and DELETE privileges on them.
 
 -- Messages that have been posted but not yet handled.

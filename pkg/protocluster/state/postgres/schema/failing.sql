@@ -2,6 +2,5 @@
 -- is small. Otherwise, or if you open it with postgres.WithoutMigration, apply this file yourself after
 -- effects.sql, and then restart the members: psql -f failing.sql
 --
--- Without the index, a few failing calls can go unnoticed among thousands of delayed ones.
 -- If the file is interrupted, drop the index that it left INVALID, and apply it again.
 CREATE INDEX CONCURRENTLY IF NOT EXISTS grain_outbox_failing ON grain_outbox (kind, due) WHERE attempts > 0 AND error <> '' AND wake IS NOT NULL;

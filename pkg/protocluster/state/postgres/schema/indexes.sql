@@ -2,7 +2,7 @@
 -- Otherwise, or if you open it with postgres.WithoutMigration, apply this file yourself after
 -- effects.sql, and then restart the members: psql -f indexes.sql
 --
--- The members can keep running meanwhile, and releases that don't use these indexes keep working.
+-- The members can keep running meanwhile.
 -- If the file is interrupted, drop the index that it left INVALID, and apply it again.
 
 -- Messages by the time at which they wake. Undelayed ones wake at 'epoch' until they have failed.

@@ -1,7 +1,6 @@
 -- The tables for cluster membership. Store.Provider creates them next to those of 1.sql. If you
 -- open the store with postgres.WithoutMigration, apply this file yourself: psql -1 -f membership.sql
 --
--- The schema version stays at 1, so releases that don't use these tables keep working.
 -- A member needs SELECT, INSERT, UPDATE and DELETE privileges on them, and a client needs SELECT.
 
 -- The members of each cluster.

@@ -1,9 +1,8 @@
--- The tables and triggers for state.Index. The store creates them when a member first declares an
--- index. If you open it with postgres.WithoutMigration, apply this file yourself as the owner of
+-- The tables and triggers for state.Index. The store creates them if it can.
+-- Otherwise, or if you open it with postgres.WithoutMigration, apply this file yourself as the owner of
 -- grain_state, while the members keep running: psql -1 -f state_indexes.sql
 --
--- A member that declares an index needs SELECT, INSERT, UPDATE and DELETE privileges on the three
--- tables. Other members need none, and releases that don't use indexes keep working.
+-- The store needs SELECT, INSERT, UPDATE and DELETE privileges on the three tables.
 
 -- This function prepares for creating or dropping a trigger, which blocks saves while it waits for its lock.
 -- It first waits, without blocking them, for any vacuum and for the transactions that are in the way.

@@ -4,7 +4,6 @@
 --
 -- The members can keep running, and the table is not rewritten. If the lock times out, try again.
 -- A role that has privileges on single columns of grain_outbox needs them on this one too.
--- The schema version stays at 1, so releases that don't use the column keep working.
 
 SET LOCAL lock_timeout = '400ms'; -- saves wait behind ALTER TABLE
 

@@ -2,7 +2,6 @@
 -- you open it with postgres.WithoutMigration, apply this file yourself after effects.sql, and then
 -- restart the members: psql -1 -f work.sql
 --
--- The schema version stays at 1, so releases that don't use these tables keep working.
 -- The store needs SELECT, INSERT, UPDATE and DELETE privileges on them.
 
 -- What a schedule has done so far. Its next time is the row of grain_reminder with the same key.

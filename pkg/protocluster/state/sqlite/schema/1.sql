@@ -22,8 +22,8 @@ CREATE TABLE grain_state (
 	PRIMARY KEY (kind, identity)
 ) STRICT;
 
--- Deleting a state keeps its row, so that the version never goes backward. A strict kind of
--- state.Edition2026 deletes such rows once nothing can need them.
+-- Deleting a state keeps its row, so that the version never goes backward. A strict kind with
+-- state.Durable deletes such rows once nothing can need them.
 
 -- The journals of event-sourced kinds.
 CREATE TABLE grain_event (

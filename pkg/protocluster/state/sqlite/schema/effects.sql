@@ -1,8 +1,6 @@
 -- The tables for the outbox and for idempotency keys. The store creates them. If you open it
 -- with sqlite.WithoutMigration, apply this file yourself after 1.sql, and then restart the
 -- members: sqlite3 shop.db < effects.sql
---
--- The schema version stays at 1, so releases that don't use these tables keep working.
 
 -- Messages that have been posted but not yet handled.
 CREATE TABLE grain_outbox (

@@ -2,6 +2,5 @@
 -- is small. Otherwise, or if you open it with sqlite.WithoutMigration, apply this file yourself after
 -- effects.sql, and then restart the members: sqlite3 -cmd ".timeout 5000" shop.db < failing.sql
 --
--- That blocks saves for under a second per million messages. Without the index, a few failing calls can go
--- unnoticed among thousands of delayed ones.
+-- That blocks saves for under a second per million messages.
 CREATE INDEX IF NOT EXISTS grain_outbox_failing ON grain_outbox (kind, due) WHERE attempts > 0 AND error <> '' AND wake IS NOT NULL;

@@ -2,8 +2,7 @@
 -- Otherwise, or if you open it with sqlite.WithoutMigration, apply this file yourself after
 -- effects.sql, and then restart the members: sqlite3 -cmd ".timeout 5000" shop.db < indexes.sql
 --
--- That blocks saves for several seconds per million messages. Releases that don't use these indexes
--- keep working.
+-- That blocks saves for several seconds per million messages.
 
 -- Messages by the time at which they wake. Undelayed ones wake in 1970 until they have failed.
 CREATE INDEX IF NOT EXISTS grain_outbox_ready ON grain_outbox (wake, kind, identity, from_kind, from_identity, position);

@@ -1,7 +1,5 @@
 -- The tables for cluster membership. Store.Provider creates them next to those of 1.sql. If you
 -- open the store with sqlite.WithoutMigration, apply this file yourself: sqlite3 shop.db < membership.sql
---
--- The schema version stays at 1, so releases that don't use these tables keep working.
 
 -- The members of each cluster.
 CREATE TABLE IF NOT EXISTS grain_view (

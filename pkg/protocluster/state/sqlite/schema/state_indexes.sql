@@ -1,8 +1,6 @@
--- The tables and triggers for state.Index. The store creates them when a member first declares an
--- index. If you open it with sqlite.WithoutMigration, apply this file yourself, while the members
+-- The tables and triggers for state.Index. The store creates them if it can.
+-- Otherwise, or if you open it with sqlite.WithoutMigration, apply this file yourself, while the members
 -- keep running: sqlite3 -cmd ".timeout 5000" shop.db < state_indexes.sql
---
--- Releases that don't use indexes keep working.
 
 CREATE TABLE grain_index_entry (
 	kind     TEXT    NOT NULL,

@@ -3,7 +3,6 @@
 -- effects.sql, and then restart the members: sqlite3 -cmd ".timeout 5000" shop.db < traces.sql
 --
 -- A recent sqlite3 checks every row, which blocks saves for about a second per million messages.
--- The schema version stays at 1, so releases that don't use the column keep working.
 
 -- The W3C traceparent of the span that posted the message, or empty.
 ALTER TABLE grain_outbox ADD COLUMN traceparent TEXT NOT NULL DEFAULT '';

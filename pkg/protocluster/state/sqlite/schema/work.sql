@@ -1,8 +1,6 @@
 -- The tables for schedules, limits and pauses. The store creates them. If you open it with
 -- sqlite.WithoutMigration, apply this file yourself after effects.sql, and then restart the
 -- members: sqlite3 shop.db < work.sql
---
--- The schema version stays at 1, so releases that don't use these tables keep working.
 
 -- What a schedule has done so far. Its next time is the row of grain_reminder with the same key.
 CREATE TABLE grain_schedule (
