@@ -28,10 +28,15 @@ import (
 //     query's rows before you start another. Package testkit closes the databases of the stores that it creates. If you create
 //     the store, close its database at the end of the test.
 //
-// For any other store, every query returns an error. The store may be of a type that embeds one of those three.
+// A wrapper has the database of the store that it embeds. For any other store, every query returns an error.
 func DB(store state.Store) *sql.DB {
 	if db := servicedb.Of(store, inMemory); db != nil {
 		return db
+	}
+	if store != nil {
+		if db := servicedb.Of(store.Base(), inMemory); db != nil {
+			return db
+		}
 	}
 	return sql.OpenDB(failingConnector{fmt.Errorf(
 		"service: a store of type %T has no SQL database; pass DB a store from package postgres, sqlite or memory", store)})

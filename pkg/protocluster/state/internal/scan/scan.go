@@ -8,13 +8,42 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
 
-// A Source is a store that may support a scan.
+// A Source is one of the library's stores, or a type that embeds one.
 type Source interface {
-	// Internal returns the store's scan, or nil if its indexes are missing. It also returns nil unless
-	// store is the receiver itself, because a type that embeds a store may change what its methods do.
+	// Internal returns the store's scan, or nil unless store is the receiver itself.
 	Internal(key bridge.Key, store any) Func
+}
+
+// Of returns the scan of store, or nil if its base is not one of the library's stores. The scan of a wrapper passes each
+// page through the wrapper's Backlog, and returns [ErrAltered] if that fails or changes the page.
+func Of(store driver.Store) Func {
+	base := store.Base()
+	source, ok := base.(Source)
+	if !ok {
+		return nil
+	}
+	scan := source.Internal(bridge.Key{}, base)
+	if scan == nil || store == base {
+		return scan
+	}
+	return func(ctx context.Context, after Key, until time.Time, limit int) ([]Head, error) {
+		heads, err := scan(ctx, after, until, limit)
+		if err == nil && !Passes(ctx, store, until, cluster.Identity{}, messagesOf(heads)) {
+			return nil, ErrAltered
+		}
+		return heads, err
+	}
+}
+
+func messagesOf(heads []Head) []driver.Message {
+	messages := make([]driver.Message, len(heads))
+	for i, h := range heads {
+		messages[i] = driver.Message{ID: h.ID, From: h.From, To: h.To, Due: h.Due, Wake: h.Wake, Attempts: h.Attempts}
+	}
+	return messages
 }
 
 // A Func returns up to limit heads whose key follows after and whose Wake is at or before until, in

@@ -9,7 +9,6 @@ import (
 
 	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
@@ -18,13 +17,13 @@ import (
 
 // TestOutbox fills s with random messages in every condition, and compares its inboxes and its scan with
 // those of package memory. The store must be empty.
-func TestOutbox(t testing.TB, s Store) {
+func TestOutbox(t testing.TB, s driver.Store) {
 	t.Helper()
 	const receivers = 60
 	now, random, model := time.Now().Truncate(time.Second), soak.Rand(t), memory.New()
 	for r := range receivers {
 		change, failed := randomInbox(random, account(r), now)
-		for _, store := range []Store{s, model} {
+		for _, store := range []driver.Store{s, model} {
 			must(t, store.Save(t.Context(), change))
 			for _, m := range failed {
 				if must(t, store.Postpone(t.Context(), m)); m.Delayed {
@@ -44,15 +43,13 @@ func TestOutbox(t testing.TB, s Store) {
 			}
 		}
 	}
-	if f := scanOf(s); f != nil {
-		for r := range receivers {
-			checkSearch(t, s, model, account(r), now)
-			checkSearch(t, model, model, account(r), now)
-		}
-		checkNoneHidden(t, f, model, now)
-		if got, want := heads(t, f, now), heads(t, scanOf(model), now); !slices.Equal(got, want) {
-			t.Errorf("the scan found %v, want %v", got, want)
-		}
+	for r := range receivers {
+		checkSearch(t, s, model, account(r), now)
+		checkSearch(t, model, model, account(r), now)
+	}
+	checkNoneHidden(t, scan.Of(s), model, now)
+	if got, want := heads(t, scan.Of(s), now), heads(t, scan.Of(model), now); !slices.Equal(got, want) {
+		t.Errorf("the scan found %v, want %v", got, want)
 	}
 }
 
@@ -66,8 +63,6 @@ func must(t testing.TB, err error) {
 		t.Fatal(err)
 	}
 }
-
-func scanOf(s Store) scan.Func { return s.(scan.Source).Internal(bridge.Key{}, s) }
 
 // randomInbox returns a change that posts messages to an identity, and those of them that then fail.
 func randomInbox(random *rand.Rand, to cluster.Identity, now time.Time) (c *driver.Change, failed []driver.Message) {
@@ -145,7 +140,7 @@ func heads(t testing.TB, f scan.Func, until time.Time) (all []string) {
 }
 
 // checkNoneHidden checks that a scan finds every sender and receiver that have a deliverable message.
-func checkNoneHidden(t testing.TB, f scan.Func, model Store, now time.Time) {
+func checkNoneHidden(t testing.TB, f scan.Func, model driver.Store, now time.Time) {
 	t.Helper()
 	all, err := f(t.Context(), scan.Key{}, now, 10_000)
 	must(t, err)

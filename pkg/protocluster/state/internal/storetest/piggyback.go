@@ -10,7 +10,7 @@ import (
 )
 
 // TestInboxCheck checks the answers of s to a [piggyback.Check]. The store must be empty.
-func TestInboxCheck(t testing.TB, s Store) {
+func TestInboxCheck(t testing.TB, s driver.Store) {
 	t.Helper()
 	posting := func(from uint64, id string) *driver.Change {
 		return &driver.Change{ID: account(0), Writer: 1, From: from, Version: from + 1, Keep: true,
@@ -36,7 +36,7 @@ func TestInboxCheck(t testing.TB, s Store) {
 	check("a parked message", posting(2, "c"), s, 0)
 	receive(2, "b", "c")
 	check("a repeat after the message was consumed", posting(2, "c"), s, 0)
-	check("a wrapped store", posting(3, "d"), struct{ Store }{s}, 0)
+	check("a wrapped store", posting(3, "d"), struct{ driver.Store }{s}, 0)
 	receive(3, "d")
 	check("an emptied inbox", posting(4, "e"), s, 104)
 }
