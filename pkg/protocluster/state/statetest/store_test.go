@@ -1,0 +1,105 @@
+package statetest_test
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/state/statetest"
+)
+
+// A faulty store alters each change before it saves or erases with it.
+type faulty struct {
+	driver.Store
+
+	saving, erasing fault
+}
+
+// A fault alters a shallow copy of a change.
+type fault func(ctx context.Context, s driver.Store, c *driver.Change)
+
+func (f fault) apply(ctx context.Context, s driver.Store, c driver.Change) *driver.Change {
+	if f != nil {
+		f(ctx, s, &c)
+	}
+	return &c
+}
+
+func (s faulty) Save(ctx context.Context, c *driver.Change) error {
+	return s.Store.Save(ctx, s.saving.apply(ctx, s.Store, *c))
+}
+
+func (s faulty) Erase(ctx context.Context, c *driver.Change) error {
+	return s.Store.Erase(ctx, s.erasing.apply(ctx, s.Store, *c))
+}
+
+func dropPosts(_ context.Context, _ driver.Store, c *driver.Change) { c.Posted = nil }
+
+func dropTraces(_ context.Context, _ driver.Store, c *driver.Change) {
+	c.Posted = slices.Clone(c.Posted)
+	for i := range c.Posted {
+		c.Posted[i].TraceParent = ""
+	}
+}
+
+func consumeInbox(ctx context.Context, s driver.Store, c *driver.Change) {
+	waiting, _ := s.Inbox(ctx, c.ID, time.Now(), 100)
+	consume(c, waiting)
+}
+
+func consumeParked(ctx context.Context, s driver.Store, c *driver.Change) {
+	parked, _ := s.Parked(ctx, 100)
+	consume(c, parked)
+}
+
+func consume(c *driver.Change, messages []driver.Message) {
+	for _, m := range messages {
+		c.Consumed = append(slices.Clip(c.Consumed), m.ID)
+	}
+}
+
+// The suite runs in a child process, because its failure is the expected result.
+func TestTestStore_Verdicts(t *testing.T) {
+	const variable = "STATETEST_STORE"
+	const posting, erasing = "messages_are_posted_and_consumed_with_a_change", "erasing_messages_and_replies"
+	rows := map[string]struct {
+		store faulty
+		want  string // a subtest that must fail
+	}{
+		"sound":                    {},
+		"drops posts":              {faulty{saving: dropPosts}, posting},
+		"drops traces":             {faulty{saving: dropTraces}, posting},
+		"drops posts as it erases": {faulty{erasing: dropPosts}, erasing},
+		"erases others' messages":  {faulty{erasing: consumeInbox}, erasing},
+		"erases parked messages":   {faulty{erasing: consumeParked}, erasing},
+	}
+	if row, isChild := rows[os.Getenv(variable)]; isChild {
+		statetest.TestStore(t, func(testing.TB) driver.Store {
+			row.store.Store = memory.New()
+			return row.store
+		})
+		return
+	}
+
+	parent := t.Name()
+	for name, row := range rows {
+		t.Run(name, func(t *testing.T) {
+			child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+parent+"$", "-test.v")
+			child.Env = append(os.Environ(), variable+"="+name)
+			out, err := child.CombinedOutput()
+			assert.NotContains(t, string(out), "--- SKIP")
+			if row.want == "" {
+				assert.NoError(t, err, "%s", out)
+			} else {
+				assert.Contains(t, string(out), "--- FAIL: "+parent+"/"+row.want)
+			}
+		})
+	}
+}
