@@ -58,7 +58,7 @@ func TestAsk_ManagesParkedMessages_Slow(t *testing.T) {
 		case "count":
 			ctx.Respond(*received)
 		}
-	}), state.Keep(store, state.Type[int]{}))
+	}), state.Keep(store, state.Type[int]{}), state.WithRetries(state.RetryPolicy{For: 4 * time.Minute, MaxDelay: time.Minute}))
 	open(t, 1, func(g *fixture) {
 		summary := func() string {
 			text, err := g.command(0, &dashboardpb.AskRequest{Question: "members"}, new(struct{}))
