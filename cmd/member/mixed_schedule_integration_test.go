@@ -62,6 +62,7 @@ func testSchedules(c *scheduleCluster) {
 		c.beginOutage(ctx)
 		for i := range c.members {
 			c.replace(ctx, i, version)
+			c.activateEarliest(ctx)
 			c.awaitCalls(ctx, func(p schedulePlan) bool { return !p.Fails })
 		}
 		c.endOutage()
@@ -107,6 +108,9 @@ func (p schedulePlan) wallet() string {
 	text, _ := json.Marshal(p) // never fails
 	return string(text)
 }
+
+// path returns the path of the request that activates p's wallet, and sets its schedule unless OnStart does.
+func (p schedulePlan) path() string { return "/begin?wallet=" + url.QueryEscape(p.wallet()) }
 
 // A scheduleHistory is a history of testdata/schedule.
 type scheduleHistory struct {
@@ -170,11 +174,24 @@ func (c *scheduleCluster) begin(ctx context.Context, p schedulePlan) error {
 	defer c.mu.Unlock()
 	p.Number = len(c.plans)
 	p.First = time.Now().Add(time.Second).UnixMilli()
-	if _, err := c.post(ctx, "/begin?wallet="+url.QueryEscape(p.wallet())); err != nil {
+	if _, err := c.post(ctx, p.path()); err != nil {
 		return err
 	}
 	c.plans = append(c.plans, p)
 	return nil
+}
+
+// activateEarliest activates some wallets that set their schedules in OnStart. Nothing else would activate an hourly one
+// after its call.
+func (c *scheduleCluster) activateEarliest(ctx context.Context) {
+	c.t.Helper()
+	plans := c.plansSoFar()
+	for _, p := range plans[:min(40, len(plans))] {
+		if p.OnStart {
+			_, err := c.post(ctx, p.path())
+			require.NoError(c.t, err)
+		}
+	}
 }
 
 func (c *scheduleCluster) plansSoFar() []schedulePlan {
