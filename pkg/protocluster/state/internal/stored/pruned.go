@@ -47,7 +47,7 @@ func (w *workingCopy) reclaim(ctx context.Context, stale error) error {
 		return stale
 	}
 
-	ctx = piggyback.With(ctx, nil)
+	ctx = piggyback.With(ctx, nil) // its check belongs to the rejected change
 	for _, version := range []uint64{w.stored.taken, w.version} {
 		if version <= r.Version {
 			continue
