@@ -177,15 +177,15 @@ func (s *Store) apply(ctx context.Context, f schema.File) (refusal, err error) {
 			return err
 		}
 		if refusal = found.obstacle(f); refusal != nil {
-			return nil
+			return refusal
 		}
 		// Saves wait behind a statement that waits for its lock. A transaction cannot build an index concurrently.
 		_, err = tx.Exec(ctx, "SET LOCAL lock_timeout = '400ms'; SET LOCAL search_path = "+found.schema+";\n"+
 			strings.ReplaceAll(string(text), "INDEX CONCURRENTLY", "INDEX"))
 		return err
 	})
-	if connection.IsRejection(err) {
+	if refusal != nil || connection.IsRejection(err) {
 		return err, nil
 	}
-	return refusal, err
+	return nil, err
 }

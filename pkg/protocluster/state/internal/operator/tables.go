@@ -87,8 +87,9 @@ func (t wrappedTables) Payload(ctx context.Context, id string) ([]byte, error) {
 	}
 	e := found[0]
 	payload, err := scan.Unwrap(ctx, t.wrapper, driver.Message{
-		ID: id, From: cluster.Identity(e.From), To: cluster.Identity(e.To), Method: e.Method, Payload: driver.Payload{Type: e.Type, Data: data},
-		Due: e.Due, Delayed: e.Delayed, Wake: e.Wake, Attempts: e.Attempts, Error: e.Error,
+		ID: id, From: cluster.Identity(e.From), To: cluster.Identity(e.To), Method: e.Method,
+		Payload: driver.Payload{Type: e.Type, Data: data},
+		Due:     e.Due, Delayed: e.Delayed, Wake: e.Wake, Attempts: e.Attempts, Error: e.Error,
 	})
 	return payload.Data, err
 }
