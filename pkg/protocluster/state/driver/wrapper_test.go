@@ -1,9 +1,7 @@
 package driver_test
 
 import (
-	"bytes"
 	"context"
-	"errors"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -99,147 +97,60 @@ func TestWrapper_KeepsEveryFeature(t *testing.T) {
 	}
 }
 
-// A translator stores identities and payloads in another form. It has only the methods that these tests reach.
-type translator struct {
-	driver.Store
+// A tenant stores identities with a prefix. It has only the methods that these tests reach.
+type tenant struct{ *memory.Store }
 
-	in, out func(cluster.Identity) cluster.Identity
-	cipher  func([]byte) []byte // its own inverse
+func (s tenant) Base() driver.Store { return s }
+
+func prefixed(id cluster.Identity) cluster.Identity {
+	return cluster.Identity{Kind: id.Kind, Identity: "acme:" + id.Identity}
 }
 
-func same[T any](v T) T { return v }
-
-func tenant(s driver.Store) translator {
-	return translator{Store: s, cipher: same[[]byte],
-		in: func(id cluster.Identity) cluster.Identity {
-			return cluster.Identity{Kind: id.Kind, Identity: "acme:" + id.Identity}
-		},
-		out: func(id cluster.Identity) cluster.Identity {
-			return cluster.Identity{Kind: id.Kind, Identity: strings.TrimPrefix(id.Identity, "acme:")}
-		},
-	}
+func unprefixed(id cluster.Identity) cluster.Identity {
+	return cluster.Identity{Kind: id.Kind, Identity: strings.TrimPrefix(id.Identity, "acme:")}
 }
 
-func renamed(s driver.Store) translator {
-	rename := func(from, to string) func(cluster.Identity) cluster.Identity {
-		return func(id cluster.Identity) cluster.Identity {
-			if id.Kind == from {
-				id.Kind = to
-			}
-			return id
-		}
-	}
-	return translator{s, rename("box", "crate"), rename("crate", "box"), same[[]byte]}
-}
-
-func (s translator) translate(messages []driver.Message, to func(cluster.Identity) cluster.Identity) []driver.Message {
+func translate(messages []driver.Message, to func(cluster.Identity) cluster.Identity) []driver.Message {
 	for i := range messages {
 		m := &messages[i]
-		m.From, m.To, m.Payload.Data = to(m.From), to(m.To), s.cipher(m.Payload.Data)
+		m.From, m.To = to(m.From), to(m.To)
 	}
 	return messages
 }
 
-func (s translator) Load(ctx context.Context, id cluster.Identity, token actor.Token) (driver.Record, error) {
-	return s.Store.Load(ctx, s.in(id), token)
+func (s tenant) Load(ctx context.Context, id cluster.Identity, token actor.Token) (driver.Record, error) {
+	return s.Store.Load(ctx, prefixed(id), token)
 }
 
-func (s translator) Save(ctx context.Context, c *driver.Change) error {
+func (s tenant) Save(ctx context.Context, c *driver.Change) error {
 	stored := *c
-	stored.ID, stored.Posted = s.in(c.ID), s.translate(slices.Clone(c.Posted), s.in)
+	stored.ID, stored.Posted = prefixed(c.ID), translate(slices.Clone(c.Posted), prefixed)
 	return s.Store.Save(ctx, &stored)
 }
 
-func (s translator) Inbox(ctx context.Context, id cluster.Identity, now time.Time, limit int) ([]driver.Message, error) {
-	found, err := s.Store.Inbox(ctx, s.in(id), now, limit)
-	return s.translate(found, s.out), err
+func (s tenant) Inbox(ctx context.Context, id cluster.Identity, now time.Time, limit int) ([]driver.Message, error) {
+	found, err := s.Store.Inbox(ctx, prefixed(id), now, limit)
+	return translate(found, unprefixed), err
 }
 
-func (s translator) Backlog(ctx context.Context, now time.Time, after cluster.Identity, limit int) ([]driver.Message, error) {
+func (s tenant) Backlog(ctx context.Context, now time.Time, after cluster.Identity, limit int) ([]driver.Message, error) {
 	if after.Kind != "" {
-		after = s.in(after)
+		after = prefixed(after)
 	}
 	found, err := s.Store.Backlog(ctx, now, after, limit)
-	return s.translate(found, s.out), err
-}
-
-// A combined store also reads the outbox of a second store.
-type combined struct {
-	driver.Store
-
-	second driver.Store
-}
-
-func (s combined) Backlog(ctx context.Context, now time.Time, after cluster.Identity, limit int) ([]driver.Message, error) {
-	first, err := s.Store.Backlog(ctx, now, after, limit)
-	second, secondErr := s.second.Backlog(ctx, now, after, limit)
-	return append(first, second...), errors.Join(err, secondErr)
-}
-
-// A failing store counts the calls of Backlog that read the outbox, and fails all calls while down is set.
-type failing struct {
-	driver.Store
-
-	down  atomic.Bool
-	reads atomic.Int64
-}
-
-func (s *failing) Backlog(ctx context.Context, now time.Time, after cluster.Identity, limit int) ([]driver.Message, error) {
-	if s.down.Load() {
-		return nil, errors.New("an injected fault")
-	}
-	if limit > 100 { // the outbox is small, so the library passes only a few messages through
-		s.reads.Add(1)
-	}
-	return s.Store.Backlog(ctx, now, after, limit)
-}
-
-// An opaque store is its own base.
-type opaque struct {
-	*memory.Store
-
-	_ []int
-}
-
-func (s opaque) Base() driver.Store { return s }
-
-func TestWrapper_IsNotBypassedIfItChangesMessages(t *testing.T) {
-	down := &failing{Store: memory.New()}
-	down.down.Store(true)
-	for name, store := range map[string]driver.Store{
-		"a prefix": tenant(memory.New()), "a renamed kind": renamed(memory.New()),
-		"two stores": combined{memory.New(), memory.New()}, "a fault": down,
-		"a wrapped prefix": struct{ driver.Store }{tenant(memory.New())},
-	} {
-		t.Run(name, func(t *testing.T) {
-			post(t, store)
-			_, err := heads(t, store)
-			require.ErrorIs(t, err, scan.ErrAltered)
-			_, err = operator.New(store).DropTo(t.Context(), "box", 10)
-			require.ErrorIs(t, err, inspect.ErrUnsupported)
-		})
-	}
+	return translate(found, unprefixed), err
 }
 
 func TestWrapper_IsNotBypassedIfItIsItsOwnBase(t *testing.T) {
-	store := opaque{Store: memory.New()}
-	assert.Nil(t, scan.Of(store))
-	_, err := operator.New(store).DropTo(t.Context(), "box", 10)
-	require.ErrorIs(t, err, inspect.ErrUnsupported)
+	for _, store := range []driver.Store{tenant{memory.New()}, struct{ driver.Store }{tenant{memory.New()}}} {
+		assert.Nil(t, scan.Of(store))
+		_, err := operator.New(store).DropTo(t.Context(), "box", 10)
+		require.ErrorIs(t, err, inspect.ErrUnsupported)
+	}
 }
 
-func TestWrapper_DecryptsForTheInspector(t *testing.T) {
-	flip := func(data []byte) []byte { return bytes.Map(func(r rune) rune { return r ^ 1 }, data) }
-	store := translator{memory.New(), same[cluster.Identity], same[cluster.Identity], flip}
-	post(t, store)
-	payload, err := operator.New(store).Payload(t.Context(), "m")
-	require.NoError(t, err)
-	assert.Equal(t, "hello", string(payload))
-}
-
-// runBoxes runs test with a function that posts a message to bob, which only a sweep can deliver, and with the number that he has got.
-func runBoxes(t *testing.T, store driver.Store, test func(t *testing.T, send func(), got *atomic.Int64)) {
-	t.Helper()
+// Only a sweep can deliver a delayed message.
+func TestWrapper_DeliversUnderChangedIdentities(t *testing.T) {
 	var got atomic.Int64
 	kind := cluster.NewKind("box", actor.PropsFromFunc(func(ctx actor.Context) {
 		switch ctx.Message() {
@@ -251,48 +162,11 @@ func runBoxes(t *testing.T, store driver.Store, test func(t *testing.T, send fun
 				got.Add(1)
 			}
 		}
-	}), state.Keep(store, state.Type[int]{}))
+	}), state.Keep(tenant{memory.New()}, state.Type[int]{}))
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
-		test(t, func() {
-			_, err := cluster.Request[string](t.Context(), c.Node(0).Cluster, ada, "send")
-			require.NoError(t, err)
-		}, &got)
+		_, err := cluster.Request[string](t.Context(), c.Node(0).Cluster, ada, "send")
+		require.NoError(t, err)
+		testkit.Advance(7 * time.Second)
+		assert.EqualValues(t, 1, got.Load())
 	}, testkit.WithKinds(kind))
-}
-
-func TestWrapper_DeliversUnderChangedIdentities(t *testing.T) {
-	for name, store := range map[string]driver.Store{"a prefix": tenant(memory.New()), "a renamed kind": renamed(memory.New())} {
-		t.Run(name, func(t *testing.T) {
-			runBoxes(t, store, func(t *testing.T, send func(), got *atomic.Int64) {
-				for round := range 20 { // the sweeper tries the scan again in this time
-					send()
-					testkit.Advance(7 * time.Second)
-					require.EqualValues(t, round+1, got.Load())
-				}
-			})
-		})
-	}
-}
-
-func TestWrapper_RegainsTheScanAfterAFault(t *testing.T) {
-	store := &failing{Store: memory.New()}
-	runBoxes(t, store, func(t *testing.T, send func(), got *atomic.Int64) {
-		testkit.Advance(10 * time.Second)
-		require.Zero(t, store.reads.Load())
-
-		store.down.Store(true)
-		send()
-		testkit.Advance(10 * time.Second)
-		require.Zero(t, got.Load(), "the fault must reach the sweeper")
-		store.down.Store(false)
-		testkit.Advance(2 * time.Second)
-		require.EqualValues(t, 1, got.Load())
-
-		testkit.Advance(time.Minute)
-		store.reads.Store(0)
-		send()
-		testkit.Advance(10 * time.Second)
-		assert.EqualValues(t, 2, got.Load())
-		assert.Zero(t, store.reads.Load())
-	})
 }

@@ -123,9 +123,6 @@ type inboxCall = group.Call[cluster.Identity, inbox, page]
 // Inbox implements [driver.EffectStore]. Concurrent calls share one query, which uses the
 // latest of their times. A call for a time in the future has its own.
 func (s *Store) Inbox(ctx context.Context, id cluster.Identity, now time.Time, limit int) ([]driver.Message, error) {
-	if echoed, ok := scan.Echoed(ctx, s, id); ok {
-		return echoed, nil
-	}
 	in := inbox{now, limit, scan.SearchOf(ctx)}
 	var found page
 	var err error
@@ -230,9 +227,6 @@ func inboxArgs(batch []*inboxCall, slack int) []any {
 
 // Backlog implements [driver.EffectStore].
 func (s *Store) Backlog(ctx context.Context, now time.Time, after cluster.Identity, limit int) ([]driver.Message, error) {
-	if echoed, ok := scan.Echoed(ctx, s, after); ok {
-		return echoed, nil
-	}
 	var found []driver.Message
 	p := newPipeline()
 	p.queue(connection.FreePlans)

@@ -89,9 +89,6 @@ const (
 
 // Inbox implements [driver.EffectStore].
 func (s *Store) Inbox(ctx context.Context, id cluster.Identity, now time.Time, limit int) ([]driver.Message, error) {
-	if echoed, ok := scan.Echoed(ctx, s, id); ok {
-		return echoed, nil
-	}
 	args := []any{text(now), id.Kind, id.Identity, limit}
 	if search := scan.SearchOf(ctx); search != nil && search.Long {
 		return s.searchInbox(ctx, args, nil)
@@ -125,9 +122,6 @@ func (s *Store) searchInbox(ctx context.Context, args []any, found []driver.Mess
 
 // Backlog implements [driver.EffectStore].
 func (s *Store) Backlog(ctx context.Context, now time.Time, after cluster.Identity, limit int) ([]driver.Message, error) {
-	if echoed, ok := scan.Echoed(ctx, s, after); ok {
-		return echoed, nil
-	}
 	return s.messages(ctx, backlog, text(now), after.Kind, after.Identity, limit)
 }
 

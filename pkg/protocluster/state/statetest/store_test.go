@@ -49,6 +49,15 @@ func dropTraces(_ context.Context, _ driver.Store, c *driver.Change) {
 	}
 }
 
+func reversePayloads(_ context.Context, _ driver.Store, c *driver.Change) {
+	c.Posted = slices.Clone(c.Posted)
+	for i := range c.Posted {
+		data := slices.Clone(c.Posted[i].Payload.Data)
+		slices.Reverse(data)
+		c.Posted[i].Payload.Data = data
+	}
+}
+
 func consumeInbox(ctx context.Context, s driver.Store, c *driver.Change) {
 	waiting, _ := s.Inbox(ctx, c.ID, time.Now(), 100)
 	consume(c, waiting)
@@ -78,6 +87,7 @@ func TestTestStore_Verdicts(t *testing.T) {
 		"drops traces":             {faulty{saving: dropTraces}, posting},
 		"drops posts as it erases": {faulty{erasing: dropPosts}, erasing},
 		"erases others' messages":  {faulty{erasing: consumeInbox}, erasing},
+		"changes payloads":         {faulty{saving: reversePayloads}, "the_base_has_the_same_data"},
 		"erases parked messages":   {faulty{erasing: consumeParked}, erasing},
 	}
 	if row, isChild := rows[os.Getenv(variable)]; isChild {

@@ -88,7 +88,7 @@ func (k *Kind) WatchDrops(ctx context.Context, node *cluster.Cluster, tables ins
 		}
 		err := storecall.Once(ctx, storecall.Timeout, func(ctx context.Context) error { return interruptDropped(ctx, tables, slow) })
 		if errors.Is(err, inspect.ErrUnsupported) { // only parked calls can be dropped from such a store
-			continue
+			return
 		}
 		_ = storecall.Observe(node, err) // on error, the next check retries
 	}

@@ -17,33 +17,13 @@ type Source interface {
 	Internal(key bridge.Key, store any) Func
 }
 
-// Of returns the scan of store, or nil if its base is not one of the library's stores. The scan of a wrapper passes each
-// page through the wrapper's Backlog, and returns [ErrAltered] if that fails or changes the page.
+// Of returns the scan of store's base, or nil if that is not one of the library's stores.
 func Of(store driver.Store) Func {
 	base := store.Base()
-	source, ok := base.(Source)
-	if !ok {
-		return nil
+	if source, ok := base.(Source); ok {
+		return source.Internal(bridge.Key{}, base)
 	}
-	scan := source.Internal(bridge.Key{}, base)
-	if scan == nil || store == base {
-		return scan
-	}
-	return func(ctx context.Context, after Key, until time.Time, limit int) ([]Head, error) {
-		heads, err := scan(ctx, after, until, limit)
-		if err == nil && !Passes(ctx, store, until, cluster.Identity{}, messagesOf(heads)) {
-			return nil, ErrAltered
-		}
-		return heads, err
-	}
-}
-
-func messagesOf(heads []Head) []driver.Message {
-	messages := make([]driver.Message, len(heads))
-	for i, h := range heads {
-		messages[i] = driver.Message{ID: h.ID, From: h.From, To: h.To, Due: h.Due, Wake: h.Wake, Attempts: h.Attempts}
-	}
-	return messages
+	return nil
 }
 
 // A Func returns up to limit heads whose key follows after and whose Wake is at or before until, in
