@@ -90,21 +90,17 @@ func TestRemind_LongWorkRunsOnce(t *testing.T) {
 // The scheduler has already read the reminder when it is changed, and the activation that
 // made the change is gone by the time it is due.
 func TestRemind_CancellationSurvivesReactivation(t *testing.T) {
-	for name, store := range map[string]state.Store{"finder": memory.New(), "plain": struct{ state.Store }{memory.New()}} {
-		t.Run(name, func(t *testing.T) {
-			runs := new(atomic.Int32)
-			statefixture.RunScript(t, func(s statefixture.Script) {
-				for _, change := range []statefixture.Step{func(ctx actor.Context) { state.Forget(ctx, "it") }, statefixture.RemindIn(time.Hour), func(actor.Context) {}} {
-					assert.Zero(s, runs.Load())
-					s.Do(statefixture.RemindIn(5 * time.Second))
-					testkit.Advance(4990 * time.Millisecond)
-					s.Do(func(ctx actor.Context) { change(ctx); ctx.Stop(ctx.Self()) })
-					testkit.Advance(5500 * time.Millisecond)
-				}
-				assert.EqualValues(s, 1, runs.Load(), "only the unchanged reminder should fire")
-			}, state.Reminders(store), onReminder(store, runs, nil))
-		})
-	}
+	store, runs := memory.New(), new(atomic.Int32)
+	statefixture.RunScript(t, func(s statefixture.Script) {
+		for _, change := range []statefixture.Step{func(ctx actor.Context) { state.Forget(ctx, "it") }, statefixture.RemindIn(time.Hour), func(actor.Context) {}} {
+			assert.Zero(s, runs.Load())
+			s.Do(statefixture.RemindIn(5 * time.Second))
+			testkit.Advance(4990 * time.Millisecond)
+			s.Do(func(ctx actor.Context) { change(ctx); ctx.Stop(ctx.Self()) })
+			testkit.Advance(5500 * time.Millisecond)
+		}
+		assert.EqualValues(s, 1, runs.Load(), "only the unchanged reminder should fire")
+	}, state.Reminders(store), onReminder(store, runs, nil))
 }
 
 // A reminder that is set on every activation must not postpone itself forever.

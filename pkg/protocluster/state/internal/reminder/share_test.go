@@ -28,6 +28,8 @@ import (
 // A plainStore has only the methods that any store may have.
 type plainStore struct{ *memory.Store }
 
+func (s plainStore) Base() state.Store { return s }
+
 // An alarmLog records how late the reminders and delayed messages of its kinds arrive.
 type alarmLog struct {
 	attempts atomic.Int64 // to deliver a reminder
