@@ -2,6 +2,7 @@ package state_test
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 
@@ -61,6 +62,10 @@ func fields(opts ...cluster.KindOption) cluster.Kind {
 			state.Erase(ctx)
 		case "post":
 			state.Post(ctx, cluster.Identity{Kind: "field", Identity: "receiver"}, "fail")
+			if err := state.Save(ctx); err != nil { // the kind may be Manual
+				ctx.Respond(err)
+				return
+			}
 		case "fail":
 			ctx.Respond(errors.New("the provider is down"))
 			return
@@ -87,22 +92,24 @@ func fieldRecord(t *testing.T, store state.Store, identity string) driver.Record
 	return r
 }
 
-func TestDurable_RetriesUnlessOverridden(t *testing.T) {
-	for name, parks := range map[string]bool{"default": false, "overridden": true} {
-		t.Run(name, func(t *testing.T) {
-			store := memory.New()
-			opts := []cluster.KindOption{state.Durable(store, state.Type[typepb.Field]{})}
-			if parks {
-				opts = append(opts, state.WithRetries(state.RetryPolicy{For: time.Minute}))
-			}
-			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
-				askField(t, c.Node(0), "sender", "post")
-				testkit.Advance(7 * time.Minute)
-				parked, err := store.Parked(t.Context(), 1)
-				require.NoError(t, err)
-				assert.Equal(t, parks, len(parked) == 1)
-			}, testkit.WithKinds(fields(opts...)))
-		})
+func TestWithRetries_OverridesTheDefault(t *testing.T) {
+	for _, manual := range []bool{false, true} {
+		for _, parks := range []bool{false, true} {
+			t.Run(fmt.Sprintf("manual=%t/overridden=%t", manual, parks), func(t *testing.T) {
+				store := memory.New()
+				opts := []cluster.KindOption{state.Keep(store, state.Type[typepb.Field]{Manual: manual})}
+				if parks {
+					opts = append(opts, state.WithRetries(state.RetryPolicy{For: time.Minute}))
+				}
+				testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+					askField(t, c.Node(0), "sender", "post")
+					testkit.Advance(7 * time.Minute)
+					parked, err := store.Parked(t.Context(), 1)
+					require.NoError(t, err)
+					assert.Equal(t, parks, len(parked) == 1)
+				}, testkit.WithKinds(fields(opts...)))
+			})
+		}
 	}
 }
 
