@@ -7,16 +7,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
-// evictAgainAfter is how often an eviction checks whether callers are still waiting. They may also time out,
-// which the actor doesn't notice.
+// evictAgainAfter is how often an eviction checks whether callers are still waiting, or descendants still working. The actor
+// doesn't notice when a caller times out or a descendant finishes.
 const evictAgainAfter = time.Second
 
-// An eviction is a [PoisonPill] that an actor with pending continuations or waiting callers declines. Only the actor can
-// decide that, because any message that is ahead in its mailbox may add a continuation.
+// An eviction is a [PoisonPill] that an actor with pending continuations, waiting callers or working descendants declines.
+// Only the actor can decide that, because any message that is ahead in its mailbox may add a continuation.
 type eviction struct {
 	exempt   func() bool // reports whether the actor must keep running for another reason
 	declined func()      // called if the actor keeps running
-	settled  func()      // called after that, once it has neither
+	settled  func()      // called after that, once it has none of those
 	waits    bool        // declined has been called
 }
 
@@ -40,7 +40,7 @@ func (c *cell) evicted(e *eviction) {
 	case c.hasWork():
 		c.extras.eviction = e
 		e.decline()
-	case c.owesReplies():
+	case c.owesReplies(), c.descendantsAreWorking():
 		e.decline()
 		time.AfterFunc(evictAgainAfter, func() { _ = c.post(Envelope{Message: e}) }) // an error means that the actor has stopped
 	case e.waits || e.exempt():

@@ -146,7 +146,6 @@ func moveHall(t *testing.T, c *testkit.Cluster, p *printer) {
 
 func TestChildren_FinishTheirQueues(t *testing.T) {
 	poison := func(_ *testing.T, c *testkit.Cluster, _ *printer, pid *actor.PID) { c.Node(0).System().Poison(pid) }
-	wait := func(*testing.T, *testkit.Cluster, *printer, *actor.PID) { testkit.Advance(2 * time.Second) }
 	move := func(t *testing.T, c *testkit.Cluster, p *printer, _ *actor.PID) { moveHall(t, c, p) }
 	durable := func() cluster.KindOption { return state.Durable(memory.New(), state.Type[struct{ N int }]{}) }
 	for _, row := range []struct {
@@ -156,11 +155,6 @@ func TestChildren_FinishTheirQueues(t *testing.T) {
 	}{
 		{name: "poison", deactivate: poison},
 		{name: "poison with state", deactivate: poison, opts: func() []cluster.KindOption { return []cluster.KindOption{durable()} }},
-		{name: "idle", deactivate: wait, opts: func() []cluster.KindOption { return []cluster.KindOption{cluster.WithIdleTimeout(time.Second)} }},
-		{name: "limit", opts: func() []cluster.KindOption { return []cluster.KindOption{cluster.WithMaxActive(1)} },
-			deactivate: func(t *testing.T, c *testkit.Cluster, _ *printer, _ *actor.PID) {
-				require.NoError(t, cluster.Send(t.Context(), c.Node(0).Cluster, printerID("attic"), "wake"))
-			}},
 		{name: "strict move", deactivate: move},
 		{name: "eventual move", deactivate: move, opts: func() []cluster.KindOption { return []cluster.KindOption{cluster.Eventual()} }},
 		{name: "leave", deactivate: func(_ *testing.T, c *testkit.Cluster, _ *printer, _ *actor.PID) { c.Leave(0) }},
@@ -180,6 +174,37 @@ func TestChildren_FinishTheirQueues(t *testing.T) {
 					assert.Equal(t, deactivated(times(10, "done")...), p.noted())
 				}, opts...)
 			})
+		}
+	}
+}
+
+// The jobs need the actor, so it must still be running. A job that never ends doesn't keep it for good.
+func TestChildren_KeepTheActorActiveWhileTheyWork(t *testing.T) {
+	for name, option := range map[string]cluster.KindOption{"idle": cluster.WithIdleTimeout(time.Second), "limit": cluster.WithMaxActive(1)} {
+		for _, depth := range []int{1, 3} {
+			for _, endless := range []bool{false, true} {
+				t.Run(fmt.Sprint(name, ", depth ", depth, ", endless ", endless), func(t *testing.T) {
+					p := &printer{depth: depth}
+					p.run(t, func(t *testing.T, c *testkit.Cluster, pid *actor.PID) {
+						node := c.Node(0).Cluster
+						report := func(ctx actor.Context) {
+							_, err := cluster.Request[string](ctx, node, hall(), "report")
+							assert.NoError(t, err)
+						}
+						jobs := slices.Concat(times(4, p.job(20*time.Second)), times(1, printJob(report)))
+						want := slices.Concat([]string{"started"}, times(4, "done"), []string{"report", "stopping"})
+						if endless {
+							jobs, want = append(jobs, p.job(1000*time.Hour)), append(want, "canceled")
+						}
+						submit(c, pid, jobs...)
+						for range 200 {
+							require.NoError(t, cluster.Send(t.Context(), node, printerID("attic"), "wake"))
+							testkit.Advance(time.Second)
+						}
+						assert.Equal(t, append(want, "stopped"), p.noted())
+					}, option)
+				})
+			}
 		}
 	}
 }
