@@ -20,6 +20,8 @@ type faulty struct {
 	driver.Store
 
 	saving, erasing fault
+	event           func(*driver.Event)   // alters what Feed returns
+	parked          func(*driver.Message) // alters what Parked returns
 }
 
 // A fault alters a shallow copy of a change.
@@ -38,6 +40,25 @@ func (s faulty) Save(ctx context.Context, c *driver.Change) error {
 
 func (s faulty) Erase(ctx context.Context, c *driver.Change) error {
 	return s.Store.Erase(ctx, s.erasing.apply(ctx, s.Store, *c))
+}
+
+func (s faulty) Feed(ctx context.Context, kind string, after uint64, limit int) ([]driver.Event, error) {
+	events, err := s.Store.Feed(ctx, kind, after, limit)
+	return altered(events, s.event), err
+}
+
+func (s faulty) Parked(ctx context.Context, limit int) ([]driver.Message, error) {
+	messages, err := s.Store.Parked(ctx, limit)
+	return altered(messages, s.parked), err
+}
+
+func altered[T any](all []T, alter func(*T)) []T {
+	if alter != nil {
+		for i := range all {
+			alter(&all[i])
+		}
+	}
+	return all
 }
 
 func dropPosts(_ context.Context, _ driver.Store, c *driver.Change) { c.Posted = nil }
@@ -78,6 +99,7 @@ func consume(c *driver.Change, messages []driver.Message) {
 func TestTestStore_Verdicts(t *testing.T) {
 	const variable = "STATETEST_STORE"
 	const posting, erasing = "messages_are_posted_and_consumed_with_a_change", "erasing_messages_and_replies"
+	const feeding, parking = "the_feed_of_a_kind_is_ordered", "a_failed_message_blocks_only_its_own_pair"
 	rows := map[string]struct {
 		store faulty
 		want  string // a subtest that must fail
@@ -89,6 +111,11 @@ func TestTestStore_Verdicts(t *testing.T) {
 		"erases others' messages":  {faulty{erasing: consumeInbox}, erasing},
 		"changes payloads":         {faulty{saving: reversePayloads}, "the_base_has_the_same_data"},
 		"erases parked messages":   {faulty{erasing: consumeParked}, erasing},
+		"feeds other identities":   {faulty{event: func(e *driver.Event) { e.ID.Identity += "'" }}, feeding},
+		"feeds other data":         {faulty{event: func(e *driver.Event) { e.JSON = []byte(`[]`) }}, feeding},
+		"parks other receivers":    {faulty{parked: func(m *driver.Message) { m.To.Identity += "'" }}, parking},
+		"parks other senders":      {faulty{parked: func(m *driver.Message) { m.From.Identity += "'" }}, parking},
+		"parks other data":         {faulty{parked: func(m *driver.Message) { m.Payload.Data = []byte("other") }}, parking},
 	}
 	if row, isChild := rows[os.Getenv(variable)]; isChild {
 		statetest.TestStore(t, func(testing.TB) driver.Store {
