@@ -14,6 +14,7 @@ import (
 // A catalog describes the schema that holds the store's tables.
 type catalog struct {
 	schema       string   // its quoted name
+	owner        string   // the quoted name of the role that owns the tables of 1.sql
 	objects      []string // as in schema.File
 	invalid      []string // the indexes that cannot be used, which are not among the objects
 	outboxBytes  int64
@@ -21,11 +22,11 @@ type catalog struct {
 }
 
 // selectCatalog reads pg_class directly, because to_regclass may not see what another member has just created.
-const selectCatalog = `WITH home AS (SELECT relnamespace FROM pg_class WHERE oid = to_regclass('grain_schema')),
+const selectCatalog = `WITH home AS (SELECT relnamespace, relowner FROM pg_class WHERE oid = to_regclass('grain_schema')),
 		relations AS (SELECT c.oid, relname::text, indisvalid IS NOT false AS valid
 			FROM home JOIN pg_class c USING (relnamespace) LEFT JOIN pg_index ON indexrelid = c.oid WHERE relname LIKE 'grain%'),
 		outbox AS (SELECT attname, attacl FROM relations r JOIN pg_attribute ON attrelid = r.oid WHERE relname = 'grain_outbox')
-	SELECT relnamespace::regnamespace::text,
+	SELECT relnamespace::regnamespace::text, relowner::regrole::text,
 		ARRAY(SELECT relname FROM relations WHERE valid UNION ALL SELECT 'grain_outbox.' || attname FROM outbox),
 		ARRAY(SELECT relname FROM relations WHERE NOT valid),
 		coalesce((SELECT pg_relation_size(oid) FROM relations WHERE relname = 'grain_outbox'), 0),
@@ -33,7 +34,8 @@ const selectCatalog = `WITH home AS (SELECT relnamespace FROM pg_class WHERE oid
 	FROM home`
 
 func readCatalog(ctx context.Context, tx pgx.Tx) (c catalog, err error) {
-	err = tx.QueryRow(ctx, selectCatalog, pgx.QueryExecModeExec).Scan(&c.schema, &c.objects, &c.invalid, &c.outboxBytes, &c.columnGrants)
+	err = tx.QueryRow(ctx, selectCatalog, pgx.QueryExecModeExec).
+		Scan(&c.schema, &c.owner, &c.objects, &c.invalid, &c.outboxBytes, &c.columnGrants)
 	return c, err
 }
 

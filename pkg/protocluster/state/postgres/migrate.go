@@ -148,7 +148,7 @@ func (s *Store) require(ctx context.Context, files ...schema.File) error {
 	lacking := schema.Lacking(found.objects, files...)
 	for i, f := range lacking {
 		refusal, err := s.apply(ctx, f)
-		for n := 1; n < lockAttempts && connection.SQLState(refusal) == connection.CodeLockTimeout; n++ {
+		for n := 1; n < lockAttempts && mayPass(refusal); n++ {
 			refusal, err = s.apply(ctx, f)
 		}
 		if err != nil {
@@ -161,12 +161,15 @@ func (s *Store) require(ctx context.Context, files ...schema.File) error {
 	return nil
 }
 
+// mayPass reports whether a refusal is due to a lock, or to an administrator who has applied the same file meanwhile.
+func mayPass(refusal error) bool {
+	code := connection.SQLState(refusal)
+	return code == connection.CodeLockTimeout || code == connection.CodeDuplicate
+}
+
 // apply runs f in a transaction, unless another member has applied it. It returns a refusal if the store may not run f
 // or the server rejects it, and an error if the server cannot be reached.
 func (s *Store) apply(ctx context.Context, f schema.File) (refusal, err error) {
-	if s.noMigration {
-		return schema.ErrNoMigration, nil
-	}
 	text, err := schemas.ReadFile("schema/" + f.Name)
 	if err != nil {
 		return nil, err
@@ -176,11 +179,17 @@ func (s *Store) apply(ctx context.Context, f schema.File) (refusal, err error) {
 		if err != nil || len(schema.Lacking(found.objects, f)) == 0 {
 			return err
 		}
-		if refusal = found.obstacle(f); refusal != nil {
+		refusal = found.obstacle(f) // an administrator needs to know of it too
+		if refusal == nil && s.noMigration {
+			refusal = schema.ErrNoMigration
+		}
+		if refusal != nil {
 			return refusal
 		}
+
+		// The owner of the existing tables could not use those of another role, such as an administrator who runs a tool.
 		// Saves wait behind a statement that waits for its lock. A transaction cannot build an index concurrently.
-		_, err = tx.Exec(ctx, "SET LOCAL lock_timeout = '400ms'; SET LOCAL search_path = "+found.schema+";\n"+
+		_, err = tx.Exec(ctx, "SET LOCAL lock_timeout = '400ms'; SET LOCAL search_path = "+found.schema+"; SET LOCAL ROLE "+found.owner+";\n"+
 			strings.ReplaceAll(string(text), "INDEX CONCURRENTLY", "INDEX"))
 		return err
 	})

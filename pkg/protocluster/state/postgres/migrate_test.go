@@ -22,6 +22,7 @@ func TestMigration(t *testing.T) {
 		"missing files": missingFiles, "an older database": olderDatabase, "a read-only server": readOnlyMigration,
 		"a role that is not the owner": migrationWithoutOwnership, "behind a transaction": migrationBehindTransaction,
 		"privileges on columns": migrationWithColumnGrants, "a large outbox": largeOutbox, "an invalid index": invalidIndex,
+		"as another role": migrationAsAnotherRole, "while psql applies the file": migrationBehindAdministrator,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, server) })
 	}
@@ -71,7 +72,7 @@ func readOnlyMigration(t *testing.T, server *postgrestest.Server) {
 func migrationWithoutOwnership(t *testing.T, server *postgrestest.Server) {
 	owner, user := restricted(t, server, "TRUNCATE ON grain_outbox")
 	server.Exec(owner, dropTraces)
-	require.ErrorContains(t, open(t, user).Check(), "could not apply traces.sql: ERROR: must be owner")
+	require.ErrorContains(t, open(t, user).Check(), "could not apply traces.sql: ERROR: permission denied to set role")
 	server.Exec(owner, storetest.SchemaFile(t, "traces.sql"))
 	s := open(t, user)
 	require.NoError(t, s.Check())
@@ -125,6 +126,49 @@ func invalidIndex(t *testing.T, server *postgrestest.Server) {
 	require.NoError(t, open(t, url).Check())
 	server.Exec(url, "UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'grain_outbox_timed'::regclass")
 	require.ErrorContains(t, open(t, url).Check(), "could not apply indexes.sql: the index grain_outbox_timed is still being built")
+	require.ErrorContains(t, bare(t, server, url).Open(false).Check(), "it must be dropped first")
 	server.Exec(url, "DROP INDEX grain_outbox_timed")
 	require.NoError(t, open(t, url).Check())
+}
+
+// Tables that belong to whoever opened the store first would lock the members out.
+func migrationAsAnotherRole(t *testing.T, server *postgrestest.Server) {
+	admin := server.URL()
+	_, schema, _ := strings.Cut(admin, "search_path=")
+	server.Exec(admin, strings.ReplaceAll(`CREATE ROLE "Owner-$s" LOGIN; CREATE ROLE "Other-$s" LOGIN;
+		GRANT ALL ON SCHEMA $s TO "Owner-$s", "Other-$s"`, "$s", schema))
+	owner, other := admin+" user=Owner-"+schema, admin+" user=Other-"+schema
+	server.Exec(owner, storetest.SchemaFile(t, "1.sql")+"GRANT SELECT ON grain_schema TO PUBLIC")
+
+	require.ErrorContains(t, open(t, other).Check(), "could not apply effects.sql")
+	require.NoError(t, open(t, admin).Check())
+	s := open(t, owner)
+	require.NoError(t, s.Check())
+	_, err := s.OpenIndex(t.Context(), tag)
+	require.NoError(t, err)
+}
+
+func migrationBehindAdministrator(t *testing.T, server *postgrestest.Server) {
+	url := server.URL()
+	server.Exec(url, storetest.SchemaFile(t, "1.sql"))
+	run := session(t, url)
+	require.NoError(t, run("BEGIN;"+storetest.SchemaFile(t, "effects.sql")))
+	committed := make(chan error, 1)
+	go func() {
+		committed <- run(`DO $$ BEGIN
+			WHILE NOT EXISTS (SELECT FROM pg_locks WHERE NOT granted) LOOP PERFORM pg_sleep(0.01); END LOOP; END $$; COMMIT`)
+	}()
+	require.NoError(t, open(t, url).Check())
+	require.NoError(t, <-committed)
+}
+
+// Without ON_ERROR_STOP, psql reports success after an error. A transaction cannot build an index concurrently.
+func TestSchema_CommandsStopAtAnError(t *testing.T) {
+	for _, name := range append(storetest.RequiredFiles(t), "membership.sql", "positions.sql") {
+		want := "psql -v ON_ERROR_STOP=1 -1 -f " + name
+		if strings.Contains(storetest.SchemaFile(t, name), "CONCURRENTLY") {
+			want = "psql -v ON_ERROR_STOP=1 -f " + name
+		}
+		assert.Equal(t, want, storetest.SchemaCommand(t, name))
+	}
 }

@@ -21,7 +21,7 @@ func files() []schema.File {
 		{Name: "effects.sql", Objects: []string{"grain_outbox", "grain_reply"}},
 		{Name: "work.sql", Objects: []string{"grain_schedule", "grain_hold", "grain_pause"}},
 		{Name: "state_indexes.sql", Objects: []string{"grain_index", "grain_index_entry", "grain_index_stale",
-			"grain_index_insert", "grain_index_update", "grain_index_clear", "grain_index_delete"}}, // sqlite3 goes on after an error
+			"grain_index_insert", "grain_index_update", "grain_index_clear", "grain_index_delete"}}, // without -bail, sqlite3 goes on after an error
 		{Name: "traces.sql", Objects: []string{"grain_outbox.traceparent"}, ScansOutbox: true}, // the table is STRICT
 		{Name: "indexes.sql", Objects: []string{"grain_outbox_ready", "grain_outbox_timed", "grain_outbox_holding"}, ScansOutbox: true},
 		{Name: "senders.sql", Objects: []string{"grain_outbox_sender"}, ScansOutbox: true},
@@ -51,7 +51,7 @@ func (s *Store) migrate(ctx context.Context) error {
 	}
 
 	err = s.require(ctx, files()...)
-	if _, lacks := errors.AsType[*schema.LackError](err); lacks {
+	if _, lacks := errors.AsType[*schema.LackError](err); lacks || code(err) == codeBusy {
 		s.unusable = fmt.Errorf("sqlite: %s: %w", s.path, withAdvice(err)) // a program that only reads must still start
 		return nil
 	}
@@ -126,7 +126,7 @@ func (s *Store) require(ctx context.Context, files ...schema.File) error {
 		switch {
 		case err == nil:
 		case code(err) == codeBusy, ctx.Err() != nil: // the next attempt may succeed
-			return fmt.Errorf("apply %s: %w", f.Name, err)
+			return fmt.Errorf("the store could not apply %s, and tries again when this program restarts: %w", f.Name, err)
 		default:
 			return &schema.LackError{Files: lacking[i:], Cause: err}
 		}

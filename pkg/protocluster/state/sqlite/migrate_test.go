@@ -2,6 +2,8 @@ package sqlite_test
 
 import (
 	"database/sql"
+	"os"
+	osexec "os/exec"
 	"path/filepath"
 	"testing"
 
@@ -50,8 +52,8 @@ func TestOpen_LeavesALargeOutboxToTheAdministrator(t *testing.T) {
 	require.NoError(t, db.Open(true).Check())
 }
 
-// A lock passes, so it must not look like a task for the administrator.
-func TestOpen_FailsIfALockPreventsAMigration(t *testing.T) {
+// A lock passes, so it must not look like a task for the administrator. Nor must it stop a program that only reads.
+func TestCheck_FailsIfALockPreventsAMigration(t *testing.T) {
 	quick.Skip(t, "waits five seconds for the lock")
 	path := filepath.Join(t.TempDir(), "shop.db")
 	require.NoError(t, open(t, path).Close())
@@ -62,8 +64,43 @@ func TestOpen_FailsIfALockPreventsAMigration(t *testing.T) {
 	tx, err := other.BeginTx(t.Context(), nil)
 	require.NoError(t, err)
 
-	_, err = sqlite.Open(t.Context(), path)
-	require.ErrorContains(t, err, "another process has locked the file")
+	s := open(t, path)
+	require.ErrorContains(t, s.Check(), "another process has locked the file")
+	require.NotContains(t, s.Check().Error(), "schema directory")
+	_, err = s.Identities(t.Context(), "account", "", "", 1)
+	require.NoError(t, err)
 	require.NoError(t, tx.Rollback())
 	require.NoError(t, open(t, path).Check())
+}
+
+// A part of a file can leave triggers on a missing table, which would fail every save.
+func TestSchema_CommandsApplyAllOrNothing(t *testing.T) {
+	if _, err := osexec.LookPath("sqlite3"); err != nil {
+		t.Skip("sqlite3 is not installed; run apt-get install sqlite3")
+	}
+	dir := t.TempDir()
+	shell := func(command string) (string, error) {
+		cmd := osexec.CommandContext(t.Context(), "sh", "-c", command)
+		cmd.Dir = dir
+		out, err := cmd.CombinedOutput()
+		return string(out), err
+	}
+	tables := func() string {
+		out, err := shell("sqlite3 shop.db .schema")
+		require.NoError(t, err, out)
+		return out
+	}
+	for _, name := range append(storetest.RequiredFiles(t), "membership.sql") {
+		command, text, before := storetest.SchemaCommand(t, name), storetest.SchemaFile(t, name), tables()
+		require.Contains(t, command, ".timeout")
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text+"SELECT * FROM missing;\n"), 0o600))
+		_, err := shell(command)
+		require.Error(t, err, name)
+		require.Equal(t, before, tables(), name)
+
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+		out, err := shell(command)
+		require.NoError(t, err, out)
+	}
+	require.NoError(t, open(t, filepath.Join(dir, "shop.db"), sqlite.WithoutMigration()).Check())
 }

@@ -1,6 +1,7 @@
 package storetest
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -12,6 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/indexkey"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 )
 
@@ -69,6 +71,12 @@ func TestMissingFiles(t *testing.T, db Bare) {
 		}
 		if page, err := state.List(t.Context(), s, id.Kind, state.Type[int]{}, state.Paging{}); err != nil || len(page.Items) == 0 {
 			t.Errorf("without %s, List = %v, %v, want the stored identities", name, page.Items, err)
+		}
+		for _, limit := range []int{indexkey.LookupLimit, 100} {
+			q := driver.IndexQuery{IndexID: driver.IndexID{Kind: id.Kind, Name: "mail"}, Key: "a", End: "a\x00", Limit: limit}
+			if _, err := s.Entries(t.Context(), q); !errors.Is(err, driver.ErrIndexNotReady) {
+				t.Errorf("without %s, Entries = %v, want ErrIndexNotReady", name, err)
+			}
 		}
 		db.Exec(SchemaFile(t, name))
 	}
@@ -146,4 +154,14 @@ func wantWhole(t testing.TB, s driver.Store, id cluster.Identity, saved bool) {
 	if slices.Contains(got, !saved) {
 		t.Errorf("%s has its state, message, reply and schedule: %v, want %t for each", id, got, saved)
 	}
+}
+
+// SchemaCommand returns the command with which a schema file's comment applies the file. It runs in the schema directory.
+func SchemaCommand(t testing.TB, name string) string {
+	t.Helper()
+	match := regexp.MustCompile(`(?m)^--.* ((?:sqlite3|psql) .*` + name + `.*)$`).FindStringSubmatch(SchemaFile(t, name))
+	if match == nil {
+		t.Fatalf("%s has no command", name)
+	}
+	return match[1]
 }

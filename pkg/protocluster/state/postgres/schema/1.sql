@@ -1,6 +1,7 @@
 -- Schema version 1 for PostgreSQL 12 and later. The store creates these tables in the first
 -- schema of the search path. If you open it with postgres.WithoutMigration, apply this file
--- yourself: psql -1 -f 1.sql
+-- yourself:
+--   psql -v ON_ERROR_STOP=1 -1 -f 1.sql
 --
 -- The store needs SELECT, INSERT, UPDATE and DELETE privileges on the tables.
 --

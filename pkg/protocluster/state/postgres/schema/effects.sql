@@ -1,6 +1,7 @@
 -- The tables for the outbox and for idempotency keys. The store creates them next to those of
 -- 1.sql. If you open it with postgres.WithoutMigration, apply this file yourself, and then
--- restart the members: psql -1 -f effects.sql
+-- restart the members:
+--   psql -v ON_ERROR_STOP=1 -1 -f effects.sql
 --
 -- The store needs SELECT, INSERT, UPDATE and DELETE privileges on them.
 

@@ -1,6 +1,7 @@
 -- The indexes that keep a large outbox fast. The store creates them while grain_outbox is small.
 -- Otherwise, or if you open it with postgres.WithoutMigration, apply this file yourself after
--- effects.sql, and then restart the members: psql -f indexes.sql
+-- effects.sql, and then restart the members:
+--   psql -v ON_ERROR_STOP=1 -f indexes.sql
 --
 -- The members can keep running meanwhile.
 -- If the file is interrupted, drop the index that it left INVALID, and apply it again.

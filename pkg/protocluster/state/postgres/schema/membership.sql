@@ -1,5 +1,6 @@
 -- The tables for cluster membership. Store.Provider creates them next to those of 1.sql. If you
--- open the store with postgres.WithoutMigration, apply this file yourself: psql -1 -f membership.sql
+-- open the store with postgres.WithoutMigration, apply this file yourself:
+--   psql -v ON_ERROR_STOP=1 -1 -f membership.sql
 --
 -- A member needs SELECT, INSERT, UPDATE and DELETE privileges on them, and a client needs SELECT.
 

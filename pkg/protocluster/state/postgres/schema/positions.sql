@@ -1,6 +1,7 @@
 -- Keeps new events from reusing the positions of events that a restore or a failover has lost,
 -- which readers would skip. The store applies this file if it can. Otherwise apply it yourself, as
--- the owner of grain_event: psql -1 -f positions.sql
+-- the owner of grain_event:
+--   psql -v ON_ERROR_STOP=1 -1 -f positions.sql
 --
 -- The members need no privileges on these objects, and the schema version doesn't change.
 

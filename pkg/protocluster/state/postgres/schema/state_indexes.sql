@@ -1,6 +1,7 @@
 -- The tables and triggers for state.Index. The store creates them if it can.
 -- Otherwise, or if you open it with postgres.WithoutMigration, apply this file yourself as the owner of
--- grain_state, while the members keep running: psql -1 -f state_indexes.sql
+-- grain_state, while the members keep running:
+--   psql -v ON_ERROR_STOP=1 -1 -f state_indexes.sql
 --
 -- The store needs SELECT, INSERT, UPDATE and DELETE privileges on the three tables.
 

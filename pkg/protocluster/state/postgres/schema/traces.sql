@@ -1,6 +1,6 @@
 -- The column with which a trace continues through a posted call. The store adds it if it can. Otherwise,
 -- apply this file yourself after effects.sql, as the owner of grain_outbox, and then restart the members:
--- psql -1 -f traces.sql
+--   psql -v ON_ERROR_STOP=1 -1 -f traces.sql
 --
 -- The members can keep running, and the table is not rewritten. If the lock times out, try again.
 -- A role that has privileges on single columns of grain_outbox needs them on this one too.

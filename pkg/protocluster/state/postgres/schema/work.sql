@@ -1,6 +1,7 @@
 -- The tables for schedules, limits and pauses. The store creates them next to those of 1.sql. If
 -- you open it with postgres.WithoutMigration, apply this file yourself after effects.sql, and then
--- restart the members: psql -1 -f work.sql
+-- restart the members:
+--   psql -v ON_ERROR_STOP=1 -1 -f work.sql
 --
 -- The store needs SELECT, INSERT, UPDATE and DELETE privileges on them.
 

@@ -1,5 +1,6 @@
 -- Schema version 1 for SQLite. The store creates these tables. If you open it with
--- sqlite.WithoutMigration, apply this file yourself: sqlite3 shop.db < 1.sql
+-- sqlite.WithoutMigration, apply this file yourself:
+--   sqlite3 -bail shop.db ".timeout 5000" "BEGIN IMMEDIATE" ".read 1.sql" COMMIT
 --
 -- All times are in UTC.
 --

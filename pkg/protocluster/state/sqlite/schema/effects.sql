@@ -1,6 +1,7 @@
 -- The tables for the outbox and for idempotency keys. The store creates them. If you open it
 -- with sqlite.WithoutMigration, apply this file yourself after 1.sql, and then restart the
--- members: sqlite3 shop.db < effects.sql
+-- members:
+--   sqlite3 -bail shop.db ".timeout 5000" "BEGIN IMMEDIATE" ".read effects.sql" COMMIT
 
 -- Messages that have been posted but not yet handled.
 CREATE TABLE grain_outbox (

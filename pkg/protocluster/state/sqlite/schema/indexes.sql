@@ -1,6 +1,7 @@
 -- The indexes that keep a large outbox fast. The store creates them while grain_outbox is small.
 -- Otherwise, or if you open it with sqlite.WithoutMigration, apply this file yourself after
--- effects.sql, and then restart the members: sqlite3 -cmd ".timeout 5000" shop.db < indexes.sql
+-- effects.sql, and then restart the members:
+--   sqlite3 -bail shop.db ".timeout 5000" "BEGIN IMMEDIATE" ".read indexes.sql" COMMIT
 --
 -- That blocks saves for several seconds per million messages.
 

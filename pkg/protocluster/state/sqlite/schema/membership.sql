@@ -1,5 +1,6 @@
 -- The tables for cluster membership. Store.Provider creates them next to those of 1.sql. If you
--- open the store with sqlite.WithoutMigration, apply this file yourself: sqlite3 shop.db < membership.sql
+-- open the store with sqlite.WithoutMigration, apply this file yourself:
+--   sqlite3 -bail shop.db ".timeout 5000" "BEGIN IMMEDIATE" ".read membership.sql" COMMIT
 
 -- The members of each cluster.
 CREATE TABLE IF NOT EXISTS grain_view (

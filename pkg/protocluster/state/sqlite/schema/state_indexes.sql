@@ -1,6 +1,7 @@
 -- The tables and triggers for state.Index. The store creates them if it can.
 -- Otherwise, or if you open it with sqlite.WithoutMigration, apply this file yourself, while the members
--- keep running: sqlite3 -cmd ".timeout 5000" shop.db < state_indexes.sql
+-- keep running:
+--   sqlite3 -bail shop.db ".timeout 5000" "BEGIN IMMEDIATE" ".read state_indexes.sql" COMMIT
 
 CREATE TABLE grain_index_entry (
 	kind     TEXT    NOT NULL,

@@ -1,6 +1,7 @@
 -- The column with which a trace continues through a posted call. The store adds it while grain_outbox is
 -- small. Otherwise, or if you open it with sqlite.WithoutMigration, apply this file yourself after
--- effects.sql, and then restart the members: sqlite3 -cmd ".timeout 5000" shop.db < traces.sql
+-- effects.sql, and then restart the members:
+--   sqlite3 -bail shop.db ".timeout 5000" "BEGIN IMMEDIATE" ".read traces.sql" COMMIT
 --
 -- A recent sqlite3 checks every row, which blocks saves for about a second per million messages.
 

@@ -1,6 +1,7 @@
 -- The tables for schedules, limits and pauses. The store creates them. If you open it with
 -- sqlite.WithoutMigration, apply this file yourself after effects.sql, and then restart the
--- members: sqlite3 shop.db < work.sql
+-- members:
+--   sqlite3 -bail shop.db ".timeout 5000" "BEGIN IMMEDIATE" ".read work.sql" COMMIT
 
 -- What a schedule has done so far. Its next time is the row of grain_reminder with the same key.
 CREATE TABLE grain_schedule (
