@@ -40,7 +40,7 @@ func (c *cell) evicted(e *eviction) {
 	case c.hasWork():
 		c.extras.eviction = e
 		e.decline()
-	case c.owesReplies(), c.descendantsAreWorking():
+	case c.owesReplies(), c.waitsForDescendants():
 		e.decline()
 		time.AfterFunc(evictAgainAfter, func() { _ = c.post(Envelope{Message: e}) }) // an error means that the actor has stopped
 	case e.waits || e.exempt():

@@ -85,8 +85,10 @@ func (c Context) ReenterAfter(f *Future, then func(value any, err error)) {
 // pending continuations. It does not block.
 func (s *System) busy(pid *PID) bool {
 	c := s.local(pid)
-	return c != nil && (c.work.Load() == busy || c.pending.Load() > 0)
+	return c != nil && c.busy()
 }
+
+func (c *cell) busy() bool { return c.work.Load() == busy || c.pending.Load() > 0 }
 
 // reenter runs k unless it belongs to a previous instance.
 func (c *cell) reenter(k *continuation) {

@@ -178,7 +178,7 @@ func TestChildren_FinishTheirQueues(t *testing.T) {
 	}
 }
 
-// The jobs need the actor, so it must still be running. A job that never ends doesn't keep it for good.
+// The jobs need the actor, so it must still be running. Work that never ends doesn't keep it for good.
 func TestChildren_KeepTheActorActiveWhileTheyWork(t *testing.T) {
 	for name, option := range map[string]cluster.KindOption{"idle": cluster.WithIdleTimeout(time.Second), "limit": cluster.WithMaxActive(1)} {
 		for _, depth := range []int{1, 3} {
@@ -197,7 +197,7 @@ func TestChildren_KeepTheActorActiveWhileTheyWork(t *testing.T) {
 							jobs, want = append(jobs, p.job(1000*time.Hour)), append(want, "canceled")
 						}
 						submit(c, pid, jobs...)
-						for range 200 {
+						for range 400 {
 							require.NoError(t, cluster.Send(t.Context(), node, printerID("attic"), "wake"))
 							testkit.Advance(time.Second)
 						}
@@ -207,6 +207,34 @@ func TestChildren_KeepTheActorActiveWhileTheyWork(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestChildren_KeepTheActorActiveForAContinuation(t *testing.T) {
+	p := &printer{depth: 1}
+	p.run(t, func(t *testing.T, c *testkit.Cluster, pid *actor.PID) {
+		submit(c, pid, printJob(func(ctx actor.Context) {
+			ctx.ReenterAfter(ctx.System().NewFuture(time.Minute), func(any, error) {
+				_, err := cluster.Request[string](ctx, c.Node(0).Cluster, hall(), "report")
+				assert.NoError(t, err)
+			})
+		}))
+		testkit.Advance(2 * time.Minute)
+		assert.Equal(t, []string{"started", "report", "stopping", "stopped"}, p.noted())
+	}, cluster.WithIdleTimeout(time.Second))
+}
+
+func TestChildren_ThatPollDoNotKeepTheActorForGood(t *testing.T) {
+	p := &printer{depth: 1}
+	p.run(t, func(t *testing.T, c *testkit.Cluster, pid *actor.PID) {
+		var poll printJob
+		poll = func(ctx actor.Context) {
+			_, _ = ctx.System().NewFuture(5 * time.Second).Wait(ctx) // times out
+			ctx.Send(ctx.Self(), poll)
+		}
+		submit(c, pid, poll)
+		testkit.Advance(6 * time.Minute)
+		assert.Equal(t, []string{"started", "stopping", "stopped"}, p.noted())
+	}, cluster.WithIdleTimeout(time.Second))
 }
 
 // The next activation starts only after the children of the previous one have stopped, on any member.

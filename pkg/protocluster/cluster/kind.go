@@ -84,7 +84,7 @@ func WithIdleTimeout(d time.Duration) KindOption { return func(k *Kind) { k.Idle
 
 // WithMaxActive limits each member to n activations of the kind by deactivating the least
 // recently used. Activations that are starting, stopping, or waiting for a continuation
-// or a locked row may exceed the limit. Zero, the default, means no limit.
+// or a locked row, or whose children are working, may exceed the limit. Zero, the default, means no limit.
 //
 // A grain with an open stream is not deactivated. Once n grains have one, a stream of any other
 // is rejected with [actor.ErrOverloaded]. Grains without streams have a separate limit of n.
