@@ -128,14 +128,19 @@ func isName(x ast.Expr, name string) bool {
 	return ok && id.Name == name
 }
 
-// requestRecheck makes the next recheck include the exercise that has lost its pass because the tool edited file.
-// Otherwise only an exercise whose tests have changed is rechecked.
+// requestRecheck makes the next recheck include the exercises that have lost their pass because the tool edited file, or
+// because file didn't compile before that. Otherwise only an exercise whose tests have changed is rechecked.
 func (tr *tracker) requestRecheck(file string) {
+	p, err := tr.progress()
+	if err != nil {
+		return // the command itself reports unreadable files
+	}
 	for _, e := range tr.course.Exercises() {
 		if !strings.HasPrefix(file, e.LearnerDir()+"/") {
 			continue
 		}
-		if s, err := tr.loadState(e); err == nil && s == changed {
+		record := p.Exercises[e.ID]
+		if s, err := tr.state(e, p); err == nil && s == changed || record.LostToABuild() {
 			tr.update(e, func(r *progress.Record) { r.Tests = "" })
 		}
 	}

@@ -110,6 +110,23 @@ func TestMigrate_KeepsAPass(t *testing.T) {
 	l.run(0, "", "list").has("done     One").excludes(renamed, updated)
 }
 
+// A stage loses its pass if it is tested before the rename, by an old watch or while the file doesn't parse.
+func TestMigrate_RestoresAPassThatAFailedBuildHasCost(t *testing.T) {
+	quick.Skip(t, "compiles and runs exercises")
+	l := workshop(t)
+	l.solve()
+	fixture.Write(t, l.root, "pkg/protocluster/state/state.go", "package state\n\nfunc Durable() int { return 0 }\n")
+	fixture.Write(t, l.root, kinds, oldKinds)
+	a := l.app()
+	e := a.course.Exercises()[0]
+	before, err := takeFingerprints(e)
+	require.NoError(t, err)
+	a.tracker.update(e, func(r *progress.Record) { r.Revision, r.Runs, r.Tests = 1, 2, before.tests })
+
+	l.run(0, "", "list").has(renamed, updated, "done     One")
+	l.run(0, "", "list").has("done     One").excludes(renamed, updated)
+}
+
 func TestMigrate_WatchRenamesOnceTheFileParses(t *testing.T) {
 	const unfinished = oldKinds + "func unfinished("
 	l := workshop(t)

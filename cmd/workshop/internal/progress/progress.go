@@ -105,6 +105,9 @@ type Prediction struct {
 // PassedInEarlierCourse reports whether the exercise first passed in release v0.7.0 or before.
 func (r *Record) PassedInEarlierCourse() bool { return r.Passed != "" && !r.Recent }
 
+// LostToABuild reports whether the exercise has lost its pass although no test has failed since, as when its code doesn't compile.
+func (r *Record) LostToABuild() bool { return r.Revision > 0 && r.Passed == "" && len(r.Failing) == 0 }
+
 // activeAt adds the time since the last activity to Active, unless it was a break.
 func (r *Record) activeAt(now time.Time) {
 	if pause := now.Sub(r.Last); pause > 0 && pause < breakThreshold {
