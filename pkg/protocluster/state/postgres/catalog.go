@@ -14,7 +14,7 @@ import (
 // A catalog describes the schema that holds the store's tables.
 type catalog struct {
 	schema       string   // its quoted name
-	owner        string   // the quoted name of the role that owns the tables of 1.sql
+	owner        string   // the quoted name of the role that owns grain_outbox, or else the tables of 1.sql
 	objects      []string // as in schema.File
 	invalid      []string // the indexes that cannot be used, which are not among the objects
 	outboxBytes  int64
@@ -23,10 +23,11 @@ type catalog struct {
 
 // selectCatalog reads pg_class directly, because to_regclass may not see what another member has just created.
 const selectCatalog = `WITH home AS (SELECT relnamespace, relowner FROM pg_class WHERE oid = to_regclass('grain_schema')),
-		relations AS (SELECT c.oid, relname::text, indisvalid IS NOT false AS valid
+		relations AS (SELECT c.oid, c.relowner, relname::text, indisvalid IS NOT false AS valid
 			FROM home JOIN pg_class c USING (relnamespace) LEFT JOIN pg_index ON indexrelid = c.oid WHERE relname LIKE 'grain%'),
 		outbox AS (SELECT attname, attacl FROM relations r JOIN pg_attribute ON attrelid = r.oid WHERE relname = 'grain_outbox')
-	SELECT relnamespace::regnamespace::text, relowner::regrole::text,
+	SELECT relnamespace::regnamespace::text,
+		coalesce((SELECT relowner FROM relations WHERE relname = 'grain_outbox'), relowner)::regrole::text,
 		ARRAY(SELECT relname FROM relations WHERE valid UNION ALL SELECT 'grain_outbox.' || attname FROM outbox),
 		ARRAY(SELECT relname FROM relations WHERE NOT valid),
 		coalesce((SELECT pg_relation_size(oid) FROM relations WHERE relname = 'grain_outbox'), 0),
