@@ -61,8 +61,8 @@ func (a *app) migrateCode() (notice []string, err error) {
 func migratedFiles(dir fs.FS) map[string][]byte {
 	files := map[string][]byte{}
 	_ = fs.WalkDir(dir, ".", func(name string, d fs.DirEntry, err error) error {
-		switch {
-		case err != nil || name == ".":
+		switch unreadable := err != nil; {
+		case unreadable || name == ".":
 		case d.IsDir():
 			if _, err := fs.Stat(dir, path.Join(name, "go.mod")); err == nil || course.Ignored(d.Name()) || d.Name() == "testdata" {
 				return fs.SkipDir

@@ -189,8 +189,8 @@ func (s *Store) apply(ctx context.Context, f schema.File) (refusal, err error) {
 
 		// The owner of the existing tables could not use those of another role, such as an administrator who runs a tool.
 		// Saves wait behind a statement that waits for its lock. A transaction cannot build an index concurrently.
-		_, err = tx.Exec(ctx, "SET LOCAL lock_timeout = '400ms'; SET LOCAL search_path = "+found.schema+"; SET LOCAL ROLE "+found.owner+";\n"+
-			strings.ReplaceAll(string(text), "INDEX CONCURRENTLY", "INDEX"))
+		_, err = tx.Exec(ctx, "SET LOCAL lock_timeout = '400ms'; SET LOCAL search_path = "+found.schema+";\n"+
+			"SET LOCAL ROLE "+found.owner+";\n"+strings.ReplaceAll(string(text), "INDEX CONCURRENTLY", "INDEX"))
 		return err
 	})
 	if refusal != nil || connection.IsRejection(err) {

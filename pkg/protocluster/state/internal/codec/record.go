@@ -11,7 +11,7 @@ type Record struct {
 	Lifts     bool            `json:"lifts,omitzero"`
 	Lowers    bool            `json:"lowers,omitzero"`    // the previous version is the one that is stored
 	Unstored  bool            `json:"unstored,omitzero"`  // every release with this version has had Lower
-	EnumNames bool            `json:"enumNames,omitzero"` // up to v0.16.0, enums were stored as names; it is only copied, so that the file stays current
+	EnumNames bool            `json:"enumNames,omitzero"` // from v0.16.0 or earlier; it is only copied, so that the file stays current
 	Shape     *shape          `json:"shape"`
 	Older     map[int]earlier `json:"older,omitempty"` // by version
 }
