@@ -66,11 +66,19 @@ func Idempotent() CallOption { return func(c *Call) { c.Idempotent = true } }
 // returns the first reply. The key must be nonempty UTF-8, and unique among the requests to
 // one identity. Using it for a different request fails with [ErrKeyReused].
 //
-// The kind must use state.Deduplicate; other kinds and one-way messages ignore the key,
-// and the caller's node logs a warning. A kind that deduplicates gets a generated key by
-// default, which covers the retries within one call. Supply your own key to cover repeated
-// calls too.
+// A kind that deduplicates gets a generated key by default, which covers the retries within one
+// call. Supply your own key to cover repeated calls too.
+//
+// The kind must use state.Durable or state.Deduplicate. A request to another kind, or a one-way
+// message, fails with [actor.ErrPermanent] without being sent, unless it is marked [Idempotent].
 func WithIdempotencyKey(key string) CallOption { return WithHeader(grains.Key, key) }
+
+// reliesOnKey reports whether the caller has chosen a key for c, without which a repeat could take effect twice.
+func (c *Call) reliesOnKey() bool {
+	key := c.Header(grains.Key)
+	chosen := key != "" && c.Header(grains.Generated) == "" && !strings.HasPrefix(key, grains.AutomaticKey)
+	return chosen && !c.Idempotent
+}
 
 // ErrKeyReused is the reply to a request whose idempotency key was already used for a
 // different request. The handler did not run.

@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/dedupe"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/stored"
 )
 
@@ -44,12 +44,12 @@ func Post(ctx context.Context, to cluster.Identity, message any, opts ...PostOpt
 	stored.Post(ctx, p)
 }
 
-// MessageID returns the ID of the posted message or scheduled call that is being handled, or ""
-// for any other message. The ID stays the same when the message is retried, so it can serve as an
-// idempotency key for an external system.
-func MessageID(ctx context.Context) string {
-	if handler, ok := actor.FromContext(ctx); ok {
-		return handler.Header(grains.MessageID)
-	}
-	return ""
-}
+// MessageID returns an ID for the call that is being handled. It stays the same when the call is retried, and differs between
+// calls, so it can serve as an idempotency key for an external system.
+//
+// A posted message or scheduled call has its own ID. That of a direct call is derived from its idempotency key, the identity
+// and the key's principal, so it also covers a caller's repeats. MessageID returns "" for any other message, including a direct
+// call without a key. With [Durable], that is only a one-way message, or a call that is marked idempotent.
+//
+// In a filter, only a posted message or scheduled call has an ID.
+func MessageID(ctx context.Context) string { return dedupe.MessageID(ctx) }

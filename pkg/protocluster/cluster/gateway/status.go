@@ -113,6 +113,8 @@ func codeWithoutReply(err error) codes.Code {
 		return codes.Unavailable
 	case errors.Is(err, remote.ErrUnknownType), errors.Is(err, remote.ErrMalformed), errors.Is(err, remote.ErrForbidden):
 		return codes.Internal // a retry would fail in the same way
+	case errors.Is(err, grains.ErrKeyIgnored):
+		return codes.Unimplemented
 	case errors.Is(err, actor.ErrPermanent):
 		return codes.FailedPrecondition
 	case undelivered(err):

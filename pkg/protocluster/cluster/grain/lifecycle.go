@@ -54,6 +54,8 @@ var (
 	//
 	// A grain is not evicted while such a caller waits. If it moves, stops or restarts, a call that has
 	// no reply 1.5 seconds later is retried if it is idempotent, and otherwise fails with [actor.ErrUnknownOutcome].
+	//
+	// A posted or scheduled call needs its answer too. Until then it is unfinished, and its sender's later calls wait.
 	ErrLater = errors.New("grain: the method will reply later")
 )
 

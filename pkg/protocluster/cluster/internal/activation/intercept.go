@@ -37,7 +37,7 @@ func Intercept(ctx actor.Context, next actor.ReceiveFunc, filters func(ctx conte
 			h.release()
 		}
 	}()
-	reply, err := filters(context.WithValue(h.ctx, handlingKey{}, h))
+	reply, err := filters(grains.WithInFilter(context.WithValue(h.ctx, handlingKey{}, h), true))
 	returned = true
 	h.mu.Lock()
 	answered, rejected := h.taken, err != nil && !h.reached
@@ -140,7 +140,7 @@ func (h *handling) run(ctx context.Context, message any) (reply any, err error) 
 	h.mu.Lock()
 	h.reached, h.taken, h.replies = true, false, nil // discard replies from an earlier call to next
 	h.mu.Unlock()
-	h.next(actor.Internal(bridge.Key{}).WithValues(h.ctx, ctx).WithMessage(message))
+	h.next(actor.Internal(bridge.Key{}).WithValues(h.ctx, grains.WithInFilter(ctx, false)).WithMessage(message))
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.taken = len(h.replies) > 0; !h.taken {

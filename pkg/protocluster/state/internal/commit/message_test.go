@@ -18,6 +18,7 @@ type observer struct {
 
 	changed  bool // changes are, or may be, in the store
 	keyed    bool // so is a record that keeps the handler from running again
+	worked   bool // it has been forwarded after making calls
 	failed   bool // the message has failed
 	excused  bool // the library has interrupted it, or has caused its first failure
 	broken   bool // a step was invalid or interrupted
@@ -62,9 +63,10 @@ func (o *observer) next(s commit.Step, resumes bool, result save) (violated stri
 	}
 	if result == saved || commit.Failure(result-1) == commit.MaybeWritten {
 		o.changed = o.changed || changes
-		o.keyed = plan.Store == commit.Key || plan.Store == commit.Answered || o.keyed && plan.Store != commit.Rejected
+		o.keyed = plan.Store == commit.Key || plan.Store == commit.Answered || o.keyed && plan.Store != commit.Rejected && plan.Store != commit.Freed
 	}
 	first := !o.answered
+	o.worked = o.worked || plan.Then == commit.Relay && s.Called
 	transient := s.Answer == commit.Transient && !o.failed && !o.broken && (s.End == commit.Returned || s.End == commit.Stashed)
 	o.excused = o.excused || transient || s.Interrupted && s.End != commit.Panicked
 	o.broken = o.broken || s.Interrupted || s.End == commit.Invalid
@@ -84,6 +86,10 @@ func (o *observer) next(s commit.Step, resumes bool, result save) (violated stri
 		return "a stashed request is not also retried"
 	case rejected && o.keyed:
 		return "a rejected request can run again"
+	case plan.Store == commit.Freed && o.changed:
+		return "a request that has changed something keeps its key"
+	case s.Answer == commit.Temporary && plan.Store == commit.Answered && !o.changed && result == saved && !o.worked:
+		return "a temporary error is stored only if the request has had an effect"
 	case arrival.HasKey() && changes && first && result == saved && !o.keyed:
 		return "the key is saved with the first change"
 	case changes && (s.End == commit.Panicked || s.End == commit.Invalid):

@@ -36,6 +36,7 @@ const (
 	Forward   // another actor will answer
 	Error     // any error that is not listed below
 	Final     // an error that must not be retried
+	Temporary // the handler's own error, which says that a repeat of the request may succeed
 	Transient // an error that the library caused, such as by canceling the handler
 	Masked    // like Transient, but it looks like the handler's own error
 	Filtered  // an incoming filter's error, before the handler ran
@@ -62,6 +63,7 @@ const (
 	Key             // the key without an answer, so that the handler does not run again
 	Answered        // the key and the answer
 	Rejected        // the key and a rejection: a repeat runs the handler again, and its calls get new keys
+	Freed           // the deletion of the key: a repeat runs the handler again, and its calls get the same keys
 	Begun           // a placeholder for a posted message that has changed the state, so that it does not run again
 	Consumed        // the deletion of the posted message
 )

@@ -150,6 +150,10 @@ func NoReply() error {
 func (c *Call) Encode(record commit.Record, answer any, types *remote.Types) (driver.Reply, error) {
 	r := c.row
 	switch {
+	case record == commit.Freed && len(c.nested.salt) == 0:
+		return driver.Reply{Key: c.row.Key, Expires: time.UnixMilli(0)}, nil // it has expired by any member's clock
+	case record == commit.Freed: // without a rejection, the next run's calls would get the keys of a run that was rejected
+		return c.Encode(commit.Rejected, nil, types)
 	case c.erased && record != commit.Rejected:
 		return driver.Reply{Key: c.row.Key, Expires: c.row.Expires}, nil
 	case record == commit.Key:

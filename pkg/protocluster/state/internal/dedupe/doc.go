@@ -3,7 +3,8 @@
 // The reply to a request is stored under a hash of its key, in the transaction that saves the request's changes. The caller
 // chooses the key, or the library generates one for its own retries. A [Call] (call.go) is one request's key, and encodes
 // that reply. A [Table] (table.go) looks for an earlier reply. It remembers which keys its identity has stored, so a new key
-// usually costs no read. Package digest hashes the request itself, which detects a key that is reused for another request.
+// usually costs no read. id.go derives state.MessageID from a key.
+// Package digest hashes the request itself, which detects a key that is reused for another request.
 //
 // A store orders the replies by identity. Ordering them by expiry would let inserts only append, which makes requests faster, but
 // every activation and lookup would have to scan the table.
@@ -18,7 +19,7 @@
 //
 // If a handler forwards its request, or leaves the answer to a goroutine or another message, the key is stored in advance, so that
 // a repeat doesn't start the work again. Once the key is stored, an answer from another actor or a goroutine is sent to the caller
-// immediately, and stored right afterward. A rejection is not sent early, because it must first free the key.
+// immediately, and stored right afterward. A rejection or a temporary error is not sent early, because it must first free the key.
 //
 // A handler that leaves the answer to a goroutine or another message stores no key in advance if running it again is harmless. That
 // is the case if it changed nothing, and either its kind has state.SafeToRepeat, or it called state.ReadOnly and all its calls are
@@ -33,6 +34,9 @@
 //   - The handler never ran. An incoming filter rejected a request with the caller's own key, or the member doesn't have the method.
 //   - The handler is harmless to run again. This is the first attempt with a generated key. In addition, either the kind has
 //     state.SafeToRepeat, or the handler called state.ReadOnly and all its calls are safe to repeat.
+//   - The error is temporary. It has the gRPC code Unavailable, ResourceExhausted, DeadlineExceeded or Canceled, is a net.Error,
+//     or comes from state.RetryAfter. That doesn't apply if the handler has made a call with a derived key and another that is not
+//     idempotent, and its last call has succeeded. That call may have undone the first, which another run would not notice.
 //   - The handler was canceled. It returned an error after the cluster had canceled its context, because the member lost its lease
 //     or is stopping the activation.
 //   - The store failed. The handler returned the store's error from a query.
@@ -40,7 +44,7 @@
 //     call to a virtual actor got no answer, and all its calls are safe to repeat. A failed query counts as a call without an answer,
 //     and so does a call that returns state.ErrIndexNotReady. If the handler returns that error itself, the call need not be its last.
 //
-// The last three cases don't apply to an error that is marked state.Final.
+// The last four cases don't apply to an error that is marked state.Final.
 //
 // If such an error wraps its cause with %w, the caller receives it. Otherwise the caller could mistake it for a final refusal,
 // although a repeat may succeed. For a caller with its own key, an error that hides its cause is therefore treated as follows:
@@ -49,8 +53,8 @@
 //   - If the handler's call got no answer, the caller receives the gRPC code Unavailable instead of the error.
 //   - If that call got a reply, in which the other actor only passed on such a failure, the error is stored after all.
 //
-// An error with a gRPC status is judged by its code, because a caller behind a gateway sees nothing else. Unavailable,
-// DeadlineExceeded and Canceled reach the caller unchanged, unless the handler's context has ended. Any other code hides the cause.
+// An error with a gRPC status is judged by its code, because a caller behind a gateway sees nothing else. The temporary
+// codes reach the caller unchanged, unless the handler's context has ended. Any other code hides the cause.
 //
 // In an eventual kind, an earlier activation can still save until the new one has saved. So if the cluster's retry of a call
 // fails without storing its answer, the first attempt may yet take effect on the earlier activation.

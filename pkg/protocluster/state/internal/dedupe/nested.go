@@ -30,6 +30,7 @@ type nestedCalls struct {
 	derived    map[string]int   // number of calls with each content
 	unused     map[string][]int // by content, the numbers of undelivered calls, which the next such calls reuse
 	unsafe     bool             // running the handler again could repeat the effect of a call
+	lastFailed bool             // the last call has returned an error
 	unanswered bool             // the last call got no answer, or found an index not ready
 	passedOn   bool             // the last call's error was the other actor's own reply, which that actor may have stored
 }
@@ -94,7 +95,7 @@ func (n *nestedCalls) Ended(err error, repeatable bool) {
 	if !repeatable && !undelivered {
 		n.unsafe = true
 	}
-	n.unanswered, n.passedOn = isTemporary(err), replied
+	n.lastFailed, n.unanswered, n.passedOn = err != nil, isTemporary(err), replied
 }
 
 // lastReplied reports whether the last call has failed with the other actor's own error.
@@ -102,6 +103,15 @@ func (n *nestedCalls) lastReplied() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.passedOn
+}
+
+// mayHaveUndone reports whether the last call may have undone an earlier one that has a derived key. Another run would
+// receive the stored reply of that earlier call, and continue as if its effect were still there.
+func (n *nestedCalls) mayHaveUndone() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	several := len(n.derived) > 1 || len(n.derived) == 1 && n.unsafe
+	return several && !n.lastFailed
 }
 
 // isTemporary reports whether a call that failed with err may succeed later: it got no answer, or an index was not ready.

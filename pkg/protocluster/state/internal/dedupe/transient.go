@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -19,16 +21,39 @@ import (
 
 // This file decides which errors of a handler are not stored under its request's key, and what the caller learns of them.
 
-// Classify returns commit.Error if err, the handler's answer to c, is to be stored like a reply. If the library caused
-// err, it returns commit.Transient when the caller can tell that from err, and otherwise usually commit.Masked.
-func (c *Call) Classify(ctx actor.Context, err error) commit.Answer {
+// IsTemporary reports whether err, the handler's answer to c, says that a repeat may succeed, and the handler may run again for it.
+func (c *Call) IsTemporary(err error) bool { return saysTemporary(err) && !c.nested.mayHaveUndone() }
+
+// saysTemporary reports whether err asks for a retry, or is a failure of the network or the operating system. A call to
+// an actor that got no answer is neither, because Classify has to consider what that call may have done.
+func saysTemporary(err error) bool {
+	if _, delayed := errors.AsType[interface {
+		error
+		RetryAfter() time.Duration
+	}](err); delayed {
+		return true
+	}
+	if s, ok := status.FromError(err); ok {
+		return isTemporaryCode(s.Code())
+	}
+	_, outside := errors.AsType[net.Error](err) // including context.DeadlineExceeded
+	return outside && !errors.Is(err, actor.ErrUnknownOutcome) && !errors.Is(err, actor.ErrNotDelivered)
+}
+
+func isTemporaryCode(code codes.Code) bool {
+	return slices.Contains([]codes.Code{codes.Unavailable, codes.ResourceExhausted, codes.DeadlineExceeded, codes.Canceled}, code)
+}
+
+// Classify returns own, which is commit.Error or commit.Temporary, unless the library caused err, the handler's answer to c. It
+// then returns commit.Transient when the caller can tell that from err, and otherwise usually commit.Masked.
+func (c *Call) Classify(ctx actor.Context, err error, own commit.Answer) commit.Answer {
 	switch {
 	case !c.causedByLibrary(ctx, err):
-		return commit.Error
+		return own
 	case invitesRetry(err, cutShort(ctx)):
 		return commit.Transient
 	case !cutShort(ctx) && c.nested.lastReplied(): // a repeat may get the same stored error from the other actor
-		return commit.Error
+		return own
 	}
 	return commit.Masked
 }
@@ -40,7 +65,7 @@ func invitesRetry(err error, cutShort bool) bool {
 		return true
 	}
 	if s, ok := status.FromError(err); ok { // a caller behind a gateway sees only the status
-		return !cutShort && slices.Contains([]codes.Code{codes.Unavailable, codes.DeadlineExceeded, codes.Canceled}, s.Code())
+		return !cutShort && isTemporaryCode(s.Code())
 	}
 	_, panicked := errors.AsType[*actor.PanicError](err)
 	return panicked || isTemporary(err)

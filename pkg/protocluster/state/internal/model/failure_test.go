@@ -7,7 +7,7 @@ func (m *model) stop() {
 	for _, s := range m.subjects {
 		switch r := s.run; {
 		case r == nil:
-			s.due = s.due || s.arrival == reminder && m.either() // its completion may not have been recorded
+			s.due = s.due || m.hasReminder(s) && m.either() // its completion may not have been recorded
 		case r.awaits == stash && m.either(): // the message is passed on to the next activation
 			if r.saveFailed && m.either() {
 				m.tell(s, unknown)
@@ -66,8 +66,11 @@ func (m *model) abandon(s *subject) {
 	if s.arrival.isPosted() && s.run.failure != "" && !m.stored.deleted[s.index] && m.either() {
 		s.attempts++
 	}
-	s.run, s.due = nil, s.arrival == reminder
+	s.run, s.due = nil, m.hasReminder(s)
 }
+
+// hasReminder reports whether s is a reminder that no save has completed.
+func (m *model) hasReminder(s *subject) bool { return s.arrival == reminder && !m.stored.deleted[s.index] }
 
 // crash kills the member.
 func (m *model) crash() {

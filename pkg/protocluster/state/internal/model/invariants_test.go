@@ -37,7 +37,7 @@ func (w *workload) violations(j *job, marks map[cluster.Identity][]string) error
 		require(begun == last && done <= last, "each step of a posted message changes the state at most once, and the first exactly once")
 		require(done == last || j.parked || j.peerEnd == final, "an unfinished posted message is parked")
 	}
-	require(min(count(j.to, "r"), 1) == min(last, 1), "a reminder fires if and only if it was saved")
+	require(count(j.to, "r") == last, "a reminder that was saved changes the state exactly once")
 	require(len(j.serials) <= 1 || !o.dedupe || j.arrival == oneWay || j.end == reject, "a keyed request makes its nested call once")
 	require(j.runs <= 1 || j.arrival != oneWay, "a one-way message is never run again")
 	require(j.runs <= 1 || o.dedupe || o.pure || j.end == reject, "a request without a key is run again only if it had no effect")

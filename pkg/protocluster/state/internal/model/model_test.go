@@ -31,7 +31,7 @@ type data struct {
 
 	keys    [maxMessages]answer // keyOnly, or a stored answer
 	begun   [maxMessages]bool   // a posted message has saved changes before its last step
-	deleted [maxMessages]bool   // a posted message is done
+	deleted [maxMessages]bool   // a posted message is done, or a reminder that has made changes
 }
 
 // A subject is the progress of one message.

@@ -42,7 +42,8 @@ func (m *model) step(s *subject, n int) {
 		r.answer = m.answerOf(s, end, after.state)
 	}
 	m.storeKey(s, answers, last)
-	if s.arrival.isPosted() && last && (r.failure == "" || r.failure == final) {
+	completesReminder := s.arrival == reminder && r.kept && r.awaits == ""
+	if (s.arrival.isPosted() || completesReminder) && last && (r.failure == "" || r.failure == final) {
 		m.visible.deleted[s.index] = true
 	}
 

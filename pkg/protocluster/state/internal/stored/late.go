@@ -1,6 +1,7 @@
 package stored
 
 import (
+	"context"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -13,13 +14,50 @@ import (
 // This file handles the answers that don't come from a request's own step: those of a goroutine, of another
 // message's handler, or of the actor to which the request was forwarded.
 
+// AnswerLater implements grains.Steps.
+func (k *Kind) AnswerLater(ctx context.Context) {
+	if s := currentStep(ctx); s != nil && s.arrival.Durable() && !s.awaits { // the continuation of grain.Await is its answer
+		s.owed = true
+	}
+}
+
+// awaitAnswer gives the message of s, which is ending, one more step if it would otherwise be done without the answer that it is
+// owed. That step is a continuation, so the activation treats the wait like any other unfinished work.
+func (rn *runner) awaitAnswer(s *step) {
+	if !s.owed || s.answered != nil {
+		return
+	}
+	continues := s.pending > 0 || s.stashes
+	hasFailed := s.invalid != nil || s.interrupted() || !s.Unanswered()
+	if continues || hasFailed || rn.replies.hasAnswer(s) {
+		return
+	}
+
+	r, answered := s.request, s.ctx.System().NewFuture(0)
+	r.answered = answered
+	stop := context.AfterFunc(s.ctx, func() { answered.Complete(false) })
+	s.ctx.ReenterAfter(answered, func(any, error) {
+		stop()
+		rn.current().skipped = r.owed // the library has canceled the call before its answer, so it runs again
+	})
+}
+
+// endWait records that r has been answered.
+func (r *request) endWait() {
+	r.owed = false
+	if r.answered != nil {
+		r.answered.Complete(true)
+	}
+}
+
 // deferAndUnlock leaves the answer o for the actor to record. The actor may be busy for a long time, so the answer is
 // also sent now if the request's key is already stored, which keeps a repeat from running. rp.mu must be locked.
 func (rp *replier) deferAndUnlock(o output) {
 	r, early := o.answers, o
 	keyStored := r.Recorded() && r.unsaved == 0
 	waiting := r.Unanswered() && !r.replied
-	conclusive := !o.forwards() && o.classify() != commit.Rejection
+	answer := o.classify()
+	conclusive := answer != commit.Forward && answer != commit.Rejection && answer != commit.Temporary // the last two free the key
 	now := keyStored && waiting && conclusive && detach.Reply(&o.Message)
 	r.replied = r.replied || now
 	rp.late = append(rp.late, o)
@@ -135,6 +173,7 @@ func (x *sealing) answerOther(e *entry, o output, void bool) {
 		return
 	}
 	plan := x.replies.answeredElsewhere(r, o.classify())
+	r.endWait()
 	switch plan.Store {
 	case commit.Nothing:
 	case commit.Consumed:

@@ -48,6 +48,8 @@ func (o *output) classify() commit.Answer {
 		return commit.Rejection
 	case isFinal(err):
 		return commit.Final
+	case o.answers != nil && o.answers.call != nil && o.answers.call.IsTemporary(err):
+		return commit.Temporary
 	}
 	return commit.Error
 }

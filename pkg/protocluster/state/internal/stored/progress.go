@@ -23,7 +23,7 @@ func (rp *replier) beginHandler(s *step) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	s.Resume()
-	s.stashed = false
+	s.stashed, s.owed = false, false
 	s.unsaved++
 	rp.current = s
 }
@@ -73,6 +73,13 @@ func (rp *replier) addOutputs(s *step, outputs []output) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	s.outputs = append(s.outputs, outputs...)
+}
+
+// hasAnswer reports whether s has answered its own message.
+func (rp *replier) hasAnswer(s *step) bool {
+	rp.mu.Lock()
+	defer rp.mu.Unlock()
+	return s.answerIn(s.outputs) >= 0
 }
 
 // countOutputs returns the number of outputs that s has so far.

@@ -1,0 +1,33 @@
+package dedupe
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/digest"
+)
+
+// MessageID implements state.MessageID. The ID of a request must not change between releases, because an external system
+// may have received it before an upgrade.
+func MessageID(ctx context.Context) string {
+	handler, ok := actor.FromContext(ctx)
+	if !ok {
+		return ""
+	}
+	if posted := handler.Header(grains.MessageID); posted != "" {
+		return posted
+	}
+
+	id, virtual := cluster.IdentityOf(handler)
+	if !virtual || handler.Header(grains.Key) == "" || grains.InFilter(ctx) { // filters take a call with an ID for a posted one
+		return ""
+	}
+	key, alias := KeysOf(handler.Envelope().Meta.Header) // they include the principal to whom the key belongs
+	if alias != "" && len(alias) < len(key) {
+		key = alias
+	}
+	return digest.Of(fmt.Appendf(nil, "%q %q %s", id.Kind, id.Identity, key))
+}

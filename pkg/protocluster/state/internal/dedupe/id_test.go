@@ -1,0 +1,60 @@
+package dedupe_test
+
+import (
+	"context"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+func TestMessageID_OfADirectCall(t *testing.T) {
+	kind := commanded("shop", func(ctx actor.Context, command string) {
+		if command == "buy" {
+			_, err := cluster.Request[any](ctx, cluster.FromContext(ctx), cluster.Identity{Kind: "shop", Identity: "other"}, "pass",
+				cluster.Idempotent())
+			assert.Error(t, err)
+		}
+		ctx.Respond(status.Error(codes.Unavailable, state.MessageID(ctx))) // so that a repeat runs the handler
+	}, state.Durable(memory.New(), state.Type[seats]{}))
+	filter := func(next cluster.CallFunc) cluster.CallFunc {
+		return func(ctx context.Context, call *cluster.Call) (any, error) {
+			assert.Empty(t, state.MessageID(ctx), "a filter would take the call for a posted one")
+			return next(ctx, call)
+		}
+	}
+	filters := testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config {
+		return c.With(cluster.WithIncomingFilters(filter, filter), cluster.WithOutgoingFilters(filter))
+	})
+
+	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
+		id := func(principal, identity string, opts ...cluster.CallOption) string {
+			ctx := cluster.ContextWithPrincipal(t.Context(), principal)
+			_, err := cluster.Request[any](ctx, c.Node(0).Cluster, kind.ID(identity), "buy", opts...)
+			require.Equal(t, codes.Unavailable, status.Code(err), err)
+			return status.Convert(err).Message()
+		}
+		key := cluster.WithIdempotencyKey
+		first := id("ada", "1", key("pay-7"))
+		assert.Equal(t, "8e5765abfed88f473023e22f81e259c4", first, "a provider may have received the ID from the previous release")
+		c.Leave(1)
+		assert.Equal(t, first, id("ada", "1", key("pay-7")))
+		assert.Equal(t, first, id("ada", "1", key(`"pay-7"`), cluster.WithHeader(grains.KeyAlias, "pay-7")))
+
+		seen := map[string]bool{"": true, first: true}
+		for i, other := range []string{id("bob", "1", key("pay-7")), id("ada", "2", key("pay-7")), id("ada", "1", key("pay-8")),
+			id("ada", "1"), id("ada", "1")} {
+			assert.False(t, seen[other], "call %d has the ID %q", i, other)
+			seen[other] = true
+		}
+	}, testkit.WithKinds(kind), filters)
+}
