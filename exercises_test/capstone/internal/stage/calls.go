@@ -25,11 +25,15 @@ import (
 // Empty describes a seat map in which no seat is taken.
 const Empty = history.Empty
 
+// optionalKey begins the keys that a browser's grain.js generates. A kind that stores no keys, as in the first stage,
+// ignores those, and would refuse any other.
+const optionalKey = "grain.js-"
+
 // attempt sends c once, and returns it with its result.
 func attempt(ctx context.Context, node *cluster.Cluster, log *recorder, c history.Call) history.Call {
 	kind, name, _ := strings.Cut(string(c.Method), "/")
 	c.Reply, c.Err = grain.Call[proto.Message](ctx, grain.NewClient(node, kind, c.Identity), grain.Method{Name: name}, c.Request,
-		cluster.WithIdempotencyKey(c.Key))
+		cluster.WithIdempotencyKey(optionalKey+c.Key))
 	if c.Err != nil {
 		c.Reply = nil
 		log.failedCall(c)
