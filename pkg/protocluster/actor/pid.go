@@ -24,8 +24,8 @@ type PID struct {
 	Address string // the node's host:port; "" and "local" mean this system
 	ID      string // unique on the node
 
-	cell   atomic.Pointer[cell] // the most recently resolved actor, which may have stopped
-	future *Future              `remote:"-"` // non-nil for a future's PID; never changes
+	cell   atomic.Pointer[cell] `json:"-" remote:"-"` // the most recently resolved actor, which may have stopped
+	future *Future              `json:"-" remote:"-"` // non-nil for a future's PID; never changes
 }
 
 // NewPID returns the PID of the actor with the given ID at address.

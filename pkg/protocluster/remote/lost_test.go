@@ -78,21 +78,16 @@ func TestErrorWithALongText(t *testing.T) {
 	})
 }
 
-// A node logs unsendable fields at startup.
-func TestWarnsAboutUnsendableFields(t *testing.T) {
+func TestStart_RefusesUnsendableFields(t *testing.T) {
 	type job struct {
 		Name string
 		Done chan int
 	}
 	bubble(t, func(t *testing.T, n *testkit.Network) {
-		var log bytes.Buffer
-		system := actor.NewSystem(actor.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+		system := actor.NewSystem()
 		r := remote.New(system, on(n, "a", remote.WithTypes(&job{}, order{})))
-		require.NoError(t, r.Start(t.Context()))
-		require.NoError(t, r.Stop(t.Context()))
+		require.ErrorContains(t, r.Start(t.Context()), "field Done of remote_test.job")
 		require.NoError(t, system.Shutdown(t.Context()))
-		assert.Equal(t, 1, strings.Count(log.String(), "level=WARN"), log.String())
-		assert.Contains(t, log.String(), "while its field Done is set")
 	})
 }
 

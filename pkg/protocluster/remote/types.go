@@ -7,7 +7,7 @@ import "github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 // Its methods are safe for concurrent use and do not block.
 //
 // These methods convert a message to and from a type name and a payload. Their errors are
-// of type [*Error] and match [ErrUnknownType] or [ErrMalformed]:
+// of type [*Error] and match [ErrUnknownType], [ErrTooLarge] or [ErrMalformed]:
 //
 //	Encode(message any) (name string, payload []byte, err error)
 //	Decode(name string, payload []byte) (message any, err error)

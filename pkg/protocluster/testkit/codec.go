@@ -10,7 +10,6 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit/internal/rig"
 )
@@ -44,7 +43,6 @@ func copying(c *cluster.Config, log func(text string)) *cluster.Config {
 	if err != nil {
 		return c // Join reports the invalid types
 	}
-	wire.TellLosses(types, log)
 	copier := &copier{types: types, limit: c.Remote.MaxMessageBytes, log: log, logged: map[reflect.Type]bool{}}
 	if copier.limit == 0 {
 		copier.limit = 4 << 20

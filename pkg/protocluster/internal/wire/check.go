@@ -3,47 +3,107 @@ package wire
 import (
 	"fmt"
 	"reflect"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 )
 
-// CheckRegistered reports the fields of registered types that would be dropped or would make a
-// message unsendable, using the function passed to TellLosses. Dropped fields reported
-// here are not reported again when a message is sent.
-func CheckRegistered(t *Types) {
-	seen := map[reflect.Type]bool{}
-	for rt, g := range t.byType {
-		if g.open {
-			t.checkRegistered(rt, seen)
-		}
-	}
+// A fieldCheck looks for a field that could not reach another node, so that its type is refused when it is registered.
+type fieldCheck map[checked]bool
+
+type checked struct {
+	t        reflect.Type
+	jsonOnly bool
 }
 
-func (t *Types) checkRegistered(rt reflect.Type, seen map[reflect.Type]bool) {
-	rt = innermost(rt)
-	if rt.Kind() != reflect.Struct || seen[rt] || formOf(rt) != open {
-		return
+// check returns an error that names the first such field in t or in a type that t contains. If jsonOnly is set, t is part of a
+// type with its own unmarshaler, so the exact encoding can't add what JSON omits.
+func (c fieldCheck) check(t reflect.Type, jsonOnly bool) error {
+	if c[checked{t, jsonOnly}] {
+		return nil
 	}
-	seen[rt] = true
-	sh := t.shapes.of(rt)
-	for _, f := range sh.fields {
-		of := rt.Field(f.index).Type
-		switch {
-		case f.hidden && sh.locked:
-			t.losses.dropped(rt, f, guarded)
-		case f.hidden && f.bound:
-			t.losses.dropped(rt, f, processLocal)
-		case isLocalKind(innermost(of)):
-			t.losses.warn(fmt.Sprintf("remote: a %v cannot be sent to another node while its field %s is set: %s; tag the "+
-				"field `json:\"-\" remote:\"-\"` to keep it local", rt, f.name, processLocal))
+	c[checked{t, jsonOnly}] = true
+
+	if encodesItself(t) {
+		return checkInherited(t, "ProtoReflect", "MarshalJSON", "MarshalText")
+	}
+	jsonOnly = jsonOnly || formOf(t) == ownJSON
+	switch t.Kind() {
+	case reflect.Pointer, reflect.Slice, reflect.Array:
+		return c.check(t.Elem(), jsonOnly)
+	case reflect.Map:
+		if err := c.check(t.Key(), jsonOnly); err != nil {
+			return err
+		}
+		return c.check(t.Elem(), jsonOnly)
+	case reflect.Struct:
+		return c.checkFields(t, jsonOnly)
+	}
+	return nil
+}
+
+func (c fieldCheck) checkFields(t reflect.Type, jsonOnly bool) error {
+	for f := range t.Fields() {
+		var err error
+		switch hidden := isHidden(f); {
+		case !isMeantToBeSent(f):
+		case isLocalKind(innermost(f.Type)), isSync(innermost(f.Type)):
+			err = lostField(t, f, "it is meaningful only on its own node", "remove it")
+		case hidden && isProcessLocal(f.Type, map[reflect.Type]bool{}):
+			err = lostField(t, f, "JSON omits it, and it contains a lock, a channel or a function", "export it")
+		case hidden && hasSyncField(t):
+			err = lostField(t, f, "JSON omits it, and a lock may guard it", "export it, or remove the lock")
+		case hidden && jsonOnly:
+			err = lostField(t, f, "JSON omits it, and an unmarshaler decodes that JSON", "export it, or add a marshaler")
 		default:
-			t.checkRegistered(of, seen)
+			err = c.check(f.Type, jsonOnly)
+		}
+		if err != nil {
+			return err
 		}
 	}
+	return nil
+}
+
+// checkInherited returns an error if t is encoded by one of the methods of an embedded field, and has other fields.
+func checkInherited(t reflect.Type, methods ...string) error {
+	from, ok := stablejson.Inherited(t, methods...)
+	if !ok {
+		return nil
+	}
+	for f := range t.Fields() {
+		if f.Name != from.Name && isMeantToBeSent(f) {
+			return lostField(t, f, fmt.Sprintf("the type inherits the encoding of %v", from.Type), "give the embedded field a name")
+		}
+	}
+	return checkInherited(pointee(from.Type), methods...)
+}
+
+func lostField(t reflect.Type, f reflect.StructField, why, fix string) error {
+	tag := `remote:"-"`
+	if !isHidden(f) {
+		tag = `json:"-" ` + tag
+	}
+	return fmt.Errorf("field %s of %v cannot be sent to another node, because %s; %s, or tag it `%s` to keep it local", f.Name, t, why, fix, tag)
+}
+
+// isMeantToBeSent reports whether f holds data, and is not tagged as local.
+func isMeantToBeSent(f reflect.StructField) bool {
+	return !isTaggedLocal(f) && !stablejson.HoldsNoData(f)
+}
+
+func hasSyncField(t reflect.Type) bool {
+	for f := range t.Fields() {
+		if isSync(pointee(f.Type)) {
+			return true
+		}
+	}
+	return false
 }
 
 // innermost returns the element type behind any pointers, slices, arrays and maps in t.
 // For a recursive type such as type tree []tree, it returns t.
 func innermost(t reflect.Type) reflect.Type {
-	for seen := map[reflect.Type]bool{}; !seen[t]; {
+	for seen := map[reflect.Type]bool{}; !seen[t] && formOf(t) == open; {
 		seen[t] = true
 		switch t.Kind() {
 		case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:

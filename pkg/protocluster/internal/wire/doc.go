@@ -11,6 +11,6 @@
 // error reply also carries the causes that both nodes can identify.
 //
 // Start reading at types.go, followed by batch.go, reader.go and columns.go. Errors are
-// in failure.go, causes.go and lost.go. Go types are encoded in gotype.go, and exact.go
-// preserves what JSON would lose.
+// in failure.go, causes.go and lost.go. Go types are encoded in gotype.go, exact.go
+// preserves what JSON would lose, and check.go refuses the types that would still lose a field.
 package wire

@@ -7,7 +7,7 @@ import (
 
 // collisions returns the indexes of the fields of struct type t that JSON may partly omit.
 // That happens when two fields have the same JSON name, or when an embedded field has its
-// own marshaler, which JSON then ignores. Process-local fields are excluded.
+// own marshaler, which JSON then ignores.
 func collisions(t reflect.Type) map[int]bool {
 	all, own := map[string]int{}, map[string]int{}
 	for f := range t.Fields() {
@@ -21,12 +21,12 @@ func collisions(t reflect.Type) map[int]bool {
 	for f := range t.Fields() {
 		times, lost := own, false // the outer field wins a name collision
 		if isPromoting(f) {
-			times, lost = all, !isHidden(f) && !isLock(f.Type) && formOf(pointee(f.Type)) == ownJSON
+			times, lost = all, !isHidden(f) && !isSync(f.Type) && formOf(pointee(f.Type)) == ownJSON
 		}
 		for name := range namesInJSON(f, map[reflect.Type]bool{}) {
 			lost = lost || times[name] > 1
 		}
-		if lost && !isProcessLocal(f.Type, map[reflect.Type]bool{}) {
+		if lost {
 			if clash == nil {
 				clash = map[int]bool{}
 			}

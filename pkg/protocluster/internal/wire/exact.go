@@ -37,7 +37,7 @@ const maxNesting = 10_000
 
 var (
 	errCycle  = errors.New("the value contains a cycle")
-	errTooBig = errors.New("the value is much larger than its JSON encoding")
+	errTooBig = errors.New("the fields that JSON omits are too large; export them, or send less")
 )
 
 // writer appends the exact encoding of values to buf.
@@ -65,8 +65,11 @@ func (w *writer) value(v reflect.Value) error {
 	if len(w.buf) > w.limit {
 		return errTooBig
 	}
-	if form := w.types.shapes.of(v.Type()).form; form != open {
-		return w.custom(form, addressable(v).Addr().Interface())
+	switch sh := w.types.shapes.of(v.Type()); {
+	case sh.fault != nil:
+		return sh.fault
+	case sh.form != open:
+		return w.custom(sh.form, addressable(v).Addr().Interface())
 	}
 	switch v.Kind() {
 	case reflect.Bool:
@@ -188,25 +191,17 @@ func (w *writer) typed(v reflect.Value) error {
 	return nil
 }
 
-// fields appends the nonzero fields of v that which selects, and either all hidden fields
-// or none. A partial set could break the type's invariants.
+// fields appends the nonzero fields of v that JSON omits or that which selects.
 func (w *writer) fields(v reflect.Value, which func(field, reflect.Value) bool) error {
-	sh := w.types.shapes.of(v.Type())
-	for _, f := range sh.fields {
-		if inside := v.Field(f.index); !f.hidden && !inside.IsZero() && which(f, inside) {
+	for _, hidden := range []bool{false, true} { // stored payloads have this order
+		for _, f := range w.types.shapes.of(v.Type()).fields {
+			inside := v.Field(f.index)
+			if f.hidden != hidden || inside.IsZero() || !hidden && !which(f, inside) {
+				continue
+			}
 			if err := w.field(f, reveal(inside)); err != nil {
 				return fmt.Errorf("field %s of %v: %w", f.name, v.Type(), err)
 			}
-		}
-	}
-	before := len(w.buf)
-	for _, f := range w.types.losses.hidden(sh, v) {
-		if err := w.field(f, reveal(v.Field(f.index))); errors.Is(err, errTooBig) {
-			return err
-		} else if err != nil {
-			w.types.losses.dropped(v.Type(), f, err.Error())
-			w.buf = w.buf[:before]
-			break
 		}
 	}
 	w.text("")

@@ -212,7 +212,7 @@ func (r *exactReader) fields(v reflect.Value) error {
 			return err
 		}
 		for _, f := range sh.fields {
-			if f.name != string(name) || f.hidden && (f.bound || sh.locked) {
+			if f.name != string(name) || f.hidden && (f.bound || sh.locked || sh.form == protobuf) {
 				continue // another field, or one that peers must not set
 			}
 			inside := reveal(v.Field(f.index))

@@ -41,9 +41,18 @@ func (t *Types) newGoType(v any) (*goType, error) {
 	if name == "" {
 		return nil, fmt.Errorf("remote: WithTypes cannot register %v; declare a named type in a package and register that", rt)
 	}
-	g := &goType{name: star + name}
 	_, in := reflect.TypeAssert[encoding.BinaryUnmarshaler](reflect.New(elem))
-	if _, out := v.(encoding.BinaryMarshaler); in && out {
+	_, out := v.(encoding.BinaryMarshaler)
+	fault := t.shapes.of(elem).fault
+	if in && out {
+		fault = checkInherited(elem, "MarshalBinary")
+	}
+	if fault != nil {
+		return nil, fmt.Errorf("remote: WithTypes cannot register %v: %w", rt, fault)
+	}
+
+	g := &goType{name: star + name}
+	if in && out {
 		g.marshal = func(m any) ([]byte, error) { return m.(encoding.BinaryMarshaler).MarshalBinary() }
 		g.decoder = decodeInto(rt, func(p []byte, m any) error { return m.(encoding.BinaryUnmarshaler).UnmarshalBinary(p) })
 		return g, nil
@@ -94,10 +103,7 @@ func (t *Types) complete(message any, text []byte, failed error) ([]byte, error)
 		if !typ && !value {
 			return nil, failed
 		}
-		w.limit = math.MaxInt32
-		w.buf = append(w.buf, exactMark)
-		err := w.value(v)
-		return w.buf, err
+		return t.encodeExact(message, math.MaxInt32)
 	}
 	s := v
 	if s.Kind() == reflect.Pointer && !s.IsNil() {
@@ -115,30 +121,34 @@ func (t *Types) complete(message any, text []byte, failed error) ([]byte, error)
 		}
 		err = w.fields(addressable(s), func(f field, inside reflect.Value) bool { return f.partly || !t.lossless(inside) })
 	}
-	if err != nil && !errors.Is(err, ErrUnknownType) { // only data that JSON omits is affected
-		t.losses.dropped(s.Type(), field{name: "one of them"}, err.Error())
-		return text, nil
+	if errors.Is(err, errTooBig) { // as white space, it would take four times as much
+		return t.encodeExact(message, maxHidden+w.limit)
 	}
 	return appendWhitespace(text, w.buf), err
 }
 
-// encodeCompact encodes message without redundancy, within the given size. It tries the exact
-// encoding, and then plain JSON. It returns nil if neither fits.
+// maxHidden limits the size of the fields that JSON omits. Without a limit, a small value that reaches the same memory
+// by many paths would never finish encoding.
+const maxHidden = 32 << 20
+
+// encodeExact encodes message without JSON. It gives up soon after the encoding has exceeded limit.
+func (t *Types) encodeExact(message any, limit int) ([]byte, error) {
+	w := &writer{types: t, limit: limit, buf: []byte{exactMark}}
+	err := w.value(reflect.ValueOf(message))
+	return w.buf, err
+}
+
+// encodeCompact encodes message without redundancy, within the given size. It returns nil if it does not fit.
 func (t *Types) encodeCompact(message any, limit int) []byte {
 	g := t.byType[reflect.TypeOf(message)]
 	if g == nil || !g.open {
 		return nil
 	}
-	w := &writer{types: t, limit: limit, buf: []byte{exactMark}}
-	if err := w.value(reflect.ValueOf(message)); err == nil && len(w.buf) <= limit {
-		return w.buf
-	}
-	text, err := stablejson.Marshal(message)
-	if err != nil || len(text) > limit {
+	payload, err := t.encodeExact(message, limit)
+	if err != nil || len(payload) > limit {
 		return nil
 	}
-	t.losses.dropped(reflect.TypeOf(message), field{name: "one of them"}, errTooBig.Error())
-	return text
+	return payload
 }
 
 // decodeGo is the inverse of complete.
@@ -214,14 +224,12 @@ func (t *Types) losslessAsAny(v reflect.Value) bool {
 }
 
 func (t *Types) losslessFields(v reflect.Value) bool {
-	sh := t.shapes.of(v.Type())
-	if sh.form == ownJSON {
-		return true
-	}
-	for _, f := range sh.fields {
-		if inside := v.Field(f.index); !f.hidden && (f.partly && !inside.IsZero() || !t.lossless(inside)) {
+	for _, f := range t.shapes.of(v.Type()).fields {
+		inside := v.Field(f.index)
+		omitted := (f.hidden || f.partly) && !inside.IsZero()
+		if omitted || !f.hidden && !t.lossless(inside) {
 			return false
 		}
 	}
-	return len(t.losses.hidden(sh, v)) == 0
+	return true
 }

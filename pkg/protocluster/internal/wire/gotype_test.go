@@ -6,13 +6,16 @@ import (
 	"math"
 	"net/netip"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -38,7 +41,6 @@ type (
 		Renamed int      `json:"any_name,omitempty"`
 		Box     box
 		List    []*box
-		Done    chan int
 		note    string
 		notes   map[string]any
 		at      time.Time
@@ -110,6 +112,17 @@ func TestGoTypes_AreLossless(t *testing.T) {
 	got, err := types.Decode(name, payload)
 	require.NoError(t, err)
 	assert.Equal(t, "proto", got.(*parcel).Any.(*wrapperspb.StringValue).Value)
+}
+
+func TestGoTypes_KeepUnknownProtobufFields(t *testing.T) {
+	type envelope struct{ Note *wrapperspb.StringValue }
+	types, want := newTypes(t, envelope{}), wrapperspb.String("a")
+	want.ProtoReflect().SetUnknown([]byte{0x10, 1})
+	name, payload, err := types.Encode(envelope{want})
+	require.NoError(t, err)
+	got, err := types.Decode(name, payload)
+	require.NoError(t, err)
+	assert.True(t, proto.Equal(want, got.(envelope).Note))
 }
 
 // The payloads are valid JSON, and plain JSON can be read.
@@ -196,21 +209,54 @@ type (
 	contact struct{ At *actor.PID }
 	nest    []nest
 	atlas   struct{ Pages map[string]nest }
+	bulky   struct{ lines []string }
+	day     struct{ time.Time }
+	lenient struct{ Box box }
 )
 
-// An unsendable exported field is an error. An unsendable hidden field is dropped and
-// reported.
-func TestGoTypes_DroppedFields(t *testing.T) {
-	types := newTypes(t, &pair[any]{}, &guarded{}, &connected{}, &local{}, &tree{}, &web{}, &contact{}, &Ring{}, &wired{})
-	var logged []string
-	wire.TellLosses(types, func(text string) { logged = append(logged, text) })
-	for _, inside := range []any{money{1}, []money{{1}}, make(chan int), func() {}} {
-		_, _, err := types.Encode(&pair[any]{A: inside})
-		require.ErrorIs(t, err, wire.ErrUnknownType)
-		assert.ErrorContains(t, err, "field A of")
+func (*lenient) UnmarshalJSON([]byte) error { return nil }
+
+// A message arrives with every field that is not tagged as local.
+func TestGoTypes_LocalFields(t *testing.T) {
+	type locked struct {
+		sync.Mutex
+		Name  string
+		Done  chan int       `json:"-" remote:"-"`
+		cache map[string]int `remote:"-"`
+		_     [0]func()
 	}
-	assert.Empty(t, logged)
-	deep := &web{Name: "deep"}
+	type shadowing struct {
+		local
+		Name string
+	}
+	types := newTypes(t, &locked{}, &local{}, &contact{}, &Ring{}, &shadowing{}, &bulky{}, day{})
+	large := &bulky{lines: slices.Repeat([]string{strings.Repeat("x", 100)}, 12_000)}
+	for _, row := range []struct{ message, want any }{
+		{&locked{Name: "a", Done: make(chan int), cache: map[string]int{}}, &locked{Name: "a"}},
+		{actor.NewPID("a:1", "x"), actor.NewPID("a:1", "x")},
+		{&contact{actor.NewPID("a:1", "x")}, &contact{actor.NewPID("a:1", "x")}},
+		{&local{"a", make(chan int), 1}, &local{Name: "a"}},
+		{&Ring{&Ring{Name: "a"}, "b"}, &Ring{&Ring{Name: "a"}, "b"}},
+		{&shadowing{local{"a", make(chan int), 1}, "b"}, &shadowing{local{Name: "a"}, "b"}},
+		{day{time.Unix(1, 0).UTC()}, day{time.Unix(1, 0).UTC()}},
+		{large, large},
+	} {
+		name, payload, err := types.Encode(row.message)
+		require.NoError(t, err)
+		got, err := types.Decode(name, payload)
+		require.NoError(t, err)
+		assert.Equal(t, row.want, got)
+	}
+}
+
+// A value that would lose a field is not sent, whether or not the field is exported.
+func TestGoTypes_UnsendableValues(t *testing.T) {
+	type annotated struct {
+		*wrapperspb.StringValue
+		Note string
+	}
+	types := newTypes(t, &pair[any]{}, &parcel{}, &tree{}, &web{}, &Ring{})
+	deep := &web{Name: strings.Repeat("deep", 10_000)}
 	for range 100 {
 		deep = &web{Name: "deep", left: deep, right: deep}
 	}
@@ -219,75 +265,69 @@ func TestGoTypes_DroppedFields(t *testing.T) {
 	ring := &Ring{Name: "a"}
 	ring.Ring = ring
 	for _, row := range []struct {
-		message, want any
-		logged        string
+		message any
+		class   error
+		field   string
 	}{
-		{&guarded{Name: "a", seen: map[string]int{"a": 1}}, &guarded{Name: "a"}, "because of seen: it is guarded by a lock"},
-		{&connected{"a", make(chan int), 1}, &connected{Name: "a"}, "because of conn: it is meaningful only on its own node"},
-		{&connected{"a", nil, 1}, &connected{"a", nil, 1}, ""},
-		{actor.NewPID("a:1", "x"), actor.NewPID("a:1", "x"), ""},
-		{&contact{actor.NewPID("a:1", "x")}, &contact{actor.NewPID("a:1", "x")}, ""},
-		{&local{"a", make(chan int), 1}, &local{Name: "a"}, ""},
-		{parent, &tree{Children: []*tree{{}}}, "the value contains a cycle"},
-		{deep, &web{Name: "deep"}, "the value is much larger"},
-		{ring, &Ring{Name: "a"}, "the value contains a cycle"},
-		{&Ring{&Ring{Name: "a"}, "b"}, &Ring{&Ring{Name: "a"}, "b"}, ""},
-		{&wired{connected{"a", make(chan int), 1}, "b"}, &wired{Name: "b"}, ""}, // already reported for connected
+		{&pair[any]{A: money{1}}, wire.ErrUnknownType, "A"},
+		{&pair[any]{A: []money{{1}}}, wire.ErrUnknownType, "A"},
+		{&pair[any]{A: make(chan int)}, wire.ErrUnknownType, "A"},
+		{&pair[any]{A: func() {}}, wire.ErrUnknownType, "A"},
+		{&parcel{notes: map[string]any{"a": money{1}}}, wire.ErrUnknownType, "notes"},
+		{parent, wire.ErrMalformed, "parent"},
+		{ring, wire.ErrMalformed, "Ring"},
+		{deep, wire.ErrTooLarge, "left"},
+		{&annotated{wrapperspb.String("a"), "b"}, wire.ErrMalformed, "Note"},
 	} {
-		logged = nil
-		for range 2 {
-			name, payload, err := types.Encode(row.message)
-			require.NoError(t, err)
-			got, err := types.Decode(name, payload)
-			require.NoError(t, err)
-			assert.Equal(t, row.want, got)
-		}
-		if row.logged == "" {
-			assert.Empty(t, logged)
-		} else if assert.Len(t, logged, 1, "%T", row.message) {
-			assert.Contains(t, logged[0], row.logged)
-		}
+		_, _, err := types.Encode(row.message)
+		require.ErrorIs(t, err, row.class, "%T", row.message)
+		assert.ErrorContains(t, err, "field "+row.field+" of")
 	}
 }
 
 // Problems that are evident from a type are reported before any message is sent.
-func TestCheckRegistered(t *testing.T) {
-	type job struct {
-		Name string
-		Done []chan int
-	}
-	type shop struct {
-		Jobs  map[string]*job
-		Inner struct{ connected }
-		Next  *shop
-		At    time.Time
-		Any   any
-	}
+func TestNewTypes_RefusesTypesThatWouldLoseAField(t *testing.T) {
+	type (
+		job struct {
+			Name string
+			Done []chan int
+		}
+		shop struct {
+			Next *shop
+			Jobs map[string]*job
+		}
+		counter  struct{ Hits atomic.Int64 }
+		registry struct{ Names sync.Map }
+		holder   struct{ to *actor.PID }
+		stamped  struct {
+			time.Time
+			Cents int
+		}
+		log     struct{ Lines []stamped }
+		heir    struct{ stamped }
+		wrapper struct {
+			*wrapperspb.StringValue
+			Note string
+		}
+	)
 	for _, row := range []struct {
 		registered any
-		logged     []string
+		field      string
 	}{
-		{&guarded{}, []string{"because of seen: it is guarded by a lock"}},
-		{&connected{}, []string{"because of conn: it is meaningful only on its own node"}},
-		{job{}, []string{"while its field Done is set"}},
-		{&shop{}, []string{"while its field Done is set", "because of conn"}},
-		{parcel{}, []string{"while its field Done is set"}},
-		{&local{}, nil}, {&tree{}, nil}, {contact{}, nil}, {pair[any]{}, nil}, {level(0), nil}, {nest{}, nil}, {&atlas{}, nil},
+		{&guarded{}, "seen"}, {&connected{}, "conn"}, {&wired{}, "conn"}, {job{}, "Done"}, {&shop{}, "Done"}, {&counter{}, "Hits"},
+		{&registry{}, "Names"}, {holder{to: nil}, "to"}, {stamped{}, "Cents"}, {log{}, "Cents"}, {heir{}, "Cents"}, {&wrapper{}, "Note"},
+		{&lenient{}, "height"},
 	} {
-		types := newTypes(t, row.registered)
-		var logged []string
-		wire.TellLosses(types, func(text string) { logged = append(logged, text) })
-		wire.CheckRegistered(types)
-		require.Len(t, logged, len(row.logged), "%T: %q", row.registered, logged)
-		for i, want := range row.logged {
-			assert.Contains(t, logged[i], want, "%T", row.registered)
-		}
-		if _, ok := row.registered.(*guarded); ok {
-			_, _, err := types.Encode(&guarded{seen: map[string]int{"a": 1}})
-			require.NoError(t, err)
-			assert.Len(t, logged, 1, "already reported")
-		}
+		_, err := wire.NewTypes(row.registered)
+		assert.ErrorContains(t, err, "field "+row.field+" of", "%T", row.registered)
 	}
+	newTypes(t, &local{}, &tree{}, contact{}, pair[any]{}, level(0), nest{}, &atlas{}, day{})
+}
+
+// JSON alone would fit, but would lack the unexported field.
+func TestGoTypes_NeverDropsAFieldToFit(t *testing.T) {
+	p, message := wire.Parcel{Target: "x"}, &bulky{lines: []string{strings.Repeat("x", 2000)}}
+	require.ErrorIs(t, p.Pack(newTypes(t, message), new([]byte), message, 1000), wire.ErrTooLarge)
 }
 
 // A message that is too large in both encodings together is sent in just one.
@@ -315,7 +355,7 @@ func TestGoTypes_LargeMessages(t *testing.T) {
 
 // FuzzExactForm decodes arbitrary bytes into a type with every kind of field.
 func FuzzExactForm(f *testing.F) {
-	types, err := wire.NewTypes(parcel{}, box{}, pair[any]{}, &tree{}, &guarded{})
+	types, err := wire.NewTypes(parcel{}, box{}, pair[any]{}, &tree{}, &local{})
 	require.NoError(f, err)
 	name, _, _ := types.Encode(parcel{})
 	for _, p := range []parcel{{Any: 3, Text: "\xff"}, {Any: []any{box{1, 2}, map[string]int{"a": 1}}, Float: math.NaN(), Keys: map[box]string{{}: "a"}}} {

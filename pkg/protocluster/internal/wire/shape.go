@@ -14,7 +14,8 @@ type shape struct {
 	form   form
 	plain  bool // JSON preserves its values, except for special floats and invalid UTF-8
 	fields []field
-	locked bool // the struct has a lock, which may guard its hidden fields
+	locked bool  // the struct has a lock, which may guard its hidden fields
+	fault  error // names a field that would be lost; the type of an interface's value may have escaped the check at registration
 }
 
 // form identifies which code encodes a type.
@@ -43,7 +44,7 @@ func (s *shapes) of(t reflect.Type) *shape {
 	if found, ok := s.known.Load(t); ok {
 		return found.(*shape)
 	}
-	sh := &shape{form: formOf(t), plain: isPlain(t, map[reflect.Type]bool{})}
+	sh := &shape{form: formOf(t), plain: isPlain(t, map[reflect.Type]bool{}), fault: fieldCheck{}.check(t, false)}
 	if t.Kind() == reflect.Struct && sh.form != ownJSON {
 		for f := range t.Fields() {
 			sh.add(f)
@@ -60,9 +61,10 @@ func (s *shapes) of(t reflect.Type) *shape {
 func (s *shape) add(f reflect.StructField) {
 	hidden := isHidden(f)
 	switch {
-	case isLock(f.Type):
+	case isSync(f.Type):
 		s.locked = true
-	case hidden && (s.form == protobuf || f.Tag.Get("remote") == "-"):
+	case hidden && !isMeantToBeSent(f):
+	case s.form == protobuf && (f.Name == "state" || f.Name == "sizeCache"): // its other hidden fields hold data
 	default:
 		bound := isProcessLocal(f.Type, map[reflect.Type]bool{})
 		s.fields = append(s.fields, field{name: f.Name, index: f.Index[0], hidden: hidden, bound: bound})
@@ -79,8 +81,10 @@ func isHidden(f reflect.StructField) bool {
 	return !f.IsExported() && !promotes || f.Tag.Get("json") == "-"
 }
 
-// isLock reports whether t is a synchronization type, which is never sent.
-func isLock(t reflect.Type) bool { return t.PkgPath() == "sync" || t.PkgPath() == "sync/atomic" }
+func isTaggedLocal(f reflect.StructField) bool { return isHidden(f) && f.Tag.Get("remote") == "-" }
+
+// isSync reports whether t is a synchronization type, which is never sent.
+func isSync(t reflect.Type) bool { return t.PkgPath() == "sync" || t.PkgPath() == "sync/atomic" }
 
 func formOf(t reflect.Type) form {
 	p := reflect.PointerTo(t)
@@ -95,6 +99,12 @@ func formOf(t reflect.Type) form {
 		return ownJSON
 	}
 	return open
+}
+
+// encodesItself reports whether t is a protobuf message or has a marshaler. An unmarshaler alone also makes its form ownJSON.
+func encodesItself(t reflect.Type) bool {
+	is := reflect.PointerTo(t).Implements
+	return is(reflect.TypeFor[proto.Message]()) || is(reflect.TypeFor[json.Marshaler]()) || is(reflect.TypeFor[encoding.TextMarshaler]())
 }
 
 // isProcessLocal reports whether values of t can contain process-local data.
@@ -117,7 +127,7 @@ func isProcessLocal(t reflect.Type, seen map[reflect.Type]bool) bool {
 			}
 		}
 	}
-	return isLock(t)
+	return isSync(t)
 }
 
 // isPlain computes shape.plain, skipping the types in seen.
@@ -137,7 +147,7 @@ func isPlain(t reflect.Type, seen map[reflect.Type]bool) bool {
 		return isPlain(t.Key(), seen) && isPlain(t.Elem(), seen)
 	case reflect.Struct:
 		for f := range t.Fields() {
-			if !isLock(f.Type) && (isHidden(f) || !isPlain(f.Type, seen)) {
+			if !isSync(f.Type) && (isHidden(f) || !isPlain(f.Type, seen)) {
 				return false
 			}
 		}
