@@ -33,6 +33,9 @@ func newVariants[T any](listed map[string]T) (*variants, risk, error) {
 		if opaque(base) {
 			return nil, safe, fmt.Errorf("variant %q %w", name, errOpaque)
 		}
+		if err := traitsOf(base).lost; err != nil {
+			return nil, safe, fmt.Errorf("variant %q cannot be stored: %w", name, err)
+		}
 		vs.types[name], vs.names[base], highest = t, name, max(highest, riskOf(base))
 	}
 	return vs, highest, nil

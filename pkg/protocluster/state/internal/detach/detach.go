@@ -1,32 +1,33 @@
-// Package detach copies a reply that waits for a save while later handlers run.
+// Package detach copies a value, so that it shares no memory with the state of an actor.
 package detach
 
 import (
 	"reflect"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 )
 
-// Reply replaces *reply with a copy that later handlers cannot change, in case it shares memory
-// with the state. It returns false, and leaves *reply alone, if it cannot make one.
-func Reply(reply *any) bool {
-	switch m := (*reply).(type) {
-	case nil, error, string, bool, int, int64: // an error keeps its identity
-		return true
+// Copy returns a deep copy of value, including its unexported fields.
+//
+// What has an identity is not copied: errors, map keys, fields tagged `remote:"-"`, and handles such as a PID or a connection.
+func Copy(value any) any {
+	switch m := value.(type) {
+	case nil, error, string, bool, int, int64:
+		return value
 	case proto.Message:
 		if !embeds(m) {
-			*reply = proto.Clone(m)
-			return true
+			return proto.Clone(m)
 		}
 	}
-	v := reflect.New(reflect.TypeOf(*reply)).Elem()
-	v.Set(reflect.ValueOf(*reply))
-	if !unshare(v, 0) {
-		return false
+	t := reflect.TypeOf(value)
+	if planOf(t).kept {
+		return value
 	}
-	*reply = v.Interface()
-	return true
+
+	v := reflect.New(t).Elem()
+	v.Set(reflect.ValueOf(value))
+	copier{}.unshare(v)
+	return v.Interface()
 }
 
 // embeds reports whether m has an embedded field, and so may only have inherited the method of a
@@ -44,76 +45,92 @@ func embeds(m proto.Message) bool {
 	return false
 }
 
-// maxDepth stops unshare on cyclic values.
-const maxDepth = 32
+// A copier holds the copy of each pointer, slice and map that it has met, which ends cycles.
+type copier map[reference]reflect.Value
 
-// unshare replaces everything that v refers to with a copy. It returns false if some of that is
-// unexported or too deep.
-func unshare(v reflect.Value, depth int) bool {
-	switch v.Kind() {
-	case reflect.Struct:
-		for i := 0; i < v.NumField() && v.Type() != reflect.TypeFor[time.Time](); i++ {
-			if !unshare(v.Field(i), depth) {
-				return false
-			}
+type reference struct {
+	address uintptr
+	length  int // of a slice
+	typ     reflect.Type
+}
+
+// unshare replaces everything that v, which is addressable, refers to with a copy.
+func (c copier) unshare(v reflect.Value) {
+	p := planOf(v.Type())
+	switch kind := v.Kind(); {
+	case p.kept:
+	case kind == reflect.Struct:
+		for _, i := range p.locks {
+			Field(v, i).SetZero()
 		}
-	case reflect.Array:
-		return unshareElements(v, depth)
-	case reflect.Pointer, reflect.Interface, reflect.Slice, reflect.Map:
-		if v.IsNil() {
-			return true
+		for _, i := range p.fields {
+			c.unshare(Field(v, i))
 		}
-		return v.CanSet() && depth < maxDepth && replace(v, depth+1)
+	case kind == reflect.Array:
+		c.unshareElements(v)
+	case v.IsNil():
+	case kind == reflect.Interface:
+		held := reflect.New(v.Elem().Type()).Elem()
+		held.Set(v.Elem())
+		c.unshare(held)
+		v.Set(held)
 	default:
+		v.Set(c.copyOf(v))
 	}
-	return true
 }
 
-func unshareElements(v reflect.Value, depth int) bool {
-	for i := 0; i < v.Len() && v.Type().Elem().Kind() != reflect.Uint8; i++ {
-		if !unshare(v.Index(i), depth) {
-			return false
+func (c copier) unshareElements(v reflect.Value) {
+	if !planOf(v.Type().Elem()).kept {
+		for i := range v.Len() {
+			c.unshare(v.Index(i))
 		}
 	}
-	return true
 }
 
-// replace implements unshare for a pointer, interface, slice or map that is not nil.
-func replace(v reflect.Value, depth int) bool {
-	switch m := v.Interface().(type) {
-	case error:
-		return true
-	case proto.Message:
-		if !embeds(m) {
-			v.Set(reflect.ValueOf(proto.Clone(m)))
-			return true
-		}
+// copyOf returns the copy of a pointer, slice or map that is not nil.
+func (c copier) copyOf(v reflect.Value) reflect.Value {
+	t := v.Type()
+	r := reference{address: v.Pointer(), typ: t}
+	if t.Kind() == reflect.Slice {
+		r.length = v.Len()
 	}
-	switch v.Kind() {
+	if known, ok := c[r]; ok {
+		return known
+	}
+	if m, ok := reflect.TypeAssert[proto.Message](v); ok && !embeds(m) {
+		return reflect.ValueOf(proto.Clone(m))
+	}
+
+	var copied reflect.Value
+	switch t.Kind() {
 	case reflect.Slice:
-		elements := reflect.MakeSlice(v.Type(), v.Len(), v.Len())
-		reflect.Copy(elements, v)
-		v.Set(elements)
-		return unshareElements(v, depth)
+		copied = reflect.MakeSlice(t, v.Len(), v.Len())
+		c[r] = copied
+		reflect.Copy(copied, v)
+		c.unshareElements(copied)
 	case reflect.Map:
-		entries, value := reflect.MakeMapWithSize(v.Type(), v.Len()), reflect.New(v.Type().Elem()).Elem()
+		copied = reflect.MakeMapWithSize(t, v.Len())
+		c[r] = copied
+		value := reflect.New(t.Elem()).Elem()
 		for key, shared := range v.Seq2() {
-			if value.Set(shared); !unshare(value, depth) {
-				return false
-			}
-			entries.SetMapIndex(key, value)
+			value.Set(shared)
+			c.unshare(value)
+			copied.SetMapIndex(key, value)
 		}
-		v.Set(entries)
-		return true
 	default:
-		p := reflect.New(v.Elem().Type())
-		if p.Elem().Set(v.Elem()); !unshare(p.Elem(), depth) {
-			return false
-		}
-		if v.Kind() == reflect.Interface {
-			p = p.Elem()
-		}
-		v.Set(p.Convert(v.Type()))
-		return true
+		copied = reflect.New(t.Elem()).Convert(t)
+		c[r] = copied
+		copied.Elem().Set(v.Elem())
+		c.unshare(copied.Elem())
 	}
+	return copied
+}
+
+// Field returns field i of the addressable struct v. The result can be set even if the field is unexported.
+func Field(v reflect.Value, i int) reflect.Value {
+	f := v.Field(i)
+	if f.CanSet() {
+		return f
+	}
+	return reflect.NewAt(f.Type(), f.Addr().UnsafePointer()).Elem()
 }

@@ -47,8 +47,12 @@ func (h *History) Replica() any { return h.replica }
 // Blank reports whether neither a snapshot nor an event is stored.
 func (h *History) Blank() bool { return h.blank }
 
-// Apply applies an event to the state value, and its stored form to the replica.
+// Apply applies an event to the state value and to the replica. Both get the event as a replay would load it.
 func (h *History) Apply(value, event any, stored driver.Value) error {
+	event, err := h.journal.events.AsLoaded(event, stored)
+	if err != nil {
+		return err
+	}
 	h.journal.apply(value, event)
 	return h.journal.replay(h.replica, stored)
 }

@@ -43,7 +43,7 @@ func (k *Kind) RunHandler(ctx context.Context, message any, handle func() (ok bo
 		if equalMessages(s.lastRun.message, message) { // a retry replaces the earlier run
 			rn.undoRun(s)
 		}
-		s.readOnly = false // the earlier run may have called ReadOnly
+		k.declareReadOnly(s) // the earlier run may have called ReadOnly
 	}
 	rn.runUndoably(s, message, handle)
 }

@@ -58,7 +58,10 @@ func (rp *replier) deferAndUnlock(o output) {
 	waiting := r.Unanswered() && !r.replied
 	answer := o.classify()
 	conclusive := answer != commit.Forward && answer != commit.Rejection && answer != commit.Temporary // the last two free the key
-	now := keyStored && waiting && conclusive && detach.Reply(&o.Message)
+	now := keyStored && waiting && conclusive
+	if now {
+		o.Message = detach.Copy(o.Message) // the caller may modify its reply before the actor has stored it
+	}
 	r.replied = r.replied || now
 	rp.late = append(rp.late, o)
 	if len(rp.late) == 1 {

@@ -2,10 +2,12 @@ package stored
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox"
 )
 
@@ -23,6 +25,11 @@ type output struct {
 // forwards reports whether o passes a request on to another actor.
 func (o *output) forwards() bool {
 	return o.Sender != nil && !isFuture(o.to) && !o.Sender.Equal(o.from.Self())
+}
+
+// leavesNode reports whether o goes to another node.
+func (o *output) leavesNode() bool {
+	return o.to != nil && !slices.Contains([]string{"", "local", o.from.System().Address()}, o.to.Address)
 }
 
 // caller returns the PID that is waiting for o or for the answer to it.
@@ -100,10 +107,24 @@ func (r *request) answerIn(outputs []output) int {
 	return best
 }
 
+// detachReplies replaces the step's replies with copies, because they may point into the state. A reply to another node is
+// encoded before the next step begins, unless it waits in a batch.
+func (x *sealing) detachReplies() {
+	for i := range x.outputs {
+		o := &x.outputs[i]
+		encodedInTime := !x.batches && o.leavesNode()
+		copied := x.gate != nil && x.gate.IsCopy(o.Message)
+		if !o.forwards() && !encodedInTime && !copied {
+			o.Message = detach.Copy(o.Message)
+		}
+	}
+}
+
 // An outputGate is an actor with output other than replies, such as the streams of a typed
 // grain. That output must also wait for the save.
 type outputGate interface {
 	BufferOutput()
+	IsCopy(reply any) bool // reports whether the actor has copied reply in the current step
 	EndStep(keep bool)
 	ReleaseKept() // any goroutine may call it
 	ReleaseOutput(saved bool)

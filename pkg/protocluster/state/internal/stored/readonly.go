@@ -1,61 +1,120 @@
 package stored
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
+	"slices"
 	"sync/atomic"
+	"time"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/descriptorpb"
 
 	"github.com/protocluster/workshop/internal/grainoptions"
-	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/codec"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
+
+// A read is a step that is declared not to change the state. It is audited: the state is encoded anyway, and the read
+// fails if it has changed. Only a large state is spared some of the audits.
+
+// A reader is the code that has declared a read: a method that is marked NO_SIDE_EFFECTS, or all the handlers of a kind
+// that call ReadOnly.
+type reader struct {
+	fault  error       // of a read that has changed the state
+	caught atomic.Bool // that has happened in this process, so each of its reads is audited
+}
+
+var errChangedInReadOnly = errors.New("state: the state changed during or before a handler that calls state.ReadOnly; " +
+	"remove that call from any handler that changes the state")
 
 // ReadOnly implements state.ReadOnly.
 func ReadOnly(ctx context.Context) {
 	if s := currentStep(ctx); s != nil {
 		s.readOnly = true
+		s.reader = cmp.Or(s.reader, of(ctx).readOnlyHandlers)
 	}
-}
-
-// A readOnlyMethod is a method that is declared NO_SIDE_EFFECTS.
-type readOnlyMethod struct {
-	audits logs.Throttle
-	writes atomic.Bool // an audit (an occasional check; see declareReadOnly) found that the method changed the state
 }
 
 // readOnlyMethods returns the methods of service that have no side effects. The service is
 // nil for an untyped kind.
-func readOnlyMethods(service protoreflect.ServiceDescriptor) map[string]*readOnlyMethod {
+func readOnlyMethods(service protoreflect.ServiceDescriptor) map[string]*reader {
 	if service == nil {
 		return nil
 	}
-	methods := make(map[string]*readOnlyMethod)
+	methods := make(map[string]*reader)
 	for i := range service.Methods().Len() {
 		m := service.Methods().Get(i)
 		if o, _ := m.Options().(*descriptorpb.MethodOptions); o.GetIdempotencyLevel() == descriptorpb.MethodOptions_NO_SIDE_EFFECTS {
-			methods[grainoptions.Method(m)] = new(readOnlyMethod)
+			methods[grainoptions.Method(m)] = &reader{fault: fmt.Errorf("state: the state changed during or before a call of %s, "+
+				"which is marked NO_SIDE_EFFECTS; remove the option from any method that changes the state", m.Name())}
 		}
 	}
 	return methods
 }
 
-// declareReadOnly makes s read-only if its method is declared NO_SIDE_EFFECTS, which can spare encoding the state. Now
-// and then it also audits such a step: the state is encoded anyway, to check that the declaration is true.
-func (rn *runner) declareReadOnly(s *step) {
-	m := rn.readOnlyMethods[s.ctx.Method()]
-	s.readOnly = m != nil && !m.writes.Load()
-	if !s.audited {
-		s.audited = s.readOnly && !rn.manual && m.audits.Allow(storecall.WarnEvery)
-	}
+// declareReadOnly makes s a read if its method is marked NO_SIDE_EFFECTS, and otherwise an ordinary step.
+func (k *Kind) declareReadOnly(s *step) {
+	s.reader = k.readOnlyMethods[s.ctx.Method()]
+	s.readOnly = s.reader != nil
 }
 
-// reportWrite stops treating the method of ctx as read-only, because an audit found a change.
-func (rn *runner) reportWrite(ctx actor.Context) {
-	if m := rn.readOnlyMethods[ctx.Method()]; m != nil && !m.writes.Swap(true) {
-		ctx.System().Logger().Warn("state: the state changed during or before a method that is marked NO_SIDE_EFFECTS; "+
-			"remove the option from any method that changes the state", "kind", rn.client.ID().Kind, "method", ctx.Method())
+// distrusted reports whether s is a read of a reader that has been caught.
+func (s *step) distrusted() bool { return s.reader != nil && s.reader.caught.Load() }
+
+// An auditor decides which reads of an activation are audited.
+type auditor struct {
+	pace codec.Pace
+	// unaudited holds the readers that have run since the state was last compared. Any of them may have made the change
+	// that the next audit finds.
+	unaudited []*reader
+}
+
+// audits reports whether the step s, which is ending, needs an audit.
+func (a *auditor) audits(s *step) bool {
+	if s.reader == nil {
+		return false
+	}
+	if s.distrusted() || a.pace.Due() {
+		return true
+	}
+	if !slices.Contains(a.unaudited, s.reader) {
+		a.unaudited = append(a.unaudited, s.reader)
+	}
+	return false
+}
+
+// compare encodes the state at the end of the step, and makes the step invalid if it is a read that has changed the state.
+func (x *sealing) compare() {
+	s, w := x.step, x.state
+	suspects := x.auditor.unaudited
+	x.auditor.unaudited = suspects[:0]
+	isRead := s.reader != nil && !x.manual // a Manual kind's state may have earlier changes
+	if !isRead {
+		x.encoded, x.broken = w.encode()
+		if s.awaits && x.broken == nil {
+			x.encoded = w.ignoringOrder(x.encoded)
+		}
+		return
+	}
+
+	began := time.Now()
+	if x.encoded, x.broken = w.encode(); x.broken == nil {
+		x.encoded = w.ignoringOrder(x.encoded)
+	}
+	x.auditor.pace.Checked(began, len(x.encoded.data))
+	x.caught = x.broken != nil || x.encoded.sum != s.start.sum || w.draft.erase || len(w.draft.events) > len(s.start.draft.events)
+	if !x.caught {
+		return
+	}
+
+	for _, r := range append(suspects, s.reader) {
+		r.caught.Store(true)
+	}
+	if failsAnyway := x.broken != nil || x.facts.Answer.Failure(); !failsAnyway {
+		s.invalid = cmp.Or(s.invalid, s.reader.fault)
+		x.facts.End = commit.Invalid
 	}
 }

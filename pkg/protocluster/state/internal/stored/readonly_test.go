@@ -2,6 +2,7 @@ package stored_test
 
 import (
 	"encoding/json"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -19,17 +20,20 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// countingState counts how often it is encoded.
-type countingState struct {
+// slowState takes 10 ms of virtual time to encode once it has a counter, and counts how often that happens.
+type slowState struct {
 	N       int
+	Padding string
 	encoded *atomic.Int32
 }
 
-func (c countingState) MarshalJSON() ([]byte, error) {
+func (c slowState) MarshalJSON() ([]byte, error) {
 	if c.encoded != nil {
 		c.encoded.Add(1)
+		<-time.After(10 * time.Millisecond)
 	}
-	return json.Marshal(struct{ N int }{c.N})
+	type fields slowState
+	return json.Marshal(fields(c))
 }
 
 // withReadOnlyGet gives a kind a service whose method Get is marked NO_SIDE_EFFECTS.
@@ -48,57 +52,85 @@ func withReadOnlyGet(t *testing.T) cluster.KindOption {
 
 func asGet(c *cluster.Call) { c.Method = "Get" }
 
-func TestReadOnly_SkipsEncoding(t *testing.T) {
-	statefixture.RunScript(t, func(s statefixture.Script) {
-		var encoded atomic.Int32
-		s.Do(func(ctx actor.Context) { state.Of[countingState](ctx).encoded = &encoded })
-		require.NoError(s, s.Try(func(actor.Context) {}, asGet)) // the first call is audited
-		encoded.Store(0)
-		s.Do(func(ctx actor.Context) { state.ReadOnly(ctx) })
-		require.NoError(s, s.Try(func(actor.Context) {}, asGet))
-		assert.Zero(s, encoded.Load())
-		s.Do(func(actor.Context) {})
-		assert.NotZero(s, encoded.Load())
-	}, statefixture.Scripted(nil, withReadOnlyGet(t), state.Keep(memory.New(), state.Type[countingState]{})))
-}
+func nothing(actor.Context) {}
 
-func TestReadOnly_SavesTheChangesOfAMislabeledMethod(t *testing.T) {
-	store := memory.New()
-	statefixture.RunScript(t, func(s statefixture.Script) {
-		for _, want := range []string{`{"Cents":1}`, `{"Cents":2}`} {
-			require.NoError(s, s.Try(statefixture.AddCent, asGet))
-			assert.JSONEq(s, want, string(statefixture.Record(s.T, store, statefixture.Ada()).State.JSON))
-		}
-	}, statefixture.Scripted(nil, withReadOnlyGet(t), state.Keep(store, state.Type[statefixture.Account]{})))
-}
-
-func TestReadOnly_SavesAnUnnoticedChangeOnStop(t *testing.T) {
-	store := memory.New()
-	statefixture.RunScript(t, func(s statefixture.Script) {
-		require.NoError(s, s.Try(func(actor.Context) {}, asGet))
-		require.NoError(s, s.Try(statefixture.AddCent, asGet))
-		s.Deactivate()
-		assert.JSONEq(s, `{"Cents":1}`, string(statefixture.Record(s.T, store, statefixture.Ada()).State.JSON))
-	}, statefixture.Scripted(nil, withReadOnlyGet(t), state.Keep(store, state.Type[statefixture.Account]{})))
-}
-
-// A message must not be posted or consumed without the change that goes with it.
-func TestReadOnly_SavesTheStateWithAMessage(t *testing.T) {
-	store := memory.New()
-	receive := func(ctx actor.Context) {
-		if ctx.Message() == "credit" {
-			state.ReadOnly(ctx)
-			statefixture.AddCent(ctx)
-		}
+func TestReadOnly_FailsEveryCallThatChangesTheState(t *testing.T) {
+	type (
+		account = statefixture.Account
+		deposit = statefixture.Deposit
+	)
+	journal := state.Journal[account, deposit]{Apply: func(a *account, d *deposit) { a.Cents += d.Cents }}
+	raise := func(ctx actor.Context) { state.Raise(ctx, &deposit{Cents: 1}) }
+	addAndPost := func(ctx actor.Context) {
+		statefixture.AddCent(ctx)
+		state.Post(ctx, statefixture.Ada(), "credit", state.After(time.Hour))
 	}
-	statefixture.RunScript(t, func(s statefixture.Script) {
-		s.Do(func(ctx actor.Context) {
-			state.ReadOnly(ctx)
-			statefixture.AddCent(ctx)
-			state.Post(ctx, statefixture.Ada(), "credit", state.After(time.Second))
+	for _, tt := range []struct {
+		name          string
+		option        cluster.KindOption
+		write, change statefixture.Step
+	}{
+		{"a field", state.Keep(memory.New(), state.Type[account]{}), statefixture.AddCent, statefixture.AddCent},
+		{"with a posted message", state.Keep(memory.New(), state.Type[account]{}), statefixture.AddCent, addAndPost},
+		{"an erasure", state.Keep(memory.New(), state.Type[account]{}), statefixture.AddCent, func(ctx actor.Context) { state.Erase(ctx) }},
+		{"an event", state.KeepJournal(memory.New(), journal), raise, raise},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			statefixture.RunScript(t, func(s statefixture.Script) {
+				s.Do(tt.write)
+				for range 3 {
+					require.NoError(s, s.Try(nothing, asGet))
+					require.ErrorContains(s, s.Try(tt.change, asGet), "Get, which is marked NO_SIDE_EFFECTS")
+					require.ErrorContains(s, s.Try(func(ctx actor.Context) { state.ReadOnly(ctx); tt.change(ctx) }), "state.ReadOnly")
+					s.WantCents(1)
+				}
+				s.Deactivate()
+				s.WantCents(1)
+			}, statefixture.Scripted(nil, withReadOnlyGet(t), tt.option))
 		})
-		assert.JSONEq(s, `{"Cents":1}`, string(statefixture.Record(s.T, store, statefixture.Ada()).State.JSON))
-		testkit.Advance(2500 * time.Millisecond)
-		assert.JSONEq(s, `{"Cents":2}`, string(statefixture.Record(s.T, store, statefixture.Ada()).State.JSON))
-	}, statefixture.Scripted(receive, state.Keep(store, state.Type[statefixture.Account]{})), state.Reminders(store))
+	}
+}
+
+func TestReadOnly_MayPost(t *testing.T) {
+	statefixture.RunScript(t, func(s statefixture.Script) {
+		require.NoError(s, s.Try(func(ctx actor.Context) { state.Post(ctx, statefixture.Ada(), "credit") }, asGet))
+		testkit.Advance(2 * time.Second)
+		s.WantCents(1)
+	}, statefixture.Scripted(func(ctx actor.Context) {
+		if ctx.Message() == "credit" {
+			statefixture.AddCent(ctx)
+		}
+	}, withReadOnlyGet(t), state.Durable(memory.New(), state.Type[statefixture.Account]{})))
+}
+
+// runSlow runs f on a slowState of about the given size, with a function that counts the checks in ten calls of Get.
+func runSlow(t *testing.T, size int, f func(s statefixture.Script, checks func() int32)) {
+	t.Helper()
+	statefixture.RunScript(t, func(s statefixture.Script) {
+		s.Do(func(ctx actor.Context) { state.Of[slowState](ctx).Padding = strings.Repeat("x", size) })
+		f(s, func() int32 {
+			var encoded atomic.Int32
+			for range 10 {
+				require.NoError(s, s.Try(func(ctx actor.Context) { state.Of[slowState](ctx).encoded = &encoded }, asGet))
+			}
+			return encoded.Load()
+		})
+	}, statefixture.Scripted(nil, withReadOnlyGet(t), state.Keep(memory.New(), state.Type[slowState]{})))
+}
+
+func TestReadOnly_ChecksASmallStateEveryTime(t *testing.T) {
+	runSlow(t, 200, func(s statefixture.Script, checks func() int32) { assert.EqualValues(s, 10, checks()) })
+}
+
+func TestReadOnly_ChecksALargeStateSometimesUntilItIsCaught(t *testing.T) {
+	runSlow(t, 50_000, func(s statefixture.Script, checks func() int32) {
+		assert.EqualValues(s, 2, checks())
+		require.NoError(s, s.Try(func(ctx actor.Context) { state.ReadOnly(ctx); state.Of[slowState](ctx).N++ }), "it is not checked")
+		testkit.Advance(time.Second)
+		require.ErrorContains(s, s.Try(nothing, asGet), "during or before")
+
+		assert.EqualValues(s, 10, checks())
+		require.ErrorContains(s, s.Try(func(ctx actor.Context) { state.ReadOnly(ctx); state.Of[slowState](ctx).N++ }), "state.ReadOnly")
+		s.Do(func(ctx actor.Context) { assert.Zero(s, state.Of[slowState](ctx).N) })
+	})
 }

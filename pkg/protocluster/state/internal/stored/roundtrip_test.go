@@ -52,21 +52,15 @@ func wantPreserved[T any](t *testing.T, v T) {
 }
 
 func TestKeep_RejectsValuesThatLoadDifferently(t *testing.T) {
-	type money struct{ cents int64 }
 	type shadowed struct {
 		statefixture.Account
 		Cents int64
 	}
-	type stamped struct {
-		time.Time
-		Note string
-	}
 	wantRejected(t, errors.New("declined"), ".Field could not be loaded")
 	wantRejected(t, map[string]any{"id": int64(1<<53 + 1)}, ".Field[id] would load as a different value")
 	wantRejected(t, []any{"a", statefixture.Account{}}, ".Field[1]")
-	wantRejected(t, money{5}, ".Field")
 	wantRejected(t, shadowed{Account: statefixture.Account{Cents: 5}}, ".Field.Account.Cents")
-	wantRejected(t, stamped{Note: "lost"}, ".Field.Note")
+	wantRejected(t, []time.Time{time.Now().In(time.FixedZone("LMT", 2048))}, ".Field[0] would load as a different time")
 	wantRejected(t, map[string]big.Int{"a": *big.NewInt(5)}, ".Field could not be loaded")
 }
 
@@ -76,7 +70,7 @@ func TestKeep_AcceptsValuesThatLoadUnchanged(t *testing.T) {
 		Notes   map[string]any
 		Empty   []int `json:",omitempty"`
 		Skipped any   `json:"-"`
-		private int
+		private int   `json:"-"`
 	}
 	wantPreserved(t, map[string]any{"a": 1.5, "b": []any{"x", true, nil}})
 	wantPreserved(t, &cached{Notes: map[string]any{"a": "b"}, Empty: []int{}, Skipped: 1, private: 1})

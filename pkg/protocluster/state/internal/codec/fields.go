@@ -1,0 +1,103 @@
+package codec
+
+import (
+	"fmt"
+	"reflect"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
+)
+
+// checkFields returns an error that names a field of a state or event type that would be lost without its author's consent.
+func checkFields(t reflect.Type) error {
+	if implements[proto.Message](t) {
+		return checkInherited(t, "ProtoReflect") // encoded with protojson
+	}
+	return fieldCheck{}.check(t)
+}
+
+// A fieldCheck holds the types that have been checked.
+type fieldCheck map[reflect.Type]bool
+
+func (c fieldCheck) check(t reflect.Type) error {
+	if c[t] {
+		return nil
+	}
+	c[t] = true
+
+	switch kind := t.Kind(); {
+	case kind != reflect.Pointer && marshals(t):
+		return checkInherited(t, "MarshalJSON", "MarshalText")
+	case kind == reflect.Pointer, kind == reflect.Slice, kind == reflect.Array, kind == reflect.Map:
+		return c.check(t.Elem())
+	case kind == reflect.Struct:
+		return c.checkStruct(t)
+	}
+	return nil
+}
+
+func (c fieldCheck) checkStruct(t reflect.Type) error {
+	for f := range t.Fields() {
+		var err error
+		switch inside := indirect(f.Type); {
+		case !isMeantToBeStored(f):
+		case isMessage(t) && strings.HasPrefix(f.Name, opaqueAPIPrefix):
+			err = fmt.Errorf("the fields of %v would not be stored, because it is a protobuf message with the opaque API inside a Go value; "+
+				"make the whole value a protobuf message", t)
+		case isMessage(t) && !f.IsExported():
+		case strings.HasPrefix(inside.PkgPath(), "sync"):
+			err = lostField(t, f, fmt.Sprintf("JSON can't see into a %v", inside), "use a plain type")
+		case !isVisible(f):
+			err = lostField(t, f, "it is unexported", "export it")
+		default:
+			if err = c.check(f.Type); err != nil {
+				err = fmt.Errorf("in %s: %w", f.Name, err)
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// opaqueAPIPrefix begins the names of the unexported fields in which a protobuf message with the opaque API keeps its data.
+const opaqueAPIPrefix = "xxx_hidden_"
+
+// checkInherited returns an error if t is encoded by one of the methods of an embedded field, and has other fields.
+func checkInherited(t reflect.Type, methods ...string) error {
+	from, ok := stablejson.Inherited(t, methods...)
+	if !ok {
+		return nil
+	}
+	for f := range t.Fields() {
+		if f.Name != from.Name && isMeantToBeStored(f) {
+			return lostField(t, f, fmt.Sprintf("the type inherits the encoding of %v", from.Type), "give the embedded field a name")
+		}
+	}
+	return checkInherited(indirect(from.Type), methods...)
+}
+
+func lostField(t reflect.Type, f reflect.StructField, why, fix string) error {
+	return fmt.Errorf("field %s of %v would not be stored, because %s; %s, or tag it `json:\"-\"` if it may be lost", f.Name, t, why, fix)
+}
+
+func isMeantToBeStored(f reflect.StructField) bool {
+	return f.Tag.Get("json") != "-" && !stablejson.HoldsNoData(f)
+}
+
+// isVisible reports whether JSON sees f, or the fields that f promotes.
+func isVisible(f reflect.StructField) bool {
+	return f.IsExported() || f.Anonymous && indirect(f.Type).Kind() == reflect.Struct
+}
+
+// isMessage reports whether t is a generated protobuf message, and not a struct that embeds one.
+func isMessage(t reflect.Type) bool {
+	if !implements[proto.Message](t) {
+		return false
+	}
+	_, inherited := stablejson.Inherited(t, "ProtoReflect")
+	return !inherited
+}

@@ -1,0 +1,79 @@
+package codec_test
+
+import (
+	"math/big"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/codec"
+)
+
+func refusal[T any]() error {
+	_, err := codec.New[T](1, nil, nil, nil)
+	return err
+}
+
+//nolint:unused // only the types matter
+func TestNew_RefusesTypesThatWouldLoseAField(t *testing.T) {
+	type (
+		account struct {
+			Owner string
+			cents int64
+		}
+		amount  int
+		money   struct{ cents int64 }
+		stamped struct {
+			time.Time
+			cents int64
+		}
+		annotated struct {
+			*durationpb.Duration
+			Note string
+		}
+	)
+	_, variant := codec.New(1, nil, nil, map[string]any{"opened": &account{}})
+	for name, tt := range map[string]struct {
+		err   error
+		field string
+	}{
+		"unexported":          {refusal[account](), "cents"},
+		"nested":              {refusal[struct{ All map[string][]*account }](), "cents"},
+		"embedded":            {refusal[struct{ account }](), "cents"},
+		"embedded number":     {refusal[struct{ amount }](), "amount"},
+		"nothing exported":    {refusal[struct{ Price money }](), "cents"},
+		"variant":             {variant, "cents"},
+		"sync.Map":            {refusal[struct{ Seen sync.Map }](), "Seen"},
+		"atomic":              {refusal[struct{ Hits atomic.Int64 }](), "Hits"},
+		"inherited marshaler": {refusal[struct{ Paid stamped }](), "cents"},
+		"embedded message":    {refusal[annotated](), "Note"},
+	} {
+		assert.ErrorContains(t, tt.err, "field "+tt.field+" of", name)
+	}
+}
+
+//nolint:unused // only the types matter
+func TestNew_AcceptsFieldsThatLoseNothing(t *testing.T) {
+	type day struct{ time.Time }
+	type everything struct {
+		sync.RWMutex
+
+		Next    *everything
+		Day     day
+		Total   *big.Int
+		Host    netip.Addr
+		Watcher *actor.PID
+		Timeout *durationpb.Duration
+		mu      sync.Mutex
+		cache   map[string]int `json:"-"`
+		_       int
+	}
+	assert.NoError(t, refusal[everything]())
+	assert.NoError(t, refusal[durationpb.Duration]())
+}

@@ -1,0 +1,106 @@
+package codec
+
+import (
+	"reflect"
+	"strings"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
+)
+
+// A walkPlan says where the stored part of a type's values can hold references and times. It is immutable.
+type walkPlan struct {
+	flat     bool  // they hold neither
+	hasTimes bool  // they may hold a time
+	isTime   bool  // the type is time.Time
+	custom   bool  // its own marshaler decides what is stored, so its contents are left alone
+	fields   []int // of a struct, the stored fields that are not flat
+	unknown  []int // of a protobuf message, the index of its unknown fields
+}
+
+func newWalkPlan(t reflect.Type) *walkPlan {
+	plan := &walkPlan{flat: isFlat(t), hasTimes: holdsTimes(t, map[reflect.Type]bool{}), isTime: t == timeType, custom: hasOwnMarshaler(t)}
+	if t.Kind() != reflect.Struct || plan.custom {
+		return plan
+	}
+	for _, f := range dataFields(t) {
+		if !isFlat(f.Type) {
+			plan.fields = append(plan.fields, f.Index[0])
+		}
+	}
+	if f, ok := t.FieldByName("unknownFields"); ok && isMessage(t) {
+		plan.unknown = f.Index
+	}
+	return plan
+}
+
+//nolint:gochecknoglobals // a cache and a constant
+var (
+	walkPlanOf = perType(newWalkPlan)
+	timeType   = reflect.TypeFor[time.Time]()
+)
+
+// hasOwnMarshaler reports whether t has a marshaler that it has not inherited from an embedded field.
+func hasOwnMarshaler(t reflect.Type) bool {
+	if t.Kind() == reflect.Pointer || t.Kind() == reflect.Interface || !marshals(t) {
+		return false
+	}
+	_, inherited := stablejson.Inherited(t, "MarshalJSON", "MarshalText")
+	return !inherited
+}
+
+// dataFields returns the fields of the struct t whose contents are stored.
+func dataFields(t reflect.Type) (fields []reflect.StructField) {
+	for f := range t.Fields() {
+		if isMeantToBeStored(f) && (isVisible(f) || strings.HasPrefix(f.Name, opaqueAPIPrefix)) {
+			fields = append(fields, f)
+		}
+	}
+	return fields
+}
+
+func isFlat(t reflect.Type) bool {
+	switch t.Kind() {
+	case reflect.Pointer:
+		return detach.IsHandle(t.Elem()) // such as a PID, which is never modified
+	case reflect.Slice, reflect.Map, reflect.Interface:
+		return false
+	case reflect.Array:
+		return isFlat(t.Elem())
+	case reflect.Struct:
+		if t == timeType || isMessage(t) {
+			return false
+		}
+		for f := range t.Fields() {
+			if isMeantToBeStored(f) && !isFlat(f.Type) {
+				return false
+			}
+		}
+	default:
+	}
+	return true
+}
+
+func holdsTimes(t reflect.Type, seen map[reflect.Type]bool) bool {
+	if seen[t] || hasOwnMarshaler(t) || isMessage(t) {
+		return t == timeType
+	}
+	seen[t] = true
+	switch t.Kind() {
+	case reflect.Interface:
+		return true
+	case reflect.Map:
+		return holdsTimes(t.Key(), seen) || holdsTimes(t.Elem(), seen)
+	case reflect.Pointer, reflect.Slice, reflect.Array:
+		return holdsTimes(t.Elem(), seen)
+	case reflect.Struct:
+		for _, f := range dataFields(t) {
+			if holdsTimes(f.Type, seen) {
+				return true
+			}
+		}
+	default:
+	}
+	return false
+}
