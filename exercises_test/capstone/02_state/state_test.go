@@ -34,10 +34,7 @@ func TestSeats_SurviveRestart(t *testing.T) {
 			o.Note("", "the store has %s", stored)
 		}
 		f := story.Failure{Happened: "The restart changed the seat map.", Lesson: "Compare what was stored with what the new activation made of it.", Read: "keeping-state"}
-		if field := o.UnstoredField(); field != "" {
-			f = story.Failure{Misconception: "every-field-is-stored", Happened: "The restart changed the seat map, and the field " + field + " of your state is not stored.",
-				Lesson: "State is stored as JSON, which omits unexported fields.", Read: "what-is-stored"}
-		} else if o.Store.Commits(hamlet) == 0 {
+		if o.Store.Commits(hamlet) == 0 {
 			f = story.Failure{Misconception: "memory-is-enough", Happened: "Ann paid for seat 7, but the show never saved anything.",
 				Lesson: "A grain's fields last only as long as its activation, and so does a copy of its state.", Read: "keeping-state"}
 		}

@@ -51,7 +51,6 @@ type site struct {
 	holdFor time.Duration
 	began   time.Time
 	log     *recorder
-	witness witness
 	kinds   []cluster.Kind // never hosted; only inspected
 	cluster *testkit.Cluster
 	lines   [2]*line // each member's connection to the provider
@@ -169,7 +168,7 @@ func (o *Office) tryStart() (failure *story.Failure) {
 func (o *Office) ownKinds(member int) cluster.Option {
 	o.lines[member] = &line{charge: o.drawnCharge}
 	kinds := o.code.kinds(theater.Env{Store: o.Store, Payments: o.lines[member], HoldFor: o.holdFor})
-	return cluster.WithKinds(o.witness.watch(kinds)...)
+	return cluster.WithKinds(kinds...)
 }
 
 // stop kills the members that are still running.
