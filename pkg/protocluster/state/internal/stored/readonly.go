@@ -24,7 +24,7 @@ import (
 // that call ReadOnly.
 type reader struct {
 	fault  error       // of a read that has changed the state
-	caught atomic.Bool // that has happened in this process, so each of its reads is audited
+	caught atomic.Bool // that has happened in this process, so each of its reads is audited, and can be undone
 }
 
 var errChangedInReadOnly = errors.New("state: the state changed during or before a handler that calls state.ReadOnly; " +
@@ -105,7 +105,10 @@ func (x *sealing) compare() {
 		x.encoded = w.ignoringOrder(x.encoded)
 	}
 	x.auditor.pace.Checked(began, len(x.encoded.data))
-	x.caught = x.broken != nil || x.encoded.sum != s.start.sum || w.draft.erase || len(w.draft.events) > len(s.start.draft.events)
+	failsAnyway := x.broken != nil || x.facts.Answer.Failure()
+	needsUndo := x.broken != nil || failsAnyway && x.encoded.sum != w.sum // which only a caught reader prepares for
+	drafted := w.draft.erase || len(w.draft.events) > len(s.start.draft.events)
+	x.caught = needsUndo || drafted || w.hasOtherData(x.encoded)
 	if !x.caught {
 		return
 	}
@@ -113,7 +116,7 @@ func (x *sealing) compare() {
 	for _, r := range append(suspects, s.reader) {
 		r.caught.Store(true)
 	}
-	if failsAnyway := x.broken != nil || x.facts.Answer.Failure(); !failsAnyway {
+	if !failsAnyway {
 		s.invalid = cmp.Or(s.invalid, s.reader.fault)
 		x.facts.End = commit.Invalid
 	}

@@ -91,6 +91,29 @@ func TestReadOnly_FailsEveryCallThatChangesTheState(t *testing.T) {
 	}
 }
 
+func TestReadOnly_MayMakeAnEmptyMap(t *testing.T) {
+	type hall struct {
+		Waiting []string
+		Floor   struct {
+			Seats map[int]struct{} `json:",omitzero"`
+		}
+	}
+	seats := func(ctx actor.Context) map[int]struct{} {
+		floor := &state.Of[hall](ctx).Floor
+		if floor.Seats == nil {
+			floor.Seats = map[int]struct{}{}
+		}
+		return floor.Seats
+	}
+	statefixture.RunScript(t, func(s statefixture.Script) {
+		s.Do(func(ctx actor.Context) { state.Of[hall](ctx).Waiting = []string{} })
+		require.ErrorContains(s, s.Try(func(ctx actor.Context) { seats(ctx)[7] = struct{}{} }, asGet), "NO_SIDE_EFFECTS")
+		for range 2 {
+			require.NoError(s, s.Try(func(ctx actor.Context) { assert.Empty(s, seats(ctx)) }, asGet))
+		}
+	}, statefixture.Scripted(nil, withReadOnlyGet(t), state.Keep(memory.New(), state.Type[hall]{})))
+}
+
 func TestReadOnly_MayPost(t *testing.T) {
 	statefixture.RunScript(t, func(s statefixture.Script) {
 		require.NoError(s, s.Try(func(ctx actor.Context) { state.Post(ctx, statefixture.Ada(), "credit") }, asGet))
