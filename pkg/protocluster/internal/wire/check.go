@@ -83,7 +83,8 @@ func lostField(t reflect.Type, f reflect.StructField, why, fix string) error {
 	if !isHidden(f) {
 		tag = `json:"-" ` + tag
 	}
-	return fmt.Errorf("field %s of %v cannot be sent to another node, because %s; %s, or tag it `%s` to keep it local", f.Name, t, why, fix, tag)
+	return fmt.Errorf("field %s of %v cannot be sent to another node, because %s; %s, or tag it `%s` to keep it local",
+		f.Name, t, why, fix, tag)
 }
 
 // isMeantToBeSent reports whether f holds data, and is not tagged as local.

@@ -314,7 +314,7 @@ func TestNewTypes_RefusesTypesThatWouldLoseAField(t *testing.T) {
 		registered any
 		field      string
 	}{
-		{&guarded{}, "seen"}, {&connected{}, "conn"}, {&wired{}, "conn"}, {job{}, "Done"}, {&shop{}, "Done"}, {&counter{}, "Hits"},
+		{&guarded{}, "seen"}, {&connected{conn: nil, id: 1}, "conn"}, {&wired{}, "conn"}, {job{}, "Done"}, {&shop{}, "Done"}, {&counter{}, "Hits"},
 		{&registry{}, "Names"}, {holder{to: nil}, "to"}, {stamped{}, "Cents"}, {log{}, "Cents"}, {heir{}, "Cents"}, {&wrapper{}, "Note"},
 		{&lenient{}, "height"},
 	} {

@@ -44,8 +44,8 @@ func (c fieldCheck) checkStruct(t reflect.Type) error {
 		switch inside := indirect(f.Type); {
 		case !isMeantToBeStored(f):
 		case isMessage(t) && strings.HasPrefix(f.Name, opaqueAPIPrefix):
-			err = fmt.Errorf("the fields of %v would not be stored, because it is a protobuf message with the opaque API inside a Go value; "+
-				"make the whole value a protobuf message", t)
+			err = fmt.Errorf("the fields of %v would not be stored, because it is a protobuf message with the opaque API "+
+				"inside a Go value; make the whole value a protobuf message", t)
 		case isMessage(t) && !f.IsExported():
 		case strings.HasPrefix(inside.PkgPath(), "sync"):
 			err = lostField(t, f, fmt.Sprintf("JSON can't see into a %v", inside), "use a plain type")

@@ -82,8 +82,8 @@ func TestDetach_KeepsWhatHasAnIdentity(t *testing.T) {
 		Conn    *connection
 		Zone    *time.Location
 		Addr    netip.Addr
-		Context context.Context //nolint:containedctx // it must not be copied
-		Counter *int            `remote:"-"`
+		Context context.Context
+		Counter *int `remote:"-"`
 	}
 	live := session{&connection{make(chan int)}, time.UTC, netip.IPv6Loopback(), t.Context(), new(int)}
 	assert.True(t, live == Copy(live)) //nolint:testifylint // compares the pointers
