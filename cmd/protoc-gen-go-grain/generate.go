@@ -155,7 +155,7 @@ func (w *writer) names(s *protogen.Service) {
 	w.P("const (")
 	for _, m := range s.Methods {
 		if suffix := "Grain" + m.GoName + "Method"; free(suffix) {
-			w.P(s.GoName, suffix, " = ", quote(grainoptions.Method(m.Desc)))
+			w.P(s.GoName, suffix, " ", clusterPackage.Ident("Method"), " = ", quote(w.all.kind(s)+"/"+grainoptions.Method(m.Desc)))
 		}
 	}
 	w.P(")")

@@ -41,10 +41,10 @@ const ResaleGrainKind = "market.Resale"
 
 // The methods of ResaleGrain, as filters, authorizers and retry policies name them.
 const (
-	ResaleGrainOfferMethod    = "Offer"
-	ResaleGrainWithdrawMethod = "Withdraw"
-	ResaleGrainBuyMethod      = "Buy"
-	ResaleGrainLookupMethod   = "Lookup"
+	ResaleGrainOfferMethod    cluster.Method = "market.Resale/Offer"
+	ResaleGrainWithdrawMethod cluster.Method = "market.Resale/Withdraw"
+	ResaleGrainBuyMethod      cluster.Method = "market.Resale/Buy"
+	ResaleGrainLookupMethod   cluster.Method = "market.Resale/Lookup"
 )
 
 // ResaleGrainID returns the full identity of a grain of kind market.Resale.

@@ -45,9 +45,9 @@ const ShowStepsGrainKind = "boxoffice.Show"
 
 // The methods of ShowStepsGrain, as filters, authorizers and retry policies name them.
 const (
-	ShowStepsGrainExpireMethod  = "Expire"
-	ShowStepsGrainSettleMethod  = "Settle"
-	ShowStepsGrainPublishMethod = "Publish"
+	ShowStepsGrainExpireMethod  cluster.Method = "boxoffice.Show/Expire"
+	ShowStepsGrainSettleMethod  cluster.Method = "boxoffice.Show/Settle"
+	ShowStepsGrainPublishMethod cluster.Method = "boxoffice.Show/Publish"
 )
 
 // ShowStepsGrainID returns the full identity of a grain of kind boxoffice.Show.
@@ -182,8 +182,8 @@ const WalletStepsGrainKind = "boxoffice.Wallet"
 
 // The methods of WalletStepsGrain, as filters, authorizers and retry policies name them.
 const (
-	WalletStepsGrainPayMethod    = "Pay"
-	WalletStepsGrainChargeMethod = "Charge"
+	WalletStepsGrainPayMethod    cluster.Method = "boxoffice.Wallet/Pay"
+	WalletStepsGrainChargeMethod cluster.Method = "boxoffice.Wallet/Charge"
 )
 
 // WalletStepsGrainID returns the full identity of a grain of kind boxoffice.Wallet.

@@ -42,10 +42,10 @@ const ShowGrainKind = "boxoffice.Show"
 
 // The methods of ShowGrain, as filters, authorizers and retry policies name them.
 const (
-	ShowGrainBookMethod  = "Book"
-	ShowGrainBuyMethod   = "Buy"
-	ShowGrainSeatsMethod = "Seats"
-	ShowGrainWatchMethod = "Watch"
+	ShowGrainBookMethod  cluster.Method = "boxoffice.Show/Book"
+	ShowGrainBuyMethod   cluster.Method = "boxoffice.Show/Buy"
+	ShowGrainSeatsMethod cluster.Method = "boxoffice.Show/Seats"
+	ShowGrainWatchMethod cluster.Method = "boxoffice.Show/Watch"
 )
 
 // ShowGrainID returns the full identity of a grain of kind boxoffice.Show.
@@ -130,8 +130,8 @@ const WalletGrainKind = "boxoffice.Wallet"
 
 // The methods of WalletGrain, as filters, authorizers and retry policies name them.
 const (
-	WalletGrainDepositMethod = "Deposit"
-	WalletGrainBalanceMethod = "Balance"
+	WalletGrainDepositMethod cluster.Method = "boxoffice.Wallet/Deposit"
+	WalletGrainBalanceMethod cluster.Method = "boxoffice.Wallet/Balance"
 )
 
 // WalletGrainID returns the full identity of a grain of kind boxoffice.Wallet.

@@ -145,7 +145,7 @@ func TestWork_EstimatesALargeBacklog_Slow(t *testing.T) {
 		change := &driver.Change{ID: cluster.Identity{Kind: "importer", Identity: "1"}, Version: 1, Keep: true}
 		var holds []driver.Hold
 		for i := range calls {
-			m := driver.Message{ID: rand.Text(), To: billingpb.OrderGrainID(strconv.Itoa(i)), From: change.ID, Method: billingpb.OrderGrainChargeMethod,
+			m := driver.Message{ID: rand.Text(), To: billingpb.OrderGrainID(strconv.Itoa(i)), From: change.ID, Method: billingpb.OrderGrainChargeMethod.Name(),
 				Due: now, Delayed: true, Wake: now.Add(24 * time.Hour)}
 			if i%2 == 0 { // as a schedule makes it
 				m.ID = fmt.Sprintf("%x-1", uint64(i)*0x9e3779b97f4a7c15>>1)

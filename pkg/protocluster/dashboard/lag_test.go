@@ -83,10 +83,10 @@ func TestWork_FindsAFailingCallAmongDelayedOnes(t *testing.T) {
 		now, change := time.Now().Truncate(time.Millisecond), &driver.Change{ID: cluster.Identity{Kind: "importer", Identity: "1"}, Version: 1}
 		for i := range 1500 {
 			change.Posted = append(change.Posted, driver.Message{ID: rand.Text(), To: billingpb.OrderGrainID(strconv.Itoa(i)), From: change.ID,
-				Method: billingpb.OrderGrainChargeMethod, Due: now.Add(time.Minute), Delayed: true, Wake: now.Add(time.Minute)})
+				Method: billingpb.OrderGrainChargeMethod.Name(), Due: now.Add(time.Minute), Delayed: true, Wake: now.Add(time.Minute)})
 		}
 		change.Posted = append(change.Posted, driver.Message{ID: "9", To: billingpb.OrderGrainID("z"), From: change.ID, // in no sample
-			Method: billingpb.OrderGrainChargeMethod, Due: now, Wake: now.Add(time.Hour)})
+			Method: billingpb.OrderGrainChargeMethod.Name(), Due: now, Wake: now.Add(time.Hour)})
 		require.NoError(t, s.store.Save(t.Context(), change))
 		require.NoError(t, s.store.Postpone(t.Context(), driver.Message{ID: "9", Attempts: 1, Error: "slow down", Wake: now.Add(time.Hour)}))
 		_, counts := s.work()
@@ -109,7 +109,7 @@ func TestWork_ARetryInAMovingQueueIsNoLag(t *testing.T) {
 	shopping(t, func(t *testing.T, s *shop) {
 		id, now := billingpb.OrderGrainID("unlucky"), time.Now().Truncate(time.Millisecond)
 		s.place("1", slices.Repeat([]int64{1}, 20)...)
-		m := driver.Message{ID: "retry", From: id, To: id, Method: billingpb.OrderGrainChargeMethod, Due: now, Wake: now.Add(24 * time.Hour),
+		m := driver.Message{ID: "retry", From: id, To: id, Method: billingpb.OrderGrainChargeMethod.Name(), Due: now, Wake: now.Add(24 * time.Hour),
 			Attempts: 1, Error: delivery.Failure{Cause: "once", Since: now.Add(-time.Hour)}.String()}
 		require.NoError(t, s.store.Save(t.Context(), &driver.Change{ID: id, Version: 1, Posted: []driver.Message{m}}))
 		require.NoError(t, s.store.Hold(t.Context(), []driver.Hold{{Message: m, Queued: time.Now()}}))

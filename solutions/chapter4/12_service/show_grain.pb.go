@@ -34,8 +34,8 @@ const ShowGrainKind = "theater.Show"
 
 // The methods of ShowGrain, as filters, authorizers and retry policies name them.
 const (
-	ShowGrainBookMethod = "Book"
-	ShowGrainFreeMethod = "Free"
+	ShowGrainBookMethod cluster.Method = "theater.Show/Book"
+	ShowGrainFreeMethod cluster.Method = "theater.Show/Free"
 )
 
 // ShowGrainID returns the full identity of a grain of kind theater.Show.

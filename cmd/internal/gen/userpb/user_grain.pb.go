@@ -33,8 +33,8 @@ const UserGrainKind = "workshop.user.User"
 
 // The methods of UserGrain, as filters, authorizers and retry policies name them.
 const (
-	UserGrainVisitMethod  = "Visit"
-	UserGrainRecordMethod = "Record"
+	UserGrainVisitMethod  cluster.Method = "workshop.user.User/Visit"
+	UserGrainRecordMethod cluster.Method = "workshop.user.User/Record"
 )
 
 // UserGrainID returns the full identity of a grain of kind workshop.user.User.

@@ -51,13 +51,13 @@ const ChargerGrainKind = "chargers.Charger"
 
 // The methods of ChargerGrain, as filters, authorizers and retry policies name them.
 const (
-	ChargerGrainSetLimitMethod = "SetLimit"
-	ChargerGrainStatusMethod   = "Status"
-	ChargerGrainConnectMethod  = "Connect"
-	ChargerGrainAttachMethod   = "Attach"
-	ChargerGrainReportMethod   = "Report"
-	ChargerGrainCheckMethod    = "Check"
-	ChargerGrainApplyMethod    = "Apply"
+	ChargerGrainSetLimitMethod cluster.Method = "chargers.Charger/SetLimit"
+	ChargerGrainStatusMethod   cluster.Method = "chargers.Charger/Status"
+	ChargerGrainConnectMethod  cluster.Method = "chargers.Charger/Connect"
+	ChargerGrainAttachMethod   cluster.Method = "chargers.Charger/Attach"
+	ChargerGrainReportMethod   cluster.Method = "chargers.Charger/Report"
+	ChargerGrainCheckMethod    cluster.Method = "chargers.Charger/Check"
+	ChargerGrainApplyMethod    cluster.Method = "chargers.Charger/Apply"
 )
 
 // ChargerGrainID returns the full identity of a grain of kind chargers.Charger.
@@ -245,10 +245,10 @@ const RolloutGrainKind = "chargers.Rollout"
 
 // The methods of RolloutGrain, as filters, authorizers and retry policies name them.
 const (
-	RolloutGrainStartMethod   = "Start"
-	RolloutGrainCancelMethod  = "Cancel"
-	RolloutGrainStatusMethod  = "Status"
-	RolloutGrainAppliedMethod = "Applied"
+	RolloutGrainStartMethod   cluster.Method = "chargers.Rollout/Start"
+	RolloutGrainCancelMethod  cluster.Method = "chargers.Rollout/Cancel"
+	RolloutGrainStatusMethod  cluster.Method = "chargers.Rollout/Status"
+	RolloutGrainAppliedMethod cluster.Method = "chargers.Rollout/Applied"
 )
 
 // RolloutGrainID returns the full identity of a grain of kind chargers.Rollout.

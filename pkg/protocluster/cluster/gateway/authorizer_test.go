@@ -10,13 +10,16 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway/internal/gen/counterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway/internal/gen/doorpb"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 func onlyOwner(ctx context.Context, id cluster.Identity, method string) error {
 	switch caller := cluster.PrincipalOf(ctx); {
-	case id == doorpb.DoorGrainID(caller), caller == "guest" && method == doorpb.DoorGrainPeekMethod:
+	case id == doorpb.DoorGrainID(caller), caller == "guest" && doorpb.DoorGrainPeekMethod.Matches(id, method):
 		return nil
 	case caller == "panic":
 		panic("bug")
@@ -50,4 +53,24 @@ func TestWithAuthorizer_ActivatesNothing(t *testing.T) {
 		assert.Equal(t, "permission_denied", call("/door.Door/Peek", true))
 		assert.ErrorContains(t, gateway.Register(grpc.NewServer(), c.Node(0).Cluster, kinds, gateway.WithAuthorizer(nil)), "nil function")
 	}, testkit.WithKinds(kinds...))
+}
+
+func TestMethodConstant_MatchesOnlyItsOwnKind(t *testing.T) {
+	add, id := counterpb.CounterGrainAddMethod, counterpb.CounterGrainID("1")
+	assert.True(t, add.Matches(id, "Add"))
+	assert.False(t, add.Matches(id, "Total"))
+	assert.False(t, add.Matches(doorpb.DoorGrainID("1"), "Add"))
+	assert.True(t, doorpb.DoorGrainKnockMethod.Matches(doorpb.DoorGrainID("1"), "Ring"), "calls have the original names")
+
+	for method, want := range map[cluster.Method]string{add: "", "shop.Cart/Add": "belongs to another kind"} {
+		kind := counterpb.NewCounterKind(func() counterpb.CounterGrain { return &counter{} },
+			state.Durable(memory.New(), state.Type[knocks]{}), state.WithLimit(state.Limit{InProgress: 1}, method))
+		testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
+			if err := c.New().Join(t.Context()); want == "" {
+				assert.NoError(t, err)
+			} else {
+				assert.ErrorContains(t, err, want)
+			}
+		}, testkit.WithKinds(kind))
+	}
 }

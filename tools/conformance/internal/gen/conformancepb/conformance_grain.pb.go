@@ -35,9 +35,9 @@ const ConformanceServiceGrainKind = "connectrpc.conformance.v1.ConformanceServic
 
 // The methods of ConformanceServiceGrain, as filters, authorizers and retry policies name them.
 const (
-	ConformanceServiceGrainUnaryMethod           = "Unary"
-	ConformanceServiceGrainServerStreamMethod    = "ServerStream"
-	ConformanceServiceGrainIdempotentUnaryMethod = "IdempotentUnary"
+	ConformanceServiceGrainUnaryMethod           cluster.Method = "connectrpc.conformance.v1.ConformanceService/Unary"
+	ConformanceServiceGrainServerStreamMethod    cluster.Method = "connectrpc.conformance.v1.ConformanceService/ServerStream"
+	ConformanceServiceGrainIdempotentUnaryMethod cluster.Method = "connectrpc.conformance.v1.ConformanceService/IdempotentUnary"
 )
 
 // ConformanceServiceGrainID returns the full identity of a grain of kind connectrpc.conformance.v1.ConformanceService.

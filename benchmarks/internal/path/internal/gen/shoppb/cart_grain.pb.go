@@ -34,8 +34,8 @@ const CartGrainKind = "shop.Cart"
 
 // The methods of CartGrain, as filters, authorizers and retry policies name them.
 const (
-	CartGrainAddMethod   = "Add"
-	CartGrainItemsMethod = "Items"
+	CartGrainAddMethod   cluster.Method = "shop.Cart/Add"
+	CartGrainItemsMethod cluster.Method = "shop.Cart/Items"
 )
 
 // CartGrainID returns the full identity of a grain of kind shop.Cart.

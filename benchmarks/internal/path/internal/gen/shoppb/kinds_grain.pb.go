@@ -32,7 +32,7 @@ const UserGrainKind = "shop.User"
 
 // The methods of UserGrain, as filters, authorizers and retry policies name them.
 const (
-	UserGrainSignUpMethod = "SignUp"
+	UserGrainSignUpMethod cluster.Method = "shop.User/SignUp"
 )
 
 // UserGrainID returns the full identity of a grain of kind shop.User.
@@ -90,9 +90,9 @@ const AccountGrainKind = "shop.Account"
 
 // The methods of AccountGrain, as filters, authorizers and retry policies name them.
 const (
-	AccountGrainTransferMethod = "Transfer"
-	AccountGrainBalanceMethod  = "Balance"
-	AccountGrainCreditMethod   = "Credit"
+	AccountGrainTransferMethod cluster.Method = "shop.Account/Transfer"
+	AccountGrainBalanceMethod  cluster.Method = "shop.Account/Balance"
+	AccountGrainCreditMethod   cluster.Method = "shop.Account/Credit"
 )
 
 // AccountGrainID returns the full identity of a grain of kind shop.Account.
@@ -186,7 +186,7 @@ const ParcelGrainKind = "shop.Parcel"
 
 // The methods of ParcelGrain, as filters, authorizers and retry policies name them.
 const (
-	ParcelGrainScanMethod = "Scan"
+	ParcelGrainScanMethod cluster.Method = "shop.Parcel/Scan"
 )
 
 // ParcelGrainID returns the full identity of a grain of kind shop.Parcel.
@@ -244,8 +244,8 @@ const WarehouseGrainKind = "shop.Warehouse"
 
 // The methods of WarehouseGrain, as filters, authorizers and retry policies name them.
 const (
-	WarehouseGrainFillMethod    = "Fill"
-	WarehouseGrainRestockMethod = "Restock"
+	WarehouseGrainFillMethod    cluster.Method = "shop.Warehouse/Fill"
+	WarehouseGrainRestockMethod cluster.Method = "shop.Warehouse/Restock"
 )
 
 // WarehouseGrainID returns the full identity of a grain of kind shop.Warehouse.

@@ -35,8 +35,8 @@ const RoomGrainKind = "shop.Room"
 
 // The methods of RoomGrain, as filters, authorizers and retry policies name them.
 const (
-	RoomGrainSayMethod   = "Say"
-	RoomGrainWatchMethod = "Watch"
+	RoomGrainSayMethod   cluster.Method = "shop.Room/Say"
+	RoomGrainWatchMethod cluster.Method = "shop.Room/Watch"
 )
 
 // RoomGrainID returns the full identity of a grain of kind shop.Room.

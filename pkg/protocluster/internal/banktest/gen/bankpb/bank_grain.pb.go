@@ -39,9 +39,9 @@ const AccountGrainKind = "bank.Account"
 
 // The methods of AccountGrain, as filters, authorizers and retry policies name them.
 const (
-	AccountGrainTransferMethod = "Transfer"
-	AccountGrainBalanceMethod  = "Balance"
-	AccountGrainCreditMethod   = "Credit"
+	AccountGrainTransferMethod cluster.Method = "bank.Account/Transfer"
+	AccountGrainBalanceMethod  cluster.Method = "bank.Account/Balance"
+	AccountGrainCreditMethod   cluster.Method = "bank.Account/Credit"
 )
 
 // AccountGrainID returns the full identity of a grain of kind bank.Account.
@@ -140,7 +140,7 @@ const AccountFeesGrainKind = "bank.Account"
 
 // The methods of AccountFeesGrain, as filters, authorizers and retry policies name them.
 const (
-	AccountFeesGrainChargeFeeMethod = "ChargeFee"
+	AccountFeesGrainChargeFeeMethod cluster.Method = "bank.Account/ChargeFee"
 )
 
 // AccountFeesGrainID returns the full identity of a grain of kind bank.Account.
@@ -217,10 +217,10 @@ const OrderGrainKind = "bank.Order"
 
 // The methods of OrderGrain, as filters, authorizers and retry policies name them.
 const (
-	OrderGrainPlaceMethod   = "Place"
-	OrderGrainChargeMethod  = "Charge"
-	OrderGrainRemindMethod  = "Remind"
-	OrderGrainDisputeMethod = "Dispute"
+	OrderGrainPlaceMethod   cluster.Method = "bank.Order/Place"
+	OrderGrainChargeMethod  cluster.Method = "bank.Order/Charge"
+	OrderGrainRemindMethod  cluster.Method = "bank.Order/Remind"
+	OrderGrainDisputeMethod cluster.Method = "bank.Order/Dispute"
 )
 
 // OrderGrainID returns the full identity of a grain of kind bank.Order.
@@ -360,8 +360,8 @@ const UserGrainKind = "bank.User"
 
 // The methods of UserGrain, as filters, authorizers and retry policies name them.
 const (
-	UserGrainSignUpMethod = "SignUp"
-	UserGrainCloseMethod  = "Close"
+	UserGrainSignUpMethod cluster.Method = "bank.User/SignUp"
+	UserGrainCloseMethod  cluster.Method = "bank.User/Close"
 )
 
 // UserGrainID returns the full identity of a grain of kind bank.User.
@@ -428,8 +428,8 @@ const HistoryGrainKind = "bank.History"
 
 // The methods of HistoryGrain, as filters, authorizers and retry policies name them.
 const (
-	HistoryGrainRecordMethod = "Record"
-	HistoryGrainForgetMethod = "Forget"
+	HistoryGrainRecordMethod cluster.Method = "bank.History/Record"
+	HistoryGrainForgetMethod cluster.Method = "bank.History/Forget"
 )
 
 // HistoryGrainID returns the full identity of a grain of kind bank.History.
@@ -532,8 +532,8 @@ const VaultGrainKind = "oldbank.Safe"
 
 // The methods of VaultGrain, as filters, authorizers and retry policies name them.
 const (
-	VaultGrainStoreMethod = "Put"
-	VaultGrainCountMethod = "Get"
+	VaultGrainStoreMethod cluster.Method = "oldbank.Safe/Put"
+	VaultGrainCountMethod cluster.Method = "oldbank.Safe/Get"
 )
 
 // VaultGrainID returns the full identity of a grain of kind oldbank.Safe.

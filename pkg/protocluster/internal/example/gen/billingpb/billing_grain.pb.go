@@ -36,9 +36,9 @@ const OrderGrainKind = "billing.Order"
 
 // The methods of OrderGrain, as filters, authorizers and retry policies name them.
 const (
-	OrderGrainPlaceMethod  = "Place"
-	OrderGrainChargeMethod = "Charge"
-	OrderGrainGetMethod    = "Get"
+	OrderGrainPlaceMethod  cluster.Method = "billing.Order/Place"
+	OrderGrainChargeMethod cluster.Method = "billing.Order/Charge"
+	OrderGrainGetMethod    cluster.Method = "billing.Order/Get"
 )
 
 // OrderGrainID returns the full identity of a grain of kind billing.Order.
@@ -132,7 +132,7 @@ const WalletGrainKind = "billing.Wallet"
 
 // The methods of WalletGrain, as filters, authorizers and retry policies name them.
 const (
-	WalletGrainDepositMethod = "Deposit"
+	WalletGrainDepositMethod cluster.Method = "billing.Wallet/Deposit"
 )
 
 // WalletGrainID returns the full identity of a grain of kind billing.Wallet.
@@ -188,8 +188,8 @@ const SubscriptionGrainKind = "billing.Subscription"
 
 // The methods of SubscriptionGrain, as filters, authorizers and retry policies name them.
 const (
-	SubscriptionGrainStartMethod = "Start"
-	SubscriptionGrainBillMethod  = "Bill"
+	SubscriptionGrainStartMethod cluster.Method = "billing.Subscription/Start"
+	SubscriptionGrainBillMethod  cluster.Method = "billing.Subscription/Bill"
 )
 
 // SubscriptionGrainID returns the full identity of a grain of kind billing.Subscription.

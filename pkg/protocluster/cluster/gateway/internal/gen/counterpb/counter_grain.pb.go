@@ -36,9 +36,9 @@ const CounterGrainKind = "counter.Counter"
 
 // The methods of CounterGrain, as filters, authorizers and retry policies name them.
 const (
-	CounterGrainAddMethod   = "Add"
-	CounterGrainTotalMethod = "Total"
-	CounterGrainWatchMethod = "Watch"
+	CounterGrainAddMethod   cluster.Method = "counter.Counter/Add"
+	CounterGrainTotalMethod cluster.Method = "counter.Counter/Total"
+	CounterGrainWatchMethod cluster.Method = "counter.Counter/Watch"
 )
 
 // CounterGrainID returns the full identity of a grain of kind counter.Counter.

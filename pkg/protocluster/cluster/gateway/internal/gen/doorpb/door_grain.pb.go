@@ -39,10 +39,10 @@ const DoorGrainKind = "old.Gate"
 
 // The methods of DoorGrain, as filters, authorizers and retry policies name them.
 const (
-	DoorGrainKnockMethod  = "Ring"
-	DoorGrainPeekMethod   = "Look"
-	DoorGrainUnlockMethod = "Open"
-	DoorGrainAuditMethod  = "Audit"
+	DoorGrainKnockMethod  cluster.Method = "old.Gate/Ring"
+	DoorGrainPeekMethod   cluster.Method = "old.Gate/Look"
+	DoorGrainUnlockMethod cluster.Method = "old.Gate/Open"
+	DoorGrainAuditMethod  cluster.Method = "old.Gate/Audit"
 )
 
 // DoorGrainID returns the full identity of a grain of kind old.Gate.

@@ -39,9 +39,9 @@ const CartGrainKind = "shop.Cart"
 
 // The methods of CartGrain, as filters, authorizers and retry policies name them.
 const (
-	CartGrainAddMethod   = "Add"
-	CartGrainItemsMethod = "Items"
-	CartGrainWatchMethod = "Watch"
+	CartGrainAddMethod   cluster.Method = "shop.Cart/Add"
+	CartGrainItemsMethod cluster.Method = "shop.Cart/Items"
+	CartGrainWatchMethod cluster.Method = "shop.Cart/Watch"
 )
 
 // CartGrainID returns the full identity of a grain of kind shop.Cart.
@@ -111,7 +111,7 @@ const TillGrainKind = "shop.Till"
 
 // The methods of TillGrain, as filters, authorizers and retry policies name them.
 const (
-	TillGrainPayMethod = "Pay"
+	TillGrainPayMethod cluster.Method = "shop.Till/Pay"
 )
 
 // TillGrainID returns the full identity of a grain of kind shop.Till.
@@ -168,8 +168,8 @@ const BellGrainKind = "shop.Bell"
 
 // The methods of BellGrain, as filters, authorizers and retry policies name them.
 const (
-	BellGrainRingMethod = "Ring"
-	BellGrainTollMethod = "Toll"
+	BellGrainRingMethod cluster.Method = "shop.Bell/Ring"
+	BellGrainTollMethod cluster.Method = "shop.Bell/Toll"
 )
 
 // BellGrainID returns the full identity of a grain of kind shop.Bell.
