@@ -10,17 +10,15 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"net/netip"
-	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 
 	"github.com/protocluster/workshop/internal/grainoptions"
 	"github.com/protocluster/workshop/internal/program"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/hosts"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timed"
 )
 
@@ -28,7 +26,7 @@ import (
 type apiConfig struct {
 	address   string // "" means disabled
 	origins   string
-	hosts     string // "" means any
+	hosts     string
 	plaintext bool
 	nextFree  bool // whether address is the default, and so may be replaced if it is in use
 
@@ -44,7 +42,8 @@ func (c *apiConfig) flags(flags *flag.FlagSet, address string) {
 	flags.StringVar(&c.origins, "api-origins", "", "comma-separated `origins` of other sites whose pages may call -api, "+
 		"such as https://shop.example")
 	flags.StringVar(&c.hosts, "api-hosts", "", "comma-separated host `names` that requests to -api may use, such as "+
-		"localhost,shop.example, to prevent DNS rebinding; IP addresses are always allowed, and * or an empty list allows any name")
+		"localhost,shop.example, to prevent DNS rebinding; IP addresses are always allowed, and * allows any name "+
+		"(default: localhost, and any name over TLS)")
 	flags.BoolVar(&c.plaintext, "api-plaintext", false, "serve -api without TLS or client certificates even with -tls-cert, "+
 		"for use behind a proxy")
 }
@@ -59,30 +58,18 @@ func (c *apiConfig) check(clientFlag string) error {
 	if _, _, err := net.SplitHostPort(c.address); err != nil {
 		return fmt.Errorf("member: invalid -api %q: %w; use host:port, such as 127.0.0.1:8080", c.address, err)
 	}
-	for _, host := range program.List(c.hosts) {
-		if host != "*" && !isIP(host) && strings.ContainsAny(host, ":/* ") {
-			return fmt.Errorf("member: invalid host %q in -api-hosts; use names without a scheme, port or wildcard, "+
-				"such as localhost,shop.example, or * alone to allow any name", host)
-		}
+	if err := hosts.Names(program.List(c.hosts)).Validate(); err != nil {
+		return fmt.Errorf("member: -api-hosts: %w", err)
 	}
 	return nil
 }
 
-// checkHost wraps next so that it rejects requests for names that -api-hosts does not list. The
-// owner of any other name could point it at this machine, and so give a web page access to the
-// port (DNS rebinding). The listener's address proves nothing, because a container's port may be
-// published on a loopback address.
+// checkHost wraps next so that it rejects requests for names that -api-hosts does not allow.
 func (c *apiConfig) checkHost(next http.Handler) http.Handler {
-	allowed := map[string]bool{}
-	for _, host := range program.List(c.hosts) {
-		allowed[hostName(host)] = true
-	}
-	if len(allowed) == 0 || allowed["*"] {
-		return next
-	}
+	allowed := hosts.Names(program.List(c.hosts))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		name := hostName(r.Host)
-		if allowed[name] || isIP(name) || r.Host == "" { // browsers always send a host, but some health checks do not
+		err := allowed.Check(r, "-api-hosts (or MEMBER_API_HOSTS)")
+		if err == nil {
 			next.ServeHTTP(w, r)
 			return
 		}
@@ -90,22 +77,9 @@ func (c *apiConfig) checkHost(next http.Handler) http.Handler {
 		w.Header().Set("X-Content-Type-Options", "nosniff")
 		w.Header().Set("Grain-Outcome", "not-executed")
 		w.WriteHeader(http.StatusForbidden)
-		message := fmt.Sprintf("member: requests for the host %.100q are not allowed; add it to -api-hosts "+
-			"(or MEMBER_API_HOSTS), or set that to * to allow any name; if a proxy replaced the caller's host with this one, "+
-			"make it forward the Host header instead (in nginx, proxy_set_header Host $http_host)", name)
-		body := map[string]string{"code": "permission_denied", "message": message}
+		body := map[string]string{"code": "permission_denied", "message": "member: " + err.Error()}
 		_ = json.NewEncoder(w).Encode(body) //nolint:errchkjson // fails only if the caller is gone
 	})
-}
-
-// hostName returns the name in a Host header, in lower case and without a port or a final dot.
-func hostName(host string) string {
-	return strings.ToLower(strings.TrimSuffix((&url.URL{Host: host}).Hostname(), "."))
-}
-
-func isIP(host string) bool {
-	_, err := netip.ParseAddr(host)
-	return err == nil
 }
 
 // listen opens the port. If the default port is in use, typically by another copy of the
@@ -145,6 +119,7 @@ func (c *config) apiHandler(leaving context.Context, node *cluster.Cluster, kind
 	}
 	opts := append([]gateway.Option{
 		gateway.WithInterceptors(nil, untilLeaving(leaving)), gateway.WithOrigins(program.List(c.api.origins)...),
+		gateway.WithHosts(hosts.Any), // checkHost covers the public routes too
 	}, c.gateway.options...)
 	grains, err := gateway.NewHandler(node, typed, limits, opts...)
 	if err != nil {

@@ -20,6 +20,7 @@ import (
 //
 // The database has its own connections, so a slow query or a long transaction takes none from the saves or the leases. There are
 // at most four, unless you call [sql.DB.SetMaxOpenConns]. Only its context limits the duration of a query.
+// If a method or a route returns the error of an outage, the gateway's caller gets the code Unavailable.
 //
 //   - With PostgreSQL, it is the store's database, with the settings of its URL and its current credentials. The driver is
 //     pgx, and [sql.Conn.Raw] gives access to the pgx connection.

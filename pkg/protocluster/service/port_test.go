@@ -41,7 +41,7 @@ func TestPort_ReplacesIdleConnectionsAndRefusesOthers(t *testing.T) {
 		}
 		get := func(path string) string {
 			conn := dial()
-			_, err := io.WriteString(conn, "GET "+path+" HTTP/1.1\r\nHost: api\r\n\r\n")
+			_, err := io.WriteString(conn, "GET "+path+" HTTP/1.1\r\nHost: localhost\r\n\r\n")
 			require.NoError(t, err)
 			response, err := http.ReadResponse(bufio.NewReader(conn), nil) //nolint:bodyclose // the connection must stay open
 			require.NoError(t, err)
@@ -77,7 +77,7 @@ func callRoute(t *testing.T, c *testkit.Cluster, kinds []cluster.Kind, header st
 	conn, err := c.Network.Host("outside").Dial(t.Context(), listener.Addr().String())
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = conn.Close() })
-	_, err = io.WriteString(conn, "GET / HTTP/1.1\r\nHost: api\r\n"+header+"\r\n\r\n")
+	_, err = io.WriteString(conn, "GET / HTTP/1.1\r\nHost: localhost\r\n"+header+"\r\n\r\n")
 	require.NoError(t, err)
 	return conn, func() {
 		leave()

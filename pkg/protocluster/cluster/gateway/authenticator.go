@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"reflect"
 	"runtime/debug"
 	"slices"
 	"unicode/utf8"
@@ -26,11 +27,12 @@ import (
 // with [cluster.PrincipalOf], and the caller's idempotency keys belong to it. By default, every caller is
 // anonymous.
 //
-// An error rejects the call, and is sent to the caller. Its code is Unauthenticated unless it has a gRPC
-// status. A timeout, a network error, or a failed query or call to a grain means that the credentials could
-// not be checked. It is logged, and the caller gets the code Unavailable, so that it retries. Return that code
-// yourself for other such errors. A panic is logged too, and fails only its call. For open streams, see
-// [WithStreamRechecks].
+// An error rejects the call. Its code is Unauthenticated unless it has a gRPC status. The caller sees the message of
+// that status, or the text of an error from [errors.New]. Any other error, such as one that wraps another, is only logged.
+//
+// A timeout, a network error, an outage of the database, or a failed query or call to a grain means that the credentials could
+// not be checked. The caller gets the code Unavailable, so that it retries. Return that code yourself for other such errors. A
+// panic is logged too, and fails only its call. For open streams, see [WithStreamRechecks].
 func WithAuthenticator(authenticate func(ctx context.Context, header http.Header) (principal string, err error)) Option {
 	return func(g *gateway) { g.authenticators = append(g.authenticators, authenticate) }
 }
@@ -65,7 +67,8 @@ func (g *gateway) authenticateStream(server any, caller grpc.ServerStream, _ *gr
 	if err != nil {
 		return err
 	}
-	return next(server, authenticatedStream{caller, context.WithValue(ctx, authenticatedKey{}, cluster.PrincipalOf(ctx))})
+	first := authentication{caller.Context(), cluster.PrincipalOf(ctx)}
+	return next(server, authenticatedStream{caller, context.WithValue(ctx, authenticationKey{}, first)})
 }
 
 // admit returns ctx with the caller's principal, or the status error that rejects the call.
@@ -82,15 +85,16 @@ func (g *gateway) admit(ctx context.Context) (context.Context, error) {
 
 // denial converts the error of an authenticator or authorizer to a status error, by default with the given code.
 func (g *gateway) denial(ctx context.Context, code codes.Code, err error) error {
-	switch _, hasStatus := status.FromError(err); {
-	case unchecked(err): // the cause is not for such a caller to see
+	if unchecked(err) {
 		return g.conceal(ctx, codes.Unavailable, "the credentials could not be checked; retry the call", err)
-	case private(err): // a call to an invalid identity
-		return g.conceal(ctx, code, "the credentials are invalid", err)
-	case !hasStatus:
+	}
+	if own := ownStatus(err); own != nil {
+		return own.Err()
+	}
+	if reflect.TypeOf(err) == reflect.TypeOf(errors.New("")) { // it was written for the caller, and wraps nothing
 		return status.Error(code, err.Error())
 	}
-	return err
+	return g.conceal(ctx, code, "the credentials were not accepted", err)
 }
 
 // recoverAs, when deferred, turns a panic of the application's code into *err. Unlike net/http, a gRPC server would not
@@ -115,19 +119,24 @@ func (g *gateway) authenticate(ctx context.Context) (principal string, err error
 // unchecked reports whether an authenticator's error says nothing about the credentials.
 func unchecked(err error) bool {
 	if reply, ok := errors.AsType[*actor.ReplyError](err); ok { // the grain may be passing on a failure of its own
-		_, panicked := errors.AsType[*actor.PanicError](reply.Err)
-		return panicked || unchecked(reply.Err)
+		return panicked(reply.Err) || unchecked(reply.Err)
 	}
 	if errors.Is(err, cluster.ErrInvalidIdentity) && undelivered(err) { // the credentials name no grain
 		return false
 	}
 	_, network := errors.AsType[net.Error](err) // includes context.DeadlineExceeded
 	unanswered := undelivered(err) || errors.Is(err, actor.ErrUnknownOutcome) || errors.Is(err, context.Canceled)
-	return network || unanswered || private(err) || errors.Is(err, grains.ErrIndexNotReady)
+	return network || unanswered || libraryFailed(err) || errors.Is(err, grains.ErrIndexNotReady)
 }
 
-// authenticatedKey is the context key for the principal that the authenticator gave a stream. An interceptor may set another.
-type authenticatedKey struct{}
+// An authentication records how a stream was admitted. An interceptor may then change its metadata and its principal.
+type authentication struct {
+	ctx       context.Context //nolint:containedctx // what the authenticator was called with
+	principal string
+}
+
+// authenticationKey is the context key for the authentication of a stream.
+type authenticationKey struct{}
 
 type authenticatedStream struct {
 	grpc.ServerStream

@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"net/netip"
@@ -16,6 +17,8 @@ import (
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
 // connect returns a Connect handler that runs the method's gRPC handler, so that both
@@ -158,8 +161,21 @@ func (s *serverStream) RecvMsg(request any) error { return s.in.decode(s.ctx, re
 func (s *serverStream) SendMsg(reply any) error {
 	if message, ok := reply.(proto.Message); ok && s.lines != nil {
 		if json, err := s.cache.marshal(message); err == nil {
-			return s.lines.send(beforeResult, json, afterResult)
+			return s.sendError(s.lines.send(beforeResult, json, afterResult))
 		}
 	}
-	return s.out.Send(&decoded{reply})
+	return s.sendError(s.out.Send(&decoded{reply}))
+}
+
+// sendError converts the error of a write to a status error, as gRPC does.
+func (s *serverStream) sendError(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case s.ctx.Err() != nil:
+		return status.FromContextError(s.ctx.Err()).Err()
+	case connect.CodeOf(err) == connect.CodeInternal: // the message could not be encoded, which is worth logging
+		return fmt.Errorf("%w: %w", remote.ErrReplyLost, err)
+	}
+	return status.Error(codes.Canceled, "gateway: the caller has stopped reading")
 }

@@ -26,8 +26,8 @@
 //
 // The gateway retries calls and ends streams in the same way as a generated client, unless
 // the metadata "grain-resume: true" asks it to reopen an interrupted stream. A status error
-// returned by a grain reaches the caller with its code and message. Other
-// failures have these codes:
+// returned by a grain, a route or an interceptor reaches the caller with its code and message, but without the text
+// of any error that wraps it. Other failures have these codes:
 //
 //   - InvalidArgument: the identity is missing or invalid, or the idempotency key is
 //     missing, invalid or belongs to a different request.
@@ -38,16 +38,16 @@
 //   - Unimplemented: the grain has no such method, perhaps because its member is older.
 //   - Internal: the grain panicked, or a message could not be encoded or decoded.
 //   - DeadlineExceeded, Canceled: the deadline passed, or the caller canceled the call.
-//   - Unavailable: the failure is temporary, such as an activation while the store is down,
+//   - Unavailable: the failure is temporary, such as an outage of the database,
 //     or a stream was interrupted.
 //   - Unknown: the outcome is unknown, or the grain returned an error without a status.
 //
 // No status code proves that a call was not executed. Use [NotExecuted] to decide whether
 // a call that is not idempotent can be retried.
 //
-// If the store or the cluster fails, the caller gets a neutral message with an ID, and the node
-// logs the cause with that ID as error_id. The same holds if a grain, the authenticator or an
-// interceptor of [WithInterceptors] returns or wraps such an error.
+// The caller never sees the text of a panic, or of an error without a status. It gets a neutral message with an ID, and the
+// node logs the cause with that ID as error_id. Only the library's errors about the request, such as a reused idempotency
+// key, and the denials of [WithAuthenticator] and [WithAuthorizer] have messages of their own.
 //
 // The package starts a goroutine for each heartbeat, and one for each stream's checks of
 // [WithStreamRechecks]. They end with their streams.

@@ -47,10 +47,15 @@ func (g *gateway) conceal(ctx context.Context, code codes.Code, summary string, 
 	level, budget := slog.LevelError, min(code, lastCode)
 	if code == codes.Canceled || hungUp(ctx) && code != codes.Internal {
 		level, budget = slog.LevelDebug, codes.Canceled
+	} else if code == codes.Unauthenticated || code == codes.PermissionDenied {
+		level = slog.LevelWarn
 	}
 	id, log := g.errorIDs[budget].next()
 	if log {
-		method, _ := grpc.Method(ctx)
+		method, ok := grpc.Method(ctx)
+		if !ok {
+			method, _ = ctx.Value(patternKey{}).(string)
+		}
 		g.node.System().Logger().Log(ctx, level, "gateway: "+summary,
 			"error_id", id, "method", method, "code", code.String(), "error", cause)
 	}

@@ -76,12 +76,58 @@ type apology struct{ error }
 func (a apology) Unwrap() error            { return a.error }
 func (apology) GRPCStatus() *status.Status { return status.New(codes.Aborted, "sorry") }
 
+// sqlError is like the error of a PostgreSQL driver.
+type sqlError string
+
+func (e sqlError) Error() string    { return secret + " reports " + string(e) }
+func (e sqlError) SQLState() string { return string(e) }
+
+// failAs fails in the way that its name says. The secret must never reach a caller.
+func failAs(ctx context.Context, how string) error {
+	declined := status.Error(codes.FailedPrecondition, "declined")
+	switch how {
+	case "plain":
+		return errOutage
+	case "panic":
+		panic(errOutage)
+	case "panic with a status":
+		panic(status.Error(codes.NotFound, secret))
+	case "wrapped status":
+		return fmt.Errorf("%s: %w", secret, declined)
+	case "status and cause":
+		return fmt.Errorf("%w: %w", declined, errOutage)
+	case "wrapped sentinel":
+		return fmt.Errorf("%s: %w", secret, state.ErrInvalidPaging)
+	case "bad statement":
+		return sqlError("42P01")
+	case "database is down":
+		return fmt.Errorf("insert: %w", sqlError("57P01"))
+	}
+	return failedQuery(ctx)
+}
+
+// failures lists the arguments of failAs, with the code and the message that the caller gets. The message is "" if it is neutral.
+var failures = []struct{ how, code, message string }{
+	{"plain", "unknown", ""},
+	{"panic", "internal", ""},
+	{"panic with a status", "internal", ""},
+	{"wrapped status", "failed_precondition", "declined"},
+	{"status and cause", "failed_precondition", "declined"},
+	{"wrapped sentinel", "invalid_argument", "gateway: invalid paging"},
+	{"bad statement", "unknown", ""},
+	{"database is down", "unavailable", ""},
+	{"query", "unavailable", ""},
+}
+
 // brokenDoor fails as its identity says.
 type brokenDoor struct{ door }
 
 func (brokenDoor) OnStart(ctx grain.Context) error {
 	if message, ok := strings.CutPrefix(ctx.Identity().Identity, "start:"); ok {
 		return errors.New(message)
+	}
+	if how, ok := strings.CutPrefix(ctx.Identity().Identity, "OnStart:"); ok {
+		return failAs(ctx, how)
 	}
 	return nil
 }
@@ -90,6 +136,8 @@ func (d brokenDoor) Knock(ctx grain.Context, r *text) (*text, error) {
 	switch action, rest, _ := strings.Cut(ctx.Identity().Identity, ":"); action {
 	case "say":
 		return nil, errors.New(rest)
+	case "method":
+		return nil, failAs(ctx, rest)
 	case "call":
 		return doorpb.NewDoorGrainClient(ctx.Cluster(), rest).Knock(ctx, r)
 	case "query":
@@ -110,16 +158,19 @@ func (d brokenDoor) Peek(ctx grain.Context, r *text, stream *grain.Stream[*text]
 	return nil
 }
 
-// guards returns an authenticator and interceptors, each of which fails for the identity with its name.
+// guards returns an authenticator, interceptors, an authorizer and a route. Each fails for an identity that begins with its name.
 func guards() []gateway.Option {
 	check := func(ctx context.Context, name string) error {
-		if identity, _ := gateway.Identity(ctx); identity == name {
-			return failedQuery(ctx)
+		identity, _ := gateway.Identity(ctx)
+		if where, how, _ := strings.Cut(identity, ":"); where == name {
+			return failAs(ctx, how)
 		}
 		return nil
 	}
 	return []gateway.Option{
 		gateway.WithAuthenticator(func(ctx context.Context, _ http.Header) (string, error) { return "", check(ctx, "authenticator") }),
+		gateway.WithAuthorizer(func(ctx context.Context, _ cluster.Identity, _ string) error { return check(ctx, "authorizer") }),
+		gateway.WithRoute("POST /route", func(r *http.Request) (int, error) { return 0, check(r.Context(), "route") }),
 		gateway.WithInterceptors(func(ctx context.Context, request any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
 			if err := check(ctx, "interceptor"); err != nil {
 				return nil, err
@@ -233,22 +284,65 @@ func TestOutage_CallersCannotFloodTheLog(t *testing.T) {
 	})
 }
 
-func TestOwnError_IsUnchangedWhateverItsText(t *testing.T) {
+// checkFailure checks that the caller gets only the wanted message, or a neutral one whose cause is logged if that is "".
+func checkFailure(t *testing.T, call failingCall, log *logBuffer, identity, wantCode, wantMessage string) {
+	t.Helper()
+	code, message := call(identity)
+	assert.Regexp(t, "^("+wantCode+")$", code, identity)
+	assert.NotContains(t, message, secret, identity)
+	if wantMessage != "" {
+		assert.Regexp(t, "^"+wantMessage, message, identity)
+	} else if id := neutral.FindStringSubmatch(message); assert.NotNil(t, id, "%s: %s", identity, message) {
+		assert.Regexp(t, "error_id="+id[1]+` method=.*(door.Door|/route).*`+secret, log.String(), identity)
+	}
+}
+
+func TestCaller_SeesOnlyItsOwnMessages(t *testing.T) {
+	onEveryRoute(t, func(t *testing.T, call failingCall, log *logBuffer) {
+		for _, row := range failures {
+			for _, where := range []string{"method:", "call:method:", "interceptor:"} {
+				checkFailure(t, call, log, where+row.how, row.code, row.message)
+			}
+			own := ""
+			if row.message == "declined" {
+				own = row.message
+			}
+			checkFailure(t, call, log, "OnStart:"+row.how, "failed_precondition|unavailable", own)
+			if row.how != "plain" { // that is how they deny a call
+				checkFailure(t, call, log, "authenticator:"+row.how, "unauthenticated|"+row.code, own)
+				checkFailure(t, call, log, "authorizer:"+row.how, "permission_denied|"+row.code, own)
+			}
+		}
+	})
+}
+
+func TestCaller_SeesOnlyItsOwnMessagesFromARoute(t *testing.T) {
+	log := new(logBuffer)
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		for _, row := range failures {
+			checkFailure(t, failHTTP(t, c, c.Node(0).Cluster, "/route"), log, "route:"+row.how, row.code, row.message)
+		}
+	}, testkit.WithClusterLogger(slog.New(slog.NewTextHandler(log, nil))))
+}
+
+func TestOwnError_IsNotClassifiedByItsText(t *testing.T) {
 	onEveryRoute(t, func(t *testing.T, fail failingCall, _ *logBuffer) {
-		check := func(identity, wantCode, wantMessage string) {
+		check := func(identity, wantCode string) {
 			code, message := fail(identity)
-			assert.Equal(t, wantCode+": "+wantMessage, code+": "+message, identity)
+			assert.Equal(t, wantCode, code, identity)
+			assert.Regexp(t, neutral, message, identity)
 		}
 		for _, message := range []string{
 			"The coupon was rejected by the store", "bad state: load too high", "stored data is unreadable", "cluster: request to x",
 			"rpc error: code = NotFound desc = no", state.ErrIndexNotReady.Error(), state.ErrInvalidPaging.Error(), state.ErrDuplicate.Error(),
 			cluster.ErrKeyReused.Error(), context.Canceled.Error(), actor.ErrNotDelivered.Error(),
 		} {
-			check("say:"+message, "unknown", message)
-			check("call:say:"+message, "unknown", message)
-			check("start:"+message, "failed_precondition", message)
+			check("say:"+message, "unknown")
+			check("call:say:"+message, "unknown")
+			check("start:"+message, "failed_precondition")
 		}
-		check("apologize", "aborted", "sorry")
+		code, message := fail("apologize")
+		assert.Equal(t, "aborted: sorry", code+": "+message)
 	})
 }
 

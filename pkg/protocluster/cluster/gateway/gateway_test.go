@@ -68,12 +68,12 @@ func TestRegister_Status(t *testing.T) {
 		text           string
 	}{
 		{"", "status", codes.ResourceExhausted, "counter is full"},
-		{"", "wrapped", codes.OutOfRange, "adding: rpc error: code = OutOfRange desc = too many"},
+		{"", "wrapped", codes.OutOfRange, "too many"},
 		{"", "type", codes.NotFound, "there is no counter"},
-		{"", "plain", codes.Unknown, "plain error"},
-		{"", "panic", codes.Internal, "test panic"},
+		{"", "plain", codes.Unknown, "(error ID "},
+		{"", "panic", codes.Internal, "(error ID "},
 		{"", "hang", codes.DeadlineExceeded, ""},
-		{"broken", "", codes.FailedPrecondition, "disk is full"},
+		{"broken", "", codes.FailedPrecondition, "(error ID "},
 		{"absent", "", codes.NotFound, "no such counter"},
 	}
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
@@ -85,7 +85,7 @@ func TestRegister_Status(t *testing.T) {
 				_, err := external.Add(call(t, fmt.Sprint(row.identity, i)), &counterpb.AddRequest{Note: row.note})
 				got := status.Convert(err)
 				assert.Equal(t, row.code, got.Code(), "%+v: %v", row, err)
-				if row.code == codes.Internal || row.code == codes.FailedPrecondition || row.text == "" {
+				if row.text == "(error ID " || row.text == "" {
 					assert.Contains(t, got.Message(), row.text)
 				} else {
 					assert.Equal(t, row.text, got.Message())

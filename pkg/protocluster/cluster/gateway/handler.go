@@ -53,14 +53,15 @@ type route struct {
 // handler also serves /grain.js, a JavaScript module for calling the services.
 //
 // The interceptors of a gRPC server do not apply to the handler. Use [WithAuthorizer]
-// to authorize calls, and [Limits.HTTPServer] to enforce the limits on connections.
+// to authorize calls, and [Limits.HTTPServer] to enforce the limits on connections. Without TLS,
+// list the names that callers use in [WithHosts].
 func NewHandler(node *cluster.Cluster, kinds []cluster.Kind, limits Limits, opts ...Option) (http.Handler, error) {
 	if node == nil {
 		return nil, errors.New("gateway: NewHandler called with a nil node")
 	}
 	g, err := newGateway(node, kinds, opts, nil)
 	allowed, originErr := newOrigins(g.origins)
-	if err := errors.Join(err, originErr); err != nil {
+	if err := errors.Join(err, originErr, g.checkHosts()); err != nil {
 		return nil, err
 	}
 	h := &handler{limits: limits.withDefaults(), origins: allowed, routes: map[string]route{}, gateway: g}
@@ -86,7 +87,7 @@ func (h *handler) serve(w *timed.Writer, r *http.Request) {
 	_ = w.SetReadDeadline(time.Now().Add(h.limits.RequestTimeout)) // not every writer supports deadlines
 	w.Header().Set("Cache-Control", "no-store")                    // the identity is not part of the URL
 	w.Header().Set("X-Content-Type-Options", "nosniff")
-	if !h.origins.admit(w, r) {
+	if !h.gateway.admitHost(w, r) || !h.origins.admit(w, r) {
 		return
 	}
 	if r.URL.Path == "/grain.js" {

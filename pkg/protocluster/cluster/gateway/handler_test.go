@@ -38,7 +38,8 @@ type web struct {
 func serveHTTP(t *testing.T, limits gateway.Limits, f func(t *testing.T, c *testkit.Cluster, w web), opts ...gateway.Option) {
 	t.Helper()
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
-		handler, err := gateway.NewHandler(c.AddClient().Cluster, []cluster.Kind{counters()}, limits, opts...)
+		handler, err := gateway.NewHandler(c.AddClient().Cluster, []cluster.Kind{counters()}, limits,
+			append(opts, gateway.WithHosts("gateway.example"))...)
 		require.NoError(t, err)
 		listener, err := c.Network.Host("gateway").Listen(t.Context(), ":0")
 		require.NoError(t, err)
@@ -90,7 +91,7 @@ func TestNewHandler(t *testing.T) {
 			{`POST Add {"note":"hang"}`, "A: b", 504, false, "deadline_exceeded"},
 			{`POST Add {"note":"hang"}`, "Connect-Timeout-Ms: 200", 504, false, "deadline_exceeded"},
 			{`POST Add {"note":"status"}`, "A: b", 429, false, `{"code":"resource_exhausted","message":"counter is full"}`},
-			{"POST Add", "Grain-Identity: broken", 400, true, "disk is full"},
+			{"POST Add", "Grain-Identity: broken", 400, true, "(error ID "},
 			{"POST Add", "Grain-Identity: ", 400, true, "-H 'grain-identity: 42'"},
 			{"POST Add", "Grain-Identity-Bin: !", 400, true, "base64"},
 			{"POST Add", "Idempotency-Key: ", 400, true, "idempotency-key must have one nonempty"},
@@ -119,7 +120,7 @@ func TestNewHandler(t *testing.T) {
 
 func TestWithOrigins(t *testing.T) {
 	node := cluster.New(actor.NewSystem(), nil)
-	handler, err := gateway.NewHandler(node, []cluster.Kind{counters()}, gateway.Limits{})
+	handler, err := gateway.NewHandler(node, []cluster.Kind{counters()}, gateway.Limits{}, gateway.WithHosts("*"))
 	require.NoError(t, err)
 	loopback := context.WithValue(t.Context(), http.LocalAddrContextKey, &net.TCPAddr{IP: net.IPv6loopback})
 	for origin, want := range map[string]int{"http://localhost:80": 200, "https://proxied.example": 200, "http://rebound.example": 403} {
@@ -205,4 +206,36 @@ func TestNewHandler_StreamsAndLimits(t *testing.T) {
 		w.expect(bufio.NewReader(response.Body), "did not arrive within 1s")
 		require.NoError(t, response.Body.Close())
 	})
+}
+
+func TestWithHosts(t *testing.T) {
+	node := cluster.New(actor.NewSystem(), nil)
+	route := gateway.WithRoute("GET /route", func(*http.Request) (int, error) { return 0, nil })
+	for _, row := range []struct {
+		hosts []string
+		url   string
+		want  int
+	}{
+		{nil, "http://localhost:8080", 200},
+		{nil, "http://10.0.0.7", 200},
+		{nil, "https://shop.example", 200},
+		{nil, "http://other.example", 403},
+		{[]string{"shop.example"}, "http://Shop.example:8080", 200},
+		{[]string{"shop.example"}, "https://other.example", 403},
+		{[]string{"*"}, "http://other.example", 200},
+	} {
+		handler, err := gateway.NewHandler(node, []cluster.Kind{counters()}, gateway.Limits{}, gateway.WithHosts(row.hosts...), route)
+		require.NoError(t, err)
+		for _, local := range []net.IP{net.IPv6loopback, net.IPv4(10, 0, 0, 7)} {
+			ctx := context.WithValue(t.Context(), http.LocalAddrContextKey, &net.TCPAddr{IP: local})
+			for _, path := range []string{"/grain.js", "/route"} {
+				w := httptest.NewRecorder()
+				handler.ServeHTTP(w, httptest.NewRequestWithContext(ctx, http.MethodGet, row.url+path, nil))
+				assert.Equal(t, row.want, w.Code, "%+v %s", row, path)
+				assert.Equal(t, row.want == 403, strings.Contains(w.Body.String(), "add it to gateway.WithHosts"), "%+v %s", row, path)
+			}
+		}
+	}
+	_, err := gateway.NewHandler(node, []cluster.Kind{counters()}, gateway.Limits{}, gateway.WithHosts("shop.example:80"))
+	assert.ErrorContains(t, err, "use names without a scheme, port or wildcard")
 }

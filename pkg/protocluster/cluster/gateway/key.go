@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"context"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -18,32 +17,14 @@ import (
 const idempotencyKey = "idempotency-key"
 
 // WithRequiredKeys rejects a call that could change a grain unless it has an idempotency key, so that no caller can
-// retry unsafely. That covers the unary methods without an idempotency_level, and the routes that call such
-// a method. The code is InvalidArgument. By default, a key is optional.
+// retry unsafely. That covers the unary methods without an idempotency_level, and the routes that make a call
+// that is not idempotent. The code is InvalidArgument. By default, a key is optional.
 func WithRequiredKeys() Option { return func(g *gateway) { g.requiresKeys = true } }
 
-func errKeyRequired() error {
-	return status.Error(codes.InvalidArgument, "gateway: this call needs an idempotency key; "+
-		"send a random value in the header Idempotency-Key, and the same one with each retry")
-}
+const keyAdvice = "send a random value in the header Idempotency-Key, and the same one with each retry"
 
-// guardRoute returns the context for a route, whose changing calls must not ignore its request's key. The gateway can't choose
-// their keys: a retry would replay some of the calls and run others, even if the route had undone them in between.
-func (g *gateway) guardRoute(ctx context.Context) context.Context {
-	hasKey := slices.ContainsFunc(metadata.ValueFromIncomingContext(ctx, idempotencyKey), func(key string) bool { return key != "" })
-	if !hasKey && !g.requiresKeys {
-		return ctx
-	}
-	return context.WithValue(ctx, grains.RouteGuardKey{}, grains.RouteGuard(func(method string, keyed bool) error {
-		switch {
-		case !hasKey:
-			return errKeyRequired()
-		case !keyed:
-			return status.Errorf(codes.Unimplemented, "gateway: this route does not support Idempotency-Key; omit the header, or make the "+
-				`route call %s with cluster.WithIdempotencyKey(r.Header.Get("Idempotency-Key"))`, method)
-		}
-		return nil
-	}))
+func errKeyRequired() error {
+	return status.Error(codes.InvalidArgument, "gateway: this call needs an idempotency key; "+keyAdvice)
 }
 
 // keyOptions returns the options that pass on the idempotency key in the call's metadata.

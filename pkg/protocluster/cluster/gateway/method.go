@@ -3,7 +3,6 @@ package gateway
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -92,8 +91,12 @@ func (m *method) unary() grpc.MethodHandler {
 	call, info := grpc.UnaryHandler(m.call), &grpc.UnaryServerInfo{FullMethod: m.path}
 	for _, intercept := range slices.Backward(m.unaryInterceptors) {
 		next := call
-		call = func(ctx context.Context, request any) (any, error) {
-			reply, err := intercept(ctx, request, info, next)
+		call = func(ctx context.Context, request any) (any, error) { return intercept(ctx, request, info, next) }
+	}
+	if chain := call; len(m.unaryInterceptors) > 0 {
+		call = func(ctx context.Context, request any) (reply any, err error) {
+			defer m.recoverAs(ctx, "an interceptor failed", &err)
+			reply, err = chain(ctx, request)
 			return reply, m.screen(ctx, err)
 		}
 	}
@@ -130,11 +133,12 @@ func (m *method) stream() grpc.StreamHandler {
 	call, info := grpc.StreamHandler(m.relay), &grpc.StreamServerInfo{FullMethod: m.path, IsServerStream: true}
 	for _, intercept := range slices.Backward(m.streamInterceptors) {
 		next := call
-		call = func(server any, caller grpc.ServerStream) error {
-			return m.screen(caller.Context(), intercept(server, caller, info, next))
-		}
+		call = func(server any, caller grpc.ServerStream) error { return intercept(server, caller, info, next) }
 	}
-	return call
+	return func(server any, caller grpc.ServerStream) (err error) {
+		defer m.recoverAs(caller.Context(), "an interceptor failed", &err)
+		return m.screen(caller.Context(), call(server, caller))
+	}
 }
 
 // relay serves a streaming call.
@@ -222,8 +226,7 @@ func asked(ctx context.Context, key string) bool {
 
 // resumable reports whether a stream ended because its grain moved, stopped or was lost.
 func resumable(err error) bool {
-	_, interrupted := errors.AsType[*grain.InterruptedError](err)
-	return interrupted && codeOf(err) == codes.Unavailable
+	return interrupted(err) && codeOf(err) == codes.Unavailable
 }
 
 // check returns an error if reply has the wrong type, which the caller would silently
@@ -241,7 +244,7 @@ func (m *method) check(reply proto.Message) error {
 func (m *method) client(ctx context.Context) (grain.Client, []cluster.CallOption, error) {
 	identity, err := Identity(ctx)
 	if err == nil {
-		err = m.authorize(ctx, identity)
+		err = m.authorize(ctx, cluster.Identity{Kind: m.kind, Identity: identity}, m.Name)
 	}
 	if err != nil {
 		return grain.Client{}, nil, err

@@ -11,7 +11,6 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 )
 
 // The trailer that marks a failed call as not executed.
@@ -58,7 +57,7 @@ func overloaded(err error) bool { return errors.Is(err, actor.ErrOverloaded) && 
 
 // undelivered reports whether err proves that the request never reached its method.
 func undelivered(err error) bool {
-	if _, ok := errors.AsType[*grain.InterruptedError](err); ok || errors.Is(err, actor.ErrUnknownOutcome) {
+	if interrupted(err) || errors.Is(err, actor.ErrUnknownOutcome) {
 		return false
 	}
 	if errors.Is(err, actor.ErrNotDelivered) { // a ReplyError never matches this

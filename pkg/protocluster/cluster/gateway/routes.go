@@ -3,6 +3,7 @@ package gateway
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -21,15 +22,16 @@ import (
 // [http.ServeMux], such as "GET /orders/{id}". The result of handle is sent as JSON. By default, only grains are
 // served. [Register] ignores this option.
 //
-// A route has the same authenticator, limits, cross-origin policy and error responses as a grain's method. Authorizers and
-// interceptors don't apply, so handle must check the [cluster.PrincipalOf] its request's context.
+// A route has the same authenticator, limits, cross-origin policy and error responses as a grain's method, but no interceptors.
+// The calls to grains that it makes with its request's context pass the authorizers. Before a query or a publication, handle
+// must check the [cluster.PrincipalOf] that context itself.
 //
 // To change a grain, pass the request's key on, so that a retry takes effect once. This also makes the header mandatory:
 //
 //	cart.Add(r.Context(), item, cluster.WithIdempotencyKey(r.Header.Get("Idempotency-Key")))
 //
-// If the request has that header, a typed call that has neither a key nor an idempotency_level fails with the code
-// Unimplemented, and is not made. Make only one such call, and let that grain post any further changes.
+// If the request has that header, a call that has no key, and is not idempotent by its idempotency_level or by [cluster.Idempotent],
+// fails with the code Unimplemented, and is not made. Make only one such call, and let that grain post any further changes.
 func WithRoute[T any](pattern string, handle func(r *http.Request) (T, error)) Option {
 	own := ownRoute{pattern: pattern}
 	if handle != nil {
@@ -52,6 +54,9 @@ type ownRoute struct {
 	pattern string
 	handle  func(r *http.Request) (json []byte, err error)
 }
+
+// patternKey is the context key for the pattern of a route, by which the log names it.
+type patternKey struct{}
 
 // addRoute makes h serve route.
 func (h *handler) addRoute(g *gateway, route ownRoute) (err error) {
@@ -85,7 +90,7 @@ func (h *handler) serveRoute(g *gateway, route ownRoute, w http.ResponseWriter, 
 	}
 	defer h.calls.release()
 	_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // not every writer supports deadlines
-	ctx, err := incoming(r)
+	ctx, err := incoming(r.WithContext(context.WithValue(r.Context(), patternKey{}, route.pattern)))
 	if err == nil && len(g.authenticators) > 0 {
 		ctx, err = g.admit(ctx)
 	}
@@ -111,9 +116,9 @@ func (g *gateway) runRoute(route ownRoute, r *http.Request) (result []byte, err 
 		return result, nil
 	}
 	_, replied := errors.AsType[*actor.ReplyError](err)
-	fromCall := replied || requestFailed(err) || notRunning(err) || errors.Is(err, cluster.ErrInvalidIdentity)
+	fromCall := replied || requestFailed(err) || interrupted(err) || notRunning(err) || errors.Is(err, cluster.ErrInvalidIdentity)
 	if !fromCall { // it is the route's own error or a query's, which a method could have returned too
-		err = &actor.ReplyError{Err: err}
+		return nil, g.screen(r.Context(), err)
 	}
 	return nil, g.statusOf(r.Context(), err)
 }

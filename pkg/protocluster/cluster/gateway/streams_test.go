@@ -82,7 +82,7 @@ func (s *stage) serveGRPC(t *testing.T, c *testkit.Cluster, limits gateway.Limit
 
 func (s *stage) serveHTTP(t *testing.T, c *testkit.Cluster, limits gateway.Limits, protocol string) (stop func()) {
 	t.Helper()
-	handler, err := gateway.NewHandler(s.node, []cluster.Kind{counters()}, limits)
+	handler, err := gateway.NewHandler(s.node, []cluster.Kind{counters()}, limits, gateway.WithHosts("gateway.example"))
 	require.NoError(t, err)
 	listener, err := c.Network.Host("gateway").Listen(t.Context(), ":0")
 	require.NoError(t, err)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/grpcstatus"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
 // Client is the implementation shared by all generated clients.
@@ -55,7 +54,7 @@ var errNoCluster = errors.New("grain: client has no cluster; create it with its 
 func Call[R any](ctx context.Context, c Client, m Method, request any, opts ...cluster.CallOption) (R, error) {
 	var reply any
 	var err error
-	if len(opts) > 0 || c.node == nil || guardOf(ctx, m) != nil {
+	if len(opts) > 0 || c.node == nil {
 		reply, err = c.callWith(ctx, m, request, opts)
 	} else {
 		reply, err = c.node.Do(ctx, &cluster.Call{ID: c.id, Message: request, Method: m.Name, Idempotent: m.Idempotent})
@@ -81,20 +80,7 @@ func (c Client) callWith(ctx context.Context, m Method, request any, opts []clus
 			opt(call)
 		}
 	}
-	if guard := guardOf(ctx, m); guard != nil && !call.Idempotent {
-		if err := guard(m.Name, call.Header(grains.Key) != ""); err != nil {
-			return nil, err
-		}
-	}
 	return c.node.Do(ctx, call)
-}
-
-// guardOf returns the guard for a call of m that a gateway's route makes, or nil if there is none.
-func guardOf(ctx context.Context, m Method) (guard grains.RouteGuard) {
-	if !m.Idempotent {
-		guard, _ = ctx.Value(grains.RouteGuardKey{}).(grains.RouteGuard)
-	}
-	return guard
 }
 
 func (c Client) wrongReply(m Method, reply any, want reflect.Type) error {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
@@ -38,6 +39,7 @@ func Publish(ctx context.Context, c *cluster.Cluster, topic string, message any)
 	if err != nil {
 		return fmt.Errorf("pubsub: publish to %q: %w", topic, err)
 	}
+	ctx = grains.Unguarded(ctx) // authorizers and idempotency keys are for the application's kinds
 	_, err = cluster.Request[any](ctx, c, topicID(topic), &clusterpb.Publication{Type: name, Payload: payload})
 	return err
 }

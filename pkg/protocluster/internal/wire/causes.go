@@ -151,14 +151,31 @@ func (t *Types) causeItself(err error, yield func(*remotepb.Cause) bool) bool {
 	}
 	var message any = err
 	if _, ok := message.(proto.Message); !ok && t.byType[reflect.TypeOf(err)] == nil {
-		s, ok := err.(interface{ GRPCStatus() *status.Status })
-		if !ok {
+		if _, ok := err.(statusCarrier); !ok { //nolint:errorlint // eachCause walks the tree
 			return true
 		}
-		message = s.GRPCStatus().Proto()
+		message = OriginalStatus(err).Proto()
 	}
 	typ, content, failed := t.Encode(message)
 	return failed != nil || yield(&remotepb.Cause{Type: typ, Content: content})
+}
+
+type statusCarrier interface {
+	error
+	GRPCStatus() *status.Status
+}
+
+// OriginalStatus returns the first gRPC status in err's tree as it was created, or nil if there is none. In contrast,
+// [status.FromError] and package grpcstatus replace its message with the text of the errors that wrap it.
+func OriginalStatus(err error) *status.Status {
+	carrier, ok := errors.AsType[statusCarrier](err)
+	if !ok {
+		return nil
+	}
+	if derived, ok := carrier.(interface{ DerivesStatusFrom() error }); ok {
+		return OriginalStatus(derived.DerivesStatusFrom())
+	}
+	return carrier.GRPCStatus()
 }
 
 // isClass reports whether err, which may be nil, is itself one of the errors in classes.

@@ -76,6 +76,9 @@ type statusError struct {
 func (e *statusError) Unwrap() error              { return e.error }
 func (e *statusError) GRPCStatus() *status.Status { return e.status }
 
+// DerivesStatusFrom is for [wire.OriginalStatus].
+func (e *statusError) DerivesStatusFrom() error { return e.error }
+
 // A messageError is a statusError whose text is only the status message.
 type messageError struct{ statusError }
 

@@ -61,7 +61,7 @@ func (c *Call) Classify(ctx actor.Context, err error, own commit.Answer) commit.
 // invitesRetry reports whether a caller can tell from err that a repeat may get another answer. If the handler's
 // context had ended (cutShort), no gRPC status counts, because the handler may have chosen the code itself.
 func invitesRetry(err error, cutShort bool) bool {
-	if errors.Is(err, wire.ErrStore) {
+	if wire.StoreFailed(err) {
 		return true
 	}
 	if s, ok := status.FromError(err); ok { // a caller behind a gateway sees only the status
@@ -90,7 +90,7 @@ func cutShort(ctx actor.Context) bool { return Interrupted(ctx) || background.Pa
 // causedByLibrary reports whether err, with which the handler of ctx has answered c, is the library's fault, so that a repeat
 // should run the handler again. It also examines the context and the handler's calls, not just err, which may not wrap its cause.
 func (c *Call) causedByLibrary(ctx actor.Context, err error) bool {
-	if errors.Is(err, wire.ErrStore) || Interrupted(ctx) {
+	if wire.StoreFailed(err) || Interrupted(ctx) {
 		return true // as after a crash, whatever the handler has called
 	}
 	n := &c.nested

@@ -3,13 +3,20 @@ package connection
 import (
 	"context"
 	"database/sql"
+	"database/sql/driver"
+	"errors"
+	"io"
+	"net"
+	"os"
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/jackc/pgx/v5/stdlib"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/servicedb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
 // serviceLifetime is how long the service reuses a connection, and so how long it may stay with a demoted server.
@@ -22,6 +29,7 @@ func ServiceDB(login *pgxpool.Config) *sql.DB {
 		stdlib.OptionShouldPing(foundDead),
 		stdlib.OptionBeforeConnect(func(ctx context.Context, c *pgx.ConnConfig) error {
 			*c = *c.Copy() // stdlib's copy is shallow
+			c.DialFunc = markingFailures(c.DialFunc)
 			if login.BeforeConnect == nil {
 				return nil
 			}
@@ -31,7 +39,7 @@ func ServiceDB(login *pgxpool.Config) *sql.DB {
 	if login.AfterConnect != nil {
 		opts = append(opts, stdlib.OptionAfterConnect(login.AfterConnect))
 	}
-	db := stdlib.OpenDB(*login.ConnConfig, opts...)
+	db := sql.OpenDB(serviceConnector{stdlib.GetConnector(*login.ConnConfig, opts...)})
 	db.SetMaxOpenConns(servicedb.Connections)
 	db.SetMaxIdleConns(servicedb.Connections)
 	db.SetConnMaxLifetime(serviceLifetime)
@@ -51,4 +59,47 @@ func foundDead(ctx context.Context, p stdlib.ShouldPingParams) bool {
 	}
 	_ = p.Conn.Close(ctx)
 	return true
+}
+
+// A serviceConnector marks a failure to connect as a failure of the store. It can't do so for the errors of statements,
+// because [sql.Conn.Raw] must return pgx's own connection.
+type serviceConnector struct{ driver.Connector }
+
+func (c serviceConnector) Connect(ctx context.Context) (driver.Conn, error) {
+	conn, err := c.Connector.Connect(ctx)
+	return conn, wire.StoreError(err)
+}
+
+// markingFailures makes dial return a [serviceSocket].
+func markingFailures(dial pgconn.DialFunc) pgconn.DialFunc {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dial(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		return serviceSocket{conn}, nil
+	}
+}
+
+// A serviceSocket marks its errors as failures of the store, which pgx would return as bare network errors.
+type serviceSocket struct{ net.Conn }
+
+func (s serviceSocket) Read(p []byte) (int, error) {
+	n, err := s.Conn.Read(p)
+	return n, socketError(err)
+}
+
+func (s serviceSocket) Write(p []byte) (int, error) {
+	n, err := s.Conn.Write(p)
+	return n, socketError(err)
+}
+
+func socketError(err error) error {
+	switch {
+	case errors.Is(err, os.ErrDeadlineExceeded): // this is how pgx interrupts a query whose context has ended
+		return err
+	case errors.Is(err, io.EOF): // it must not pass for the end of a query's rows
+		return wire.StoreError(io.ErrUnexpectedEOF)
+	}
+	return wire.StoreError(err)
 }

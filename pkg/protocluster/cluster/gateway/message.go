@@ -1,0 +1,127 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/descriptorpb"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
+	"github.com/protocluster/workshop/pkg/protocluster/remote"
+)
+
+// A caller sees the message of a status that the application has created, or a message from this file. It never sees the text of
+// an error, which can contain anything.
+
+// explanations lists the library's errors that a caller can act on. They are not logged. A row applies only to a call that fails
+// with its code, because with another code the error is about a call that the grain has made.
+//
+//nolint:gochecknoglobals // read-only table
+var explanations = [...]struct {
+	err     error
+	code    codes.Code
+	message string
+}{
+	{cluster.ErrInvalidIdentity, codes.InvalidArgument, "the identity is empty or exceeds the length limit"},
+	{grains.ErrInvalidKey, codes.FailedPrecondition, "the idempotency key is empty or not valid UTF-8; " + keyAdvice},
+	{grains.ErrKeyReused, codes.InvalidArgument, "the idempotency key was already used for a different request; use a new key"},
+	{grains.ErrInvalidPaging, codes.InvalidArgument, "invalid paging; check the limit and the order, or start again without a cursor"},
+	{grains.ErrDuplicate, codes.AlreadyExists, "another identity has the same key in a unique index"},
+	{grains.ErrIndexNotReady, codes.Unavailable, "the index is not ready; retry the call"},
+	{actor.ErrOverloaded, codes.ResourceExhausted, "the grain is overloaded; retry with backoff"},
+	{remote.ErrTooLarge, codes.ResourceExhausted, "the request or its headers are too large for the cluster"},
+	{grain.ErrBehind, codes.ResourceExhausted, "the stream's reader is too slow; call the method again to resume"},
+	{grain.ErrNoMethod, codes.Unimplemented, "the grain has no such method; its member may have an older version of the service"},
+}
+
+const interruptedMessage = "the stream was interrupted; call the method again to resume"
+
+// statusOf converts the error of a cluster call to the status error that the caller receives.
+func (g *gateway) statusOf(ctx context.Context, err error) error {
+	if own := ownStatus(err); own != nil {
+		return own.Err()
+	}
+
+	code := codeOf(err)
+	if message := explain(err, code); message != "" {
+		return status.Error(code, "gateway: "+message)
+	}
+	return g.conceal(ctx, code, g.summarize(ctx, err), err)
+}
+
+// ownStatus returns the status with which the application has failed a call, without the text of any error that wraps it. It
+// returns nil if there is none.
+func ownStatus(err error) *status.Status {
+	if cause := startFailure(err); cause != nil {
+		err = cause
+	} else if lost(err) || interrupted(err) { // connections fail with statuses too
+		return nil
+	}
+
+	s := wire.OriginalStatus(err)
+	// So can a store, or a call that the grain has made. The library's error then quotes the message.
+	foreign := libraryFailed(err) && strings.Contains(err.Error(), s.Message())
+	if s.Code() == codes.OK || foreign || panicked(err) {
+		return nil
+	}
+	return s
+}
+
+// explain returns the message for a failure that needs no entry in the log, or "".
+func explain(err error, code codes.Code) string {
+	if errors.Is(err, actor.ErrUnknownOutcome) {
+		return ""
+	}
+	for _, e := range explanations {
+		if e.code == code && errors.Is(err, e.err) {
+			return e.message
+		}
+	}
+	switch {
+	case lost(err):
+		return ""
+	case interrupted(err) && code == codes.Unavailable: // its grain has moved or stopped
+		return interruptedMessage
+	case notRunning(err):
+		return "this server is starting or shutting down; retry the call"
+	case err == context.Canceled, err == context.DeadlineExceeded: //nolint:errorlint // a wrapped one is not the caller's own
+		return err.Error()
+	}
+	return ""
+}
+
+// summarize returns the message for a failure whose cause is only logged.
+func (g *gateway) summarize(ctx context.Context, err error) string {
+	switch unknown := errors.Is(err, actor.ErrUnknownOutcome); {
+	case interrupted(err) && lost(err):
+		return interruptedMessage
+	case unknown && g.isReadOnly(ctx):
+		return "the read-only call got no reply"
+	case unknown:
+		return "the call may have taken effect"
+	}
+	return "the call could not be completed"
+}
+
+// isReadOnly reports whether ctx belongs to a call of a method that is marked NO_SIDE_EFFECTS.
+func (g *gateway) isReadOnly(ctx context.Context) bool {
+	path, _ := grpc.Method(ctx)
+	m := g.methods[path]
+	return m != nil && m.level == descriptorpb.MethodOptions_NO_SIDE_EFFECTS
+}
+
+// screen converts the error of an interceptor or a route, if there is one, as if a grain had returned it.
+func (g *gateway) screen(ctx context.Context, err error) error {
+	if err == nil {
+		return nil
+	}
+	return g.statusOf(ctx, &actor.ReplyError{Err: err})
+}
