@@ -83,7 +83,7 @@ func TestIdempotencyKey_AutomaticIsDroppedIfUnneeded(t *testing.T) {
 		if ctx.Method() != "" {
 			ctx.Respond(&counterpb.Count{Note: ctx.Header(grains.Key)})
 		}
-	})
+	}, actor.WithValue(grains.Deduplicates{}, true))
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		server := grpc.NewServer()
 		require.NoError(t, gateway.Register(server, c.AddClient().Cluster, []cluster.Kind{kind}))

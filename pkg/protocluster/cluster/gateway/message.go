@@ -33,6 +33,7 @@ var explanations = [...]struct {
 	{cluster.ErrInvalidIdentity, codes.InvalidArgument, "the identity is empty or exceeds the length limit"},
 	{grains.ErrInvalidKey, codes.FailedPrecondition, "the idempotency key is empty or not valid UTF-8; " + keyAdvice},
 	{grains.ErrKeyReused, codes.InvalidArgument, "the idempotency key was already used for a different request; use a new key"},
+	{grains.ErrKeyIgnored, codes.Unimplemented, "this kind stores no idempotency keys, so a repeat would run again; omit Idempotency-Key"},
 	{grains.ErrInvalidPaging, codes.InvalidArgument, "invalid paging; check the limit and the order, or start again without a cursor"},
 	{grains.ErrDuplicate, codes.AlreadyExists, "another identity has the same key in a unique index"},
 	{grains.ErrIndexNotReady, codes.Unavailable, "the index is not ready; retry the call"},

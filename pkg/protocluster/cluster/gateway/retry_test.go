@@ -24,14 +24,16 @@ import (
 )
 
 // serveAdd runs f with an external client of a counter whose Add method is handle.
-func serveAdd(t *testing.T, handle func(ctx actor.Context) any, f func(t *testing.T, external counterpb.CounterClient)) {
+func serveAdd(t *testing.T, handle func(ctx actor.Context) any, f func(t *testing.T, external counterpb.CounterClient),
+	opts ...actor.PropsOption,
+) {
 	t.Helper()
 	kind := counterpb.NewCounterKind(nil)
 	kind.Props = actor.PropsFromFunc(func(ctx actor.Context) {
 		if ctx.Method() == "Add" {
 			ctx.Respond(handle(ctx))
 		}
-	})
+	}, opts...)
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		server := grpc.NewServer()
 		require.NoError(t, gateway.Register(server, c.AddClient().Cluster, []cluster.Kind{kind}))
@@ -54,6 +56,20 @@ func TestIdempotencyKey(t *testing.T) {
 			_, err = external.Add(call(t, "1", pairs...), &counterpb.AddRequest{})
 			assert.Equal(t, codes.InvalidArgument, status.Code(err), "%q: %v", pairs, err)
 		}
+	}, actor.WithValue(grains.Deduplicates{}, true))
+}
+
+func TestIdempotencyKey_IsRefusedIfTheKindWouldIgnoreIt(t *testing.T) {
+	serveAdd(t, func(ctx actor.Context) any {
+		assert.Equal(t, grains.AutomaticKey+"7", ctx.Header(grains.Key))
+		return &counterpb.Count{}
+	}, func(t *testing.T, external counterpb.CounterClient) {
+		_, err := external.Add(call(t, "1", "Idempotency-Key", "order 7"), &counterpb.AddRequest{})
+		assert.Equal(t, codes.Unimplemented, status.Code(err))
+		require.ErrorContains(t, err, "omit Idempotency-Key")
+
+		_, err = external.Add(call(t, "1", "Idempotency-Key", grains.AutomaticKey+"7"), &counterpb.AddRequest{})
+		require.NoError(t, err)
 	})
 }
 

@@ -202,7 +202,7 @@ func TestRunGrain_ForgetsErasedCalls(t *testing.T) {
 func TestSchedule_LogsNoRequests(t *testing.T) {
 	var log bytes.Buffer
 	fail := func(ctx grain.Context, r *bankpb.TransferRequest) error {
-		if state.MessageID(ctx) != "" {
+		if !state.ScheduledFor(ctx).IsZero() {
 			return errors.New("failed")
 		}
 		return grain.Schedule(ctx, grain.NewClient(ctx.Cluster(), bankpb.AccountGrainKind, "ada"), grain.Method{Name: "Transfer"}, r, time.Time{}, 0)
@@ -231,7 +231,7 @@ func TestFilter_SeesTheMessageIDOfPostedAndScheduledCalls(t *testing.T) {
 		}
 	}
 	later := func(ctx grain.Context, r *bankpb.TransferRequest) error {
-		if state.MessageID(ctx) != "" {
+		if !state.ScheduledFor(ctx).IsZero() {
 			return nil
 		}
 		self := grain.NewClient(ctx.Cluster(), bankpb.AccountGrainKind, "ada")
@@ -387,7 +387,7 @@ func TestMessageID_CannotBeSetByAHeader(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		forged := cluster.WithHeader("protocluster-message-id", "forged")
 		for _, node := range []*testkit.Node{c.Node(0), c.AddClient()} {
-			_, err := bankpb.NewAccountGrainClient(node.Cluster, "ada").Credit(t.Context(), &bankpb.Money{Cents: 1}, forged)
+			_, err := bankpb.NewAccountGrainClient(node.Cluster, "ada").Credit(t.Context(), &bankpb.Money{Cents: 1}, forged, cluster.Idempotent())
 			require.NoError(t, err)
 		}
 		assert.Equal(t, []string{"|", "|"}, banktest.SavingsOf(t, store, "ada").Steps)

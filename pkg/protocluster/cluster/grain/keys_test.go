@@ -76,6 +76,7 @@ func TestSchedule_WithAContinuation(t *testing.T) {
 			return 1, nil
 		}, func(fee int64, _ error) {
 			state.Of[banktest.Savings](ctx).Cents -= fee
+			ctx.Respond(&bankpb.Money{})
 			store.LoseAnswers(1000) // the save is applied, but the activation ends without learning that
 			time.AfterFunc(5*time.Second, func() { store.LoseAnswers(0) })
 		})

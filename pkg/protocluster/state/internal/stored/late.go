@@ -36,8 +36,15 @@ func (rn *runner) awaitAnswer(s *step) {
 	r, answered := s.request, s.ctx.System().NewFuture(0)
 	r.answered = answered
 	stop := context.AfterFunc(s.ctx, func() { answered.Complete(false) })
+	warning := time.AfterFunc(time.Minute, func() {
+		if !answered.Completed() {
+			r.ctx.Logger().Warn("state: a posted call has had no answer for a minute; after grain.ErrLater, call Respond on success too",
+				"identity", rn.client.ID().String(), "method", r.ctx.Method(), "id", r.ctx.Header(grains.MessageID))
+		}
+	})
 	s.ctx.ReenterAfter(answered, func(any, error) {
 		stop()
+		warning.Stop()
 		rn.current().skipped = r.owed // the library has canceled the call before its answer, so it runs again
 	})
 }
