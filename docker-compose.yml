@@ -25,6 +25,7 @@ x-member-environment: &member
   MEMBER_CONSUL: consul:8500
   MEMBER_LOOKUP: ${MEMBER_LOOKUP:-partition}
   MEMBER_ADDRESS: 0.0.0.0:7000
+  MEMBER_INSECURE: "true" # no TLS, because only the lab's containers can reach the members
   MEMBER_LEDGER: http://client.lab:7070/ledger
   MEMBER_STORE: ${MEMBER_STORE-postgres://postgres@postgres/postgres?sslmode=disable}
   # These limits keep a member within mem_limit. The timeout is short so that you can watch evictions.

@@ -116,7 +116,7 @@ func (m *discovery) flags(up []*member) []string {
 	if m.etcd != nil {
 		return []string{"-provider", "etcd", "-etcd", m.etcd.url, "-lookup", "partition"}
 	}
-	return []string{"-bind", "127.0.0.1:0", "-seeds", strings.Join(endpoints(up), ",")}
+	return []string{"-provider", "automanaged", "-bind", "127.0.0.1:0", "-seeds", strings.Join(endpoints(up), ",")}
 }
 
 // parts returns the provider and lookup for the demo's own node.

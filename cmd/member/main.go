@@ -56,6 +56,15 @@ func (m *member) idleTimeout() time.Duration {
 	return d
 }
 
+// consistency returns the option that lets a kind with state run under -lookup. A lookup other than partition, which is the
+// default with -store, is the operator's choice to allow duplicate activations.
+func (m *member) consistency() []cluster.KindOption {
+	if m.setting("lookup") == "partition" {
+		return nil
+	}
+	return []cluster.KindOption{cluster.Eventual()}
+}
+
 // loadFlag returns -load and its value if that makes the node a client.
 func (m *member) loadFlag() string {
 	if m.load <= 0 {
@@ -77,7 +86,7 @@ func (m *member) hostedKinds(store state.Store) ([]cluster.Kind, error) {
 		}
 		records = ledger.Dial(m.ledger)
 	}
-	known := knownKinds(m.setting("name"), records, store)
+	known := knownKinds(m.setting("name"), records, store, m.consistency()...)
 	var kinds []cluster.Kind
 	for _, name := range program.List(m.kinds) {
 		if kind, ok := known[name]; !ok {

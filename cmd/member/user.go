@@ -135,8 +135,8 @@ func token(t actor.Token) *userpb.Token {
 }
 
 // knownKinds returns the kinds available to -kinds, by name. Both l and store may be nil.
-func knownKinds(member string, l *ledger.Client, store state.Store) map[string]cluster.Kind {
-	var opts []cluster.KindOption
+func knownKinds(member string, l *ledger.Client, store state.Store, opts ...cluster.KindOption) map[string]cluster.Kind {
+	opts = append(opts, cluster.WithIdleTimeout(10*time.Minute), cluster.WithMaxActive(10_000))
 	if store != nil {
 		opts = append(opts, state.Keep(store, state.Type[visits]{}), state.SafeToRepeat()) // ledger writes are idempotent
 	}

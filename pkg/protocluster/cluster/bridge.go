@@ -1,6 +1,9 @@
 package cluster
 
-import "github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+import (
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+)
 
 // Internal gives the other packages of this library access to settings that programs do
 // not need to read. Its argument can be named only inside the library.
@@ -11,3 +14,12 @@ type kindInternals struct{ k Kind }
 
 // IsEventual reports whether the kind has the option [Eventual].
 func (i kindInternals) IsEventual() bool { return i.k.consistency == declaredEventual }
+
+// NeedsStrict reports whether the kind works only with a lookup that guarantees a single activation.
+func (i kindInternals) NeedsStrict() bool { return i.k.needsStrict() }
+
+// Insecure tells the library's providers whether the node has remote.WithInsecure.
+func (p providerNode) Insecure(bridge.Key) bool { return p.n.config.Remote.Insecure }
+
+// StoredKinds gives the library's providers the node's kinds with persistent state, by name.
+func (p providerNode) StoredKinds(bridge.Key) map[string]grains.Stored { return storedKinds(p.n.kinds) }

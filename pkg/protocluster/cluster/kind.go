@@ -23,7 +23,7 @@ type Kind struct {
 	Props *actor.Props
 	// IdleTimeout is how long an activation may be idle before it is deactivated. An
 	// activation is idle when it has no messages and no pending continuations. Zero means
-	// no timeout.
+	// no timeout. Any other value must be at least a millisecond.
 	IdleTimeout time.Duration
 	// MaxActive limits the number of activations on each member. When another one has
 	// started, the least recently used one without pending continuations or open streams is deactivated.
@@ -56,7 +56,7 @@ type backgroundFunc struct {
 type consistency uint8
 
 const (
-	ofLookup consistency = iota // strict if the lookup's Locator is a Placer, and otherwise eventual
+	ofLookup consistency = iota // strict if the kind has state or the lookup's Locator is a Placer, and otherwise eventual
 	declaredStrict
 	declaredEventual
 )
@@ -78,8 +78,8 @@ func NewKind(name string, props *actor.Props, opts ...KindOption) Kind {
 	return k
 }
 
-// WithIdleTimeout deactivates an activation once it has been idle for d. Zero, the
-// default, means no timeout.
+// WithIdleTimeout deactivates an activation once it has been idle for d, which must be at
+// least a millisecond. Zero, the default, means no timeout.
 func WithIdleTimeout(d time.Duration) KindOption { return func(k *Kind) { k.IdleTimeout = d } }
 
 // WithMaxActive limits each member to n activations of the kind by deactivating the least
@@ -118,14 +118,20 @@ func WithBackground(f func(ctx context.Context, c *Cluster)) KindOption {
 // Strict makes a kind strict: an identity never has two activations, even during crashes, pauses and network partitions.
 // Messages wait while the identity's host has no lease. Join fails if the lookup cannot provide this guarantee.
 //
-// By default, a kind is strict if the lookup's [Locator] is a [Placer], as in package partition, and otherwise [Eventual]. The
-// choice must be the same on every member that hosts the kind. If the provider has a view store, Join checks this and fails
-// with a [MixedKindError].
+// By default, a kind is strict if it has persistent state, or if the lookup's [Locator] is a [Placer], as in package partition.
+// Other kinds are [Eventual]. The choice must be the same on every member that hosts the kind. If the provider has a view
+// store, Join checks this and fails with a [MixedKindError].
 func Strict() KindOption { return func(k *Kind) { k.consistency = declaredStrict } }
 
 // Eventual makes a kind eventual: an identity may have two activations until the members agree on its owner. Messages never
-// wait for a lease. See [Strict] for the default.
+// wait for a lease. If the kind has persistent state, no acknowledged change is lost, but a read may miss one. See [Strict] for the default.
 func Eventual() KindOption { return func(k *Kind) { k.consistency = declaredEventual } }
+
+// needsStrict reports whether k works only with a lookup that guarantees a single activation.
+func (k Kind) needsStrict() bool {
+	hasState := k.Props != nil && k.Props.Value(grains.StateKey{}) != nil
+	return k.consistency == declaredStrict || k.consistency == ofLookup && hasState
+}
 
 // Refuse records a configuration error for [Kind.Validate], and therefore Join, to
 // report. It lets a [KindOption] defined in another package reject its arguments.
@@ -146,6 +152,10 @@ func (k Kind) Validate() error {
 	}
 	if k.IdleTimeout < 0 || k.MaxActive < 0 {
 		errs = append(errs, fmt.Errorf("cluster: kind %q has a negative idle timeout or activation limit; use 0 for none", k.Name))
+	}
+	if k.IdleTimeout > 0 && k.IdleTimeout < time.Millisecond {
+		errs = append(errs, fmt.Errorf("cluster: kind %q has an idle timeout of %v, which is less than a millisecond and would "+
+			"deactivate its actors after every call; add a unit, as in 100*time.Second, or use 0 for none", k.Name, k.IdleTimeout))
 	}
 	if k.MaxQueuedBytes < 0 {
 		errs = append(errs, fmt.Errorf("cluster: kind %q has a negative MaxQueuedBytes; use 0 for the default", k.Name))

@@ -78,6 +78,9 @@ func (statics) WithMembership(isMember func(address string) bool) Option {
 	return func(c *Config) { c.isMember = isMember }
 }
 
+// IsTCP reports whether n is [TCP] itself, rather than a wrapper or a simulation.
+func (statics) IsTCP(n Network) bool { return isTCP(n) }
+
 // Explain returns a one-line description of a connection error from a call made through
 // [Remote.Dial], with a hint about what to check.
 func (statics) Explain(err error) string { return link.Explain(err) }

@@ -38,6 +38,8 @@ type Config struct {
 	// unless GetClientCertificate is set. Package certificates builds such a
 	// configuration from files.
 	TLS *tls.Config
+	// Insecure allows unprotected ports that other machines can reach. See [WithInsecure].
+	Insecure bool
 	// Cluster is the cluster's name. Nodes with different names reject each other.
 	Cluster string
 	// Kinds holds the actors that other nodes may start with [Remote.Spawn], by name.
@@ -95,8 +97,8 @@ func WithAdvertised(address string) Option { return func(c *Config) { c.Advertis
 // WithNetwork sets the network that provides connections. The default is [TCP].
 func WithNetwork(n Network) Option { return func(c *Config) { c.Network = n } }
 
-// WithTLS enables mutual TLS; see [Config.TLS]. By default, connections are neither
-// authenticated nor encrypted.
+// WithTLS enables mutual TLS; see [Config.TLS]. Without it, a node listens only on a
+// loopback address, unless it has [WithInsecure].
 func WithTLS(t *tls.Config) Option { return func(c *Config) { c.TLS = t } }
 
 // WithClusterName sets the cluster's name. Nodes connect only if their names are equal,

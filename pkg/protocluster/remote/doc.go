@@ -31,8 +31,8 @@
 //
 // # Security
 //
-// Without [WithTLS], anyone who can reach the port can send messages to any actor, so
-// listen only on a trusted network. Input from peers is size-checked before it is
+// Anyone who can connect can send messages to any actor, so a node listens only on a loopback
+// address unless it has [WithTLS] or [WithInsecure]. Input from peers is size-checked before it is
 // decoded, and a peer can act only for its own actors. Clients and other non-members
 // cannot stop actors, and only the kinds in [Config.Kinds] can be spawned.
 // Package monitor counts rejected input. Services added with [WithService] must

@@ -19,6 +19,15 @@ type Network interface {
 // TCP is the [Network] that uses the operating system's TCP stack.
 type TCP struct{}
 
+// isTCP reports whether n is [TCP] itself, rather than a wrapper or a simulation.
+func isTCP(n Network) bool {
+	switch n.(type) {
+	case TCP, *TCP:
+		return true
+	}
+	return false
+}
+
 // Listen listens on a TCP address.
 func (TCP) Listen(ctx context.Context, address string) (net.Listener, error) {
 	return new(net.ListenConfig).Listen(ctx, "tcp", address)

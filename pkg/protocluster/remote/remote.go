@@ -3,9 +3,7 @@ package remote
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
-	"strconv"
 	"sync"
 	"time"
 
@@ -89,10 +87,6 @@ func (r *Remote) Start(ctx context.Context) error {
 	r.system.Attach(address, transport{r})
 	if listener != nil {
 		r.endpoint.Serve(listener)
-		if tcp, ok := listener.Addr().(*net.TCPAddr); ok && r.config.TLS == nil && !tcp.IP.IsLoopback() {
-			r.system.Logger().Warn("remote: listening without TLS; anyone who can reach this node can send messages to "+
-				"its actors", "address", address)
-		}
 	}
 	return nil
 }
@@ -103,9 +97,8 @@ func (r *Remote) listen(ctx context.Context) (address string, l net.Listener, er
 	if c.Client {
 		return link.ClientPrefix + r.system.ID(), nil, nil
 	}
-	l, err = c.Network.Listen(ctx, net.JoinHostPort(c.Host, strconv.Itoa(c.Port)))
-	if err != nil {
-		return "", nil, fmt.Errorf("remote: %w; check that the port is free and that the host is this machine", err)
+	if l, err = c.listen(ctx); err != nil {
+		return "", nil, err
 	}
 	if c.Advertised != "" {
 		return c.Advertised, l, nil

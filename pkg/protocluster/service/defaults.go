@@ -6,49 +6,69 @@ import (
 	"flag"
 	"fmt"
 	"hash/crc32"
-	"net"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/protocluster/workshop/internal/program"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/test"
 )
 
 // defaults holds the default values of the flags in which a service differs from the member
 // command. A service works on one machine without any flags.
 type defaults struct {
 	cluster, store, api string
-	lookup, lookupHelp  string
+	provider            string // "" if it depends on -store
 	maxRequestBytes     uint
 }
 
 func defaultsOf(p *program.Program) defaults {
 	if p.Host != nil {
-		return defaults{cluster: p.ClusterName, lookup: lookupDisthash, maxRequestBytes: 16 << 10}
+		return defaults{cluster: p.ClusterName, maxRequestBytes: 16 << 10}
 	}
 	return defaults{
-		cluster: p.Name, store: p.Name + ".db", api: "127.0.0.1:8080", maxRequestBytes: 256 << 10,
-		lookupHelp: " (default: partition if the provider supports it)",
+		cluster: p.Name, store: p.Name + ".db", api: "127.0.0.1:8080", provider: providerDatabase, maxRequestBytes: 256 << 10,
 	}
 }
 
-// complete fills in the defaults of a service that depend on other flags.
-func (c *config) complete() error {
-	if c.provider.name == providerDatabase && !c.isChosen("lookup") {
-		c.lookup = lookupPartition
+// providerFor returns the default provider of a program whose -store has the given value.
+func (d defaults) providerFor(store string) string {
+	if store != "" {
+		return providerDatabase
 	}
+	return cmp.Or(d.provider, providerAutomanaged)
+}
+
+// complete fills in the defaults that depend on other flags.
+func (c *config) complete() error {
+	c.provider.name = cmp.Or(c.provider.name, defaultsOf(c.program).providerFor(c.store))
+	if c.provider.name == providerAutomanaged {
+		c.lookup = cmp.Or(c.lookup, lookupDisthash)
+	} else {
+		c.lookup = cmp.Or(c.lookup, lookupPartition)
+	}
+
 	if c.program.Host != nil {
 		return nil
 	}
+	return c.completeService()
+}
+
+// completeService fills in the defaults that the member command lacks.
+func (c *config) completeService() error {
 	c.api.nextFree = !c.isSet("api")
 	c.provider.dropUnusedFlags(c.isSet)
-	if c.provider.name != providerAutomanaged {
-		c.lookup = cmp.Or(c.lookup, lookupPartition)
-	} else if c.lookup = cmp.Or(c.lookup, lookupDisthash); c.provider.seeds == "" && c.provider.bind == "" {
+	if c.provider.name == providerAutomanaged && c.provider.seeds == "" && c.provider.bind == "" {
 		c.provider.seeds = localSeeds(c.cluster, c.store)
 	}
-	if _, _, err := splitAddress(c.address); err == nil && !isLoopback(c.address) && !c.isChosen("store") && c.probe == "" && !c.version {
+	if c.store == "" && !c.isChosen("provider") { // the database is this process's memory, which no other member can share
+		c.provider.database = test.NewTestProvider(test.NewInMemAgent())
+	}
+
+	_, _, err := splitAddress(c.address)
+	startsMember := c.probe == "" && !c.version
+	if err == nil && startsMember && isPublic(c.address) && !c.isChosen("store") {
 		return fmt.Errorf("member: -address %s is reachable from other machines, whose members cannot share the default "+
 			"SQLite file; set -store to a PostgreSQL URL, or to a file if all members run on this machine", c.address)
 	}
@@ -152,10 +172,4 @@ func localSeeds(cluster, store string) string {
 	}
 	port := 12000 + 3*(crc32.ChecksumIEEE([]byte(cluster+"\x00"+store))%2600) // below the ephemeral ports
 	return fmt.Sprintf("127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d", port, port+1, port+2)
-}
-
-// isLoopback reports whether only this machine can connect to a host:port.
-func isLoopback(address string) bool {
-	host, _, _ := net.SplitHostPort(address)
-	return host == "localhost" || net.ParseIP(host).IsLoopback()
 }

@@ -21,7 +21,7 @@ const discoverTimeout, dialTimeout = 5 * time.Second, time.Second
 func discover(ctx context.Context, p *program.Program) string {
 	env, d := getenv(p), defaultsOf(p)
 	where := cmp.Or(env("MEMBER_STORE"), d.store)
-	if env("MEMBER_PROVIDER") != providerDatabase || where == "" {
+	if where == "" || cmp.Or(env("MEMBER_PROVIDER"), d.providerFor(where)) != providerDatabase {
 		return ""
 	}
 	ctx, cancel := context.WithTimeout(ctx, discoverTimeout)

@@ -7,9 +7,12 @@
 //
 // Without flags, a service keeps its state in a SQLite file in the working directory, and
 // listens only on loopback addresses. It serves its typed grains over HTTP and JSON on port
-// 8080, or on the next free port. Copies that use the same file form a cluster. With the
-// database, Consul, etcd or Kubernetes as the provider, a virtual actor is never active twice.
-// A new service should pass WithDefaults("-provider=database"), which needs no other server.
+// 8080, or on the next free port. The members of a cluster find each other through their
+// database, so copies that use the same file form a cluster, and a virtual actor is never active twice.
+//
+// A service refuses to start if other machines could reach an unprotected port. The member port
+// needs TLS, and -api and -gateway need an authenticator, an authorizer, or client certificates from
+// -gateway-ca. The flag -insecure, or [remote.WithInsecure] in [WithRemote], turns these checks off.
 //
 // The -api port serves only the grains and the handlers from [WithPublicRoutes]. Probes and metrics
 // (-http), the dashboard (-dashboard) and gRPC (-gateway) have their own ports, which are off

@@ -31,7 +31,7 @@ const (
 type providerConfig struct {
 	name string
 
-	database cluster.ViewStore // set by openStore
+	database cluster.ViewStore // set by openStore, or by complete if the state is in memory
 
 	bind, seeds string // for automanaged
 
@@ -42,9 +42,12 @@ type providerConfig struct {
 	kubernetes, kubernetesTokenFile, kubernetesNamespace string
 }
 
-func (c *providerConfig) flags(flags *flag.FlagSet) {
-	flags.StringVar(&c.name, "provider", providerAutomanaged, "membership `provider`: "+providers+
-		"; database keeps the membership in -store, and makes partition the default -lookup")
+func (c *providerConfig) flags(flags *flag.FlagSet, provider string) {
+	usage := "membership `provider`: " + providers + "; database keeps the membership in -store"
+	if provider == "" {
+		usage += " (default: database with -store, or else automanaged)"
+	}
+	flags.StringVar(&c.name, "provider", provider, usage)
 	flags.StringVar(&c.bind, "bind", "", "`host:port` to listen on for automanaged gossip (default: the first free "+
 		"local address in -seeds, or else any free port)")
 	flags.StringVar(&c.seeds, "seeds", "", "comma-separated `host:port` list of automanaged gossip endpoints to join through")

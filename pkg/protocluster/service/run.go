@@ -89,6 +89,9 @@ func (c *config) serveGateways(unready context.Context, node *cluster.Cluster, c
 	for _, options := range c.program.GatewayFuncs {
 		c.gateway.options = slices.Concat(c.gateway.options, options(node, c.openedStore))
 	}
+	if err := c.checkExposure(config); err != nil {
+		return nil, err
+	}
 	c.completeLimits(openFileLimit())
 	c.warnExposed(logger, config.Kinds)
 	leaving, endStreams := context.WithCancel(context.WithoutCancel(unready))

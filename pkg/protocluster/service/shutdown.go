@@ -36,9 +36,9 @@ func (c *config) completeDelay() error {
 	if c.shutdownDelay < 0 {
 		return fmt.Errorf("member: -shutdown-delay %v must not be negative; use 0 for no delay", c.shutdownDelay)
 	}
-	public := func(address string) bool { return address != "" && !isLoopback(address) }
+
 	unset := c.hasDelayFlag && !c.isChosen(delayFlag)
-	if unset && c.provider.name == providerKubernetes && (public(c.api.address) || public(c.gateway.address)) {
+	if unset && c.provider.name == providerKubernetes && (isPublic(c.api.address) || isPublic(c.gateway.address)) {
 		c.shutdownDelay = kubernetesDelay
 	}
 	return nil

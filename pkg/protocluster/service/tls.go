@@ -7,8 +7,8 @@ import (
 	"flag"
 	"fmt"
 	"log/slog"
-	"net"
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/exposure"
 	"github.com/protocluster/workshop/pkg/protocluster/remote/certificates"
 )
 
@@ -66,8 +66,7 @@ func (c *tlsConfig) clientConfig(address string) (*tls.Config, error) {
 	if config == nil || err != nil {
 		return nil, err
 	}
-	host, _, _ := net.SplitHostPort(address)
-	if ip := net.ParseIP(host); config.ServerName == "" && (host == "localhost" || ip != nil && ip.IsLoopback()) {
+	if config.ServerName == "" && exposure.IsLoopback(address) {
 		config.InsecureSkipVerify = true
 		config.VerifyConnection = func(s tls.ConnectionState) error { return verifyChain(s, config.RootCAs) }
 	}

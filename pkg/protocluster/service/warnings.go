@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/exposure"
 )
 
 // variableName returns the name of the environment variable that sets a flag.
@@ -54,18 +55,13 @@ func (c *config) warn(logger *slog.Logger, environ []string) {
 	}
 }
 
-// warnExposed logs the risks of serving kinds to callers outside the cluster.
+// warnExposed logs the risk of serving unlimited kinds to callers outside the cluster.
 func (c *config) warnExposed(logger *slog.Logger, kinds []cluster.Kind) {
-	public := c.api.address != "" && !isLoopback(c.api.address)
-	if c.gateway.address == "" && !public {
+	if c.gateway.address == "" && !isPublic(c.api.address) {
 		return
 	}
 	if slices.ContainsFunc(kinds, func(k cluster.Kind) bool { return k.Service != nil && k.MaxActive == 0 }) {
 		logger.Warn("gateway callers can create activations until memory runs out; set -max-active and -idle-timeout")
-	}
-	if certificates := c.tls.cert != "" && (c.gateway.address != "" || !c.api.plaintext); certificates &&
-		(c.gateway.authorities == "" || c.gateway.authorities == c.tls.authorities) {
-		logger.Warn("certificates of gateway callers are also accepted on the member port; set -gateway-ca to a separate CA")
 	}
 }
 
@@ -73,13 +69,13 @@ func (c *config) warnExposed(logger *slog.Logger, kinds []cluster.Kind) {
 // this node, the errors name the flags to set.
 func (c *config) explainLoopback(ready func() error) func() error {
 	local := c.provider.name == providerAutomanaged || c.provider.name == providerDatabase && !isPostgres(c.store)
-	if local || !isLoopback(cmp.Or(c.advertise, c.address)) {
+	if local || !exposure.IsLoopback(cmp.Or(c.advertise, c.address)) {
 		return ready
 	}
 	return func() error {
 		if err := ready(); err != nil {
 			return fmt.Errorf("%w; this node has a loopback address, so it cannot join members on other machines; "+
-				"give every member its machine's address, as in -address 10.0.0.7:7000, "+
+				"give every member a certificate and its machine's address, as in -address 10.0.0.7:7000, "+
 				"or in a container, -address 0.0.0.0:7000 -advertise HOST:7000", err)
 		}
 		return nil

@@ -148,31 +148,12 @@ func (k *kind[G]) method(name string) handle[G] {
 
 // check validates the type of the kind's first grain, and returns that result for every
 // grain.
-func (k *kind[G]) check(ctx Context, grain G) error {
-	k.checked.Do(func() {
-		if k.err = k.checkType(grain); k.err == nil {
-			warnOfLegacyHooks(ctx, reflect.ValueOf(any(grain)))
-		}
-	})
+func (k *kind[G]) check(_ Context, grain G) error {
+	k.checked.Do(func() { k.err = k.checkType(grain) })
 	return k.err
 }
 
-// warnOfLegacyHooks logs a warning for each protoactor-go lifecycle method that
-// the grain has without also having its replacement.
-func warnOfLegacyHooks(ctx Context, grain reflect.Value) {
-	warn := func(name string, method reflect.Value, replacement string, replaced reflect.Value) {
-		// Lifecycle methods take one argument, and service methods two or three.
-		if method.IsValid() && method.Type().NumIn() == 1 && !replaced.IsValid() {
-			ctx.System().Logger().Warn("grain: protoactor-go's "+name+" method is never called; replace it with "+replacement,
-				"kind", ctx.Identity().Kind, "type", grain.Type().String())
-		}
-	}
-	warn("Init", grain.MethodByName("Init"), "OnStart(grain.Context) error", grain.MethodByName("OnStart"))
-	warn("Terminate", grain.MethodByName("Terminate"), "OnStop(grain.Context, error)", grain.MethodByName("OnStop"))
-	warn("ReceiveDefault", grain.MethodByName("ReceiveDefault"), "OnMessage(grain.Context)", grain.MethodByName("OnMessage"))
-}
-
-// checkType reports lifecycle methods with the wrong signature, which would otherwise be
+// checkType reports lifecycle methods with the wrong name or signature, which would otherwise be
 // silently ignored.
 func (k *kind[G]) checkType(grain G) error {
 	v := reflect.ValueOf(any(grain))
@@ -186,7 +167,20 @@ func (k *kind[G]) checkType(grain G) error {
 		checkSignature(starts, v, "OnStart", v.MethodByName("OnStart"), reflect.TypeFor[func(Context) error]()),
 		checkSignature(stops, v, "OnStop", v.MethodByName("OnStop"), reflect.TypeFor[func(Context, error)]()),
 		checkSignature(receives, v, "OnMessage", v.MethodByName("OnMessage"), reflect.TypeFor[func(Context)]()),
+		checkPorted(starts, v, "Init", v.MethodByName("Init"), "OnStart(grain.Context) error"),
+		checkPorted(stops, v, "Terminate", v.MethodByName("Terminate"), "OnStop(grain.Context, error)"),
+		checkPorted(receives, v, "ReceiveDefault", v.MethodByName("ReceiveDefault"), "OnMessage(grain.Context)"),
 	)
+}
+
+// checkPorted returns an error if method is a lifecycle method of protoactor-go, and the grain lacks the replacement that could call it.
+func checkPorted(replaced bool, grain reflect.Value, name string, method reflect.Value, replacement string) error {
+	// Lifecycle methods take one argument, and service methods two or three.
+	if replaced || !method.IsValid() || method.Type().NumIn() != 1 {
+		return nil
+	}
+	return fmt.Errorf("grain: %s of %v is a lifecycle method of protoactor-go and would never be called; "+
+		"replace it with %s, or rename it", name, grain.Type(), replacement)
 }
 
 // checkSignature returns an error if method exists but has neither the wanted signature nor that

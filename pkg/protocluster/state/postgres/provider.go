@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/viewstore"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres/internal/connection"
@@ -29,6 +30,8 @@ const (
 // and so supports strict kinds. It creates the tables of membership.sql if they are missing, or
 // returns an error if the store was opened with [WithoutMigration].
 //
+// A member fails to join while a cluster with another name is running on the database and stores one of the member's kinds there.
+//
 // Each node opens one more connection with the settings of the store's pool, except its tracer,
 // so that membership never waits for saves. It must lead to the primary, directly or through
 // PgBouncer. If the database is unavailable, the members keep their leases for more than a
@@ -37,20 +40,29 @@ func (s *Store) Provider(ctx context.Context) (cluster.ViewStore, error) {
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
 	if err := s.require(ctx, schema.File{Name: "membership.sql", Objects: []string{"grain_view", "grain_join"}}); err != nil {
-		return nil, fmt.Errorf("postgres: open %s: %w", connection.Where(s.pool.Config().ConnConfig), connection.Explain(err))
+		return nil, fmt.Errorf("postgres: open %s: %w", s.where(), connection.Explain(err))
 	}
 	connections := viewstore.Connections{PerMember: int(s.pool.Config().MaxConns) + 1, Limit: connectionLimit(ctx, s.pool)}
 	lasting := context.WithoutCancel(ctx)
-	return viewstore.Provider(func(node cluster.Node) (cluster.Store, error) {
+	return viewstore.Provider(func(node cluster.Node) (*viewstore.Store, error) {
 		conn, err := s.conns.Single(lasting, node.Client())
 		if err != nil {
 			return nil, fmt.Errorf("postgres: %w", err)
 		}
 		t := &viewTables{conn: conn, cluster: node.ClusterName()}
 		return viewstore.New(node, viewstore.Config{
-			Tables: t, Name: "postgres", Where: connection.Where(s.pool.Config().ConnConfig), Poll: viewPoll, Connections: connections,
-		}, t.others), nil
+			Tables: t, Name: "postgres", Where: s.where(), Holds: s.hasDatabaseOf, Poll: viewPoll, Connections: connections,
+		}), nil
 	}), nil
+}
+
+// where names the store's database and its server.
+func (s *Store) where() string { return connection.Where(s.pool.Config().ConnConfig) }
+
+// hasDatabaseOf reports whether store uses the same database as s.
+func (s *Store) hasDatabaseOf(store driver.Store) bool {
+	other, ok := store.(*Store)
+	return ok && other.where() == s.where()
 }
 
 // connectionLimit returns the number of connections that the server accepts from all members together. It

@@ -21,7 +21,7 @@ const (
 
 	selectView = `SELECT true, version, CASE WHEN $2 THEN data END FROM grain_view WHERE cluster = $1
 		UNION ALL SELECT false, version, CASE WHEN $2 THEN data END FROM grain_join WHERE cluster = $1 AND expires > now()`
-	selectOtherViews = `SELECT cluster, data FROM grain_view WHERE cluster <> $1`
+	selectOtherViews = `SELECT cluster, version, data FROM grain_view WHERE cluster <> $1`
 	// insertView names the key so that it fails while the key is missing, as it is during pg_restore.
 	insertView = `INSERT INTO grain_view (cluster, version, data) VALUES ($1, $2, $3) ON CONFLICT (cluster) DO NOTHING`
 	updateView = `UPDATE grain_view SET version = $2, data = $3 WHERE cluster = $1 AND version = $4`
@@ -49,15 +49,14 @@ func (t *viewTables) Rows(ctx context.Context, withData bool) (all []viewstore.R
 	return all, err
 }
 
-// others returns the views of the other clusters, by name.
-func (t *viewTables) others(ctx context.Context) (map[string][]byte, error) {
-	views := make(map[string][]byte)
+func (t *viewTables) Others(ctx context.Context) (map[string]viewstore.Row, error) {
+	views := make(map[string]viewstore.Row)
 	return views, t.send(ctx, connection.Queries, func(b *pgx.Batch) {
 		b.Queue(selectOtherViews, t.cluster).Query(func(rows pgx.Rows) error {
 			var name string
-			var data []byte
-			_, err := pgx.ForEachRow(rows, []any{&name, &data}, func() error {
-				views[name] = data
+			row := viewstore.Row{IsView: true}
+			_, err := pgx.ForEachRow(rows, []any{&name, &row.Version, &row.Data}, func() error {
+				views[name] = row
 				return nil
 			})
 			return err
@@ -65,8 +64,8 @@ func (t *viewTables) others(ctx context.Context) (map[string][]byte, error) {
 	})
 }
 
-func (t *viewTables) Swap(ctx context.Context, version int64, next viewstore.Row) (swapped bool, err error) {
-	query, args := insertView, []any{t.cluster, next.Version, next.Data}
+func (t *viewTables) Swap(ctx context.Context, name string, version int64, next viewstore.Row) (swapped bool, err error) {
+	query, args := insertView, []any{name, next.Version, next.Data}
 	if version != 0 {
 		query, args = updateView, append(args, version)
 	}

@@ -35,6 +35,7 @@ func (c serviceConnector) Connect(ctx context.Context) (driver.Conn, error) {
 		return nil, fmt.Errorf("sqlite: open the service's tables: %w", err)
 	}
 	file += "-tables"
+	createPrivate(file)
 	source := uri(filepath.ToSlash(file)) + durableSettings
 	conn, err := servicesqlite.Connect(c.Driver(), source)
 	// As in Open, switching a new file to WAL mode ignores the busy timeout.

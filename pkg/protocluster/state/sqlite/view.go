@@ -17,7 +17,7 @@ import (
 const (
 	selectView = `SELECT true, version, CASE WHEN ?2 THEN data END FROM grain_view WHERE cluster = ?1
 		UNION ALL SELECT false, version, CASE WHEN ?2 THEN data END FROM grain_join WHERE cluster = ?1 AND expires > ?3`
-	selectOtherViews = `SELECT cluster, data FROM grain_view WHERE cluster <> ?`
+	selectOtherViews = `SELECT cluster, version, data FROM grain_view WHERE cluster <> ?`
 	// The driver binds an empty slice as NULL.
 	insertView = `INSERT INTO grain_view (cluster, version, data) VALUES (?1, ?2, coalesce(?3, x'')) ON CONFLICT DO NOTHING`
 	updateView = `UPDATE grain_view SET version = ?2, data = coalesce(?3, x'') WHERE cluster = ?1 AND version = ?4`
@@ -60,26 +60,26 @@ func (t *viewTables) Rows(ctx context.Context, withData bool) (all []viewstore.R
 	return all, viewError(err)
 }
 
-// others returns the views of the other clusters, by name.
-func (t *viewTables) others(ctx context.Context) (map[string][]byte, error) {
-	views := make(map[string][]byte)
+func (t *viewTables) Others(ctx context.Context) (map[string]viewstore.Row, error) {
+	views := make(map[string]viewstore.Row)
 	scan := func(rows *sql.Rows, name *string) error {
-		var data []byte
-		err := rows.Scan(name, &data)
-		views[*name] = data
+		row := viewstore.Row{IsView: true}
+		err := rows.Scan(name, &row.Version, &row.Data)
+		views[*name] = row
 		return err
 	}
-	return views, t.use(ctx, t.reader, func(ctx context.Context, conn *sql.Conn) error {
+	err := t.use(ctx, t.reader, func(ctx context.Context, conn *sql.Conn) error {
 		_, err := collect(ctx, conn.QueryContext, scan, selectOtherViews, t.cluster)
 		return err
 	})
+	return views, viewError(err)
 }
 
-func (t *viewTables) Swap(ctx context.Context, version int64, next viewstore.Row) (bool, error) {
+func (t *viewTables) Swap(ctx context.Context, name string, version int64, next viewstore.Row) (bool, error) {
 	if version == 0 {
-		return t.exec(ctx, insertView, t.cluster, next.Version, next.Data)
+		return t.exec(ctx, insertView, name, next.Version, next.Data)
 	}
-	return t.exec(ctx, updateView, t.cluster, next.Version, next.Data, version)
+	return t.exec(ctx, updateView, name, next.Version, next.Data, version)
 }
 
 func (t *viewTables) Put(ctx context.Context, id string, request viewstore.Row) error {

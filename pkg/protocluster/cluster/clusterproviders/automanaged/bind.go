@@ -20,12 +20,16 @@ func (s *session) bind(ctx context.Context) (*transport, error) {
 	if place != "" {
 		t, err := s.listen(ctx, place)
 		if err != nil {
-			return nil, &BindError{place, err}
+			return nil, bindError(place, err)
 		}
 		return s.reachable(ctx, t)
 	}
 	if !s.node.Client() {
-		if t := s.listenOnSeed(ctx); t != nil {
+		t, err := s.listenOnSeed(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if t != nil {
 			return s.reachable(ctx, t)
 		}
 	}
@@ -34,19 +38,19 @@ func (s *session) bind(ctx context.Context) (*transport, error) {
 		return nil, err
 	}
 	t, err := s.listen(ctx, net.JoinHostPort(host.String(), "0"))
-	if err != nil && !s.node.Client() {
+	if err != nil && !errors.Is(err, errExposed) && !s.node.Client() {
 		t, err = s.listen(ctx, ":0") // host is not a local address, as happens behind NAT
 	}
 	if err != nil {
-		return nil, &BindError{host.String(), err}
+		return nil, bindError(host.String(), err)
 	}
 	return s.reachable(ctx, t)
 }
 
 // listenOnSeed listens on the first seed that is free on this host, and returns nil if
 // there is none. A seed whose name does not resolve yet may turn out to be this host, so
-// listenOnSeed retries until JoinTimeout unless another seed responds.
-func (s *session) listenOnSeed(ctx context.Context) *transport {
+// listenOnSeed retries until JoinTimeout unless another seed responds. Its only error is errExposed.
+func (s *session) listenOnSeed(ctx context.Context) (*transport, error) {
 	for begin := time.Now(); ; {
 		var unknown, known []string
 		for _, seed := range s.config.Seeds {
@@ -54,8 +58,8 @@ func (s *session) listenOnSeed(ctx context.Context) *transport {
 			for _, a := range addresses {
 				// This fails if the port is in use or the address belongs to another
 				// host.
-				if t, err := s.listen(ctx, a.String()); err == nil {
-					return t
+				if t, err := s.listen(ctx, a.String()); err == nil || errors.Is(err, errExposed) {
+					return t, err
 				}
 			}
 			if err != nil {
@@ -70,13 +74,9 @@ func (s *session) listenOnSeed(ctx context.Context) *transport {
 		}
 		if len(unknown) == 0 || time.Since(begin) >= s.config.JoinTimeout ||
 			slices.ContainsFunc(known, answers) || !pause(ctx, s.config.JoinRetry/4) {
-			return nil
+			return nil, nil
 		}
 	}
-}
-
-func (s *session) listen(ctx context.Context, address string) (*transport, error) {
-	return listen(ctx, s.node.Network(), address, s.node.ClusterName(), len(s.config.SecretKey) > 0)
 }
 
 // host returns the address at which other nodes can reach this machine. For a member,

@@ -33,8 +33,8 @@
 //     with the same ID.
 //   - Each side of a network partition continues as a separate cluster.
 //   - If every seed is gone, the members stay together, but new nodes cannot find them.
-//   - Without [Config.SecretKey], anyone who can reach an endpoint and knows the
-//     cluster's name can announce members and read all gossip.
+//   - TLS does not cover gossip. An endpoint listens only on a loopback address unless it has
+//     [Config.SecretKey], or its node has [remote.WithInsecure].
 //   - All endpoints must use the same IP version.
 //   - Either all nodes or none must use a custom [remote.Network]. Nodes with one send
 //     their gossip over its connections, and the others send it over UDP.

@@ -55,7 +55,8 @@ type Config struct {
 	// gives up. The default is 5 seconds.
 	JoinTimeout time.Duration
 	// SecretKey encrypts traffic between the endpoints with AES-GCM. It must be 16, 24 or
-	// 32 bytes long and the same on all nodes. By default, traffic is not encrypted.
+	// 32 bytes long and the same on all nodes. Without it, an endpoint listens only on a
+	// loopback address, unless its node has [remote.WithInsecure].
 	SecretKey []byte
 }
 

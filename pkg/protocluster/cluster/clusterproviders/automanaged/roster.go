@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/exposure"
 )
 
 // A roster tracks the nodes that memberlist considers alive, including this node and
@@ -33,7 +34,7 @@ type roster struct {
 // because they may be this node's previous incarnation.
 func (r *roster) checkLoopbackConflict(address string, here netip.Addr) error {
 	host, _, _ := net.SplitHostPort(address)
-	if !isLoopback(host) {
+	if !exposure.IsLoopbackHost(host) {
 		return nil
 	}
 	r.mu.Lock()
@@ -46,12 +47,6 @@ func (r *roster) checkLoopbackConflict(address string, here netip.Addr) error {
 		}
 	}
 	return nil
-}
-
-// isLoopback reports whether host is a loopback address or "localhost".
-func isLoopback(host string) bool {
-	ip, _ := netip.ParseAddr(host)
-	return ip.IsLoopback() || host == "localhost"
 }
 
 // An entry is a node and its latest meta.

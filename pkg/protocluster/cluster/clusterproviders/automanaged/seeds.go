@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
@@ -186,10 +187,4 @@ func addrPort(a net.Addr) (netip.AddrPort, error) {
 	return netip.AddrPortFrom(p.Addr().Unmap(), p.Port()), nil
 }
 
-func isTCP(network remote.Network) bool {
-	switch network.(type) {
-	case remote.TCP, *remote.TCP:
-		return true
-	}
-	return false
-}
+func isTCP(network remote.Network) bool { return remote.Internal(bridge.Key{}).IsTCP(network) }

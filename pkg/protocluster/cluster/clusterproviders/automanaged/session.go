@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/exposure"
 )
 
 const (
@@ -109,7 +110,8 @@ func (s *session) open(ctx context.Context) error {
 func (s *session) warnIfHidden() {
 	endpoint := s.transport.advertise
 	host, _, _ := net.SplitHostPort(s.self.Address)
-	if s.provider.lease != nil || s.config.Bind != "" || s.node.Client() || !endpoint.Addr().IsLoopback() || isLoopback(host) {
+	isHidden := endpoint.Addr().IsLoopback() && !exposure.IsLoopbackHost(host)
+	if s.provider.lease != nil || s.config.Bind != "" || s.node.Client() || !isHidden {
 		return
 	}
 	s.log.Warn("automanaged: nodes on other machines cannot find this node; to run on several machines, give all nodes "+
