@@ -16,7 +16,7 @@ func TestDiscovery_ProviderAndLookup(t *testing.T) {
 		flags     string
 		fenced    bool
 	}{
-		{"gossip", discovery{}, "-bind 127.0.0.1:0 -seeds 127.0.0.1:1,127.0.0.1:2", false},
+		{"gossip", discovery{}, "-provider automanaged -bind 127.0.0.1:0 -seeds 127.0.0.1:1,127.0.0.1:2", false},
 		{"Consul", discovery{consul: &agent{url: "http://127.0.0.1:3"}}, "-provider consul -consul http://127.0.0.1:3 -lookup partition", true},
 		{"etcd", discovery{etcd: &agent{url: "http://127.0.0.1:4"}}, "-provider etcd -etcd http://127.0.0.1:4 -lookup partition", true},
 		{"Kubernetes", discovery{etcd: &agent{}, kubernetes: &agent{url: "http://127.0.0.1:5"}},

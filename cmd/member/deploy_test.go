@@ -8,6 +8,7 @@ import (
 	"os"
 	"regexp"
 	"testing"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/assert"
@@ -80,11 +81,30 @@ func monitorNames(node *cluster.Cluster) []string {
 	return names
 }
 
-func TestDeploy_LimitsActivations(t *testing.T) {
-	for _, file := range []string{"docker-compose.yml", "deploy/kubernetes/base/members.yaml", "deploy/systemd/member.service"} {
-		text, err := os.ReadFile("../../" + file)
+// The flags for limits would replace those of every kind, so the files for production leave them to the kinds. They also use TLS.
+func TestDeploy_OverridesNoSafeDefault(t *testing.T) {
+	for _, file := range []string{"kubernetes/base/members.yaml", "kubernetes/shop/kustomization.yaml", "systemd/member.service"} {
+		text, err := os.ReadFile("../../deploy/" + file)
 		require.NoError(t, err)
-		assert.Contains(t, string(text), "MEMBER_IDLE_TIMEOUT", file)
-		assert.Contains(t, string(text), "MEMBER_MAX_ACTIVE", file)
+		assert.NotRegexp(t, "MEMBER_(IDLE_TIMEOUT|MAX_ACTIVE|INSECURE)", string(text), file)
 	}
+
+	user := knownKinds("", nil, nil)["user"]
+	assert.Equal(t, []any{10 * time.Minute, 10_000}, []any{user.IdleTimeout, user.MaxActive})
+}
+
+func TestDeploy_UnitLoadsItsCertificate(t *testing.T) {
+	text, err := os.ReadFile("../../deploy/systemd/member.service")
+	require.NoError(t, err)
+	for variable, file := range map[string]string{"CERT": "cert.pem", "KEY": "key.pem", "CA": "ca.pem"} {
+		assert.Contains(t, string(text), "\nLoadCredential="+file+":")
+		assert.Contains(t, string(text), "\nEnvironment=MEMBER_TLS_"+variable+"=/run/credentials/%n/"+file)
+	}
+}
+
+func TestDeploy_LabLimitsActivations(t *testing.T) {
+	text, err := os.ReadFile("../../docker-compose.yml")
+	require.NoError(t, err)
+	assert.Contains(t, string(text), "MEMBER_IDLE_TIMEOUT")
+	assert.Contains(t, string(text), "MEMBER_MAX_ACTIVE")
 }

@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -30,6 +32,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/kubernetes/kubetest"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
+	"github.com/protocluster/workshop/pkg/protocluster/remote/certificates"
 )
 
 const manifests = "../../deploy/kubernetes"
@@ -55,7 +58,17 @@ func build(t *testing.T, dir string) []byte {
 // podSpec is the part of a pod specification that the test simulates.
 type podSpec struct {
 	TerminationGracePeriodSeconds int64 `json:"terminationGracePeriodSeconds"`
-	Containers                    []struct {
+	Volumes                       []struct {
+		Name   string `json:"name"`
+		Secret struct {
+			SecretName string `json:"secretName"`
+		} `json:"secret"`
+	} `json:"volumes"`
+	Containers []struct {
+		VolumeMounts []struct {
+			Name      string `json:"name"`
+			MountPath string `json:"mountPath"`
+		} `json:"volumeMounts"`
 		Env []struct {
 			Name, Value string
 			ValueFrom   struct {
@@ -84,6 +97,51 @@ type kubelet struct {
 	program, account, server string
 	spec                     podSpec
 	logs                     string
+	mounts                   map[string]string // the directory that stands in for each mount path
+}
+
+// mount writes the Secrets that the pods mount to temporary directories.
+func (k *kubelet) mount(server *kubetest.Server) {
+	k.Helper()
+	dirs := map[string]string{} // by volume
+	for _, volume := range k.spec.Volumes {
+		var secret struct {
+			Data map[string][]byte `json:"data"`
+		}
+		require.NoError(k, json.Unmarshal(server.Do(http.MethodGet, "/api/v1/namespaces/default/secrets/"+volume.Secret.SecretName, "", nil), &secret))
+		dirs[volume.Name] = k.TempDir()
+		for name, data := range secret.Data {
+			require.NoError(k, os.WriteFile(filepath.Join(dirs[volume.Name], name), data, 0o600))
+		}
+	}
+
+	k.mounts = map[string]string{}
+	for _, mount := range k.spec.Containers[0].VolumeMounts {
+		k.mounts[mount.MountPath] = dirs[mount.Name]
+	}
+}
+
+// createSecret creates the Secret that docs/kubernetes.md describes, and returns the TLS configuration of a client.
+func createSecret(t *testing.T, server *kubetest.Server) *tls.Config {
+	t.Helper()
+	ca := newAuthority(t)
+	ca.issue("member", time.Hour)
+	data := map[string][]byte{}
+	for key, file := range map[string]string{"tls.crt": "cert.pem", "tls.key": "key.pem", "ca.crt": "ca.pem"} {
+		var err error
+		data[key], err = os.ReadFile(ca.file(file))
+		require.NoError(t, err)
+	}
+	secret, err := json.Marshal(map[string]any{"apiVersion": "v1", "kind": "Secret", "metadata": map[string]any{"name": "member-tls"}, "data": data})
+	require.NoError(t, err)
+	server.Apply("default", secret)
+
+	ca.issue("client", time.Hour)
+	config, err := certificates.Files{
+		Certificate: ca.file("cert.pem"), Key: ca.file("key.pem"), Authorities: ca.file("ca.pem"), ServerName: "member",
+	}.Load()
+	require.NoError(t, err)
+	return config
 }
 
 type pod struct {
@@ -107,6 +165,9 @@ func (k *kubelet) start(name, ip string) *pod {
 		}
 		if strings.HasPrefix(value, ":") {
 			value = ip + value // each pod has its own port space
+		}
+		if dir, ok := k.mounts[path.Dir(value)]; ok {
+			value = filepath.Join(dir, path.Base(value))
 		}
 		known[e.Name] = value
 		env = append(env, e.Name+"="+value)
@@ -170,7 +231,7 @@ func startLoad(t *testing.T, node *cluster.Cluster, users int) (stop func() int6
 }
 
 // This test applies the manifests to a real API server and runs the members with only the
-// permissions that the manifests grant. A rolling update must lose no requests. A pod
+// permissions and the certificate that the manifests grant. A rolling update must lose no requests. A pod
 // that reuses the name and address of a killed pod must join as a new member.
 func TestDeploy_Kubernetes(t *testing.T) {
 	server := kubetest.Start(t, kubetest.Config{})
@@ -190,6 +251,8 @@ func TestDeploy_Kubernetes(t *testing.T) {
 		TB: t, program: filepath.Join(t.TempDir(), "member"), account: server.Account("default", "member"), server: server.URL,
 		spec: deployment.Spec.Template.Spec, logs: t.TempDir(),
 	}
+	clientTLS := createSecret(t, server)
+	k.mount(server)
 	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", k.program, ".").CombinedOutput()
 	require.NoError(t, err, string(out))
 	var pods []*pod
@@ -200,7 +263,7 @@ func TestDeploy_Kubernetes(t *testing.T) {
 	t.Setenv("SSL_CERT_FILE", k.account+"/ca.crt")
 	provider := kubernetes.New(kubernetes.WithConfig(kubernetes.Config{Server: server.URL, TokenFile: k.account + "/token", Namespace: "default"}))
 	client := cluster.New(actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler))),
-		cluster.Configure("workshop", provider, partition.New(), remote.Configure("127.0.0.1", 0)))
+		cluster.Configure("workshop", provider, partition.New(), remote.Configure("127.0.0.1", 0, remote.WithTLS(clientTLS))))
 	require.NoError(t, client.Connect(t.Context()))
 	defer client.Close()
 
@@ -221,6 +284,8 @@ func TestDeploy_Kubernetes(t *testing.T) {
 	for _, p := range pods {
 		assert.Contains(t, string(answer), p.ip)
 	}
+
+	require.Error(t, probeMember(t.Context(), t, pods[0].ip+":7000"), "the member port must require a certificate")
 
 	written := configMaps(t, server)
 	<-time.After(6 * time.Second) // longer than the renewal interval of a join request

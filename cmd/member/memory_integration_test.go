@@ -34,8 +34,7 @@ func TestGateway_MemoryIsBounded(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			at := free(t, 2)
-			member := launch(t, "m1", program, "-cluster", "memory", "-bind", at[0], "-gateway", at[1],
-				"-idle-timeout", "10m", "-max-active", "10000")
+			member := launch(t, "m1", program, "-cluster", "memory", "-bind", at[0], "-gateway", at[1])
 			ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
 			defer cancel()
 			dial := func() *grpc.ClientConn { return connect(t, at[1], insecure.NewCredentials()) }

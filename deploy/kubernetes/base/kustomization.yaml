@@ -1,5 +1,5 @@
 # A cluster of five members that uses the Kubernetes API for membership, so there is nothing else
-# to install.
+# to install. The members need the Secret member-tls, which docs/kubernetes.md shows how to create.
 #
 #   docker build --tag member:latest --file cmd/member/Dockerfile .
 #   kind load docker-image member:latest

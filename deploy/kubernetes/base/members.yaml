@@ -44,6 +44,12 @@ spec:
         fsGroup: 65532
         seccompProfile:
           type: RuntimeDefault
+      # Create this Secret first, as docs/kubernetes.md shows. The pods wait until it exists.
+      volumes:
+        - name: tls
+          secret:
+            secretName: member-tls
+            defaultMode: 0440
       containers:
         - name: member
           image: member
@@ -62,11 +68,15 @@ spec:
             # If the process crashes, the other members need not wait for its lease to expire.
             - name: MEMBER_PARENT
               value: "true"
-            # Without these limits, memory use grows with every identity ever called.
-            - name: MEMBER_IDLE_TIMEOUT
-              value: 10m
-            - name: MEMBER_MAX_ACTIVE
-              value: "10000"
+            # Pod addresses aren't known in advance, so all members share a certificate for one name.
+            - name: MEMBER_TLS_SERVER_NAME
+              value: member
+            - name: MEMBER_TLS_CERT
+              value: /etc/member/tls/tls.crt
+            - name: MEMBER_TLS_KEY
+              value: /etc/member/tls/tls.key
+            - name: MEMBER_TLS_CA
+              value: /etc/member/tls/ca.crt
             - name: POD_NAME
               valueFrom:
                 fieldRef:
@@ -82,6 +92,10 @@ spec:
               value: $(POD_IP):7000
             - name: MEMBER_HTTP
               value: :9090
+          volumeMounts:
+            - name: tls
+              mountPath: /etc/member/tls
+              readOnly: true
           ports:
             - name: cluster
               containerPort: 7000

@@ -1,4 +1,5 @@
-# A template for your own cluster. Copy this directory and replace the names.
+# A template for your own cluster. Copy this directory and replace the names. The namespace needs
+# its own Secret member-tls, which docs/kubernetes.md shows how to create.
 #
 #   kubectl create namespace shop
 #   kubectl apply -k deploy/kubernetes/shop

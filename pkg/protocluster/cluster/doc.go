@@ -66,7 +66,8 @@
 // eventual: an identity may briefly have two activations, one of which ends as soon as
 // the members can reach each other. With package partition, or any [Locator] that is a
 // [Placer], kinds are strict unless they are marked [Eventual]: at any instant, at most
-// one member can deliver messages to a given identity.
+// one member can deliver messages to a given identity. A kind with persistent state needs
+// such a lookup, unless it is marked [Eventual].
 //
 // A member needs a lease to run strict kinds. While its lease is expired, messages wait.
 // If the lease is renewed, the actors resume with their state intact. A reply is sent

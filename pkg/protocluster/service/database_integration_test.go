@@ -53,7 +53,7 @@ func TestCopy(t *testing.T) {
 			return string(token), err
 		}
 	}
-	Main("shop", kinds, WithArgs(), WithDefaults("-provider=database"), WithDatabasePassword(password), WithPublicRoutes(func(mux *http.ServeMux, node *cluster.Cluster) {
+	Main("shop", kinds, WithArgs(), WithDatabasePassword(password), WithPublicRoutes(func(mux *http.ServeMux, node *cluster.Cluster) {
 		for n, path := range []string{"/read", "/add"} {
 			mux.HandleFunc(path, func(w http.ResponseWriter, r *http.Request) {
 				sum, err := cluster.Request[int](r.Context(), node, cluster.Identity{Kind: "counter", Identity: "ada"}, n)

@@ -14,8 +14,7 @@ import (
 
 func TestDatabaseProvider(t *testing.T) {
 	t.Chdir(t.TempDir())
-	defaults := []string{"-provider=database"}
-	c, err := parseWith(defaults, nil, nil, io.Discard)
+	c, err := parseWith(nil, nil, nil, io.Discard)
 	require.NoError(t, err)
 	closeStore, err := c.openStore(t.Context(), slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
@@ -25,13 +24,13 @@ func TestDatabaseProvider(t *testing.T) {
 	assert.IsType(t, c.provider.database, config.Provider)
 	assert.IsType(t, partition.New(), config.Lookup)
 
-	c, err = parseWith(defaults, []string{"-provider", "consul"}, nil, io.Discard)
+	c, err = parseWith(nil, []string{"-provider", "consul"}, nil, io.Discard)
 	require.NoError(t, err)
 	config, err = c.clusterConfig(t.Context())
 	require.NoError(t, err)
 	assert.IsType(t, consul.New(), config.Provider)
 
-	c, err = parseWith(defaults, []string{"-store=", "-seeds=127.0.0.1:1"}, nil, io.Discard)
+	c, err = parseWith(nil, []string{"-provider=database", "-store=", "-seeds=127.0.0.1:1"}, nil, io.Discard)
 	require.NoError(t, err)
 	_, err = c.clusterConfig(t.Context())
 	require.ErrorContains(t, err, "-provider database requires -store")

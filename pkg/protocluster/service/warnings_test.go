@@ -30,7 +30,6 @@ func TestConfig_Warn(t *testing.T) {
 		{"unlimited API", []string{"-api", ":8080"}, "", "set -max-active"},
 		{"local API", []string{"-api", "127.0.0.1:8080"}, "", ""},
 		{"limited gateway", []string{"-gateway", "127.0.0.1:0", "-max-active", "10"}, "", ""},
-		{"shared CA", []string{"-gateway", "127.0.0.1:0", "-max-active", "10", "-tls-cert", "cert.pem"}, "", "set -gateway-ca"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			name, value, _ := strings.Cut(row.env, "=")

@@ -64,16 +64,15 @@ func (*portedTill) Terminate(grain.Context)      {}
 func (*portedTill) ReceiveDefault(grain.Context) {}
 func (*portedTill) OnStop(grain.Context, error)  {}
 
-func TestNewKind_WarnsOfProtoActorHooks(t *testing.T) {
-	var log bytes.Buffer
+func TestNewKind_RefusesProtoActorHooks(t *testing.T) {
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
-		for i := range 3 {
+		for i := range 2 {
 			_, err := c.Node(0).Locate(within(t, time.Minute), cluster.Identity{Kind: "shop.Till", Identity: fmt.Sprint(i)})
-			assert.NoError(t, err)
+			if assert.Error(t, err) {
+				assert.Regexp(t, "Init of .* replace it with OnStart", err.Error())
+				assert.Regexp(t, "ReceiveDefault of .* replace it with OnMessage", err.Error())
+				assert.NotContains(t, err.Error(), "Terminate", "OnStop may call it")
+			}
 		}
-	}, testkit.WithKinds(shoppb.NewTillKind(func() shoppb.TillGrain { return &portedTill{} })),
-		testkit.WithClusterLogger(slog.New(slog.NewTextHandler(&log, nil))))
-	assert.Equal(t, 1, strings.Count(log.String(), "Init method is never called; replace it with OnStart"))
-	assert.Equal(t, 1, strings.Count(log.String(), "ReceiveDefault method is never called; replace it with OnMessage"))
-	assert.NotContains(t, log.String(), "Terminate", "OnStop may call it")
+	}, testkit.WithKinds(shoppb.NewTillKind(func() shoppb.TillGrain { return &portedTill{} })))
 }

@@ -1,6 +1,7 @@
 package automanaged_test
 
 import (
+	"crypto/rand"
 	"context"
 	"fmt"
 	"io"
@@ -48,11 +49,12 @@ func TestLoopbackAnyAddress(t *testing.T) {
 	t.Parallel()
 	seed := free(t, 1)[0]
 	_, port, _ := net.SplitHostPort(seed)
-	first := automanaged.NewWith(automanaged.Config{Seeds: []string{"localhost:" + port}, Bind: "0.0.0.0:" + port})
+	key := []byte(rand.Text()[:16])
+	first := automanaged.NewWith(automanaged.Config{Seeds: []string{"localhost:" + port}, Bind: "0.0.0.0:" + port, SecretKey: key})
 	if err := first.Check(t.Context(), remote.TCP{}); err != nil {
 		t.Errorf("Check = %v, want nil", err)
 	}
-	second := automanaged.NewWith(automanaged.Config{Seeds: []string{seed}, Bind: ":0", Advertise: ""})
+	second := automanaged.NewWith(automanaged.Config{Seeds: []string{seed}, Bind: ":0", SecretKey: key})
 	allSee(t, run(t, first, remote.TCP{}, "127.0.0.1:8091"), run(t, second, remote.TCP{}, "127.0.0.1:8092"))
 }
 

@@ -2,6 +2,7 @@ package kubernetes_test
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
 	"os"
 
@@ -13,7 +14,9 @@ import (
 
 // In a pod, the provider needs no options. Set POD_IP from the pod's status.podIP.
 func Example() {
-	config := cluster.Configure("shop", kubernetes.New(), partition.New(), remote.Configure(os.Getenv("POD_IP"), 7000))
+	var certificates *tls.Config // see package remote/certificates
+	at := remote.Configure(os.Getenv("POD_IP"), 7000, remote.WithTLS(certificates))
+	config := cluster.Configure("shop", kubernetes.New(), partition.New(), at)
 	fmt.Println(config.Name)
 	// Output: shop
 }

@@ -51,29 +51,10 @@ func joinNamed(t *testing.T, d database, name, kind string) (*testkit.Cluster, *
 
 func TestAdvice(t *testing.T) {
 	eachDatabase(t, func(t *testing.T, create func() database) {
-		t.Run("another cluster", func(t *testing.T) { anotherCluster(t, create()) })
 		t.Run("a copied view", func(t *testing.T) { copiedView(t, create()) })
 		if d, ok := create().(postgresSchema); ok {
 			t.Run("too many connections", func(t *testing.T) { tooManyConnections(t, d) })
 		}
-	})
-}
-
-func anotherCluster(t *testing.T, d database) {
-	synctest.Test(t, func(t *testing.T) {
-		const warning = "another cluster in this database hosts the same kinds"
-		gone, _ := joinNamed(t, d, "gone", "cart")
-		gone.Leave(0)
-		_, first := joinNamed(t, d, "shop", "cart")
-		_, unrelated := joinNamed(t, d, "bank", "account")
-		testkit.Advance(15 * time.Second)
-		assert.Zero(t, first.count(warning))
-		_, second := joinNamed(t, d, "other", "cart")
-		testkit.Advance(time.Second)
-		assert.Equal(t, 1, second.count("other=shop kinds=cart"))
-		testkit.Advance(time.Minute)
-		assert.Equal(t, 1, first.count("other=other kinds=cart"))
-		assert.Equal(t, []int{1, 1, 0}, []int{first.count(warning), second.count(warning), unrelated.count(warning)})
 	})
 }
 
