@@ -92,7 +92,11 @@ func runLinked(t *testing.T, lookup cluster.IdentityLookup, members []string, f 
 			for _, name := range names {
 				links[name] = &storeLink{stores[name], memory.New(), memory.New()}
 				defer links[name].repair()
-				kinds = append(kinds, cluster.NewKind(string(name), count, state.Keep(links[name], state.Type[int]{})))
+				kind := cluster.NewKind(string(name), count, state.Keep(links[name], state.Type[int]{}))
+				if _, eventual := lookup.(*disthash.Lookup); eventual {
+					cluster.Eventual()(&kind)
+				}
+				kinds = append(kinds, kind)
 			}
 			c.links = append(c.links, links)
 			c.Add(append(opts, cluster.WithKinds(kinds...))...)

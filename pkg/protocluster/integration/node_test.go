@@ -81,7 +81,13 @@ func runNode(ctx context.Context, config nodeConfig) error {
 			return err
 		}
 		defer store.Close()
-		clusterConfig = clusterConfig.With(cluster.WithKinds(bookKinds(store)...), cluster.WithKinds(walletKinds(store)...))
+		kinds := append(bookKinds(store), walletKinds(store)...)
+		if config.Place.Store == "" {
+			for i := range kinds {
+				cluster.Eventual()(&kinds[i])
+			}
+		}
+		clusterConfig = clusterConfig.With(cluster.WithKinds(kinds...))
 	}
 	n.cluster = cluster.New(system, clusterConfig)
 	start := n.cluster.Join

@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/health/grpc_health_v1"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/exposure"
 )
 
 // Check reflects the member's readiness immediately, and each change is logged once.
@@ -73,7 +74,7 @@ func TestForOperator(t *testing.T) {
 		want string
 	}{
 		{[]string{"-provider", "consul", "-consul", unusedAddress(t)}, "see -consul and CONSUL_HTTP_ADDR"},
-		{[]string{"-address", "0.0.0.0:0", "-bind", "127.0.0.1:0"}, "-advertise"},
+		{[]string{"-address", "0.0.0.0:0"}, "-advertise"},
 	} {
 		c, err := parse(append(row.args, "-cluster", t.Name()), environment(nil), io.Discard)
 		if err != nil {
@@ -86,7 +87,8 @@ func TestForOperator(t *testing.T) {
 			t.Fatalf("run %v = nil", row.args)
 		}
 		text := forOperator(err.Error())
-		if !strings.Contains(text, row.want) || strings.Contains(text, "With") {
+		namesOption := strings.Contains(strings.ReplaceAll(text, exposure.OptOut, ""), "With") // which names the flag as well
+		if !strings.Contains(text, row.want) || namesOption {
 			t.Errorf("run %v = %q, want it to contain %q and no library option", row.args, text, row.want)
 		}
 		if a := replaceAttr(nil, slog.Any("error", err)); a.Value.String() != text {

@@ -35,7 +35,7 @@ var hints = [...]hint{
 	{"automanaged: set ", "Advertise", " to this machine's address", "-bind"},
 	{"neither ", "Bind", " nor the node's address names a specific host", "-bind"},
 	{"; add ", `WithAdvertised("host:port")`, "", "-advertise host:port"},
-	{"could call every actor; enable TLS with ", "remote.WithTLS", ", or, if you", "-tls-cert, -tls-key and -tls-ca"},
+	{"could call every actor; enable TLS with ", "remote.WithTLS", ", ", "-tls-cert, -tls-key and -tls-ca"},
 	{"use a shorter one, or raise ", "WithMaxIdentityBytes", " on every node", "-max-identity-bytes"},
 	{"; add it with ", "WithKinds (or WithClusterKind)", " on one of them", "-kinds (or the kinds passed to service.Main)"},
 	{"cannot guarantee a single activation; use ", "partition.New()", "", "-lookup " + lookupPartition},

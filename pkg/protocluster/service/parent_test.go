@@ -15,7 +15,7 @@ func TestParent_InvalidFlags(t *testing.T) {
 		want string
 	}{
 		{nil, ""},
-		{[]string{"-parent"}, "-provider automanaged does not have; remove -parent, or use -provider database, consul"},
+		{[]string{"-parent", "-provider", "automanaged"}, "-provider automanaged does not have; remove -parent, or use -provider database, consul"},
 		{[]string{"-parent", "-provider", "consul", "-tls-cert", "x"}, "add -tls-key"},
 	} {
 		c, err := parse(row.args, environment(nil), io.Discard)

@@ -12,7 +12,7 @@ import (
 
 func TestRemovalDelay_ReachesTheCluster(t *testing.T) {
 	for want, args := range map[time.Duration][]string{0: nil, 2 * time.Second: {"-removal-delay=2s"}} {
-		c, err := parseConfig(testProgram(args, environment(nil), io.Discard))
+		c, err := parse(args, environment(nil), io.Discard)
 		require.NoError(t, err)
 		config, err := c.clusterConfig(t.Context())
 		require.NoError(t, err)

@@ -11,7 +11,6 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
-	"github.com/protocluster/workshop/pkg/protocluster/testkit/internal/rig"
 )
 
 // undecided is the lookup of the first node until its options have been applied. If it is still there, none of them has set one.
@@ -30,53 +29,58 @@ func (c *Cluster) withDefaultLookup(config *cluster.Config) *cluster.Config {
 	}
 
 	if provider, ok := d.Provider.(*test.Provider); ok && c.strictByDefault {
-		d.Provider = successor{provider}
+		d.Provider = witness{provider, &c.killed}
 	}
 	return &d
 }
 
-// awaitLeases waits until the members serve their strict kinds, so that the test's first call doesn't wait for a new cluster's first lease.
-func (c *Cluster) awaitLeases() {
-	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), rig.SettleTime)
-	defer cancel()
-	for i, n := range c.nodes {
-		if err := n.AwaitReady(ctx); err != nil {
-			c.t.Fatalf("starting node %d: %v", i, err)
-		}
-	}
+// A witness is a provider that has the evidence about earlier members that a SQLite file has: which of them are gone, and
+// which epochs they used.
+type witness struct {
+	*test.Provider
+
+	killed *sync.Map
 }
 
-// A successor is a provider whose epochs exceed those of the clusters that this process has closed. Epochs follow the clock, which starts
-// at the same instant in every bubble, so a store that a test passes from one cluster to the next would reject the second one's tokens.
-type successor struct{ *test.Provider }
-
-// closedEpochs holds the highest epoch of a closed cluster that had a successor as its provider.
-var closedEpochs struct { //nolint:gochecknoglobals // a store can outlive every cluster and bubble
-	sync.Mutex
-	highest uint64
-}
-
-func (s successor) Run(ctx context.Context, node cluster.Node) error {
+func (w witness) Run(ctx context.Context, node cluster.Node) error {
 	if !node.Strict() {
-		return s.Provider.Run(ctx, node)
+		return w.Provider.Run(ctx, node)
 	}
-	store, err := s.OpenStore(node)
+	store, err := w.OpenStore(node)
 	if err != nil {
 		return err
 	}
-	return cluster.Keep(ctx, node, successorStore{store})
+	return cluster.Keep(ctx, node, witnessStore{store, node.Self().ID, w.killed})
 }
 
-// successorStore implements [membership.Witness].
-type successorStore struct{ cluster.Store }
+// witnessStore implements [membership.Witness] and [membership.Processes].
+type witnessStore struct {
+	cluster.Store
 
-func (successorStore) Processes() membership.Processes { return nil }
+	id     string
+	killed *sync.Map
+}
 
-func (successorStore) LastEpoch(context.Context) (uint64, error) {
+func (s witnessStore) Processes() membership.Processes { return s }
+func (s witnessStore) Process() string                 { return s.id }
+
+func (s witnessStore) Ended(process string) bool {
+	_, ok := s.killed.Load(process)
+	return ok
+}
+
+func (witnessStore) LastEpoch(context.Context) (uint64, error) {
 	closedEpochs.Lock()
 	defer closedEpochs.Unlock()
 	return closedEpochs.highest, nil
+}
+
+// closedEpochs holds the highest epoch of a closed cluster that had a witness. Epochs follow the clock, which starts at the same
+// instant in every bubble, so a store that a test passes from one cluster to the next would otherwise reject the second one's tokens.
+var closedEpochs struct { //nolint:gochecknoglobals // a store can outlive every cluster and bubble
+	sync.Mutex
+
+	highest uint64
 }
 
 // recordEpochs makes the epochs of later clusters exceed those of c, whose nodes have stopped.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"strconv"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
@@ -32,6 +34,9 @@ type SlowShop struct {
 
 // Options returns the options of a cluster that hosts the shop's orders.
 func (s *SlowShop) Options(lookup cluster.IdentityLookup, opts ...cluster.KindOption) []testkit.ClusterOption {
+	if _, eventual := lookup.(*disthash.Lookup); eventual {
+		opts = append(slices.Clip(opts), cluster.Eventual())
+	}
 	kind := bankpb.NewOrderKind(func() bankpb.OrderGrain { return slowOrder{shop: s} }, opts...)
 	return []testkit.ClusterOption{testkit.WithKinds(kind), testkit.WithLookup(lookup), testkit.WithClusterLogger(slog.New(s))}
 }

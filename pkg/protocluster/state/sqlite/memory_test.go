@@ -34,9 +34,9 @@ func BenchmarkActivationMemory(b *testing.B) {
 	for _, name := range []string{"keep", "durable", "durable with a reporter"} {
 		b.Run(name, func(b *testing.B) {
 			store := open(b, filepath.Join(b.TempDir(), "shop.db"))
-			kind := cluster.NewKind("tally", props, state.Durable(store, state.Type[tally]{}))
+			kind := cluster.NewKind("tally", props, state.Durable(store, state.Type[tally]{}), cluster.Eventual())
 			if name == "keep" {
-				kind = cluster.NewKind("tally", props, state.Keep(store, state.Type[tally]{}))
+				kind = cluster.NewKind("tally", props, state.Keep(store, state.Type[tally]{}), cluster.Eventual())
 			}
 			config := cluster.Configure("measure", test.NewTestProvider(test.NewInMemAgent()), disthash.New(),
 				remote.Configure("127.0.0.1", 0), cluster.WithKinds(kind), cluster.WithRequestTimeout(time.Minute))

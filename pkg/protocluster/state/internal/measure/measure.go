@@ -38,7 +38,7 @@ func accounts(b *testing.B, store state.Store, callers int, opts ...cluster.Kind
 			a.Owner, a.Cents = id.Identity, a.Cents+cents
 			ctx.Respond(a.Cents)
 		}
-	}), append([]cluster.KindOption{state.Keep(store, state.Type[account]{})}, opts...)...)
+	}), append([]cluster.KindOption{state.Keep(store, state.Type[account]{}), cluster.Eventual()}, opts...)...)
 	config := cluster.Configure("measure", test.NewTestProvider(test.NewInMemAgent()), disthash.New(),
 		remote.Configure("127.0.0.1", 0), cluster.WithKinds(kind), cluster.WithRequestTimeout(time.Minute))
 	node := cluster.New(actor.NewSystem(), config)

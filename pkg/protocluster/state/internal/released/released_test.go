@@ -94,6 +94,10 @@ func kinds(store state.Store, fired chan<- string) (profiles, accounts cluster.K
 
 func join(t *testing.T, kinds ...cluster.Kind) *cluster.Cluster {
 	t.Helper()
+	kinds = slices.Clone(kinds)
+	for i := range kinds {
+		cluster.Eventual()(&kinds[i]) // as they were when the dumps were written
+	}
 	node := cluster.New(actor.NewSystem(), cluster.Configure("released", test.NewTestProvider(test.NewInMemAgent()), disthash.New(),
 		remote.Configure("127.0.0.1", 0, remote.WithTypes(profile{}, deposit{}, account{})), cluster.WithKinds(kinds...)))
 	require.NoError(t, node.Join(t.Context()))
