@@ -51,7 +51,7 @@ func visit(ctx context.Context, conn *grpc.ClientConn, user string) (int64, erro
 func TestRun_GatewayTLS(t *testing.T) {
 	ca, at := newAuthority(t), free(t, 2)
 	ca.issue("127.0.0.1", time.Hour)
-	startMember(t, append(ca.flags(), "-bind", at[0], "-gateway", at[1])...)
+	startMember(t, append(ca.flags(), "-bind", at[0], "-gateway", at[1], "-gateway-ca", ca.file("ca.pem"))...)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	secure, err := certificates.Files{Certificate: ca.file("cert.pem"), Key: ca.file("key.pem"), Authorities: ca.file("ca.pem")}.Load()
@@ -183,7 +183,8 @@ func TestRun_APIAuthorizesLikeGateway(t *testing.T) {
 	defer running.Wait()
 	defer cancel()
 	running.Go(func() {
-		assert.NoError(t, command(ctx, append(ca.flags(), "-bind", at[0], "-gateway", at[1], "-api", at[2]), environment(nil), io.Discard,
+		assert.NoError(t, command(ctx, append(ca.flags(), "-bind", at[0], "-gateway", at[1], "-api", at[2], "-gateway-ca", ca.file("ca.pem")),
+			environment(nil), io.Discard,
 			service.WithGateway(gateway.WithInterceptors(onlyAda, nil)), service.WithPublicRoutes(page)))
 	})
 	secure, err := certificates.Files{Certificate: ca.file("cert.pem"), Key: ca.file("key.pem"), Authorities: ca.file("ca.pem")}.Load()

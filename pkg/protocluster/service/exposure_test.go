@@ -12,14 +12,22 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/health/grpc_health_v1"
 
 	"github.com/protocluster/workshop/internal/program"
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
+
+// typedKinds returns a kind that -api and -gateway would serve.
+func typedKinds(state.Store) []cluster.Kind {
+	kind := cluster.NewKind("health", actor.PropsFromFunc(func(actor.Context) {}))
+	kind.Service = grpc_health_v1.File_grpc_health_v1_health_proto.Services().Get(0)
+	return []cluster.Kind{kind}
+}
 
 func allowAll(context.Context, cluster.Identity, string) error { return nil }
 
@@ -38,7 +46,7 @@ func TestRun_RefusesUnprotectedPorts(t *testing.T) {
 		{"-gateway=:9000", quiet, "-gateway :9000 is not a loopback address"},
 	} {
 		args := append([]string{"-store=", "-api="}, strings.Fields(row.args)...)
-		err := Run(t.Context(), "shop", banktest.Accounts(banktest.Account{}), WithArgs(args...), row.option, quiet)
+		err := Run(t.Context(), "shop", typedKinds, WithArgs(args...), row.option, quiet)
 
 		for _, want := range []string{row.want, "TLS", "-insecure", "MEMBER_INSECURE=true", "remote.WithInsecure()"} {
 			require.ErrorContains(t, err, want, row.args)
@@ -87,7 +95,7 @@ func TestConfig_CheckExposure(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			p := testProgram(append(strings.Fields(row.args), "-store="), environment(nil), io.Discard)
-			p.Kinds = banktest.Accounts(banktest.Account{})
+			p.Kinds = typedKinds
 			for _, opt := range row.opts {
 				opt(p)
 			}
