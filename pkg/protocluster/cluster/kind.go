@@ -124,7 +124,8 @@ func WithBackground(f func(ctx context.Context, c *Cluster)) KindOption {
 func Strict() KindOption { return func(k *Kind) { k.consistency = declaredStrict } }
 
 // Eventual makes a kind eventual: an identity may have two activations until the members agree on its owner. Messages never
-// wait for a lease. If the kind has persistent state, no acknowledged change is lost, but a read may miss one. See [Strict] for the default.
+// wait for a lease. If the kind has persistent state, no acknowledged change is lost, but a read may miss one.
+// See [Strict] for the default.
 func Eventual() KindOption { return func(k *Kind) { k.consistency = declaredEventual } }
 
 // needsStrict reports whether k works only with a lookup that guarantees a single activation.

@@ -3,8 +3,8 @@ package banktest
 import (
 	"context"
 	"log/slog"
-	"strconv"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"

@@ -1,8 +1,8 @@
 package automanaged_test
 
 import (
-	"crypto/rand"
 	"context"
+	"crypto/rand"
 	"fmt"
 	"io"
 	"log/slog"

@@ -76,7 +76,7 @@ func (r *rivals) check(ctx context.Context) error {
 		case errors.Is(err, cluster.ErrDenied):
 			return fmt.Errorf("%s: look for other clusters in %s: %w", r.config.Name, r.config.Where, err)
 		case err == nil || ctx.Err() != nil:
-			return nil
+			return nil //nolint:nilerr // a provider that is stopped returns nil
 		}
 
 		if !warned {
@@ -112,7 +112,8 @@ func (r *rivals) findRunning(ctx context.Context) (*rival, error) {
 
 		r.dead[other.name] = version
 		r.node.Logger().Warn("membership: the database has the view of another cluster that is not running, which delays each start; "+
-			"if all of its members have exited, delete the view with the statement in sql", "other", other.name, "sql", deleteView(other.name))
+			"if all of its members have exited, delete the view with the statement in sql",
+			"other", other.name, "sql", deleteView(other.name))
 	}
 }
 
