@@ -120,12 +120,11 @@ func WithKinds(kinds map[string]*actor.Props) Option { return func(c *Config) { 
 //   - An interface field must hold a built-in type, a registered type, or the type of a
 //     registered type's field. Otherwise, sending fails with an error that names the
 //     field.
-//   - If a struct contains a lock, or one of its hidden fields holds a channel or
-//     function, all of its hidden fields are dropped. This is logged once per type. Tag a
-//     field remote:"-" to keep it local on purpose.
-//   - A type that implements binary or JSON marshaling controls its own encoding. That
-//     includes a struct that embeds such a type, such as [time.Time]. Give the embedded
-//     field a name, or the other fields are lost.
+//   - Start refuses a type with a channel or function, or with a hidden field beside a
+//     lock. Tag a hidden field remote:"-" to keep it local.
+//   - A type that implements binary or JSON marshaling controls its own encoding. Start
+//     refuses a struct that inherits the encoding of an embedded field, such as a
+//     [time.Time], and has other fields.
 //
 // For megabytes of data, MarshalBinary or a protobuf message is much faster than a []byte
 // field.

@@ -41,9 +41,7 @@ func New(system *actor.System, config *Config) *Remote {
 	adaptive := config.Heartbeat == 0
 	config = config.complete()
 	types, _ := NewTypes(config.Types...) // Start reports the error
-	wire.TellLosses(types, func(text string) { system.Logger().Warn(text) })
 	wire.LogPanics(types, system.Logger())
-	wire.CheckRegistered(types)
 	r := &Remote{system: system, config: config, types: types, gone: make(chan struct{}),
 		warnings: &warnings{system: system, logged: map[string]bool{}}}
 	clientCertificates := !config.Client && config.TLS != nil && link.AcceptsClientCertificates(config.TLS)

@@ -148,7 +148,7 @@ func (k *kind[G]) method(name string) handle[G] {
 
 // check validates the type of the kind's first grain, and returns that result for every
 // grain.
-func (k *kind[G]) check(_ Context, grain G) error {
+func (k *kind[G]) check(grain G) error {
 	k.checked.Do(func() { k.err = k.checkType(grain) })
 	return k.err
 }
