@@ -1,6 +1,6 @@
 // Package index builds and queries the indexes of state.Index, and lists the identities of a kind.
 //
-// An index is a table of entries, each a key and an identity. Package indexkey encodes the keys. Three parts keep
+// An index is a table of entries, each a key and an identity. Package indexkey encodes the keys. Four parts keep
 // the table right:
 //
 //   - A [Tracker] (tracker.go) belongs to an activation. It computes the keys of each changed state, which are saved in the
@@ -8,9 +8,12 @@
 //     the store's constraint decides between simultaneous ones.
 //   - An indexer (indexer.go) runs on each host. It builds a new index from the identities that are already stored. It also
 //     catches up with stale identities: those that a member without the index has saved, as in a rolling update.
+//   - A repairer (repair.go) runs beside it. It rewrites all entries if the keys may have changed: when the executable is
+//     another one (build.go), when the sample at its start disagrees (sample.go), and when a member has left that may
+//     have saved other keys. The hosts share what they know in a stored record (record.go).
 //   - A query (query.go) reads entries together with their states, and checks that they match.
 //
-// Invariant: a query never silently misses an identity. While the index is being built or has a stale identity, the query
-// fails with ErrIndexNotReady. An identity whose state cannot be decoded stays stale, so unreadable.go works around those
-// that cannot affect the result.
+// Invariant: a query never silently misses an identity, except between a change of the keys and the end of its repair. While the
+// index is being built or has a stale identity, the query fails with ErrIndexNotReady. An identity whose state cannot be
+// decoded stays stale, so unreadable.go works around those that cannot affect the result.
 package index

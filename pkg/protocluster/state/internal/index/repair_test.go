@@ -1,0 +1,178 @@
+package index_test
+
+import (
+	"bytes"
+	"fmt"
+	"log/slog"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/statefixture"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+const scanned = "state: an index is up to date with this build"
+
+// withKeys returns the next release of d, in which f turns an email into its keys.
+func (d directory) withKeys(f func(email string) string) directory {
+	d.Keys = func(p *Profile) []string { return strings.Fields(f(p.Email)) }
+	return d
+}
+
+// forgetBuild makes the entries look like those of another executable.
+func (d directory) forgetBuild(t *testing.T) {
+	id := cluster.Identity{Kind: storecall.IndexRecordKind, Identity: "user/email"}
+	r := statefixture.Record(t, d.store, id)
+	r.State.JSON = regexp.MustCompile(`"build":"`).ReplaceAll(r.State.JSON, []byte(`${0}other`))
+	require.NoError(t, d.store.Save(t.Context(), &driver.Change{ID: id, From: r.Version, Version: r.Version + 1, State: r.State}))
+}
+
+func logTo(log *bytes.Buffer) testkit.ClusterOption {
+	return testkit.WithClusterLogger(slog.New(slog.NewTextHandler(log, nil)))
+}
+
+// runFor runs n members of d for a minute, and returns their log.
+func (d directory) runFor(t *testing.T, n int) string {
+	var log bytes.Buffer
+	runUsers(t, n, d.indexed(), func(*testing.T, *testkit.Cluster) { testkit.Advance(time.Minute) }, logTo(&log))
+	return log.String()
+}
+
+func TestRepair_FollowsChangedKeys(t *testing.T) {
+	rows := []struct {
+		name string
+		keys func(string) string
+		want map[string][]string
+	}{
+		{"replaced", strings.ToLower, map[string][]string{"A": nil, "a": {"ada"}}},
+		{"added", func(email string) string { return email + " also-" + email }, map[string][]string{"A": {"ada"}, "also-A": {"ada"}}},
+		{"removed", func(string) string { return "" }, map[string][]string{"A": nil}},
+	}
+	for _, row := range rows {
+		for _, format := range []state.Format[Profile]{nil, profileJournal} {
+			for _, unique := range []bool{false, true} {
+				t.Run(fmt.Sprintf("%s/journal=%t/unique=%t", row.name, format != nil, unique), func(t *testing.T) {
+					d := newDirectory(format, unique)
+					runUsers(t, 1, d.indexed(), func(t *testing.T, c *testkit.Cluster) {
+						require.NoError(t, editUser(t, c.Node(0), "ada", Edit{Email: "A"}))
+						testkit.Advance(time.Minute)
+					})
+
+					d = d.withKeys(row.keys)
+					assert.Equal(t, 1, strings.Count(d.runFor(t, 3), scanned), "scans by members that start together")
+					for key, want := range row.want {
+						assert.Equal(t, want, d.holders(t, key), key)
+					}
+				})
+			}
+		}
+	}
+}
+
+func TestRepair_QueryOfAnOutdatedEntryIsNotReady(t *testing.T) {
+	d := newDirectory(nil, false)
+	d.put(t, "ada", 1, `{"Email":"A"}`)
+	d.runFor(t, 1)
+	_, err := d.withKeys(strings.ToLower).Find(t.Context(), d.store, "A", state.Paging{})
+	require.ErrorIs(t, err, state.ErrIndexNotReady)
+	assert.ErrorContains(t, err, "an entry does not match its state")
+}
+
+func TestRepair_ScansEverythingOnlyForANewBuild(t *testing.T) {
+	d := newDirectory(nil, false)
+	for i := range 600 {
+		d.put(t, fmt.Sprintf("%03d", i), 1, fmt.Sprintf(`{"Email":"e%03d"}`, i))
+	}
+	d.runFor(t, 1)
+
+	d = d.withKeys(strings.NewReplacer("e599", "last").Replace) // beyond the sample
+	assert.NotContains(t, d.runFor(t, 2), scanned)
+	assert.Empty(t, d.holders(t, "last"))
+
+	d.forgetBuild(t)
+	assert.Contains(t, d.runFor(t, 2), scanned)
+	assert.Equal(t, []string{"599"}, d.holders(t, "last"))
+}
+
+func TestRepair_CoversTheSavesOfMembersThatLeave(t *testing.T) {
+	for _, rollBack := range []bool{false, true} {
+		t.Run(fmt.Sprint("rollBack=", rollBack), func(t *testing.T) {
+			old := newDirectory(nil, false)
+			next := old.withKeys(strings.ToLower)
+			old.put(t, "ada", 1, `{"Email":"A"}`)
+			testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
+				c.Add(cluster.WithKinds(old.indexed()))
+				testkit.Advance(time.Minute)
+				c.Add(cluster.WithKinds(next.indexed()))
+				testkit.Advance(time.Minute) // long enough for a scan
+				const users = 40
+				for i := range users {
+					require.NoError(t, editUser(t, c.Node(0), fmt.Sprint(i), Edit{Email: "B"}))
+				}
+
+				leaves, stays, key := 0, next, "b"
+				if rollBack {
+					leaves, stays, key = 1, old, "B"
+				}
+				c.Leave(leaves)
+				testkit.Advance(time.Minute)
+				assert.Len(t, stays.holders(t, key), users)
+			}, withEdits())
+		})
+	}
+}
+
+func TestRepair_ReportsDuplicatesThatNewKeysCreate(t *testing.T) {
+	d := newDirectory(nil, true)
+	d.put(t, "ada", 1, `{"Email":"A"}`)
+	d.put(t, "bob", 1, `{"Email":"a"}`)
+	d.runFor(t, 1)
+
+	d = d.withKeys(strings.ToLower)
+	assert.Contains(t, d.runFor(t, 1), "shares a key with another")
+	assert.Equal(t, []string{"ada", "bob"}, d.holders(t, "a"))
+	runUsers(t, 1, d.indexed(), func(t *testing.T, c *testkit.Cluster) {
+		assert.ErrorIs(t, editUser(t, c.Node(0), "eve", Edit{Email: "A"}), state.ErrDuplicate)
+	})
+}
+
+func TestRepair_LeavesAnUnreadableIdentityAlone(t *testing.T) {
+	d := newDirectory(nil, false)
+	d.put(t, "ada", 1, `{"Email":"A"}`)
+	d.put(t, "bob", 1, `{"Email":"B"}`)
+	d.runFor(t, 1)
+
+	d = d.withKeys(func(email string) string {
+		if email == "B" {
+			panic("keys bug")
+		}
+		return strings.ToLower(email)
+	})
+	d.runFor(t, 1)
+	assert.Equal(t, []string{"ada"}, d.holders(t, "a"))
+}
+
+func TestRepair_ContinuesAfterAnOutage(t *testing.T) {
+	d := newDirectory(nil, false)
+	d.put(t, "ada", 1, `{"Email":"A"}`)
+	d.runFor(t, 1)
+
+	d = d.withKeys(strings.ToLower)
+	runUsers(t, 2, d.indexed(), func(*testing.T, *testkit.Cluster) {
+		d.store.Down(nil)
+		testkit.Advance(time.Minute)
+		d.store.Up()
+		d.store.LoseAnswers(3)
+		testkit.Advance(2 * time.Minute)
+	})
+	assert.Equal(t, []string{"ada"}, d.holders(t, "a"))
+}
