@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,6 +41,7 @@ var errNoAccess = errors.New("this member cannot reach a state store that other 
 // Access makes no calls of its own until one of the member's has failed.
 type Access struct {
 	Config
+	Clock *Clock // the other reason for which a member cannot use its stores
 
 	sealed Sealed
 	stores []store
@@ -49,13 +51,14 @@ type Access struct {
 
 // NewAccess returns an Access for the member's kinds with state, by name. The function failed counts the failed calls to their stores.
 func NewAccess(c Config, sealed Sealed, kinds map[string]grains.Stored, failed func() uint64) *Access {
-	return &Access{Config: c, sealed: sealed, stores: storesOf(kinds), failed: failed, lost: latest.New[error](nil)}
+	stores := storesOf(kinds)
+	return &Access{Config: c, Clock: newClock(c, stores), sealed: sealed, stores: stores, failed: failed, lost: latest.New[error](nil)}
 }
 
-// Lost returns why this member has to step aside, or nil.
+// Lost returns why this member has to step aside, or nil. That includes a wrong clock.
 func (a *Access) Lost() error {
 	cause, _ := a.lost.Load()
-	return cause
+	return cmp.Or(a.Clock.Wrong(), cause)
 }
 
 // watch keeps a.lost up to date until ctx is done.
@@ -101,11 +104,16 @@ func (a *Access) confirmLoss(ctx context.Context, s store) error {
 
 // awaitReturn waits until Lost returns nil or ctx is done.
 func (a *Access) awaitReturn(ctx context.Context) {
-	for cause, changed := a.lost.Load(); cause != nil; cause, changed = a.lost.Load() {
-		select {
-		case <-changed:
-		case <-ctx.Done():
+	for ctx.Err() == nil {
+		_, accessChanged := a.lost.Load()
+		_, clockChanged := a.Clock.standing.Load()
+		if a.Lost() == nil {
 			return
+		}
+		select {
+		case <-accessChanged:
+		case <-clockChanged:
+		case <-ctx.Done():
 		}
 	}
 }

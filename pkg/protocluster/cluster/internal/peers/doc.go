@@ -1,6 +1,6 @@
 // Package peers maintains a node's relations with the other members. It turns the
-// provider's reports into views, manages connections as members come and go, and exchanges
-// information that no guarantee depends on.
+// provider's reports into views, manages connections as members come and go, and finds
+// out when this member should step aside.
 //
 // The node runs the methods that take a context in its own tasks. Any further goroutines
 // are started through [Config.Tasks], or end before the method returns.
@@ -11,6 +11,7 @@
 //   - endpoint.go: the messages that nodes send each other.
 //   - reach.go: members that others cannot dial.
 //   - access.go and store.go: a member that cannot reach a state store.
+//   - clock.go and vote.go: a member whose clock is wrong.
 //   - loads.go: gossip about each member's load, and the connections of a client.
 //   - contract.go: warnings about incompatible versions of a service.
 package peers

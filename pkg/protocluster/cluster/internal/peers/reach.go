@@ -14,6 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
 const (
@@ -38,7 +39,8 @@ const (
 	dialProbes = 3
 )
 
-// Reach makes this member step aside while the others cannot dial it, or it alone cannot reach a state store.
+// Reach makes this member step aside while the others cannot dial it, it alone cannot reach a state store, or
+// its clock is wrong.
 type Reach struct {
 	Config
 	Sealed Sealed
@@ -76,7 +78,12 @@ func (r *Reach) Watch(ctx context.Context) {
 		}
 		leaving := "cluster: other members cannot reach this member; moving its actors elsewhere until they can"
 		returning := "cluster: this member is reachable again and has resumed hosting actors"
-		if errors.Is(cause, errNoAccess) {
+		switch {
+		case errors.Is(cause, grains.ErrWrongClock):
+			leaving = "cluster: this member's clock is wrong; moving its actors elsewhere until it is corrected"
+			returning = "cluster: this member has resumed hosting actors"
+			r.Sealed.StayOut(true)
+		case errors.Is(cause, errNoAccess):
 			leaving = "cluster: this member cannot reach its state store; moving its actors to members that can"
 			returning = "cluster: this member has resumed hosting actors"
 			r.Sealed.StayOut(true)
@@ -151,8 +158,9 @@ func (r *Reach) redirectLater(id string, status roster.Status, delay time.Durati
 func (r *Reach) verdict(ctx context.Context, against bool) error {
 	for ctx.Err() == nil {
 		look, unreached := r.Remote.Internal(bridge.Key{}).Unreached()
-		lost, accessChanged := r.Access.lost.Load()
-		if (cmp.Or(unreached, lost) != nil) == against {
+		_, accessChanged := r.Access.lost.Load()
+		_, clockChanged := r.Access.Clock.standing.Load()
+		if (cmp.Or(unreached, r.Access.Lost()) != nil) == against {
 			background.Sleep(ctx, settling)
 			_, unreached = r.Remote.Internal(bridge.Key{}).Unreached()
 			if cause := cmp.Or(unreached, r.Access.Lost()); (cause != nil) == against {
@@ -163,6 +171,7 @@ func (r *Reach) verdict(ctx context.Context, against bool) error {
 		select {
 		case <-look:
 		case <-accessChanged:
+		case <-clockChanged:
 		case <-ctx.Done():
 		}
 	}

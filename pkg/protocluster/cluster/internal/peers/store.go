@@ -47,6 +47,14 @@ func (s store) answers() (sum uint64) {
 
 func (s store) ping(ctx context.Context) error { return s.users[0].PingStore(ctx, s.kinds[0]) }
 
+// time returns the time on the store's server, or the zero time if the store has no clock of its own.
+func (s store) time(ctx context.Context) (time.Time, error) {
+	if clock, ok := s.users[0].(grains.StoreClock); ok {
+		return clock.StoreTime(ctx)
+	}
+	return time.Time{}, nil
+}
+
 // awaitAnswer waits until the store answers a read, even slowly, or ctx is done.
 func (s store) awaitAnswer(ctx context.Context) {
 	for background.Sleep(ctx, checkEvery) {

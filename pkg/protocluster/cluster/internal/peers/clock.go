@@ -1,0 +1,192 @@
+package peers
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/latest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
+)
+
+const (
+	// minJump is how far the wall clock must move against the monotonic clock to count as having jumped.
+	minJump = time.Second
+	// compareEvery is how often a member compares a clock that it trusts, while nothing else changes.
+	compareEvery = 10 * time.Second
+)
+
+// A Clock keeps a member whose wall clock is wrong away from its state stores. The members judge stored times by their
+// own clocks, so such a member would delete idempotency keys that have not expired, and deliver calls that are not due.
+//
+// Invariant: [Clock.Admit] returns nil only if the clock has won a [vote], and has not jumped since.
+type Clock struct {
+	Config
+
+	stores   []store
+	began    time.Time
+	skew     atomic.Pointer[func() time.Duration] // added to the wall clock; nil until Enable
+	standing *latest.Value[standing]              // only compare replaces it
+	jumps    chan struct{}                        // signals that Admit has noticed a jump
+	warned   logs.Throttle
+}
+
+// A standing is the result of the comparisons so far. The clock is trusted, wrong, or neither until a witness answers.
+type standing struct {
+	origin  time.Time // what the wall clock would have shown at Clock.began; a jump changes it
+	steady  time.Time // when the clock last jumped, or Clock.began
+	trusted bool
+	wrong   error
+	silence error // why the clock is neither trusted nor wrong, if that is known
+}
+
+func newClock(c Config, stores []store) *Clock {
+	return &Clock{Config: c, stores: stores, began: time.Now(), standing: latest.New(standing{}), jumps: make(chan struct{}, 1)}
+}
+
+// Enable must precede the other methods, and reports whether the member has to use them. It doesn't if it has no store, or
+// runs in a synctest bubble, whose clock all nodes share and no database follows. Only tests pass a skew, which
+// enables the clock in a bubble too.
+func (c *Clock) Enable(skew func() time.Duration) bool {
+	if skew == nil {
+		if virtual := c.began == c.began.Round(0); virtual { //nolint:staticcheck // only == shows that there is no monotonic reading
+			return false
+		}
+		skew = func() time.Duration { return 0 }
+	}
+	c.skew.Store(&skew)
+	c.standing.Store(standing{origin: c.origin(), steady: c.began})
+	return len(c.stores) > 0
+}
+
+// wall returns what the wall clock shows at now.
+func (c *Clock) wall(now time.Time) time.Time { return now.Round(0).Add((*c.skew.Load())()) }
+
+func (c *Clock) origin() time.Time {
+	now := time.Now()
+	return c.wall(now).Add(-now.Sub(c.began))
+}
+
+func (c *Clock) hasJumped(s standing) bool { return c.origin().Sub(s.origin).Abs() >= minJump }
+
+// Wrong returns why this member has to step aside, or nil.
+func (c *Clock) Wrong() error {
+	s, _ := c.standing.Load()
+	return s.wrong
+}
+
+// Admit returns nil if the member may call a store. After a jump, it waits for the next vote. Its error matches
+// [actor.ErrNotDelivered].
+func (c *Clock) Admit(ctx context.Context) error {
+	for {
+		s, changed := c.standing.Load()
+		switch {
+		case s.wrong != nil:
+			return fmt.Errorf("%w: %w", actor.ErrNotDelivered, s.wrong)
+		case c.hasJumped(s):
+			select {
+			case c.jumps <- struct{}{}:
+			default:
+			}
+		case s.trusted:
+			return nil
+		}
+
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			cause := s.silence
+			if cause == nil {
+				cause = context.Cause(ctx)
+			}
+			return fmt.Errorf("%w: waiting to compare this member's clock with others: %w", actor.ErrNotDelivered, cause)
+		}
+	}
+}
+
+// Start holds the first vote, and returns an error if the clock has lost it. Otherwise it starts the task that holds the later ones.
+func (c *Clock) Start(ctx context.Context) error {
+	members := c.panel()
+	c.compare(ctx, members)
+	if err := c.Wrong(); err != nil {
+		return err
+	}
+	c.Tasks.Go("clock", func(ctx context.Context) { c.watch(ctx, members) })
+	return nil
+}
+
+// watch repeats the vote until ctx is done. The last vote was among members.
+func (c *Clock) watch(ctx context.Context, members []roster.Member) {
+	tick := time.NewTicker(checkEvery)
+	defer tick.Stop()
+	for compared := time.Now(); ; {
+		select {
+		case <-tick.C:
+		case <-c.jumps:
+		case <-ctx.Done():
+			return
+		}
+
+		s, _ := c.standing.Load()
+		panel := c.panel()
+		samePanel := slices.EqualFunc(panel, members, func(a, b roster.Member) bool { return a.ID == b.ID })
+		if !s.trusted || c.hasJumped(s) || !samePanel || time.Since(compared) >= compareEvery {
+			c.compare(ctx, panel)
+			members, compared = panel, time.Now()
+		}
+	}
+}
+
+// compare holds a vote among this member, the given ones and the stores, and records its result.
+func (c *Clock) compare(ctx context.Context, members []roster.Member) {
+	s, _ := c.standing.Load()
+	if c.hasJumped(s) {
+		s = standing{origin: c.origin(), steady: time.Now(), wrong: s.wrong}
+		c.standing.Store(s)
+	}
+
+	v := vote{trusted: s.trusted, steadyFor: time.Since(s.steady)}
+	c.collect(ctx, &v, members)
+	if ctx.Err() != nil || c.hasJumped(s) {
+		return
+	}
+
+	s.origin, s.wrong, s.silence = c.origin(), nil, nil
+	if undecided := !s.trusted && len(v.readings) == 0 && len(v.silent) > 0; undecided {
+		s.silence = v.silent[0] // a member that has stepped aside returns, since its view may be too old to name a witness
+	} else if winners := v.winners(); winners != nil {
+		s.trusted, s.wrong = false, fmt.Errorf("%w: %s; synchronize the clocks, for example with NTP", grains.ErrWrongClock, describe(winners))
+	} else {
+		s.trusted = true
+		c.warnOfStores(v.readings)
+	}
+	c.standing.Store(s)
+}
+
+// warnOfStores warns of a database whose clock has lost the vote, because it cannot step aside.
+func (c *Clock) warnOfStores(readings []reading) {
+	for _, r := range readings {
+		if r.isStore && !r.agreesWith(reading{}) && c.warned.Allow(time.Hour) {
+			c.System.Logger().Warn("cluster: the database's clock differs from this member's, so no member could start alone; "+
+				"synchronize the clocks", "clock", describe([]reading{r}))
+		}
+	}
+}
+
+// tell answers another member's request for the time.
+func (c *Clock) tell() *clusterpb.ContractReply {
+	if c.skew.Load() == nil {
+		return new(clusterpb.ContractReply)
+	}
+	reply := &clusterpb.ContractReply{ClockMs: c.wall(time.Now()).UnixMilli()}
+	if s, _ := c.standing.Load(); !c.hasJumped(s) {
+		reply.SteadyNs = int64(time.Since(s.steady))
+	}
+	return reply
+}
