@@ -161,7 +161,8 @@ func (c *Clock) compare(ctx context.Context, members []roster.Member) {
 	if undecided := !s.trusted && len(v.readings) == 0 && len(v.silent) > 0; undecided {
 		s.silence = v.silent[0] // a member that has stepped aside returns, since its view may be too old to name a witness
 	} else if winners := v.winners(); winners != nil {
-		s.trusted, s.wrong = false, fmt.Errorf("%w: %s; synchronize the clocks, for example with NTP", grains.ErrWrongClock, describe(winners))
+		s.trusted = false
+		s.wrong = fmt.Errorf("%w: %s; synchronize the clocks, for example with NTP", grains.ErrWrongClock, describe(winners))
 	} else {
 		s.trusted = true
 		c.warnOfStores(v.readings)

@@ -104,8 +104,8 @@ func describe(group []reading) string {
 
 // panel returns the members to compare the clock with. All members choose the same few, so that their votes are consistent.
 func (c *Clock) panel() []roster.Member {
-	self := c.Roster.Self().ID
-	up := slices.DeleteFunc(slices.Clone(c.Roster.View().Members), func(m roster.Member) bool { return m.ID == self || m.Status != roster.Up })
+	up := others(c.Roster)
+	slices.SortFunc(up, func(a, b roster.Member) int { return strings.Compare(a.ID, b.ID) })
 	return up[:min(len(up), panelSize)]
 }
 

@@ -11,6 +11,8 @@ import (
 
 // executable returns a fingerprint of this program. Keys may call any code, so only the whole executable shows that it is unchanged.
 // If that cannot be read, every start counts as a new build.
+//
+//nolint:gochecknoglobals // it is a constant of the process, and takes too long to compute for each index
 var executable = sync.OnceValue(func() string {
 	path, _ := os.Executable()
 	for _, name := range []string{"/proc/self/exe", path} { // a deployment may have replaced the file at path

@@ -59,7 +59,8 @@ func (w indexer) sample(ctx context.Context) (agrees bool, _ error) {
 func (w indexer) lacksEntry(ctx context.Context, r driver.Reindexed) (bool, error) {
 	for _, key := range r.Keys[:min(len(r.Keys), sampleKeys)] {
 		// No identity contains NUL, so none lies between r.Identity and this position.
-		q := driver.IndexQuery{IndexID: w.id, Descending: true, Key: key, Identity: r.Identity + "\x01", End: key, Limit: 1, AllowStale: true}
+		above := r.Identity + "\x01"
+		q := driver.IndexQuery{IndexID: w.id, Descending: true, Key: key, Identity: above, End: key, Limit: 1, AllowStale: true}
 		found, err := w.store.Entries(ctx, q)
 		if err != nil {
 			return false, err
