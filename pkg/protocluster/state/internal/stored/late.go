@@ -6,6 +6,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/dedupe"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
