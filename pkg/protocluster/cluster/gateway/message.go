@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"google.golang.org/grpc"
@@ -70,10 +71,18 @@ func ownStatus(err error) *status.Status {
 	s := wire.OriginalStatus(err)
 	// So can a store, or a call that the grain has made. The library's error then quotes the message.
 	foreign := libraryFailed(err) && strings.Contains(err.Error(), s.Message())
-	if s.Code() == codes.OK || foreign || panicked(err) {
+	if s.Code() == codes.OK || foreign || panicked(err) || fromTransport(s) {
 		return nil
 	}
 	return s
+}
+
+// fromTransport reports whether a gRPC client has created s because it could not reach its server. Such a status has the same type as
+// any other, and its message names internal addresses.
+func fromTransport(s *status.Status) bool {
+	phrases := []string{"connection error", "name resolver error", "transport: ", "error reading from server"}
+	mentions := func(phrase string) bool { return strings.Contains(s.Message(), phrase) }
+	return (s.Code() == codes.Unavailable || s.Code() == codes.DeadlineExceeded) && slices.ContainsFunc(phrases, mentions)
 }
 
 // explain returns the message for a failure that needs no entry in the log, or "".

@@ -1,6 +1,9 @@
 package gateway_test
 
 import (
+	"context"
+	"errors"
+	"net"
 	"testing"
 	"time"
 
@@ -8,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
@@ -70,6 +74,24 @@ func TestIdempotencyKey_IsRefusedIfTheKindWouldIgnoreIt(t *testing.T) {
 
 		_, err = external.Add(call(t, "1", "Idempotency-Key", grains.AutomaticKey+"7"), &counterpb.AddRequest{})
 		require.NoError(t, err)
+	})
+}
+
+func TestStatus_OfAClientThatCannotConnectIsConcealed(t *testing.T) {
+	serveAdd(t, func(ctx actor.Context) any {
+		conn, err := grpc.NewClient("passthrough:///payments", grpc.WithTransportCredentials(insecure.NewCredentials()),
+			grpc.WithContextDialer(func(context.Context, string) (net.Conn, error) { return nil, errors.New("dial secret.internal") }))
+		if err != nil {
+			return err
+		}
+		defer conn.Close()
+		_, err = counterpb.NewCounterClient(conn).Add(ctx, &counterpb.AddRequest{})
+		assert.ErrorContains(t, err, "secret")
+		return err
+	}, func(t *testing.T, external counterpb.CounterClient) {
+		_, err := external.Add(call(t, "1"), &counterpb.AddRequest{})
+		assert.Equal(t, codes.Unavailable, status.Code(err))
+		assert.NotContains(t, err.Error(), "secret")
 	})
 }
 
