@@ -119,9 +119,13 @@ func (s State) Set(r Rule, now time.Time) (next State, call time.Time) {
 }
 
 // SetOnStart is like Set for a grain that is starting. Its next time may be what has activated it, and would never get a
-// call if every start replaced it. Even a single call that is due is therefore made first.
+// call if every start replaced it. Even a single call that is due is therefore made first. The zero time continues a schedule
+// with the same interval, which would otherwise make a call at every start.
 func (s State) SetOnStart(r Rule, now time.Time) (next State, call time.Time) {
 	s, call = s.Tick(now)
+	if continues := r.First.IsZero() && r.Every > 0 && r.Every == s.Rest.Every && !s.Rest.First.IsZero(); continues {
+		return s, call
+	}
 	return s.replace(r, now, !call.IsZero()), call
 }
 
