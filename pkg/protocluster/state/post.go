@@ -24,7 +24,7 @@ func After(d time.Duration) PostOption { return func(p *grains.Post) { p.Delay =
 // receiver arrive in order. A message is done once its handler and continuations have returned.
 //
 // If one of them panics or responds with an error, its changes are discarded and the message is
-// retried with backoff. After ten attempts, or as [WithRetries] says, it is parked until an operator retries or
+// retried with backoff. After a week, or as [WithRetries] says, it is parked until an operator retries or
 // drops it. An error that is marked [Final] deletes the message instead. Other replies are ignored.
 // A message that fails or is interrupted after it has saved changes, through [Save] or before a
 // continuation, is parked immediately.
@@ -47,8 +47,8 @@ func Post(ctx context.Context, to cluster.Identity, message any, opts ...PostOpt
 // MessageID returns an ID for the call that is being handled. It stays the same when the call is retried, and differs between
 // calls, so it can serve as an idempotency key for an external system.
 //
-// A posted message or scheduled call has its own ID. That of a direct call is derived from its idempotency key, the identity
-// and the key's principal, so it also covers a caller's repeats. MessageID returns "" for any other message, including a direct
+// A posted message or scheduled call has its own ID. That of a direct call is derived from its idempotency key, the key's
+// principal, the identity and the request, so it also covers a caller's repeats. MessageID returns "" for any other message, including a direct
 // call without a key. With [Durable], that is only a one-way message, or a call that is marked idempotent.
 //
 // In a filter, only a posted message or scheduled call has an ID.

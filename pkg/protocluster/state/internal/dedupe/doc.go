@@ -35,8 +35,8 @@
 //   - The handler is harmless to run again. This is the first attempt with a generated key. In addition, either the kind has
 //     state.SafeToRepeat, or the handler called state.ReadOnly and all its calls are safe to repeat.
 //   - The error is temporary. It has the gRPC code Unavailable, ResourceExhausted, DeadlineExceeded or Canceled, is a net.Error,
-//     or comes from state.RetryAfter. That doesn't apply if the handler has made a call with a derived key and another that is not
-//     idempotent, and its last call has succeeded. That call may have undone the first, which another run would not notice.
+//     or comes from state.RetryAfter. That doesn't apply if a call of the handler may have changed its receiver, unless the
+//     call is idempotent or has its own key. Another run would repeat that change, or skip it even if the handler has undone it.
 //   - The handler was canceled. It returned an error after the cluster had canceled its context, because the member lost its lease
 //     or is stopping the activation.
 //   - The store failed. The handler returned the store's error from a query.

@@ -29,5 +29,9 @@ func MessageID(ctx context.Context) string {
 	if alias != "" && len(alias) < len(key) {
 		key = alias
 	}
-	return digest.Of(fmt.Appendf(nil, "%q %q %s", id.Kind, id.Identity, key))
+	var content string // a key without a stored answer can be used for another request, which is another operation
+	if c, ok := ctx.Value(callKey{}).(*Call); ok {
+		content = digest.Canonical(c.row.Request)
+	}
+	return digest.Of(fmt.Appendf(nil, "%q %q %q %s", id.Kind, id.Identity, content, key))
 }

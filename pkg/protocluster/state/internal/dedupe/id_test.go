@@ -37,15 +37,16 @@ func TestMessageID_OfADirectCall(t *testing.T) {
 	})
 
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
+		command := "buy"
 		id := func(principal, identity string, opts ...cluster.CallOption) string {
 			ctx := cluster.ContextWithPrincipal(t.Context(), principal)
-			_, err := cluster.Request[any](ctx, c.Node(0).Cluster, kind.ID(identity), "buy", opts...)
+			_, err := cluster.Request[any](ctx, c.Node(0).Cluster, kind.ID(identity), command, opts...)
 			require.Equal(t, codes.Unavailable, status.Code(err), err)
 			return status.Convert(err).Message()
 		}
 		key := cluster.WithIdempotencyKey
 		first := id("ada", "1", key("pay-7"))
-		assert.Equal(t, "8e5765abfed88f473023e22f81e259c4", first, "a provider may have received the ID from the previous release")
+		assert.Equal(t, "a89df69f24e0d1fe63c6dd8c7a0ab7fd", first, "a provider may have received the ID from the previous release")
 		c.Leave(1)
 		assert.Equal(t, first, id("ada", "1", key("pay-7")))
 		assert.Equal(t, first, id("ada", "1", key(`"pay-7"`), cluster.WithHeader(grains.KeyAlias, "pay-7")))
@@ -56,5 +57,7 @@ func TestMessageID_OfADirectCall(t *testing.T) {
 			assert.False(t, seen[other], "call %d has the ID %q", i, other)
 			seen[other] = true
 		}
+		command = "buy more"
+		assert.False(t, seen[id("ada", "1", key("pay-7"))], "another request has the same ID")
 	}, testkit.WithKinds(kind), filters)
 }

@@ -30,7 +30,7 @@ type nestedCalls struct {
 	derived    map[string]int   // number of calls with each content
 	unused     map[string][]int // by content, the numbers of undelivered calls, which the next such calls reuse
 	unsafe     bool             // running the handler again could repeat the effect of a call
-	lastFailed bool             // the last call has returned an error
+	effective  int              // number of calls with derived keys that may have changed their receivers
 	unanswered bool             // the last call got no answer, or found an index not ready
 	passedOn   bool             // the last call's error was the other actor's own reply, which that actor may have stored
 }
@@ -49,8 +49,14 @@ type callsContext struct {
 	calls *nestedCalls
 }
 
+// callKey is the context key for the *Call of a request.
+type callKey struct{}
+
 func (c *callsContext) Value(key any) any {
-	if key == (grains.CallsKey{}) && !c.calls.answered.Load() {
+	switch {
+	case key == callKey{}:
+		return c.calls.call
+	case key == grains.CallsKey{} && !c.calls.answered.Load():
 		return c.calls
 	}
 	return c.Context.Value(key)
@@ -58,7 +64,7 @@ func (c *callsContext) Value(key any) any {
 
 // Derive implements grains.Calls. The key depends on the call's content rather than its position,
 // so a run that makes other calls never receives the reply to a different request.
-func (n *nestedCalls) Derive(c grains.NestedCall) (key string, expires time.Time, release func()) {
+func (n *nestedCalls) Derive(c grains.NestedCall) (key string, expires time.Time, ended func(error)) {
 	content := fmt.Sprintf("%q %q %s", c.Kind, c.Identity, digest.Content(c.Method, c.Message))
 	if c.Principal != n.call.owner { // omitted for the key's owner, so that the key matches the one that earlier releases derive
 		content += fmt.Sprintf(" for %q", c.Principal)
@@ -76,16 +82,26 @@ func (n *nestedCalls) Derive(c grains.NestedCall) (key string, expires time.Time
 		number = n.derived[content]
 	}
 	key = digest.Of(fmt.Appendf(nil, "%q %s %s %q %s %d", n.id, n.call.source, n.call.row.Request, n.salt, content, number))
-	return key, n.call.row.Expires, func() {
+	n.effective++
+	return key, n.call.row.Expires, func(err error) {
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		n.unused[content] = append(n.unused[content], number)
+		if isUndelivered(err) {
+			n.unused[content] = append(n.unused[content], number)
+		}
+		if _, refused := errors.AsType[*actor.ReplyError](err); refused || isUndelivered(err) {
+			n.effective--
+		}
 	}
+}
+
+func isUndelivered(err error) bool {
+	return errors.Is(err, actor.ErrNotDelivered) && !errors.Is(err, actor.ErrUnknownOutcome)
 }
 
 // Ended implements grains.Calls.
 func (n *nestedCalls) Ended(err error, repeatable bool) {
-	undelivered := errors.Is(err, actor.ErrNotDelivered) && !errors.Is(err, actor.ErrUnknownOutcome)
+	undelivered := isUndelivered(err)
 	reply, replied := errors.AsType[*actor.ReplyError](err)
 	if replied {
 		err = reply.Err // the other actor may be passing on that its own call got no answer
@@ -95,7 +111,7 @@ func (n *nestedCalls) Ended(err error, repeatable bool) {
 	if !repeatable && !undelivered {
 		n.unsafe = true
 	}
-	n.lastFailed, n.unanswered, n.passedOn = err != nil, isTemporary(err), replied
+	n.unanswered, n.passedOn = isTemporary(err), replied
 }
 
 // lastReplied reports whether the last call has failed with the other actor's own error.
@@ -105,13 +121,12 @@ func (n *nestedCalls) lastReplied() bool {
 	return n.passedOn
 }
 
-// mayHaveUndone reports whether the last call may have undone an earlier one that has a derived key. Another run would
-// receive the stored reply of that earlier call, and continue as if its effect were still there.
-func (n *nestedCalls) mayHaveUndone() bool {
+// hasEffect reports whether a call may have changed its receiver. Another run would repeat that change, unless the call has a
+// derived key. It would then get the stored reply, which may be out of date, or about a change that this run has undone.
+func (n *nestedCalls) hasEffect() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	several := len(n.derived) > 1 || len(n.derived) == 1 && n.unsafe
-	return several && !n.lastFailed
+	return n.unsafe || n.effective > 0
 }
 
 // isTemporary reports whether a call that failed with err may succeed later: it got no answer, or an index was not ready.

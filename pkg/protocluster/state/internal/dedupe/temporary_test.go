@@ -52,8 +52,8 @@ func (c *checkout) kinds(handle func(ctx actor.Context)) []cluster.Kind {
 	return []cluster.Kind{shop, hall}
 }
 
-func askHall(ctx context.Context, node *cluster.Cluster, command string) (any, error) {
-	return cluster.Request[any](ctx, node, cluster.Identity{Kind: "hall", Identity: "1"}, command)
+func askHall(ctx context.Context, node *cluster.Cluster, command string, opts ...cluster.CallOption) (any, error) {
+	return cluster.Request[any](ctx, node, cluster.Identity{Kind: "hall", Identity: "1"}, command, opts...)
 }
 
 // buyTwice sends one request twice with its key, and returns the error of the repeat and the number of seats that are taken.
@@ -109,10 +109,10 @@ func TestTemporaryError_IsNotStored(t *testing.T) {
 	}
 }
 
-// Another run receives the stored replies of the first run's calls. That must not hide that the first run has undone one.
+// Another run receives the stored replies of the first run's calls. Those may be out of date, or the first run may have undone the calls.
 func TestTemporaryError_AfterAnEffect(t *testing.T) {
-	call := func(ctx actor.Context, command string) any {
-		reply, err := askHall(ctx, cluster.FromContext(ctx), command)
+	call := func(ctx actor.Context, command string, opts ...cluster.CallOption) any {
+		reply, err := askHall(ctx, cluster.FromContext(ctx), command, opts...)
 		if err != nil {
 			return err
 		}
@@ -124,11 +124,16 @@ func TestTemporaryError_AfterAnEffect(t *testing.T) {
 		stored bool
 		taken  int
 	}{
-		{name: "a call", taken: 1, handle: func(c *checkout, ctx actor.Context) {
-			call(ctx, "take")
+		{name: "a call that fails", handle: func(_ *checkout, ctx actor.Context) { ctx.Respond(call(ctx, "pay")) }},
+		{name: "a call with its own key", taken: 1, handle: func(c *checkout, ctx actor.Context) {
+			call(ctx, "take", cluster.WithIdempotencyKey(state.MessageID(ctx)))
 			ctx.Respond(c.outcome())
 		}},
-		{name: "a call, and one that fails", taken: 1, handle: func(_ *checkout, ctx actor.Context) {
+		{name: "an idempotent call", handle: func(c *checkout, ctx actor.Context) {
+			call(ctx, "count", cluster.Idempotent())
+			ctx.Respond(c.outcome())
+		}},
+		{name: "a call, and one that fails", stored: true, taken: 1, handle: func(_ *checkout, ctx actor.Context) {
 			call(ctx, "take")
 			ctx.Respond(call(ctx, "pay"))
 		}},
@@ -136,9 +141,13 @@ func TestTemporaryError_AfterAnEffect(t *testing.T) {
 			call(ctx, "take")
 			outcome := c.outcome()
 			if outcome != "paid" {
-				call(ctx, "free")
+				call(ctx, "free", cluster.Idempotent())
 			}
 			ctx.Respond(outcome)
+		}},
+		{name: "a one-way message", stored: true, handle: func(c *checkout, ctx actor.Context) {
+			assert.NoError(t, cluster.Send(ctx, cluster.FromContext(ctx), cluster.Identity{Kind: "hall", Identity: "2"}, "take"))
+			ctx.Respond(c.outcome())
 		}},
 		{name: "a save", stored: true, handle: func(c *checkout, ctx actor.Context) {
 			state.Of[seats](ctx).Taken++

@@ -22,7 +22,7 @@ import (
 // This file decides which errors of a handler are not stored under its request's key, and what the caller learns of them.
 
 // IsTemporary reports whether err, the handler's answer to c, says that a repeat may succeed, and the handler may run again for it.
-func (c *Call) IsTemporary(err error) bool { return saysTemporary(err) && !c.nested.mayHaveUndone() }
+func (c *Call) IsTemporary(err error) bool { return saysTemporary(err) && !c.nested.hasEffect() }
 
 // saysTemporary reports whether err asks for a retry, or is a failure of the network or the operating system. A call to
 // an actor that got no answer is neither, because Classify has to consider what that call may have done.

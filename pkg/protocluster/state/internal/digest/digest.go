@@ -43,6 +43,9 @@ func Matches(stored, method string, message any) bool {
 	return false
 }
 
+// Canonical returns the part of a request's digest that doesn't depend on which of its fields a member knows; see digestAs.
+func Canonical(request string) string { return request[len(request)/2:] }
+
 // shareHalf reports whether two digests have the same first or second half; see digestAs.
 func shareHalf(a, b string) bool {
 	if len(a) != len(b) {
