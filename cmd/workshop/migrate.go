@@ -61,8 +61,8 @@ func (a *app) migrateCode() (notice []string, err error) {
 func migratedFiles(dir fs.FS) map[string][]byte {
 	files := map[string][]byte{}
 	_ = fs.WalkDir(dir, ".", func(name string, d fs.DirEntry, err error) error {
-		switch unreadable := err != nil; {
-		case unreadable || name == ".":
+		switch {
+		case err != nil || name == ".":
 		case d.IsDir():
 			if _, err := fs.Stat(dir, path.Join(name, "go.mod")); err == nil || course.Ignored(d.Name()) || d.Name() == "testdata" {
 				return fs.SkipDir
@@ -73,7 +73,7 @@ func migratedFiles(dir fs.FS) map[string][]byte {
 				files[name] = migrated
 			}
 		}
-		return nil
+		return nil //nolint:nilerr // the go command reports what can't be read
 	})
 	return files
 }

@@ -70,7 +70,9 @@ func (m *model) abandon(s *subject) {
 }
 
 // hasReminder reports whether s is a reminder that no save has completed.
-func (m *model) hasReminder(s *subject) bool { return s.arrival == reminder && !m.stored.deleted[s.index] }
+func (m *model) hasReminder(s *subject) bool {
+	return s.arrival == reminder && !m.stored.deleted[s.index]
+}
 
 // crash kills the member.
 func (m *model) crash() {
