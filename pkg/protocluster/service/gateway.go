@@ -46,7 +46,7 @@ func (c *gatewayConfig) flags(flags *flag.FlagSet, maxBytes uint) {
 	flags.StringVar(&c.address, "gateway", "", "`host:port` to serve the hosted kinds on as ordinary gRPC services; "+
 		"with -tls-cert, callers need a client certificate (default: disabled)")
 	flags.StringVar(&c.authorities, "gateway-ca", "", "PEM `file` of the CAs that issue certificates to callers "+
-		"of -gateway and -api (default: -tls-ca)")
+		"of -gateway and -api; required with -tls-cert, except for a plaintext or loopback -api")
 	flags.UintVar(&c.maxCalls, maxCallsFlag, 2048, "maximum `number` of concurrent calls on each of -gateway and -api; "+
 		"if you set it without -gateway-max-streams, open streams count toward it")
 	flags.UintVar(&c.maxStreams, maxStreamsFlag, 12_000, "maximum `number` of open streams on each of -gateway and -api; "+

@@ -8,7 +8,6 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/codec"
-	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 // Each row makes 1,000 calls, a millisecond apart.
@@ -35,11 +34,11 @@ func TestPace(t *testing.T) {
 				for call := range 1000 {
 					if p.Due() {
 						began := time.Now()
-						testkit.Advance(tt.took(call))
+						<-time.After(tt.took(call))
 						p.Checked(began, tt.size)
 						checks++
 					}
-					testkit.Advance(time.Millisecond)
+					<-time.After(time.Millisecond)
 				}
 				assert.Equal(t, tt.want, checks)
 			})
