@@ -3,6 +3,7 @@ package detach
 
 import (
 	"reflect"
+	"sync"
 
 	"google.golang.org/protobuf/proto"
 )
@@ -59,6 +60,8 @@ func (c copier) unshare(v reflect.Value) {
 	p := planOf(v.Type())
 	switch kind := v.Kind(); {
 	case p.kept:
+	case p.syncMap:
+		c.unshareSyncMap(v)
 	case kind == reflect.Struct:
 		for _, i := range p.locks {
 			Field(v, i).SetZero()
@@ -85,6 +88,16 @@ func (c copier) unshareElements(v reflect.Value) {
 			c.unshare(v.Index(i))
 		}
 	}
+}
+
+func (c copier) unshareSyncMap(v reflect.Value) {
+	shared, _ := reflect.TypeAssert[*sync.Map](v.Addr())
+	copied := new(sync.Map)
+	for key, value := range shared.Range {
+		c.unshare(reflect.ValueOf(&value).Elem())
+		copied.Store(key, value)
+	}
+	v.Set(reflect.ValueOf(copied).Elem())
 }
 
 // copyOf returns the copy of a pointer, slice or map that is not nil.

@@ -102,3 +102,23 @@ func TestDetach_KeepsATypeThatEmbedsAMessage(t *testing.T) {
 		assert.Equal(t, "a note", got.GetValue()+" "+got.Note)
 	}
 }
+
+func TestDetach_CopiesTheContentsOfASyncMap(t *testing.T) {
+	type sets struct {
+		Lock    sync.Locker
+		inline  sync.Map  `json:"-"`
+		pointer *sync.Map `json:"-"`
+	}
+	live, counts := &sets{Lock: new(sync.Mutex), pointer: new(sync.Map)}, []int{1}
+	live.inline.Store("tea", counts)
+	live.pointer.Store("tea", counts)
+	got := Copy(live).(*sets)
+	counts[0] = 2
+	live.inline.Clear()
+	live.pointer.Clear()
+	for _, m := range []*sync.Map{&got.inline, got.pointer} {
+		value, _ := m.Load("tea")
+		assert.Equal(t, []int{1}, value)
+	}
+	assert.NotNil(t, got.Lock)
+}

@@ -13,9 +13,10 @@ import (
 
 // A plan says how to copy the values of a type. It is immutable.
 type plan struct {
-	kept   bool  // an assignment is all that the value needs
-	fields []int // of a struct, those that are not kept
-	locks  []int // of a struct; the copy starts unlocked
+	kept    bool  // an assignment is all that the value needs
+	syncMap bool  // the type is sync.Map
+	fields  []int // of a struct, those that are not kept
+	locks   []int // of a struct; the copy starts unlocked
 }
 
 // plans caches a *plan for each reflect.Type. It is global because a plan depends on nothing but its type.
@@ -48,10 +49,13 @@ func structPlan(t reflect.Type) *plan {
 	if IsHandle(t) {
 		return &plan{kept: true}
 	}
+	if t == reflect.TypeFor[sync.Map]() {
+		return &plan{syncMap: true}
+	}
 	p := new(plan)
 	for f := range t.Fields() {
 		switch {
-		case f.Type.PkgPath() == "sync" && f.Type.Name() != "Once":
+		case isLock(f.Type):
 			p.locks = append(p.locks, f.Index[0])
 		case f.Tag.Get("remote") != "-" && !planOf(f.Type).kept:
 			p.fields = append(p.fields, f.Index[0])
@@ -59,6 +63,11 @@ func structPlan(t reflect.Type) *plan {
 	}
 	p.kept = len(p.fields)+len(p.locks) == 0
 	return p
+}
+
+// isLock reports whether t coordinates goroutines, and holds nothing that a copy needs.
+func isLock(t reflect.Type) bool {
+	return t.PkgPath() == "sync" && slices.Contains([]string{"Mutex", "RWMutex", "WaitGroup", "Cond", "Pool"}, t.Name())
 }
 
 func isError(t reflect.Type) bool { return t.Implements(reflect.TypeFor[error]()) }
@@ -75,7 +84,7 @@ var identityPackages = []string{
 // it is a channel or function, or is guarded by a lock. A type that can be stored has no such field, unless it is tagged or the type
 // has a marshaler.
 func IsHandle(t reflect.Type) bool {
-	if t.Kind() != reflect.Struct || t == reflect.TypeFor[time.Time]() {
+	if t.Kind() != reflect.Struct || t == reflect.TypeFor[time.Time]() || t == reflect.TypeFor[sync.Map]() {
 		return false
 	}
 	if slices.Contains(identityPackages, t.PkgPath()) {
