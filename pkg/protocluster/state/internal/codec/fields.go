@@ -47,10 +47,12 @@ func (c fieldCheck) checkStruct(t reflect.Type) error {
 			err = fmt.Errorf("the fields of %v would not be stored, because it is a protobuf message with the opaque API "+
 				"inside a Go value; make the whole value a protobuf message", t)
 		case isMessage(t) && !f.IsExported():
-		case strings.HasPrefix(inside.PkgPath(), "sync"):
+		case isSyncPackage(inside.PkgPath()):
 			err = lostField(t, f, fmt.Sprintf("JSON can't see into a %v", inside), "use a plain type")
 		case !isVisible(f):
-			err = lostField(t, f, "it is unexported", "export it")
+			err = fmt.Errorf("%w; if you can't change %v, store a string or a struct of your own instead",
+				lostField(t, f, "it is unexported", "export it"), t)
+		case f.Type.Kind() == reflect.Pointer && opaque(inside): // such as the User of a url.URL; a save fails unless it is nil
 		default:
 			if err = c.check(f.Type); err != nil {
 				err = fmt.Errorf("in %s: %w", f.Name, err)
@@ -62,6 +64,8 @@ func (c fieldCheck) checkStruct(t reflect.Type) error {
 	}
 	return nil
 }
+
+func isSyncPackage(path string) bool { return path == "sync" || path == "sync/atomic" }
 
 // opaqueAPIPrefix begins the names of the unexported fields in which a protobuf message with the opaque API keeps its data.
 const opaqueAPIPrefix = "xxx_hidden_"

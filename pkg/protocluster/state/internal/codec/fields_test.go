@@ -3,12 +3,14 @@ package codec_test
 import (
 	"math/big"
 	"net/netip"
+	"net/url"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -76,4 +78,18 @@ func TestNew_AcceptsFieldsThatLoseNothing(t *testing.T) {
 	}
 	assert.NoError(t, refusal[everything]())
 	assert.NoError(t, refusal[durationpb.Duration]())
+}
+
+func TestValue_RefusesOnlyAURLThatWouldLoseItsUser(t *testing.T) {
+	type hook struct{ URL *url.URL }
+	c, h := codecOf[hook](t, nil), &hook{&url.URL{Scheme: "https", Host: "shop.example", Path: "/hook", RawQuery: "a=1"}}
+	version, data, err := c.Value(h)
+	require.NoError(t, err)
+	loaded, err := c.Read(version, data)
+	require.NoError(t, err)
+	assert.Equal(t, h, loaded)
+
+	h.URL.User = url.User("ada")
+	_, _, err = c.Value(h)
+	assert.ErrorContains(t, err, ".URL.User would load as a different value")
 }

@@ -5,7 +5,6 @@ import (
 	"math/big"
 	"testing"
 	"time"
-	_ "time/tzdata"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -19,7 +18,6 @@ type (
 		Tags  map[string]int
 		Due   time.Time
 	}
-	dated struct{ time.Time }
 
 	plan struct {
 		Own          item
@@ -27,10 +25,9 @@ type (
 		Items        []*item
 		All, Recent  []item
 		ByName       map[string]item
-		ByTime       map[time.Time]int
-		Day          dated
 		Sum, Highest *big.Int
 		Extra, More  any
+		Boxed        *any
 		Cache        *item `json:"-"`
 	}
 )
@@ -44,10 +41,7 @@ func (p *plan) use() (answers []string) {
 			items = append(items, &(*list)[i])
 		}
 	}
-	items = append(items, new(p.ByName["a"]), new(p.ByName["b"]), &item{Due: p.Day.Time})
-	for at := range p.ByTime {
-		items = append(items, &item{Due: at})
-	}
+	items = append(items, new(p.ByName["a"]), new(p.ByName["b"]))
 	for _, it := range items {
 		if it == nil {
 			continue
@@ -55,7 +49,7 @@ func (p *plan) use() (answers []string) {
 		if it.Count++; it.Tags != nil {
 			it.Tags["used"]++
 		}
-		answers = append(answers, fmt.Sprint(it.Count, it.Tags, it.Due.AddDate(0, 6, 0)))
+		answers = append(answers, fmt.Sprint(it.Count, it.Tags))
 	}
 	if p.Sum != nil {
 		p.Sum.Add(p.Sum, big.NewInt(1))
@@ -63,35 +57,28 @@ func (p *plan) use() (answers []string) {
 	if m, ok := p.Extra.(map[string]any); ok {
 		m["used"] = true
 	}
+	if p.Boxed != nil {
+		answers = append(answers, fmt.Sprint(*p.Boxed))
+	}
 	return append(answers, fmt.Sprint(p.Highest, p.More))
 }
 
 func TestSettle_BehavesLikeALoad(t *testing.T) {
-	in := func(zone string) time.Time {
-		l, err := time.LoadLocation(zone)
-		require.NoError(t, err)
-		return time.Date(2027, 3, 1, 9, 0, 0, 0, l)
-	}
-	zurich, c := in("Europe/Zurich"), codecOf[plan](t, nil)
+	c := codecOf[plan](t, nil)
 	for name, set := range map[string]func(p *plan){
-		"zone":             func(p *plan) { p.Own.Due = zurich },
-		"zone at UTC":      func(p *plan) { p.Items = []*item{{Due: in("Europe/London")}} },
-		"named offset":     func(p *plan) { p.All = []item{{Due: zurich.In(time.FixedZone("CET", 3600))}} },
-		"zone in a map":    func(p *plan) { p.ByName = map[string]item{"a": {Due: zurich}, "b": {Due: zurich}} },
-		"zone in a key":    func(p *plan) { p.ByTime = map[time.Time]int{zurich: 1} },
-		"embedded zone":    func(p *plan) { p.Day = dated{zurich} },
-		"now":              func(p *plan) { p.Own.Due = time.Now() },
 		"pointer":          func(p *plan) { p.Selected = &item{Tags: map[string]int{}}; p.Items = []*item{p.Selected, p.Selected} },
 		"pointer to field": func(p *plan) { p.Own.Tags = map[string]int{}; p.Selected = &p.Own },
 		"pointer to element": func(p *plan) {
 			p.All = append(make([]item, 0, 9), item{}, item{Tags: map[string]int{}})
 			p.Selected = &p.All[1]
 		},
-		"overlapping slices": func(p *plan) { p.All = make([]item, 3, 9); p.Recent = p.All[1:] },
-		"shared capacity":    func(p *plan) { p.All = make([]item, 3); p.Recent = p.All[:0] },
-		"map":                func(p *plan) { p.Own.Tags = map[string]int{}; p.ByName = map[string]item{"a": p.Own, "b": p.Own} },
-		"own marshaler":      func(p *plan) { p.Sum = big.NewInt(5); p.Highest = p.Sum },
-		"interface":          func(p *plan) { p.Extra = map[string]any{}; p.More = []any{p.Extra} },
+		"overlapping slices":      func(p *plan) { p.All = make([]item, 3, 9); p.Recent = p.All[1:] },
+		"shared capacity":         func(p *plan) { p.All = make([]item, 3); p.Recent = p.All[:0] },
+		"map":                     func(p *plan) { p.Own.Tags = map[string]int{}; p.ByName = map[string]item{"a": p.Own, "b": p.Own} },
+		"map in elements":         func(p *plan) { tags := map[string]int{}; p.Items = []*item{{Tags: tags}, {Tags: tags}} },
+		"pointer to an interface": func(p *plan) { p.Extra = map[string]any{}; p.Boxed = new(p.Extra) },
+		"own marshaler":           func(p *plan) { p.Sum = big.NewInt(5); p.Highest = p.Sum },
+		"interface":               func(p *plan) { p.Extra = map[string]any{}; p.More = []any{p.Extra} },
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := new(plan)
@@ -127,4 +114,56 @@ func TestSettle_Protobuf(t *testing.T) {
 	codecOf[typepb.Type](t, nil).Settle(m)
 	m.Fields[1].Name = "b"
 	assert.True(t, proto.Equal(&typepb.Type{Fields: []*typepb.Field{{Name: "a"}, {Name: "b"}}}, m), "%v", m)
+}
+
+func TestSettle_AnElementKeepsTheOriginal(t *testing.T) {
+	type cart struct {
+		Last, Best, First *item
+		Items             []*item
+		ByName            map[string]*item
+		All               []item
+	}
+	listed, named, all := new(item), new(item), make([]item, 1)
+	c := &cart{Last: listed, Best: named, First: &all[0], Items: []*item{listed}, ByName: map[string]*item{"a": named}, All: all}
+	codecOf[cart](t, nil).Settle(c)
+	listed.Count, named.Count, all[0].Count = 1, 1, 1
+	assert.Equal(t, []int{1, 1, 1}, []int{c.Items[0].Count, c.ByName["a"].Count, c.All[0].Count})
+	assert.Equal(t, []int{0, 0, 0}, []int{c.Last.Count, c.Best.Count, c.First.Count})
+}
+
+func TestSettle_KeepsAnIndexValid(t *testing.T) {
+	type cart struct {
+		Items []*item
+		byID  map[int]*item `json:"-"`
+	}
+	tags := map[string]int{}
+	c := &cart{Items: []*item{{Tags: tags}, {Tags: tags}}}
+	c.byID = map[int]*item{1: c.Items[1]}
+	codecOf[cart](t, nil).Settle(c)
+	c.byID[1].Count++
+	c.byID[1].Tags["a"]++
+	assert.Equal(t, []*item{{Tags: map[string]int{}}, {Count: 1, Tags: map[string]int{"a": 1}}}, c.Items)
+}
+
+func TestSettle_DoesNotWriteToSharedMemory(t *testing.T) {
+	type catalog struct {
+		A, B   *int
+		List   []*int
+		ByName map[string]*int
+		Field  *typepb.Field
+	}
+	type order struct{ Catalog *catalog }
+	n, field := new(1), &typepb.Field{Name: "a"}
+	field.ProtoReflect().SetUnknown([]byte{0xf8, 1, 1})
+	shared := &catalog{n, n, []*int{n, n}, map[string]*int{"a": n, "b": n}, field}
+
+	o := &order{shared}
+	codecOf[order](t, nil).Settle(o)
+	for _, p := range []*int{shared.A, shared.B, shared.List[0], shared.List[1], shared.ByName["a"], shared.ByName["b"]} {
+		assert.Same(t, n, p)
+	}
+	assert.Same(t, field, shared.Field)
+	assert.NotEmpty(t, field.ProtoReflect().GetUnknown())
+	assert.NotSame(t, o.Catalog.A, o.Catalog.B)
+	assert.True(t, proto.Equal(&typepb.Field{Name: "a"}, o.Catalog.Field))
 }

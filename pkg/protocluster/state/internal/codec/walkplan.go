@@ -2,7 +2,9 @@ package codec
 
 import (
 	"reflect"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
@@ -16,6 +18,7 @@ type walkPlan struct {
 	isTime   bool  // the type is time.Time
 	custom   bool  // its own marshaler decides what is stored, so its contents are left alone
 	fields   []int // of a struct, the stored fields that are not flat
+	copied   []int // of a struct, the fields that a copy takes over
 	unknown  []int // of a protobuf message, the index of its unknown fields
 }
 
@@ -27,6 +30,13 @@ func newWalkPlan(t reflect.Type) *walkPlan {
 	for _, f := range dataFields(t) {
 		if !isFlat(f.Type) {
 			plan.fields = append(plan.fields, f.Index[0])
+		}
+	}
+	for f := range t.Fields() {
+		isLock := f.Type == reflect.TypeFor[sync.Mutex]() || f.Type == reflect.TypeFor[sync.RWMutex]()
+		isBookkeeping := isMessage(t) && slices.Contains([]string{"state", "sizeCache", "unknownFields"}, f.Name)
+		if !isLock && !isBookkeeping {
+			plan.copied = append(plan.copied, f.Index[0])
 		}
 	}
 	if f, ok := t.FieldByName("unknownFields"); ok && isMessage(t) {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"testing"
 	"time"
-	_ "time/tzdata"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -43,8 +42,7 @@ func (a *agenda) apply(e *agendaEvent) {
 }
 
 func TestState_AnswersTheSameAfterAReload(t *testing.T) {
-	zurich, err := time.LoadLocation("Europe/Zurich")
-	require.NoError(t, err)
+	offset := time.FixedZone("", 19800)
 	modify := func(ctx actor.Context, e *agendaEvent) { state.Of[agenda](ctx).apply(e) }
 	raise := func(ctx actor.Context, e *agendaEvent) { state.Raise(ctx, e) }
 	save := func(ctx actor.Context, e *agendaEvent) {
@@ -72,11 +70,12 @@ func TestState_AnswersTheSameAfterAReload(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			answers := func(reload bool) (all []string) {
 				statefixture.RunScript(t, func(s statefixture.Script) {
-					for _, start := range []time.Time{time.Date(2027, 3, 1, 9, 0, 0, 0, zurich), {}, {}, time.Now(), {}, {}} {
+					for _, start := range []time.Time{time.Date(2027, 3, 1, 9, 0, 0, 0, offset), {}, {}, time.Now(), {}, {}} {
 						s.Do(func(ctx actor.Context) {
 							tt.change(ctx, &agendaEvent{start})
 							a := state.Of[agenda](ctx)
-							all = append(all, fmt.Sprint(a.Start.AddDate(0, 1, 0), *a.Last, *a.History[len(a.History)-1]))
+							due := a.Start.AddDate(0, 1, 0).Format(time.RFC3339)
+							all = append(all, fmt.Sprint(due, *a.Last, *a.History[len(a.History)-1]))
 						})
 						if reload {
 							s.Deactivate()
@@ -131,7 +130,8 @@ func TestReply_SharesNoMemoryWithTheState(t *testing.T) {
 			case string:
 				ctx.Respond(view{c.Items})
 			case bool:
-				actor.Reenter(ctx, func(context.Context) (bool, error) { return true, nil }, func(bool, error) { ctx.Respond(view{c.Items}) })
+				actor.Reenter(ctx, func(context.Context) (bool, error) { return true, nil },
+					func(bool, error) { ctx.Respond(view{c.Items}) })
 			}
 		}, options...)
 		t.Run(name, func(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 	"time"
+	_ "time/tzdata"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -61,6 +62,10 @@ func TestKeep_RejectsValuesThatLoadDifferently(t *testing.T) {
 	wantRejected(t, []any{"a", statefixture.Account{}}, ".Field[1]")
 	wantRejected(t, shadowed{Account: statefixture.Account{Cents: 5}}, ".Field.Account.Cents")
 	wantRejected(t, []time.Time{time.Now().In(time.FixedZone("LMT", 2048))}, ".Field[0] would load as a different time")
+	wantRejected(t, map[time.Time]int{time.Now().In(time.FixedZone("CET", 3600)): 1}, "would load as a different key")
+	zurich, err := time.LoadLocation("Europe/Zurich")
+	require.NoError(t, err)
+	wantRejected(t, new(time.Now().In(zurich)), ".Field would lose its time zone")
 	wantRejected(t, map[string]big.Int{"a": *big.NewInt(5)}, ".Field could not be loaded")
 }
 
@@ -74,7 +79,7 @@ func TestKeep_AcceptsValuesThatLoadUnchanged(t *testing.T) {
 	}
 	wantPreserved(t, map[string]any{"a": 1.5, "b": []any{"x", true, nil}})
 	wantPreserved(t, &cached{Notes: map[string]any{"a": "b"}, Empty: []int{}, Skipped: 1, private: 1})
-	wantPreserved(t, map[time.Time]time.Time{time.Now(): time.Now()})
+	wantPreserved(t, map[time.Time]time.Time{time.Now().UTC(): time.Now()})
 	wantPreserved(t, net.IP{127, 0, 0, 1})
 	wantPreserved(t, big.NewInt(5))
 	wantPreserved(t, json.RawMessage(`{ "a": 1 }`))

@@ -1,0 +1,202 @@
+package codec
+
+import (
+	"reflect"
+
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
+)
+
+// A rewriter makes the changes of Settle to a value that has no cycle.
+//
+// What a reference leads to may belong to a sender's message or to a table that other goroutines read. So the rewriter
+// doesn't write through a reference, but replaces it with one to a changed copy, and so on up to the root.
+type rewriter struct {
+	ranks   map[span]int          // the result of contested; the rank becomes rootRank once the span is claimed
+	indexed map[reflect.Type]bool // see indexedTypes
+	copying bool                  // it is inside a reference that has lost its claim, so it copies everything
+}
+
+// setInPlace rewrites v, which is the state's own memory.
+func (r rewriter) setInPlace(v reflect.Value, at place) {
+	plan := walkPlanOf(v.Type())
+	if v.Kind() != reflect.Struct || plan.custom {
+		if changed, ok := r.rewritten(v, at); ok {
+			v.Set(changed)
+		}
+		return
+	}
+
+	if hasUnknownFields(v, plan) {
+		detach.Field(v, plan.unknown[0]).SetZero()
+	}
+	for _, i := range plan.fields {
+		r.setInPlace(detach.Field(v, i), at.ofFields())
+	}
+}
+
+// rewritten returns the replacement for v, which must be addressable. It reports false if v needs none.
+func (r rewriter) rewritten(v reflect.Value, at place) (reflect.Value, bool) {
+	plan := walkPlanOf(v.Type())
+	if plan.flat || plan.isTime {
+		return v, false
+	}
+	r.copying = r.copying || !r.keeps(claimOf(v, at))
+
+	switch kind := v.Kind(); {
+	case plan.custom && r.copying:
+		return reflect.ValueOf(detach.Copy(v.Interface())), true
+	case plan.custom:
+		return v, false
+	case kind == reflect.Struct:
+		return r.fields(v, plan, at)
+	case kind == reflect.Array:
+		return r.elements(v)
+	case v.IsNil():
+		return v, false
+	case kind == reflect.Slice:
+		return r.elements(v)
+	case kind == reflect.Map:
+		return r.entries(v)
+	case kind == reflect.Pointer:
+		return r.target(v)
+	default:
+		return r.rewritten(addressable(v.Elem()), at)
+	}
+}
+
+// keeps reports whether a reference may keep the memory that it leads to, if any.
+func (r rewriter) keeps(c claim) bool {
+	needed, isContested := r.ranks[c.span]
+	if isContested && c.rank >= needed {
+		r.ranks[c.span] = rootRank
+		return true
+	}
+	return !isContested
+}
+
+func (r rewriter) target(p reflect.Value) (reflect.Value, bool) {
+	if r.indexed[p.Type().Elem()] && !r.copying {
+		r.setInPlace(p.Elem(), inField)
+		return p, false
+	}
+	target, changed := r.rewritten(p.Elem(), inField)
+	if !changed && !r.copying {
+		return p, false
+	}
+	copied := reflect.New(p.Type().Elem())
+	copied.Elem().Set(target)
+	return copied.Convert(p.Type()), true
+}
+
+func (r rewriter) fields(v reflect.Value, plan *walkPlan, at place) (result reflect.Value, changed bool) {
+	result, changed = v, r.copying || hasUnknownFields(v, plan)
+	if changed {
+		result = copyOfStruct(v, plan)
+	}
+	for _, i := range plan.fields {
+		if f, ok := r.rewritten(detach.Field(v, i), at.ofFields()); ok {
+			if !changed {
+				result, changed = copyOfStruct(v, plan), true
+			}
+			detach.Field(result, i).Set(f)
+		}
+	}
+	return result, changed
+}
+
+func copyOfStruct(v reflect.Value, plan *walkPlan) reflect.Value {
+	copied := reflect.New(v.Type()).Elem()
+	for _, i := range plan.copied {
+		detach.Field(copied, i).Set(detach.Field(v, i))
+	}
+	return copied
+}
+
+func (r rewriter) elements(v reflect.Value) (result reflect.Value, changed bool) {
+	result, changed = v, r.copying
+	if changed {
+		result = copyOfList(v)
+	}
+	elem := v.Type().Elem()
+	flat, inPlace := walkPlanOf(elem).flat, r.indexed[elem] && !r.copying && v.Kind() == reflect.Slice
+	for i := 0; !flat && i < v.Len(); i++ {
+		if inPlace {
+			r.setInPlace(v.Index(i), inElement)
+		} else if e, ok := r.rewritten(v.Index(i), inElement); ok {
+			if !changed {
+				result, changed = copyOfList(v), true
+			}
+			result.Index(i).Set(e)
+		}
+	}
+	return result, changed
+}
+
+func copyOfList(v reflect.Value) reflect.Value {
+	if v.Kind() == reflect.Array {
+		return addressable(v)
+	}
+	return reflect.AppendSlice(reflect.MakeSlice(v.Type(), 0, v.Len()), v)
+}
+
+func (r rewriter) entries(m reflect.Value) (result reflect.Value, changed bool) {
+	result, changed = m, r.copying
+	if changed {
+		result = copyOfMap(m)
+	}
+	if walkPlanOf(m.Type().Elem()).flat {
+		return result, changed
+	}
+
+	value := reflect.New(m.Type().Elem()).Elem()
+	for each := m.MapRange(); each.Next(); {
+		value.SetIterValue(each)
+		if e, ok := r.rewritten(value, inElement); ok {
+			if !changed {
+				result, changed = copyOfMap(m), true
+			}
+			result.SetMapIndex(each.Key(), e)
+		}
+	}
+	return result, changed
+}
+
+func copyOfMap(m reflect.Value) reflect.Value {
+	copied := reflect.MakeMapWithSize(m.Type(), m.Len())
+	for key, value := range m.Seq2() {
+		copied.SetMapIndex(key, value)
+	}
+	return copied
+}
+
+// indexedTypes returns the struct types that the fields of t tagged `json:"-"` point to, directly or from a collection. Such
+// a field is an index into the state, which a copy would leave behind, so these structs count as the state's own memory.
+//
+//nolint:gochecknoglobals // a cache
+var indexedTypes = perType(func(t reflect.Type) map[reflect.Type]bool {
+	type step struct {
+		reflect.Type
+
+		inIndex bool
+	}
+	indexed, seen := map[reflect.Type]bool{}, map[step]bool{}
+	var search func(step)
+	search = func(s step) {
+		if seen[s] {
+			return
+		}
+		seen[s] = true
+		switch kind := s.Kind(); {
+		case kind == reflect.Pointer && s.inIndex && s.Elem().Kind() == reflect.Struct:
+			indexed[s.Elem()] = true
+		case kind == reflect.Pointer, kind == reflect.Slice, kind == reflect.Array, kind == reflect.Map:
+			search(step{s.Elem(), s.inIndex})
+		case kind == reflect.Struct && !isMessage(s.Type):
+			for f := range s.Fields() {
+				search(step{f.Type, s.inIndex || f.Tag.Get("json") == "-"})
+			}
+		}
+	}
+	search(step{t, false})
+	return indexed
+})
