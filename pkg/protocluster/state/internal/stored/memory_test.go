@@ -70,6 +70,7 @@ func TestState_AnswersTheSameAfterAReload(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			answers := func(reload bool) (all []string) {
 				statefixture.RunScript(t, func(s statefixture.Script) {
+					testkit.Advance(time.Until(time.Now().Truncate(time.Minute).Add(time.Minute))) // a join takes a random time
 					for _, start := range []time.Time{time.Date(2027, 3, 1, 9, 0, 0, 0, offset), {}, {}, time.Now(), {}, {}} {
 						s.Do(func(ctx actor.Context) {
 							tt.change(ctx, &agendaEvent{start})
