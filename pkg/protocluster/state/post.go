@@ -48,8 +48,8 @@ func Post(ctx context.Context, to cluster.Identity, message any, opts ...PostOpt
 // calls, so it can serve as an idempotency key for an external system.
 //
 // A posted message or scheduled call has its own ID. That of a direct call is derived from its idempotency key, the key's
-// principal, the identity and the request, so it also covers a caller's repeats. MessageID returns "" for any other message, including a direct
-// call without a key. With [Durable], that is only a one-way message, or a call that is marked idempotent.
+// principal, the identity and the request, so it also covers a caller's repeats. MessageID returns "" for any other message,
+// including a direct call without a key. With [Durable], that is only a one-way message, or a call that is marked idempotent.
 //
 // In a filter, only a posted message or scheduled call has an ID.
 func MessageID(ctx context.Context) string { return dedupe.MessageID(ctx) }
