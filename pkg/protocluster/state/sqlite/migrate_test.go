@@ -75,7 +75,8 @@ func TestCheck_FailsIfALockPreventsAMigration(t *testing.T) {
 
 // A part of a file can leave triggers on a missing table, which would fail every save.
 func TestSchema_CommandsApplyAllOrNothing(t *testing.T) {
-	if _, err := osexec.LookPath("sqlite3"); err != nil {
+	quick.Skip(t, "needs the program sqlite3")
+	if _, err := osexec.LookPath("sqlite3"); err != nil && os.Getenv("CI") != "true" {
 		t.Skip("sqlite3 is not installed; run apt-get install sqlite3")
 	}
 	dir := t.TempDir()
