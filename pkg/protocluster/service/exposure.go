@@ -21,7 +21,7 @@ func (c *config) defineInsecure(flags *flag.FlagSet) {
 	}
 }
 
-// checkExposure returns an error for each way in which -api and -gateway would trust whoever reaches them. The node checks its
+// checkExposure returns an error for each setting that leaves -api or -gateway open to unauthorized callers. The node checks its
 // own ports when it joins.
 func (c *config) checkExposure(config *cluster.Config) error {
 	if config.Remote.Insecure {

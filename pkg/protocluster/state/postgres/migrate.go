@@ -161,7 +161,7 @@ func (s *Store) require(ctx context.Context, files ...schema.File) error {
 	return nil
 }
 
-// mayPass reports whether a refusal is due to a lock, or to an administrator who has applied the same file meanwhile.
+// mayPass reports whether a refusal is temporary: a lock timed out, or an administrator applied the same file concurrently.
 func mayPass(refusal error) bool {
 	code := connection.SQLState(refusal)
 	return code == connection.CodeLockTimeout || code == connection.CodeDuplicate

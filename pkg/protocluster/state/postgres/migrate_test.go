@@ -131,7 +131,7 @@ func invalidIndex(t *testing.T, server *postgrestest.Server) {
 	require.NoError(t, open(t, url).Check())
 }
 
-// Tables that belong to whoever opened the store first would lock the members out.
+// If the first role to open the store owned the new tables, the members could not use them.
 func migrationAsAnotherRole(t *testing.T, server *postgrestest.Server) {
 	admin := server.URL()
 	_, schema, _ := strings.Cut(admin, "search_path=")

@@ -16,7 +16,7 @@ type walkPlan struct {
 	flat     bool  // they hold neither
 	hasTimes bool  // they may hold a time
 	isTime   bool  // the type is time.Time
-	custom   bool  // its own marshaler decides what is stored, so its contents are left alone
+	custom   bool  // the type has its own marshaler, so the walk skips its contents
 	fields   []int // of a struct, the stored fields that are not flat
 	copied   []int // of a struct, the fields that a copy takes over
 	unknown  []int // of a protobuf message, the index of its unknown fields

@@ -25,7 +25,7 @@ func MessageID(ctx context.Context) string {
 	if !virtual || handler.Header(grains.Key) == "" || grains.InFilter(ctx) { // filters take a call with an ID for a posted one
 		return ""
 	}
-	key, alias := KeysOf(handler.Envelope().Meta.Header) // they include the principal to whom the key belongs
+	key, alias := KeysOf(handler.Envelope().Meta.Header) // both include the key's principal
 	if alias != "" && len(alias) < len(key) {
 		key = alias
 	}
