@@ -1,0 +1,30 @@
+// Package window holds the rules by which one-way messages pass from a sending node to the hosts of their grains. It has no I/O,
+// clocks or goroutines, and is not safe for concurrent use. Package oneway connects it to a node.
+//
+// A [Sender] keeps a queue for each grain, and sends numbered batches to each host without waiting for one to be confirmed. The
+// host's [Session] answers each batch with a [Verdict]. It takes a grain's messages, or refuses them from some point on, and the
+// sender then keeps those. Batches and verdicts may be lost, late or repeated.
+//
+// # Why a message is taken once, and in order
+//
+//  1. A session takes batches only in the order of their numbers. It answers a repeat with the first verdict.
+//  2. Once it has refused a message, it refuses that grain in every batch that was made before the sender had seen the refusal.
+//     Each batch shows that by its floor.
+//  3. A queue changes its host only while none of its messages is in a batch.
+//  4. When the sender abandons a session, it gives up the messages that the host may have taken. It keeps the others.
+//
+// A session belongs to one process, and a host that doesn't recognize one takes nothing from it. The host may therefore forget
+// a session at any time. At worst, the sender can't learn what became of its latest batches.
+//
+// # Memory
+//
+// The sender refuses messages beyond its [Limits]. A session remembers at most [MaxBatches] verdicts, and nothing about a grain
+// that it hasn't refused in one of them.
+//
+// # Files
+//
+//   - sender.go has the queues and their limits.
+//   - line.go makes the batches for one host, and applies their verdicts.
+//   - session.go is the host's side.
+//   - explore_test.go and world_test.go enumerate short histories with losses, resets, moves and restarts.
+package window

@@ -1,0 +1,204 @@
+package window
+
+import (
+	"iter"
+	"maps"
+)
+
+// Limits bounds what a [Sender] holds. Sizes are in the unit of the sizes that are passed to [Sender.Add].
+type Limits struct {
+	Queue     int // a queue of this size admits no more
+	Pool      int // a pool of this size admits no more, and one of half this size admits only to short queues
+	QueueCost int // what a queue counts for in its pool, besides its messages
+	Batch     int // only a batch with a single message may be larger
+	Flight    int // no batch is made while those for its host add up to this size
+}
+
+// share returns the size below which a queue may grow in a pool of the given size. In the pool's third quarter, that is a small part of
+// what is left there, so grains that are full leave room for those that keep up. The last quarter is for the first messages of queues.
+func (l Limits) share(pool int) int {
+	const parts = 64
+	if pool < l.Pool/2 {
+		return l.Queue
+	}
+	return (l.Pool*3/4 - pool) / parts
+}
+
+// A Destination says where a new queue begins. The queues with equal destinations form a pool, which they stay in. A kind
+// that is stalled or a host that is unreachable therefore can't use up the room of others.
+type Destination struct {
+	Kind      string
+	Forwarded bool   // the messages were left behind by a move, for which the others may be waiting
+	Host      string // empty if it is unknown, which makes the queue a stray
+}
+
+// An Admission is the result of [Sender.Add].
+type Admission uint8
+
+// The admissions. Only the first two add the message.
+const (
+	Opened   Admission = iota // it is the first message of a new queue
+	Appended                  // it follows others, whose host it shares
+	QueueFull
+	PoolFull
+)
+
+// A Sender holds messages of type M for grains of type K, until their hosts have taken them.
+type Sender[K comparable, M any] struct {
+	limits Limits
+	queues map[K]*queue[K, M]     // none is empty
+	lines  map[string]*line[K, M] // by host
+	pools  map[Destination]*pool  // none is empty
+	serial uint64                 // of the latest message
+}
+
+type pool struct {
+	key  Destination
+	size int
+}
+
+// queue holds the unconfirmed messages for one grain.
+type queue[K comparable, M any] struct {
+	grain   K
+	pool    *pool
+	entries []entry[M]
+	size    int
+
+	line     *line[K, M] // nil while the queue is a stray
+	listed   *line[K, M] // the line that has the queue in its ready list, if any
+	inFlight int         // how many entries are in batches; they are the first ones, unless refusal is set
+	refusal  error       // set from a refusal until the queue is routed again; no entry joins a batch meanwhile
+	refusals int         // since a message was last taken
+	full     bool        // the last news is that the grain has no room, so no message is admitted
+	// credit limits inFlight once the grain has been full, and is zero until then. It starts at one and grows by the messages
+	// that are taken, like TCP's slow start, so the host refuses hardly more than it takes.
+	credit int
+}
+
+type entry[M any] struct {
+	message M
+	size    int
+	serial  uint64
+}
+
+// A Report lists the effects of a verdict, of abandoning a session, or of dropping a queue.
+type Report[K comparable, M any] struct {
+	Advanced []K        // the grains whose queues have become shorter
+	Emptied  []K        // those of them whose queues are gone, once each
+	Strays   []Stray[K] // each needs a call of [Sender.Route] or [Sender.Drop]
+	Rejected []Rejection[M]
+	Unknown  []M // given up, because the host may have taken them
+}
+
+// A Stray is a queue without a host.
+type Stray[K comparable] struct {
+	Grain    K
+	Refusal  error // nil if its session was abandoned
+	Refusals int   // in a row
+}
+
+// A Rejection is a message that no host has taken, or ever will.
+type Rejection[M any] struct {
+	Message M
+	Err     error
+}
+
+// NewSender returns a sender that holds nothing.
+func NewSender[K comparable, M any](limits Limits) *Sender[K, M] {
+	return &Sender[K, M]{limits: limits, queues: make(map[K]*queue[K, M]), lines: make(map[string]*line[K, M]),
+		pools: make(map[Destination]*pool)}
+}
+
+// Add appends m to the queue of grain, if there is room. It uses to only if it opens that queue. It also returns the
+// queue's host, which is empty for a stray.
+func (s *Sender[K, M]) Add(grain K, to Destination, m M, size int) (result Admission, host string) {
+	q, result := s.queues[grain], Appended
+	switch {
+	case q == nil && s.pools[to] != nil && s.pools[to].size >= s.limits.Pool:
+		return PoolFull, ""
+	case q == nil:
+		q, result = s.open(grain, to), Opened
+	case q.full || q.size >= s.limits.Queue:
+		return QueueFull, ""
+	case q.size >= s.limits.share(q.pool.size):
+		return PoolFull, ""
+	}
+
+	s.serial++
+	q.entries = append(q.entries, entry[M]{m, size, s.serial})
+	q.size += size
+	q.pool.size += size
+
+	if q.line == nil {
+		return result, ""
+	}
+	q.line.list(q)
+	return result, q.line.host
+}
+
+func (s *Sender[K, M]) open(grain K, to Destination) *queue[K, M] {
+	p := s.pools[to]
+	if p == nil {
+		p = &pool{key: to}
+		s.pools[to] = p
+	}
+	p.size += s.limits.QueueCost
+
+	q := &queue[K, M]{grain: grain, pool: p}
+	if to.Host != "" {
+		q.line = s.lineTo(to.Host)
+	}
+	s.queues[grain] = q
+	return q
+}
+
+// remove removes the first n entries of q, and q itself if that leaves none.
+func (s *Sender[K, M]) remove(q *queue[K, M], n int, report *Report[K, M]) {
+	report.Advanced = append(report.Advanced, q.grain)
+	for _, e := range q.entries[:n] {
+		q.size -= e.size
+		q.pool.size -= e.size
+	}
+	clear(q.entries[:n])
+	if q.entries = q.entries[n:]; len(q.entries) > 0 {
+		return
+	}
+
+	report.Emptied = append(report.Emptied, q.grain)
+	delete(s.queues, q.grain)
+	if q.pool.size -= s.limits.QueueCost; q.pool.size == 0 {
+		delete(s.pools, q.pool.key)
+	}
+}
+
+// Route gives a host to the stray queue of grain.
+func (s *Sender[K, M]) Route(grain K, host string) {
+	q := s.queues[grain]
+	q.line, q.refusal = s.lineTo(host), nil
+	q.line.list(q)
+}
+
+// Drop removes the stray queue of grain, and reports its messages as rejected for the given reason.
+func (s *Sender[K, M]) Drop(grain K, why error) (report Report[K, M]) {
+	q := s.queues[grain]
+	for _, e := range q.entries {
+		report.Rejected = append(report.Rejected, Rejection[M]{e.message, why})
+	}
+	s.remove(q, len(q.entries), &report)
+	return report
+}
+
+// Mark returns the present moment in the sequence of added messages.
+func (s *Sender[K, M]) Mark() uint64 { return s.serial }
+
+// Holds reports whether the sender still has a message for grain that was added before mark was taken.
+func (s *Sender[K, M]) Holds(grain K, mark uint64) bool {
+	q := s.queues[grain]
+	return q != nil && q.entries[0].serial <= mark
+}
+
+// Grains yields the grains for which the sender holds messages.
+func (s *Sender[K, M]) Grains() iter.Seq[K] { return maps.Keys(s.queues) }
+
+// Len returns the number of grains for which the sender holds messages.
+func (s *Sender[K, M]) Len() int { return len(s.queues) }

@@ -1,0 +1,332 @@
+package window
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// A world has one sender, two hosts and a network that delivers in any order. A message is its index in the script.
+type world struct {
+	script string // the grain of each message
+	faults int    // how many more may happen
+
+	sender   *Sender[string, int]
+	added    int
+	strays   map[string]bool
+	session  [2]int  // the sender's session with each host
+	open     [2]bool // the host has issued that session
+	attempts []*attempt
+	late     []*attempt // those that have failed, but may still arrive
+
+	hosts [2]host
+	owner map[string]int
+	full  map[string]bool
+
+	taken    []int  // by any host, in order
+	outcomes []byte // for each message: 0, or unknown or rejected
+	spoiled  int    // the message that hosts reject, or -1
+	problem  string
+}
+
+const (
+	unknown  = 'u'
+	rejected = 'r'
+)
+
+type host struct {
+	session int // the only one that it recognizes
+	Session[int]
+}
+
+type attempt struct {
+	host, session int
+	batch         *Batch[string, int]
+	header        Header
+	messages      []int
+
+	arrived, answered, forgotten bool
+	verdict                      Verdict
+}
+
+var errSpoiled = errors.New("cannot be decoded")
+
+func hostName(h int) string { return "AB"[h : h+1] }
+
+func newWorld(script string, faults, spoiled int) *world {
+	return &world{script: script, faults: faults, spoiled: spoiled, outcomes: make([]byte, len(script)),
+		sender: NewSender[string, int](Limits{Queue: 3, Pool: 100, QueueCost: 1, Batch: 2, Flight: 3}),
+		strays: map[string]bool{}, owner: map[string]int{}, full: map[string]bool{}}
+}
+
+func (w *world) grain(m int) string { return w.script[m : m+1] }
+
+// A step is something that can happen next. A fault uses up one of the world's faults.
+type step struct {
+	name  string
+	fault bool
+	do    func()
+}
+
+// steps lists what can happen next. Without a fault, any order of steps leads to the end.
+func (w *world) steps() (steps []step) {
+	add := func(name string, do func()) { steps = append(steps, step{name, false, do}) }
+	fault := func(name string, do func()) { steps = append(steps, step{name, true, do}) }
+	if w.added < len(w.script) {
+		add("add", w.add)
+	}
+	for h := range w.hosts {
+		add("send to "+hostName(h), func() { w.send(h) })
+		if w.sender.lines[hostName(h)] != nil {
+			fault("restart "+hostName(h), func() { w.hosts[h] = host{session: -1} })
+			fault("abandon "+hostName(h), func() { w.abandon(h) })
+		}
+	}
+	for _, a := range w.attempts {
+		name := fmt.Sprint(hostName(a.host), a.header.Number)
+		if a.arrived {
+			add("answer "+name, func() { w.answer(a) })
+		} else {
+			add("arrive "+name, func() { w.arrive(a) })
+			fault("lose "+name, func() { w.fail(a, false) })
+		}
+		fault("reset "+name, func() { w.fail(a, true) })
+	}
+	for i, a := range w.late {
+		add(fmt.Sprint("arrive late ", hostName(a.host), a.header.Number), func() {
+			w.late = slices.Delete(w.late, i, i+1)
+			w.arrive(a)
+		})
+	}
+	for _, g := range []string{"a", "b"} {
+		if w.strays[g] { // a further refusal counts as a fault, or histories would have no end
+			steps = append(steps, step{"route " + g, w.full[g], func() { w.route(g) }})
+		}
+		if w.full[g] {
+			add("drain "+g, func() { delete(w.full, g) })
+		}
+	}
+	fault("fill a", func() { w.full["a"] = true })
+	fault("move a", func() { w.owner["a"] = 1 - w.owner["a"] })
+	if w.faults == 0 {
+		steps = slices.DeleteFunc(steps, func(s step) bool { return s.fault })
+	}
+	return steps
+}
+
+func (w *world) take(s step) {
+	if s.fault {
+		w.faults--
+	}
+	s.do()
+}
+
+func (w *world) add() {
+	g := w.grain(w.added)
+	switch result, _ := w.sender.Add(g, Destination{Host: hostName(w.owner[g])}, w.added, 1); {
+	case result == Opened || result == Appended:
+		w.added++
+	case !w.sender.Holds(g, w.sender.Mark()):
+		w.problem = "refused a message because of another grain"
+	}
+}
+
+func (w *world) route(g string) {
+	delete(w.strays, g)
+	w.sender.Route(g, hostName(w.owner[g]))
+}
+
+func (w *world) send(h int) {
+	b := w.sender.Next(hostName(h))
+	if b == nil {
+		return
+	}
+	if !w.open[h] {
+		w.open[h], w.hosts[h] = true, host{session: w.session[h]}
+	}
+	a := &attempt{host: h, session: w.session[h], batch: b, header: b.Header}
+	for _, m := range b.All() {
+		a.messages = append(a.messages, m)
+	}
+	w.attempts = append(w.attempts, a)
+}
+
+func (w *world) arrive(a *attempt) {
+	h := &w.hosts[a.host]
+	if a.arrived, a.forgotten = true, a.session != h.session; a.forgotten {
+		return
+	}
+	batch := func(yield func(string, int) bool) {
+		for _, m := range a.messages {
+			yield(w.grain(m), m)
+		}
+	}
+	a.verdict, a.answered = h.Receive(a.header, batch, func(m int) error {
+		g := w.grain(m)
+		switch {
+		case m == w.spoiled:
+			return errSpoiled
+		case w.owner[g] != a.host:
+			return ErrElsewhere
+		case w.full[g]:
+			return ErrFull
+		}
+		w.checkTake(m)
+		w.taken = append(w.taken, m)
+		return nil
+	})
+}
+
+// checkTake checks that a host may take m now. A message that the sender has given up may arrive at any time, but only once.
+func (w *world) checkTake(m int) {
+	if slices.Contains(w.taken, m) {
+		w.problem = fmt.Sprintf("message %d was taken twice", m)
+	}
+	for earlier := range m {
+		settled := slices.Contains(w.taken, earlier) || w.outcomes[earlier] == unknown || earlier == w.spoiled
+		if w.grain(earlier) == w.grain(m) && !settled {
+			w.problem = fmt.Sprintf("message %d has overtaken %d", m, earlier)
+		}
+	}
+}
+
+func (w *world) end(a *attempt) {
+	w.attempts = slices.DeleteFunc(w.attempts, func(b *attempt) bool { return a == b })
+}
+
+func (w *world) answer(a *attempt) {
+	w.end(a)
+	if a.answered {
+		w.note(w.sender.Confirm(hostName(a.host), a.batch, a.verdict))
+		return
+	}
+	w.sender.Fail(a.batch, false)
+	if a.forgotten {
+		w.abandon(a.host)
+	}
+}
+
+func (w *world) fail(a *attempt, reached bool) {
+	w.end(a)
+	w.sender.Fail(a.batch, reached)
+	if reached && !a.arrived {
+		w.late = append(w.late, a)
+	}
+}
+
+// abandon abandons the session with h. The host keeps it until the sender opens the next one.
+func (w *world) abandon(h int) {
+	for _, a := range slices.Clone(w.attempts) {
+		if a.host != h {
+			continue
+		}
+		if w.end(a); !a.arrived {
+			w.late = append(w.late, a)
+		}
+	}
+	w.note(w.sender.Abandon(hostName(h)))
+	w.session[h], w.open[h] = w.session[h]+1, false
+}
+
+func (w *world) note(r Report[string, int]) {
+	for _, s := range r.Strays {
+		w.strays[s.Grain] = true
+	}
+	for _, m := range r.Unknown {
+		w.outcomes[m] = unknown
+	}
+	for _, rejection := range r.Rejected {
+		if w.outcomes[rejection.Message] != 0 || rejection.Message != w.spoiled {
+			w.problem = fmt.Sprintf("message %d was wrongly rejected", rejection.Message)
+		}
+		w.outcomes[rejection.Message] = rejected
+	}
+}
+
+// check checks what must hold after every step.
+func (w *world) check() {
+	held := make(map[int]bool)
+	for _, q := range w.sender.queues {
+		for _, e := range q.entries {
+			held[e.message] = true
+		}
+	}
+	for m := range w.added {
+		if !held[m] && w.outcomes[m] == 0 && !slices.Contains(w.taken, m) {
+			w.problem = fmt.Sprintf("message %d is lost", m)
+		}
+	}
+	if len(held) == 0 && len(w.sender.pools)+w.sender.Len() > 0 {
+		w.problem = "the sender holds no message, but still counts memory"
+	}
+}
+
+// finish takes steps without faults until the sender has passed on every message.
+func (w *world) finish() {
+	w.faults = 0
+	clear(w.full)
+	for round := 0; w.added < len(w.script) || w.sender.Len() > 0; round++ {
+		if round == 30 {
+			w.problem = "the sender is stuck"
+			return
+		}
+		if w.added < len(w.script) {
+			w.add()
+		}
+		for g := range w.strays {
+			w.route(g)
+		}
+		w.send(0)
+		w.send(1)
+		for len(w.attempts) > 0 {
+			a := w.attempts[0]
+			if !a.arrived {
+				w.arrive(a)
+			}
+			w.answer(a)
+		}
+	}
+	w.check()
+}
+
+// String describes everything that the world's future depends on.
+func (w *world) String() string {
+	var s strings.Builder
+	fmt.Fprint(&s, w.faults, w.added, w.strays, w.session, w.open, w.hosts, w.owner["a"], w.full)
+	fmt.Fprintf(&s, "%v %v", slices.Sorted(slices.Values(w.taken)), w.outcomes)
+	for _, group := range [][]*attempt{w.attempts, w.late} {
+		var all []string
+		for _, a := range group {
+			all = append(all, fmt.Sprint(a.host, a.session, a.header, a.messages, a.arrived, a.answered, a.forgotten, a.verdict))
+		}
+		slices.Sort(all)
+		fmt.Fprint(&s, all)
+	}
+	for _, g := range slices.Sorted(maps.Keys(w.sender.queues)) {
+		q := w.sender.queues[g]
+		fmt.Fprint(&s, g, q.entries, q.inFlight, q.refusal, q.full, q.credit, hostOf(q.line), hostOf(q.listed))
+	}
+	for _, name := range slices.Sorted(maps.Keys(w.sender.lines)) {
+		l := w.sender.lines[name]
+		fmt.Fprint(&s, name, l.floor)
+		for _, q := range l.ready {
+			fmt.Fprint(&s, q.grain, len(q.entries))
+		}
+		for _, b := range l.batches {
+			fmt.Fprint(&s, b.Header, b.stage, b.reached, b.verdict)
+			for _, r := range b.runs {
+				fmt.Fprint(&s, r.entries)
+			}
+		}
+	}
+	return s.String()
+}
+
+func hostOf(l *line[string, int]) string {
+	if l == nil {
+		return "-"
+	}
+	return l.host
+}
