@@ -197,6 +197,9 @@ func (w *writer) client(s *protogen.Service) {
 		if m.Desc.IsStreamingServer() {
 			continue
 		}
+		if !hasMethod(s, "Send"+m.GoName) {
+			w.send(client, m)
+		}
 		if !hasMethod(s, "Post"+m.GoName) {
 			w.post(client, m)
 		}
@@ -240,6 +243,27 @@ func (w *writer) schedule(client string, m *protogen.Method, calendars bool) {
 	w.P("}")
 }
 
+// send generates the client method that calls a method without waiting for it.
+func (w *writer) send(client string, m *protogen.Method) {
+	c, ctx, request, opts := w.parameters["c"], w.parameters["ctx"], w.parameters["request"], w.parameters["opts"]
+	w.P()
+	w.P("// Send", m.GoName, " calls ", m.Desc.Name(), " without waiting for it. See [grain.Send].")
+	w.comment("", deprecated(m.Desc.Options().(*descriptorpb.MethodOptions)), true)
+	w.P("func (", c, " ", client, ") Send", m.GoName, "(", ctx, " ", contextPackage.Ident("Context"), ", ",
+		request, " *", m.Input.GoIdent, ", ", opts, " ...", clusterPackage.Ident("CallOption"), ") error {")
+	w.P("return ", grainPackage.Ident("Send"), "(", ctx, ", ", c, ".client, ", w.method(m), ", ", request, ", ", opts, "...)")
+	w.P("}")
+}
+
+// method returns the expression that describes m to a direct call.
+func (w *writer) method(m *protogen.Method) string {
+	fields := "Name: " + quote(grainoptions.Method(m.Desc))
+	if m.Desc.Options().(*descriptorpb.MethodOptions).GetIdempotencyLevel() != descriptorpb.MethodOptions_IDEMPOTENCY_UNKNOWN {
+		fields += ", Idempotent: true"
+	}
+	return w.QualifiedGoIdent(grainPackage.Ident("Method")) + "{" + fields + "}"
+}
+
 // post generates the client method that posts a call to the caller's outbox.
 func (w *writer) post(client string, m *protogen.Method) {
 	c, ctx, request, opts := w.parameters["c"], w.parameters["ctx"], w.parameters["request"], w.parameters["opts"]
@@ -262,10 +286,6 @@ func (w *writer) call(client string, m *protogen.Method) {
 	if m.Desc.IsStreamingServer() {
 		call, returns = "Read", []any{iterPackage.Ident("Seq2"), "[*", m.Output.GoIdent, ", error]"}
 	}
-	idempotent := ""
-	if options.GetIdempotencyLevel() != descriptorpb.MethodOptions_IDEMPOTENCY_UNKNOWN {
-		idempotent = ", Idempotent: true"
-	}
 	w.P()
 	documented := strings.HasPrefix(string(m.Comments.Leading), " "+m.GoName+" ")
 	if !documented {
@@ -276,7 +296,7 @@ func (w *writer) call(client string, m *protogen.Method) {
 		request, " *", m.Input.GoIdent, ", ", opts, " ...", clusterPackage.Ident("CallOption"), ") "}
 	w.P(append(append(signature, returns...), " {")...)
 	w.P("return ", grainPackage.Ident(call), "[*", m.Output.GoIdent, "](", ctx, ", ", c, ".client, ",
-		grainPackage.Ident("Method"), "{Name: ", quote(grainoptions.Method(m.Desc)), idempotent, "}, ", request, ", ", opts, "...)")
+		w.method(m), ", ", request, ", ", opts, "...)")
 	w.P("}")
 }
 

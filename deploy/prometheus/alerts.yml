@@ -108,6 +108,15 @@ groups:
           summary: State store calls from {{ $labels.instance }} in {{ $labels.job }} keep failing.
           description: See its log for the cause, and check the database.
 
+      - alert: ProtoclusterStalled
+        expr: max by (job, kind) (protocluster_stalled_seconds) > 120
+        labels: {severity: warning}
+        annotations:
+          summary: One-way messages to {{ $labels.kind }} in {{ $labels.job }} have been stalled for up to {{ $value | humanizeDuration }}.
+          description: >-
+            A save or a start keeps failing, and the messages wait in memory. "member admin stalled" shows the identities and errors.
+            Fix the cause, or give up with "member admin drop -stalled KIND/IDENTITY".
+
       - alert: ProtoclusterSavesSlow
         expr: >-
           histogram_quantile(0.99,
@@ -133,6 +142,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} in {{ $labels.job }} is rejecting messages because of overload."
           description: Find the busiest identities with "member admin hot".
+
+      - alert: ProtoclusterPublicationsMissed
+        expr: increase(protocluster_publications_missed_total[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A subscriber has missed publications on {{ $labels.instance }} in {{ $labels.job }}.
+          description: The member's log names the topic, the subscriber and the cause.
 
       # The range covers the moment when another member takes over the counting. If a kind's calls are meant to take over
       # a quarter of an hour, give it a copy of this rule with a higher threshold.

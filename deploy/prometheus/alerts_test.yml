@@ -94,6 +94,8 @@ tests:
       - {series: 'protocluster_state_save_duration_seconds_bucket{job="bank", instance="m1", le="2.097152"}', values: 0+100x80}
       - {series: 'protocluster_state_save_duration_seconds_bucket{job="bank", instance="m1", le="+Inf"}', values: 0+100x80}
       - {series: 'protocluster_queue_wait_seconds{job="bank", instance="m1"}', values: 3x80}
+      - {series: 'protocluster_stalled_seconds{job="bank", instance="m1", kind="order"}', values: 0+15x80}
+      - {series: 'protocluster_stalled_seconds{job="bank", instance="m1", kind="user"}', values: 60x80}
       - {series: 'protocluster_messages_shed_total{job="bank", instance="m1"}', values: 0+10x80}
       - {series: 'protocluster_work_lag_seconds{job="bank", instance="m1", kind="order", work="reminders"}', values: 1200x80}
       - {series: 'protocluster_work_lag_seconds{job="bank", instance="m1", kind="order", work="calls"}', values: 1200x80}
@@ -105,6 +107,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="ProtoclusterStateStoreOut"}', value: 1}
           - {labels: '{alertname="ProtoclusterStateStoreErrors"}', value: 1}
+          - {labels: '{alertname="ProtoclusterStalled"}', value: 1}
           - {labels: '{alertname="ProtoclusterSavesSlow"}', value: 1}
           - {labels: '{alertname="ProtoclusterQueueWaitHigh"}', value: 1}
           - {labels: '{alertname="ProtoclusterOverloaded"}', value: 1}
@@ -199,3 +202,14 @@ tests:
         eval_time: 10m
         exp_samples:
           - {labels: '{alertname="ProtoclusterOutboxFailing", kind="webhook"}', value: 1}
+
+  - name: a subscriber misses one publication
+    interval: 1m
+    input_series:
+      - {series: 'protocluster_publications_missed_total{job="bank", instance="m1"}', values: 0x5 1x5}
+      - {series: 'protocluster_publications_missed_total{job="bank", instance="m2"}', values: 7x11}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="ProtoclusterPublicationsMissed", instance="m1"}', value: 1}

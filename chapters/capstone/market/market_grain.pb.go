@@ -87,10 +87,20 @@ func (c ResaleGrainClient) Lookup(ctx context.Context, request *LookupRequest, o
 	return grain.Call[*Ticket](ctx, c.client, grain.Method{Name: "Lookup", Idempotent: true}, request, opts...)
 }
 
+// SendOffer calls Offer without waiting for it. See [grain.Send].
+func (c ResaleGrainClient) SendOffer(ctx context.Context, request *OfferRequest, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Offer"}, request, opts...)
+}
+
 // PostOffer saves a call of Offer with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c ResaleGrainClient) PostOffer(ctx context.Context, request *OfferRequest, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "Offer"}, request, opts...)
+}
+
+// SendWithdraw calls Withdraw without waiting for it. See [grain.Send].
+func (c ResaleGrainClient) SendWithdraw(ctx context.Context, request *WithdrawRequest, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Withdraw"}, request, opts...)
 }
 
 // PostWithdraw saves a call of Withdraw with the calling actor's state, for later delivery.
@@ -99,10 +109,20 @@ func (c ResaleGrainClient) PostWithdraw(ctx context.Context, request *WithdrawRe
 	return grain.Post(ctx, c.client, grain.Method{Name: "Withdraw"}, request, opts...)
 }
 
+// SendBuy calls Buy without waiting for it. See [grain.Send].
+func (c ResaleGrainClient) SendBuy(ctx context.Context, request *BuyRequest, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Buy"}, request, opts...)
+}
+
 // PostBuy saves a call of Buy with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c ResaleGrainClient) PostBuy(ctx context.Context, request *BuyRequest, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "Buy"}, request, opts...)
+}
+
+// SendLookup calls Lookup without waiting for it. See [grain.Send].
+func (c ResaleGrainClient) SendLookup(ctx context.Context, request *LookupRequest, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Lookup", Idempotent: true}, request, opts...)
 }
 
 // PostLookup saves a call of Lookup with the calling actor's state, for later delivery.

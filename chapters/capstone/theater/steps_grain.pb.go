@@ -85,6 +85,11 @@ func (c ShowStepsGrainClient) Publish(ctx context.Context, request *Tick, opts .
 	return grain.Call[*emptypb.Empty](ctx, c.client, grain.Method{Name: "Publish"}, request, opts...)
 }
 
+// SendExpire calls Expire without waiting for it. See [grain.Send].
+func (c ShowStepsGrainClient) SendExpire(ctx context.Context, request *Hold, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Expire"}, request, opts...)
+}
+
 // PostExpire saves a call of Expire with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c ShowStepsGrainClient) PostExpire(ctx context.Context, request *Hold, opts ...grain.PostOption) error {
@@ -108,6 +113,11 @@ func (c ShowStepsGrainClient) UnscheduleExpire(ctx context.Context, request *Hol
 	return grain.Unschedule(ctx, c.client, grain.Method{Name: "Expire"}, request)
 }
 
+// SendSettle calls Settle without waiting for it. See [grain.Send].
+func (c ShowStepsGrainClient) SendSettle(ctx context.Context, request *Outcome, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Settle"}, request, opts...)
+}
+
 // PostSettle saves a call of Settle with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c ShowStepsGrainClient) PostSettle(ctx context.Context, request *Outcome, opts ...grain.PostOption) error {
@@ -129,6 +139,11 @@ func (c ShowStepsGrainClient) ScheduleSettleOn(ctx context.Context, request *Out
 // UnscheduleSettle cancels the calls that were scheduled with an equal request.
 func (c ShowStepsGrainClient) UnscheduleSettle(ctx context.Context, request *Outcome) error {
 	return grain.Unschedule(ctx, c.client, grain.Method{Name: "Settle"}, request)
+}
+
+// SendPublish calls Publish without waiting for it. See [grain.Send].
+func (c ShowStepsGrainClient) SendPublish(ctx context.Context, request *Tick, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Publish"}, request, opts...)
 }
 
 // PostPublish saves a call of Publish with the calling actor's state, for later delivery.
@@ -216,6 +231,11 @@ func (c WalletStepsGrainClient) Charge(ctx context.Context, request *Purchase, o
 	return grain.Call[*emptypb.Empty](ctx, c.client, grain.Method{Name: "Charge"}, request, opts...)
 }
 
+// SendPay calls Pay without waiting for it. See [grain.Send].
+func (c WalletStepsGrainClient) SendPay(ctx context.Context, request *Purchase, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Pay"}, request, opts...)
+}
+
 // PostPay saves a call of Pay with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c WalletStepsGrainClient) PostPay(ctx context.Context, request *Purchase, opts ...grain.PostOption) error {
@@ -237,6 +257,11 @@ func (c WalletStepsGrainClient) SchedulePayOn(ctx context.Context, request *Purc
 // UnschedulePay cancels the calls that were scheduled with an equal request.
 func (c WalletStepsGrainClient) UnschedulePay(ctx context.Context, request *Purchase) error {
 	return grain.Unschedule(ctx, c.client, grain.Method{Name: "Pay"}, request)
+}
+
+// SendCharge calls Charge without waiting for it. See [grain.Send].
+func (c WalletStepsGrainClient) SendCharge(ctx context.Context, request *Purchase, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Charge"}, request, opts...)
 }
 
 // PostCharge saves a call of Charge with the calling actor's state, for later delivery.

@@ -88,16 +88,31 @@ func (c ShowGrainClient) Watch(ctx context.Context, request *emptypb.Empty, opts
 	return grain.Read[*SeatMap](ctx, c.client, grain.Method{Name: "Watch", Idempotent: true}, request, opts...)
 }
 
+// SendBook calls Book without waiting for it. See [grain.Send].
+func (c ShowGrainClient) SendBook(ctx context.Context, request *Order, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Book"}, request, opts...)
+}
+
 // PostBook saves a call of Book with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c ShowGrainClient) PostBook(ctx context.Context, request *Order, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "Book"}, request, opts...)
 }
 
+// SendBuy calls Buy without waiting for it. See [grain.Send].
+func (c ShowGrainClient) SendBuy(ctx context.Context, request *Order, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Buy"}, request, opts...)
+}
+
 // PostBuy saves a call of Buy with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c ShowGrainClient) PostBuy(ctx context.Context, request *Order, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "Buy"}, request, opts...)
+}
+
+// SendSeats calls Seats without waiting for it. See [grain.Send].
+func (c ShowGrainClient) SendSeats(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Seats", Idempotent: true}, request, opts...)
 }
 
 // PostSeats saves a call of Seats with the calling actor's state, for later delivery.
@@ -164,10 +179,20 @@ func (c WalletGrainClient) Balance(ctx context.Context, request *emptypb.Empty, 
 	return grain.Call[*Money](ctx, c.client, grain.Method{Name: "Balance", Idempotent: true}, request, opts...)
 }
 
+// SendDeposit calls Deposit without waiting for it. See [grain.Send].
+func (c WalletGrainClient) SendDeposit(ctx context.Context, request *Money, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Deposit"}, request, opts...)
+}
+
 // PostDeposit saves a call of Deposit with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c WalletGrainClient) PostDeposit(ctx context.Context, request *Money, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "Deposit"}, request, opts...)
+}
+
+// SendBalance calls Balance without waiting for it. See [grain.Send].
+func (c WalletGrainClient) SendBalance(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Balance", Idempotent: true}, request, opts...)
 }
 
 // PostBalance saves a call of Balance with the calling actor's state, for later delivery.

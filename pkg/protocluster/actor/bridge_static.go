@@ -31,12 +31,30 @@ func (statics) WithUnasked(f func(ctx Context, reply any) (taken bool)) PropsOpt
 	return withUnasked(f)
 }
 
+// WithSuccession replaces any AfterStop hook; see the fields of succession.
+func (statics) WithSuccession(older func(self *PID) backlog, stopped func(*PID, error, bool, backlog)) PropsOption {
+	return withSuccession(&succession{older: older, stopped: stopped})
+}
+
 func (statics) IsFuture(pid *PID) bool { return pid.isFuture() }
 
 func (statics) SetRoute(f *Future, r route) { f.setRoute(r) }
 
 func (statics) HandleNext(c Context, es []Envelope) { c.handleNext(es) }
 
+func (statics) Inherit(c Context, b backlog) { c.cell.inherit(b) }
+
 func (statics) OnBehalf(c Context, e Envelope) Context { return c.onBehalf(e) }
 
 func (statics) WithValues(c Context, values context.Context) Context { return c.withValues(values) } //nolint:revive // c is the context
+
+// Limits returns the overload policy of the virtual actors with the given props, and their mailbox limit, or zero.
+func (statics) Limits(p *Props) (policy *grains.Shedding, mailboxLimit int) {
+	return p.shedding, p.mailboxLimit
+}
+
+func (statics) NoRoom(policy *grains.Shedding, c grains.Claim) error { return noRoom(policy, c) }
+
+func (statics) Cost(policy *grains.Shedding, e Envelope) int64 { return cost(policy, e) }
+
+func (statics) Forwarded(e Envelope) bool { return e.forwarded() }

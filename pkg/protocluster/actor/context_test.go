@@ -101,12 +101,17 @@ func TestContext_HandleNext(t *testing.T) {
 		var j journal
 		j.deadLetters(s)
 		pid := s.Spawn(j.puppet("it", actor.WithMailboxLimit(4)))
+		reply := s.NewFuture(0)
 		sends[any](s, pid, do(func(ctx actor.Context) {
 			pass(time.Second)
-			actor.Internal(bridge.Key{}).HandleNext(ctx, []actor.Envelope{{Message: "a"}, {Message: "b"}, {Message: "c"}})
+			request := actor.Envelope{Message: "request", Sender: reply.PID()}
+			actor.Internal(bridge.Key{}).HandleNext(ctx, []actor.Envelope{{Message: "a"}, {Message: "b"}, request, {Message: "c"}})
 		}), "d", "e")
 		pass(2 * time.Second)
-		j.check(t, "it: Started, dead c: actor: not delivered: mailbox full, it: a, it: b, it: d, it: e")
+		j.check(t, "it: Started, it: a, it: b, it: c, it: d, it: e")
+		if _, err := reply.Wait(t.Context()); !errors.Is(err, actor.ErrMailboxFull) {
+			t.Errorf("the request beyond the limit got %v, want %v", err, actor.ErrMailboxFull)
+		}
 	})
 }
 

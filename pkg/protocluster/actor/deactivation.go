@@ -96,18 +96,22 @@ func (c *cell) screenMailbox() {
 func (c *cell) setAside(message any, with attached) {
 	waits := c.props.poisonChildren || c.draining()
 	switch {
-	case waits && c.props.afterStop == nil:
-		c.disposeUndelivered(unhandled(nil, message, with))
+	case waits && c.props.succession == nil:
+		if e, ok := c.unhandled(c.release(message), with); ok {
+			var one backlog
+			one.Push(e, cost(nil, e))
+			c.disposeUndelivered(one)
+		}
 	case (waits || c.deactivates()) && c.isDescendantsRequest(with.sender):
 		// It is permanent for this caller, because the next activation starts only after the caller has stopped.
 		why := fmt.Errorf("%w: %s is waiting for its children to stop, and cannot answer them; use Send (%w)",
 			ErrStopped, displayName(&c.pid), ErrPermanent)
-		for _, e := range unhandled(nil, c.release(message), with) {
+		if e, ok := c.unhandled(c.release(message), with); ok {
 			c.system.refuse(&c.pid, e, why)
 		}
 	default:
 		c.extras.behind.Add(message, with)
-		if c.limit > 0 && c.props.afterStop != nil {
+		if c.limit > 0 && c.props.succession != nil {
 			c.waiting.Add(1) // a successor has no more room than this mailbox
 		}
 	}

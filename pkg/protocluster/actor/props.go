@@ -29,7 +29,7 @@ type common struct {
 	receivers      []func(next ReceiveFunc) ReceiveFunc
 	spawners       []func(next SpawnFunc) SpawnFunc
 	lifecycle      func(ctx Context, next ReceiveFunc)
-	afterStop      AfterStop
+	succession     *succession // nil unless there is an AfterStop hook, or the actor is virtual
 	unasked        func(ctx Context, reply any) (taken bool)
 	reentry        func(ctx Context, then grains.Continuation) grains.Continuation
 	shedding       *grains.Shedding // nil unless the actor is virtual
@@ -202,7 +202,12 @@ type AfterStop func(self *PID, reason error, progress bool, undelivered []Envelo
 // name has been released but before its watchers are notified. f takes over the
 // undelivered messages, which would otherwise become dead letters. It must not block.
 func WithAfterStop(f AfterStop) PropsOption {
-	return func(p *Props) { p.own().afterStop = f }
+	if f == nil {
+		return withSuccession(nil)
+	}
+	return withSuccession(&succession{stopped: func(self *PID, reason error, progress bool, undelivered backlog) {
+		f(self, reason, progress, undelivered.Take())
+	}})
 }
 
 // withUnasked makes [Context.Respond] call f when the message has no sender. f runs on

@@ -30,7 +30,8 @@ type Call struct {
 	header *map[string]string // the map is never modified
 	passes *[]string          // keys to copy from the caller's current message; "" means all
 
-	carrier any // delivered in place of Message if not nil; see node.unwrap
+	carrier any  // delivered in place of Message if not nil; see node.unwrap
+	noWait  bool // a one-way call fails instead of waiting
 }
 
 // Header returns the value of the header key, or "" if it is not set. The handler reads

@@ -1,6 +1,7 @@
 package cluster_test
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"sync"
@@ -321,7 +322,7 @@ func TestChildren_TimeLimits(t *testing.T) {
 	}
 }
 
-// Leave succeeds within its deadline, although the children need longer and messages are waiting for the next activation.
+// Leave ends within its deadline, although the children need longer. The messages for the next activation have no other host.
 func TestChildren_DeadlineOfLeave(t *testing.T) {
 	p := new(printer)
 	p.run(t, func(t *testing.T, c *testkit.Cluster, pid *actor.PID) {
@@ -331,7 +332,9 @@ func TestChildren_DeadlineOfLeave(t *testing.T) {
 			c.Node(0).System().Send(pid, "late")
 		}
 
-		require.NoError(t, c.Node(0).Leave(within(t, 20*time.Second)))
+		err := c.Node(0).Leave(within(t, 20*time.Second))
+		require.ErrorContains(t, err, "lost 2000 one-way messages")
+		require.NotErrorIs(t, err, context.DeadlineExceeded)
 		assert.Equal(t, deactivated("canceled"), p.noted())
 	})
 }

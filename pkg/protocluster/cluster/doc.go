@@ -10,7 +10,7 @@
 //
 //   - To call a typed grain, use its generated client.
 //   - To ask any other virtual actor, use [Request].
-//   - To send a message that may be lost, use [Send].
+//   - To send a message that only a crash can lose, use [Send].
 //   - To send one that must arrive, post it from a handler: use the generated client's Post methods, or
 //     state.Post.
 //   - To wait for a reply without blocking a handler, make the call inside grain.Await, or in a raw
@@ -90,12 +90,14 @@
 //   - A direct request goes to the identity's owner, which activates the identity and
 //     delivers the message in a single round trip. This requires a [Router] and enough
 //     time before the deadline.
-//   - A lookup asks the [Locator] for the PID, and the message is sent afterward. Send
-//     and Locate use lookups, as do requests that cannot be direct or that the owner
+//   - A lookup asks the [Locator] for the PID, and the message is sent afterward. Locate
+//     uses a lookup, as do requests that cannot be direct or that the owner
 //     bounced because the activation was slow to start. Concurrent callers share one
 //     lookup.
 //   - A message that reaches a member after the activation has stopped or moved is
 //     parked. That member looks up the identity and forwards the message.
+//
+// A one-way message goes to the owner in a numbered batch, and its node keeps it until the owner has confirmed it.
 //
 // # Blocking and goroutines
 //
@@ -104,7 +106,7 @@
 // Self, Ready, Loads and Stats never block.
 //
 // A node runs goroutines for its provider, its view, gossip and idle deactivation, and a
-// client runs one to connect to new members. Short-lived goroutines perform lookups,
+// client runs one to connect to new members. Short-lived goroutines perform lookups, send one-way messages,
 // answer other nodes, time out direct requests and forward parked messages. Leave and
 // Close stop them all and wait for them. Calling Leave or Close from a handler starts one
 // more goroutine, which the next Leave or Close waits for.

@@ -93,6 +93,9 @@ func memberMetrics() []metric {
 			values: func(now *scrapeState) map[string]float64 { return one(now.stats.Activations) }},
 		{name: "activations_displaced_total", help: "Activations stopped because their identity moved to another member.", counter: true,
 			values: func(now *scrapeState) map[string]float64 { return one(now.stats.Displaced) }},
+		{name: "sends_unknown_total", counter: true,
+			help:   "One-way messages that this node gave up because their host never confirmed them.",
+			values: func(now *scrapeState) map[string]float64 { return one(now.stats.UnknownSends) }},
 		{name: "calls_interrupted_total", counter: true,
 			help:   "Posted and scheduled calls that a move interrupted in grain.Await. A leaving member passes its count to another.",
 			values: func(now *scrapeState) map[string]float64 { return one(now.measured.Interrupted.Load()) }},
@@ -216,10 +219,20 @@ func backlogMetrics() []metric {
 			values: func(now *scrapeState) map[string]float64 { return one(now.measured.Store.Errors()) }},
 		{name: "state_outage_seconds", help: "How long all calls to the state store have been failing, or 0 if they succeed.",
 			values: func(now *scrapeState) map[string]float64 { return one(now.measured.Store.Outage().Seconds()) }},
+		{name: "stalled_seconds", help: "Longest time for which an identity's one-way messages have waited for a failing save or start.",
+			label: "kind", values: func(now *scrapeState) map[string]float64 {
+				longest := make(map[string]float64)
+				for _, s := range now.measured.Stalled() {
+					longest[s.ID.Kind] = max(longest[s.ID.Kind], time.Since(s.Since).Seconds())
+				}
+				return longest
+			}},
 		{name: "queue_wait_seconds", help: "Longest estimated wait in a virtual actor's mailbox in the last 30 to 60 seconds.",
 			values: func(now *scrapeState) map[string]float64 { return seconds(now.measured.QueueWait.Value()) }},
 		{name: "messages_shed_total", help: "Requests and one-way messages that this node rejected because of overload.", counter: true,
 			values: func(now *scrapeState) map[string]float64 { return one(now.measured.Shed.Load()) }},
+		{name: "publications_missed_total", help: "Publications that this node has not passed on to a subscriber.", counter: true,
+			values: func(now *scrapeState) map[string]float64 { return one(now.measured.MissedPublications.Load()) }},
 		{name: "reminder_lag_seconds", help: "Longest time by which a reminder was overdue in the last 30 to 60 seconds.",
 			values: func(now *scrapeState) map[string]float64 { return seconds(now.measured.ReminderLag.Value()) }},
 		{name: "outbox_age_seconds", help: "Longest time for which a due outbox message had waited in the last 30 to 60 seconds.",

@@ -3,7 +3,9 @@ package remote
 import (
 	"context"
 
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/remote/internal/link"
 )
 
@@ -55,6 +57,22 @@ func (i internals) Rejected() map[string]int { return i.r.endpoint.Rejected() }
 func (i internals) Disconnect(address, systemID string, reason error) {
 	i.r.endpoint.Disconnect(address, systemID, reason)
 }
+
+// Pack encodes a one-way message for a batch that is sent inside another message. The address of to may be empty.
+func (i internals) Pack(to *actor.PID, e actor.Envelope) (*wire.Parcel, error) {
+	return i.r.pack(to, e)
+}
+
+// MaxPacked returns the size of the largest message that this node accepts in such a batch.
+func (i internals) MaxPacked() int { return i.r.config.MaxMessageBytes - wire.NestingOverhead }
+
+// Receive delivers a message of such a batch, from the node at address, as if it had arrived by itself.
+func (i internals) Receive(address string, m wire.Message) error {
+	return inbound{i.r}.deliverMessage(link.Peer{Address: address}, m)
+}
+
+// CountRejected adds the rejection of m to the result of Rejected.
+func (i internals) CountRejected(m wire.Message, why error) { i.r.endpoint.Bounce(m, why) }
 
 func (i internals) MayStop(address string) error { return i.r.mayStop(address) }
 

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/health"
 	"google.golang.org/grpc/health/grpc_health_v1"
 
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
@@ -67,14 +68,16 @@ const readinessInterval = time.Second
 
 // track keeps the serving status in sync with ready until ctx is done. It logs a warning
 // if the member is not ready twice in a row. At first it waits for slowJoinThreshold instead,
-// because a new cluster's first lease takes more than a second.
-func (r *readiness) track(ctx context.Context, ready func() error, logger *slog.Logger) {
+// because a new cluster's first lease takes more than a second. It returns early if the member is stranded.
+func (r *readiness) track(ctx context.Context, ready func() error, logger *slog.Logger) (stranded error) {
 	r.ready.Store(&ready)
 	tick := time.NewTicker(readinessInterval)
 	defer tick.Stop()
 	missed, limit := 0, 1+int(slowJoinThreshold/readinessInterval) // consecutive failed checks
 	for {
-		if why := r.refresh(); why == nil {
+		if why := r.refresh(); errors.Is(why, cluster.ErrStranded) {
+			return why
+		} else if why == nil {
 			if missed >= limit {
 				logger.Info("ready again")
 			}
@@ -85,7 +88,7 @@ func (r *readiness) track(ctx context.Context, ready func() error, logger *slog.
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return
+			return nil
 		}
 	}
 }

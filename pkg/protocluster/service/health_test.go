@@ -44,7 +44,7 @@ func TestReadiness_TracksMember(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		var wg sync.WaitGroup
 		wg.Go(func() {
-			h.track(ctx, func() error { mu.Lock(); defer mu.Unlock(); return why }, slog.New(slog.NewTextHandler(&log, nil)))
+			assert.NoError(t, h.track(ctx, func() error { mu.Lock(); defer mu.Unlock(); return why }, slog.New(slog.NewTextHandler(&log, nil))))
 		})
 		synctest.Wait()
 		wants(grpc_health_v1.HealthCheckResponse_SERVING)
@@ -137,12 +137,13 @@ func TestReadiness_FirstLease(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 			began := time.Now()
-			h.track(ctx, func() error {
+			stranded := h.track(ctx, func() error {
 				if time.Since(began) < wait {
 					return errors.New("no lease")
 				}
 				return nil
 			}, slog.New(slog.NewTextHandler(&log, nil)))
+			assert.NoError(t, stranded)
 			assert.Equal(t, want, strings.Count(log.String(), "not ready"), "after %v", wait)
 			assert.Equal(t, want, strings.Count(log.String(), "ready again"), "after %v", wait)
 		})

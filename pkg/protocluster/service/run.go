@@ -2,6 +2,7 @@ package service
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -74,7 +75,10 @@ func (c *config) runNode(
 	if err := startNode(ctx, node.Join, c.explainLoopback(node.Ready), logger); err != nil {
 		return err
 	}
-	c.up(ready, node, health, logger)
+	if stranded := c.up(ready, node, health, logger); stranded != nil { // only a restart can help, so let the supervisor make one
+		closeGateways()
+		return errors.Join(stranded, node.Close())
+	}
 	c.delayShutdown(signals, logger)
 	drain.awaitLastCalls(context.WithoutCancel(ctx)) // those that have begun during the delay
 	closeGateways()
@@ -128,13 +132,13 @@ func (c *config) logger(handler slog.Handler) *slog.Logger {
 	return slog.New(handler).With("name", c.name)
 }
 
-// up logs that the member is up and tracks its readiness until ctx is done.
-func (c *config) up(ctx context.Context, node *cluster.Cluster, health *readiness, logger *slog.Logger) {
+// up logs that the member is up and tracks its readiness until ctx is done. It returns an error if the member is stranded before.
+func (c *config) up(ctx context.Context, node *cluster.Cluster, health *readiness, logger *slog.Logger) (stranded error) {
 	me, _ := node.Self()
 	logger.Info("up", "cluster", c.cluster, "id", me.ID, "address", node.System().Address(),
 		"kinds", strings.Join(slices.DeleteFunc(slices.Clone(me.Kinds), grains.IsDelivery), ","), "version", version())
-	health.track(ctx, node.Ready, logger)
-	health.Shutdown()
+	defer health.Shutdown()
+	return health.track(ctx, node.Ready, logger)
 }
 
 func logEvent(logger *slog.Logger, event any) {

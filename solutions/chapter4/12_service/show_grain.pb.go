@@ -68,10 +68,20 @@ func (c ShowGrainClient) Free(ctx context.Context, request *FreeRequest, opts ..
 	return grain.Call[*Seats](ctx, c.client, grain.Method{Name: "Free", Idempotent: true}, request, opts...)
 }
 
+// SendBook calls Book without waiting for it. See [grain.Send].
+func (c ShowGrainClient) SendBook(ctx context.Context, request *BookRequest, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Book"}, request, opts...)
+}
+
 // PostBook saves a call of Book with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c ShowGrainClient) PostBook(ctx context.Context, request *BookRequest, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "Book"}, request, opts...)
+}
+
+// SendFree calls Free without waiting for it. See [grain.Send].
+func (c ShowGrainClient) SendFree(ctx context.Context, request *FreeRequest, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Free", Idempotent: true}, request, opts...)
 }
 
 // PostFree saves a call of Free with the calling actor's state, for later delivery.

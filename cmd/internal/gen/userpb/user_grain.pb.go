@@ -67,10 +67,20 @@ func (c UserGrainClient) Record(ctx context.Context, request *Record, opts ...cl
 	return grain.Call[*Visited](ctx, c.client, grain.Method{Name: "Record", Idempotent: true}, request, opts...)
 }
 
+// SendVisit calls Visit without waiting for it. See [grain.Send].
+func (c UserGrainClient) SendVisit(ctx context.Context, request *Visit, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Visit"}, request, opts...)
+}
+
 // PostVisit saves a call of Visit with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c UserGrainClient) PostVisit(ctx context.Context, request *Visit, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "Visit"}, request, opts...)
+}
+
+// SendRecord calls Record without waiting for it. See [grain.Send].
+func (c UserGrainClient) SendRecord(ctx context.Context, request *Record, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Record", Idempotent: true}, request, opts...)
 }
 
 // PostRecord saves a call of Record with the calling actor's state, for later delivery.

@@ -115,16 +115,31 @@ func (c ChargerGrainClient) Apply(ctx context.Context, request *Step, opts ...cl
 	return grain.Call[*emptypb.Empty](ctx, c.client, grain.Method{Name: "Apply"}, request, opts...)
 }
 
+// SendSetLimit calls SetLimit without waiting for it. See [grain.Send].
+func (c ChargerGrainClient) SendSetLimit(ctx context.Context, request *Limit, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "SetLimit"}, request, opts...)
+}
+
 // PostSetLimit saves a call of SetLimit with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c ChargerGrainClient) PostSetLimit(ctx context.Context, request *Limit, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "SetLimit"}, request, opts...)
 }
 
+// SendStatus calls Status without waiting for it. See [grain.Send].
+func (c ChargerGrainClient) SendStatus(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Status", Idempotent: true}, request, opts...)
+}
+
 // PostStatus saves a call of Status with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c ChargerGrainClient) PostStatus(ctx context.Context, request *emptypb.Empty, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "Status"}, request, opts...)
+}
+
+// SendConnect calls Connect without waiting for it. See [grain.Send].
+func (c ChargerGrainClient) SendConnect(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Connect"}, request, opts...)
 }
 
 // PostConnect saves a call of Connect with the calling actor's state, for later delivery.
@@ -150,6 +165,11 @@ func (c ChargerGrainClient) UnscheduleConnect(ctx context.Context, request *empt
 	return grain.Unschedule(ctx, c.client, grain.Method{Name: "Connect"}, request)
 }
 
+// SendReport calls Report without waiting for it. See [grain.Send].
+func (c ChargerGrainClient) SendReport(ctx context.Context, request *Reading, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Report", Idempotent: true}, request, opts...)
+}
+
 // PostReport saves a call of Report with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c ChargerGrainClient) PostReport(ctx context.Context, request *Reading, opts ...grain.PostOption) error {
@@ -173,6 +193,11 @@ func (c ChargerGrainClient) UnscheduleReport(ctx context.Context, request *Readi
 	return grain.Unschedule(ctx, c.client, grain.Method{Name: "Report"}, request)
 }
 
+// SendCheck calls Check without waiting for it. See [grain.Send].
+func (c ChargerGrainClient) SendCheck(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Check"}, request, opts...)
+}
+
 // PostCheck saves a call of Check with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c ChargerGrainClient) PostCheck(ctx context.Context, request *emptypb.Empty, opts ...grain.PostOption) error {
@@ -194,6 +219,11 @@ func (c ChargerGrainClient) ScheduleCheckOn(ctx context.Context, request *emptyp
 // UnscheduleCheck cancels the calls that were scheduled with an equal request.
 func (c ChargerGrainClient) UnscheduleCheck(ctx context.Context, request *emptypb.Empty) error {
 	return grain.Unschedule(ctx, c.client, grain.Method{Name: "Check"}, request)
+}
+
+// SendApply calls Apply without waiting for it. See [grain.Send].
+func (c ChargerGrainClient) SendApply(ctx context.Context, request *Step, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Apply"}, request, opts...)
 }
 
 // PostApply saves a call of Apply with the calling actor's state, for later delivery.
@@ -291,10 +321,20 @@ func (c RolloutGrainClient) Applied(ctx context.Context, request *Result, opts .
 	return grain.Call[*emptypb.Empty](ctx, c.client, grain.Method{Name: "Applied"}, request, opts...)
 }
 
+// SendStart calls Start without waiting for it. See [grain.Send].
+func (c RolloutGrainClient) SendStart(ctx context.Context, request *Plan, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Start"}, request, opts...)
+}
+
 // PostStart saves a call of Start with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c RolloutGrainClient) PostStart(ctx context.Context, request *Plan, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "Start"}, request, opts...)
+}
+
+// SendCancel calls Cancel without waiting for it. See [grain.Send].
+func (c RolloutGrainClient) SendCancel(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Cancel"}, request, opts...)
 }
 
 // PostCancel saves a call of Cancel with the calling actor's state, for later delivery.
@@ -303,10 +343,20 @@ func (c RolloutGrainClient) PostCancel(ctx context.Context, request *emptypb.Emp
 	return grain.Post(ctx, c.client, grain.Method{Name: "Cancel"}, request, opts...)
 }
 
+// SendStatus calls Status without waiting for it. See [grain.Send].
+func (c RolloutGrainClient) SendStatus(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Status", Idempotent: true}, request, opts...)
+}
+
 // PostStatus saves a call of Status with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c RolloutGrainClient) PostStatus(ctx context.Context, request *emptypb.Empty, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "Status"}, request, opts...)
+}
+
+// SendApplied calls Applied without waiting for it. See [grain.Send].
+func (c RolloutGrainClient) SendApplied(ctx context.Context, request *Result, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Applied"}, request, opts...)
 }
 
 // PostApplied saves a call of Applied with the calling actor's state, for later delivery.

@@ -77,12 +77,25 @@ func ownStatus(err error) *status.Status {
 	return s
 }
 
-// fromTransport reports whether a gRPC client has created s because it could not reach its server. Such a status has the same type as
-// any other, and its message names internal addresses.
+// fromTransport reports whether a gRPC client has created s itself, because it got no answer from a gRPC server. Such a status has the
+// same type as any other. Its message names internal addresses, or quotes a proxy or a source of credentials.
 func fromTransport(s *status.Status) bool {
-	phrases := []string{"connection error", "name resolver error", "transport: ", "error reading from server"}
+	// See https://grpc.io/docs/guides/status-codes.
+	onlyFromApplications := []codes.Code{
+		codes.InvalidArgument, codes.NotFound, codes.AlreadyExists, codes.FailedPrecondition,
+		codes.Aborted, codes.OutOfRange, codes.DataLoss,
+	}
+	if slices.Contains(onlyFromApplications, s.Code()) {
+		return false
+	}
+
+	phrases := []string{
+		"connection error: ", "name resolver error", "resolver error: ", "balancer error: ", "error reading from server",
+		"closing transport due to", "unexpected HTTP status code received", "malformed header: ", "failed to validate authority",
+		"with illegal status: ",
+	}
 	mentions := func(phrase string) bool { return strings.Contains(s.Message(), phrase) }
-	return (s.Code() == codes.Unavailable || s.Code() == codes.DeadlineExceeded) && slices.ContainsFunc(phrases, mentions)
+	return strings.HasPrefix(s.Message(), "transport: ") || slices.ContainsFunc(phrases, mentions)
 }
 
 // explain returns the message for a failure that needs no entry in the log, or "".

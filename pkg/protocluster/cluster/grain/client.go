@@ -39,7 +39,7 @@ func NewClient(node *cluster.Cluster, kind, identity string, opts ...ClientOptio
 	return c
 }
 
-// Method describes a service method to [Call] and [Read].
+// Method describes a service method to [Call], [Send] and [Read].
 type Method struct {
 	Name       string
 	Idempotent bool // whether the call is retried after an unknown outcome; set by idempotency_level
@@ -54,10 +54,11 @@ var errNoCluster = errors.New("grain: client has no cluster; create it with its 
 func Call[R any](ctx context.Context, c Client, m Method, request any, opts ...cluster.CallOption) (R, error) {
 	var reply any
 	var err error
+	call := c.call(m, request)
 	if len(opts) > 0 || c.node == nil {
-		reply, err = c.callWith(ctx, m, request, opts)
+		reply, err = c.do(ctx, call, opts)
 	} else {
-		reply, err = c.node.Do(ctx, &cluster.Call{ID: c.id, Message: request, Method: m.Name, Idempotent: m.Idempotent})
+		reply, err = c.node.Do(ctx, &call)
 	}
 	r, ok := reply.(R)
 	if err != nil {
@@ -68,19 +69,32 @@ func Call[R any](ctx context.Context, c Client, m Method, request any, opts ...c
 	return r, err
 }
 
-// callWith is the slow path of Call. It is separate because options make the cluster.Call
-// escape to the heap.
-func (c Client) callWith(ctx context.Context, m Method, request any, opts []cluster.CallOption) (any, error) {
+// Send calls a unary method without waiting for it. It is called by generated code.
+//
+// It has the guarantees and the errors of [cluster.Send]. The method's reply is discarded. Its error is logged on the
+// grain's member, and the inspector counts it.
+func Send(ctx context.Context, c Client, m Method, request any, opts ...cluster.CallOption) error {
+	call := c.call(m, request)
+	call.OneWay = true
+	_, err := c.do(ctx, call, opts)
+	return err
+}
+
+func (c Client) call(m Method, request any) cluster.Call {
+	return cluster.Call{ID: c.id, Message: request, Method: m.Name, Idempotent: m.Idempotent}
+}
+
+// do performs call with the given options. Call avoids it if it can, because options make the call escape to the heap.
+func (c Client) do(ctx context.Context, call cluster.Call, opts []cluster.CallOption) (any, error) {
 	if c.node == nil {
 		return nil, errNoCluster
 	}
-	call := &cluster.Call{ID: c.id, Message: request, Method: m.Name, Idempotent: m.Idempotent}
 	for _, opt := range opts {
 		if opt != nil {
-			opt(call)
+			opt(&call)
 		}
 	}
-	return c.node.Do(ctx, call)
+	return c.node.Do(ctx, &call)
 }
 
 func (c Client) wrongReply(m Method, reply any, want reflect.Type) error {

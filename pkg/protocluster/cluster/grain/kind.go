@@ -22,7 +22,7 @@ type Handlers[G any] map[string]Handler[G]
 
 // A Handler handles the calls of one method.
 type Handler[G any] struct {
-	request reflect.Type
+	request reflect.Type // nil for a streaming method, which only the generated client can call
 	handle  handle[G]
 }
 
@@ -46,7 +46,7 @@ func Unary[G any, Q, R proto.Message](method func(grain G, ctx Context, request 
 // Streaming returns the handler for a server-streaming method. It is called by generated
 // code.
 func Streaming[G any, Q, R proto.Message](method func(grain G, ctx Context, request Q, stream *Stream[R]) error) Handler[G] {
-	return Handler[G]{reflect.TypeFor[Q](), func(grain G, ctx Context) (any, error) {
+	return Handler[G]{handle: func(grain G, ctx Context) (any, error) {
 		q, ok := ctx.Message().(Q)
 		if !ok {
 			return nil, wrongRequest(ctx, reflect.TypeFor[Q]())
@@ -106,6 +106,9 @@ func NewKind[G any](
 				k.methods = append(k.methods, named[G]{name, h.handle})
 				methods = append(methods, name)
 			}
+			if h.request == nil {
+				continue
+			}
 			name, _, _ := strings.Cut(names, " ")
 			if _, another := k.byRequest[h.request]; another {
 				name = "" // the request type is ambiguous
@@ -123,7 +126,7 @@ func NewKind[G any](
 type kind[G any] struct {
 	service   protoreflect.ServiceDescriptor
 	methods   []named[G]
-	byRequest map[reflect.Type]string // maps request types to method names; "" if ambiguous
+	byRequest map[reflect.Type]string // maps request types to the names of unary methods; "" if ambiguous
 
 	checked sync.Once
 	err     error

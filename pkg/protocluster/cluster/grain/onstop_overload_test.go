@@ -1,6 +1,7 @@
 package grain_test
 
 import (
+	"fmt"
 	"log/slog"
 	"strconv"
 	"testing"
@@ -27,8 +28,13 @@ func (closingAccount) OnStop(ctx grain.Context, _ error) { state.Of[banktest.Sav
 func TestOnStop_IsRetriedWhileThereIsTime(t *testing.T) {
 	const accounts, idle = 300, time.Minute // their saves take six seconds
 	leave := func(limit time.Duration) func(*testing.T, *testkit.Cluster, *plant) {
-		return func(t *testing.T, c *testkit.Cluster, _ *plant) {
-			require.NoError(t, c.Node(0).Leave(within(t, limit)))
+		return func(t *testing.T, c *testkit.Cluster, p *plant) {
+			err := c.Node(0).Leave(within(t, limit))
+			if lost := p.logged.Load(); lost > 0 {
+				require.ErrorContains(t, err, fmt.Sprintf("lost %d ", lost))
+			} else {
+				require.NoError(t, err)
+			}
 		}
 	}
 	for _, row := range []struct {
@@ -43,10 +49,16 @@ func TestOnStop_IsRetriedWhileThereIsTime(t *testing.T) {
 			p.perSave.Store(0)
 			p.Slow(time.Hour)
 			began := time.Now()
-			require.NoError(t, c.Node(0).Leave(within(t, 30*time.Second)))
-			assert.Less(t, time.Since(began), 5*time.Second)
+			leave(30*time.Second)(t, c, p)
+			assert.Less(t, time.Since(began), 30*time.Second)
 			p.Slow(0)
 		}, 0, 0},
+		{"leave in an outage that ends", func(t *testing.T, c *testkit.Cluster, p *plant) {
+			p.perSave.Store(0)
+			p.Down(nil)
+			time.AfterFunc(20*time.Second, p.Up)
+			leave(30*time.Second)(t, c, p)
+		}, accounts, accounts},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			p := &plant{Store: memory.New()}

@@ -160,7 +160,7 @@ func TestEvery_SavesOnlyTicksThatSucceed(t *testing.T) {
 			}
 			k.everySecond(tick)
 			assert.Equal(k, 10, k.ticksIn(10500*time.Millisecond))
-			assert.EqualValues(k, 3, k.logged.Load())
+			assert.EqualValues(k, 1, k.logged.Load(), "one warning in ten seconds")
 			assert.Equal(k, 7, k.savedCents())
 		})
 	}

@@ -35,7 +35,9 @@ func TestPublish_FailingSubscriberDoesNotBlockOthers(t *testing.T) {
 		}
 		testkit.Advance(time.Second)
 		var publishers sync.WaitGroup
+		var want []any
 		for k := range 100 {
+			want = append(want, fmt.Sprint(k))
 			publishers.Go(func() { assert.NoError(t, pubsub.Publish(t.Context(), node.Cluster, "news", fmt.Sprint(k))) })
 			healthy.expect(t, fmt.Sprint(k))
 		}
@@ -43,7 +45,8 @@ func TestPublish_FailingSubscriberDoesNotBlockOthers(t *testing.T) {
 		testkit.Advance(10 * time.Second)
 		fixed.Store(true)
 		publish(t, node, "news", "again")
-		recovered.expect(t, "again")
+		testkit.Advance(time.Minute)
+		recovered.expect(t, append(want, "again")...)
 	}, hosting, testkit.WithKinds(reader, broken))
 }
 

@@ -1,9 +1,9 @@
 //go:build !quick
 
-// Package accounting_test sends jobs to every sort of kind in every way, while activations are evicted, panic or stop, and while
-// members join, leave or crash. It checks that:
+// Package accounting_test sends jobs to every sort of kind in every way, while activations are evicted, panic or stop, while
+// members join, leave or crash, and while the store is down or locked. It checks that:
 //
-//   - each job is handled, fails its request or becomes a dead letter, unless it was a one-way message on a member that crashed;
+//   - each job is handled or fails its call, unless it was a one-way message on a member that crashed, or to a PID on one that had left;
 //   - no job is saved twice, and a handler runs twice only for a posted or deduplicated call that a fault has interrupted;
 //   - a job whose caller was told that it was not delivered has no effect, and one that was handled without a crash is saved.
 //
@@ -23,6 +23,8 @@ import (
 	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 const (
@@ -47,7 +49,7 @@ var (
 		"send-forward by strict", "forward by strict", "ack-forward by strict",
 		"send-forward by durable", "forward by durable", "ack-forward by durable", "keyed-ack-forward by durable", "post-forward by durable",
 	}
-	events = []string{"nothing", "evict", "panic", "stop", "join", "leave", "replace", "kill", "crash", "pause"}
+	events = []string{"nothing", "evict", "panic", "stop", "join", "leave", "replace", "reset", "kill", "crash", "pause", "outage", "lock"}
 )
 
 // A target is a virtual actor that receives jobs in one way.
@@ -81,7 +83,8 @@ type job struct {
 
 	runs, done, dead, saved atomic.Int32
 	stashed                 atomic.Bool
-	err                     error // what its caller received
+	forwarded               atomic.Pointer[time.Time] // when its front sent it on
+	err                     error                     // what its caller received
 }
 
 // targetsFor returns every valid combination of a kind and a way. With -short, it returns one identity of two kinds for each way.
@@ -106,11 +109,20 @@ func targetsFor(random *rand.Rand) (all []*target) {
 // isFatal reports whether the event makes the victim lose its activations.
 func isFatal(event string) bool { return event == "kill" || event == "crash" || event == "pause" }
 
+// wentToAMemberThatHadLeft reports whether j's front has sent it to a PID on the victim, once that had all but left.
+func (w *world) wentToAMemberThatHadLeft(j *job) bool {
+	const lastMoments = 2 * grains.RefuseFor
+	forwarded := j.forwarded.Load()
+	onVictim := j.pid.Address == testkit.NodeAddress(victim)
+	return onVictim && forwarded != nil && !w.left.IsZero() && w.left.Sub(*forwarded) < lastMoments
+}
+
 // fault returns what went wrong with j, or "".
 func (w *world) fault(j *job) string {
 	runs, saved, dead := j.runs.Load(), j.saved.Load(), j.dead.Load()
 	crashed := isFatal(w.event) && j.exposed
-	interrupted := crashed || strings.HasSuffix(j.way, "await") && w.event != "nothing" && w.event != "evict"
+	saveFailed := j.stateful() && (w.event == "outage" || w.event == "lock")
+	interrupted := crashed || saveFailed || strings.HasSuffix(j.way, "await") && w.event != "nothing" && w.event != "evict"
 	repeatable := j.posted() || j.awaited() && j.deduplicates()
 	effect := j.done.Load() > 0
 	if j.stateful() {
@@ -131,12 +143,17 @@ func (w *world) fault(j *job) string {
 		return ""
 	case j.awaited() || j.posted():
 		return "confirmed without effect"
-	case dead > 0, runs == 0 && j.bounced.Add(-1) >= 0, crashed:
+	case crashed:
 		return ""
+	case dead > 0, runs == 0 && j.bounced.Add(-1) >= 0:
+		if w.wentToAMemberThatHadLeft(j) {
+			return ""
+		}
+		return "is a dead letter"
 	case runs > 0 && j.way == "send-await" && (w.event == "panic" || w.event == "stop"):
 		return "" // its continuation was dropped; see ReenterAfter
-	case runs == 0 && j.way == "publish" && strings.HasSuffix(j.kind, "eventual") && w.work == slowJob && w.event != "nothing":
-		return "" // the new owner has waited over five seconds for the backlog; see package pubsub
+	case runs == 0 && w.event == "reset" && j.front() != "":
+		return "" // its front has sent it to a PID, which nothing confirms
 	case runs > 0:
 		return "ran but was not saved"
 	}

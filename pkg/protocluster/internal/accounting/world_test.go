@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -22,7 +23,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/pubsub"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -30,12 +33,16 @@ import (
 // span is the time within which all jobs are sent. The event happens halfway through it.
 const span = 1200 * time.Millisecond
 
+// storeTrouble is how long an outage or a lock lasts. It is longer than any call's deadline.
+const storeTrouble = 15 * time.Second
+
 // A world is one run: three members, a client, and the jobs that they send during one event.
 type world struct {
 	event   string
 	work    time.Duration // how long a job takes
 	atViews bool          // the jobs that are due before the event wait for the instant at which their callers see a new view
 	random  *rand.Rand    // only the test's own goroutine uses it
+	left    time.Time     // when the victim's Leave returned
 	targets []*target
 	jobs    []*job
 	running sync.WaitGroup
@@ -53,7 +60,7 @@ func newWorld(event string, work time.Duration, random *rand.Rand) *world {
 
 // run sends the jobs and records what became of them. If filtered is true, the members have an incoming filter.
 func (w *world) run(t *testing.T, filtered bool) {
-	store := memory.New()
+	store := &lockable{Store: memory.New()}
 	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
 		c.AddClient()
 		nodes := c.Nodes()
@@ -68,6 +75,7 @@ func (w *world) run(t *testing.T, filtered bool) {
 		w.sendCommands(t.Context(), nodes[1].Cluster)
 		testkit.Advance(span / 2)
 		w.changeMembers(t, c)
+		w.disturb(store)
 		w.running.Wait()
 		testkit.Advance(40 * time.Second)
 		w.countSaved(t, nodes[0].Cluster)
@@ -146,7 +154,7 @@ func (w *world) sendJobs(nodes []*testkit.Node) {
 			if w.atViews && due < span/2 {
 				awaitView(node)
 			}
-			j.err = j.send(node, actor.NewPID(front.Address, front.ID), n)
+			j.err = w.send(node, actor.NewPID(front.Address, front.ID), n)
 		})
 	}
 }
@@ -161,13 +169,17 @@ func awaitView(node *cluster.Cluster) {
 	}
 }
 
-func (j *job) send(node *cluster.Cluster, front *actor.PID, n int) (err error) {
+func (w *world) send(node *cluster.Cluster, front *actor.PID, n int) (err error) {
+	j := w.jobs[n]
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	m, to := wrapperspb.Int64(int64(n)), j.id()
 	var opts []cluster.CallOption
 	if strings.HasPrefix(j.way, "keyed") {
 		opts = append(opts, cluster.WithIdempotencyKey(fmt.Sprint("key", n)))
+		if !j.deduplicates() && j.front() == "" && !isFatal(w.event) { // it would refuse the key; only a fatal event causes a retry
+			opts = append(opts, cluster.Idempotent())
+		}
 	}
 	if strings.HasPrefix(j.way, "post") {
 		to.Kind = "poster"
@@ -216,6 +228,16 @@ func (w *world) changeMembers(t *testing.T, c *testkit.Cluster) {
 	switch w.event {
 	case "leave", "replace":
 		c.Leave(victim)
+		w.left = time.Now()
+	case "reset":
+		for range 5 {
+			for i := range c.Nodes() {
+				for j := range i {
+					c.Network.Reset(hostOf(i), hostOf(j))
+				}
+			}
+			testkit.Advance(span / 10)
+		}
 	case "kill":
 		c.Kill(victim)
 	case "crash":
@@ -225,6 +247,44 @@ func (w *world) changeMembers(t *testing.T, c *testkit.Cluster) {
 		testkit.Advance(15 * time.Second)
 		c.Resume(victim)
 	}
+}
+
+// disturb takes the store down or locks its rows for a while, if that is the event.
+func (w *world) disturb(store *lockable) {
+	switch w.event {
+	case "outage":
+		store.Down(nil)
+		defer store.Up()
+	case "lock":
+		store.locked.Store(true)
+		defer store.locked.Store(false)
+	default:
+		return
+	}
+	testkit.Advance(storeTrouble)
+}
+
+// A lockable is a store in which another transaction can lock the rows of all identities.
+type lockable struct {
+	*memory.Store
+
+	locked atomic.Bool
+}
+
+var errLocked = wire.StoreError(fmt.Errorf("%w: %w", wire.ErrRowLocked, actor.ErrNotDelivered))
+
+func (s *lockable) Load(ctx context.Context, id cluster.Identity, token actor.Token) (driver.Record, error) {
+	if claims := token != (actor.Token{}); claims && s.locked.Load() {
+		return driver.Record{}, errLocked
+	}
+	return s.Store.Load(ctx, id, token)
+}
+
+func (s *lockable) Save(ctx context.Context, c *driver.Change) error {
+	if s.locked.Load() {
+		return errLocked
+	}
+	return s.Store.Save(ctx, c)
 }
 
 func (w *world) countSaved(t *testing.T, node *cluster.Cluster) {
@@ -240,4 +300,9 @@ func (w *world) countSaved(t *testing.T, node *cluster.Cluster) {
 			w.jobs[n].saved.Add(1)
 		}
 	}
+}
+
+func hostOf(node int) string {
+	host, _, _ := strings.Cut(testkit.NodeAddress(node), ":")
+	return host
 }

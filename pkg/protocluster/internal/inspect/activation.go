@@ -50,6 +50,8 @@ type TimersKey struct{}
 type Timers interface {
 	// Timer returns the timer of the activation that ctx belongs to, which is about to handle *actor.Started.
 	Timer(ctx actor.Context) Timer
+	// Failed records the error of the call that ctx belongs to, unless it was posted.
+	Failed(ctx actor.Context, err error)
 }
 
 // A Timer records the time that one activation spends on its state. Any goroutine may call it.

@@ -15,6 +15,8 @@ import (
 type Counters struct {
 	Retries, Hits, Misses, Activations, Displaced atomic.Uint64
 
+	UnknownSends atomic.Uint64 // one-way messages that were given up, because their hosts may have taken them
+
 	Calls KindCalls // requests; each one on the fast path also counts as a cache hit
 }
 

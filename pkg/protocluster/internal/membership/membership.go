@@ -174,6 +174,16 @@ func (m *Membership) claim(owner func(*sealedview.View) string, hold func(epoch 
 	return c, todo
 }
 
+// Expects reports whether a [Membership.Claim] with these arguments would succeed if the node had a lease.
+func (m *Membership) Expects(owner func(*sealedview.View) string, answers ...Answer) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	view := m.place.Load().view
+	owing, mine := m.node.Expects(owner)
+	unanswered := func(member string) bool { return !slices.Contains(answers, Answer{view.Stamp, member}) }
+	return view != nil && mine && !slices.ContainsFunc(owing, unanswered)
+}
+
 // View returns the node's ID and the installed view. If the node is not a member, it
 // returns the ID with which the node will join and a nil view. Host.Installed may not
 // have been called for the view yet.

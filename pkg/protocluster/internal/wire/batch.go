@@ -16,6 +16,8 @@ const (
 	BatchBytes = 64 << 10 // size of a full batch; a larger message is sent alone
 	BatchCount = 1000     // maximum number of messages or signals in a frame
 	Overhead   = 48       // bytes counted per message in addition to its content
+
+	NestingOverhead = 256 // the most bytes that a batch needs, beyond its Size, to be sent as a field of a message
 )
 
 // smallPayload is the initial capacity of a batch's payload. The next step is BatchBytes,
@@ -132,6 +134,9 @@ func (p *Parcel) Spare() *[]byte {
 
 // Size returns the number of bytes that a packed p occupies in a batch or queue.
 func (p *Parcel) Size() int { return p.size }
+
+// Raw returns the message of a packed p, which must not have been added to a batch.
+func (p *Parcel) Raw() *Raw { return &Raw{Type: p.typ, Payload: p.payload} }
 
 // A Batch collects the messages that a lane sends together, while the previous batch is
 // in flight. The zero value is an empty batch.

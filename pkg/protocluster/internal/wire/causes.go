@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"reflect"
 	"slices"
 	"strings"
@@ -99,6 +100,9 @@ func (s sentinels) nameOf(err error) (name named, ok bool) {
 // errors.Is and errors.AsType can find.
 func (t *Types) packReply(err error) *remotepb.Failure {
 	f := PackFailure(err)
+	if _, local := errors.AsType[net.Error](err); local {
+		f.Causes = append(f.Causes, textCause(nameOf(errNetwork)))
+	}
 	left := causeBytes
 	t.eachCause(err, func(c *remotepb.Cause) bool {
 		if size := len(c.Type) + len(c.Content) + 8; size <= left {

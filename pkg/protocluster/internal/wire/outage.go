@@ -3,6 +3,7 @@ package wire
 import (
 	"database/sql/driver"
 	"errors"
+	"net"
 	"reflect"
 	"slices"
 	"strings"
@@ -12,6 +13,16 @@ import (
 // errors of statements straight from the drivers, which must not be linked into programs that don't use them.
 func StoreFailed(err error) bool {
 	return errors.Is(err, ErrStore) || errors.Is(err, driver.ErrBadConn) || postgresDown(err) || sqliteDown(err)
+}
+
+// errNetwork stands for a [net.Error] on another node.
+var errNetwork = errors.New("remote: a network operation failed")
+
+// NetworkFailed reports whether err is or wraps a [net.Error], on this node or the one that has replied with it. That includes
+// a timeout, and the errors of system calls.
+func NetworkFailed(err error) bool {
+	_, local := errors.AsType[net.Error](err)
+	return local || errors.Is(err, errNetwork)
 }
 
 // postgresDown reports whether err is about a PostgreSQL server rather than a statement. The codes are listed in

@@ -182,7 +182,7 @@ func (r *Reader) gather() {
 		if err == nil {
 			e.Message, err = decode(r.payload)
 		}
-		if err != nil || isStopMessage(e.Message) {
+		if err != nil || IsStop(e.Message) {
 			return
 		}
 		r.run, last = append(r.run, e), r.cursor
@@ -199,8 +199,8 @@ func (r *Reader) follows() bool {
 	return next < len(c.size) && c.typ[next] != 0 && c.target[next] == c.target[r.message]
 }
 
-// isStopMessage reports whether message needs special handling and cannot be part of a run.
-func isStopMessage(message any) bool {
+// IsStop reports whether message stops its recipient. It needs special handling, and cannot be part of a run.
+func IsStop(message any) bool {
 	switch message.(type) {
 	case *actor.Stop, *actor.PoisonPill:
 		return true

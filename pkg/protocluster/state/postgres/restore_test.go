@@ -93,9 +93,9 @@ func TestDocumentedRestore(t *testing.T) {
 			s := open(t, url+member)
 			view := storetest.OpenView(t, s)
 			require.NoError(t, errOf(view.Write(t.Context(), []byte("view"), 0)))
-			storetest.RunDocumented(t, dir, "pg_dumpall")
+			storetest.RunDocumented(t, dir, "umask 077\npg_dumpall")
 			position := saveAndFollow(t, s, "kept", 0)
-			storetest.RunDocumented(t, dir, "pg_dumpall")
+			storetest.RunDocumented(t, dir, "umask 077\npg_dumpall")
 			position = saveAndFollow(t, s, "lost", position)
 			require.NoError(t, errors.Join(view.Close(t.Context()), s.Close()))
 
@@ -137,7 +137,7 @@ func TestDocumentedRestore_WithoutSuperuser(t *testing.T) {
 	require.NoError(t, session(t, url+" user=provider")("CREATE DATABASE shop OWNER shop"))
 	position := saveAndFollow(t, open(t, url+" dbname=shop"), "kept", 0)
 	storetest.RunDocumented(t, dir, join)
-	storetest.RunDocumented(t, dir, "pg_dumpall")
+	storetest.RunDocumented(t, dir, "umask 077\npg_dumpall")
 
 	url = manage()
 	for _, step := range []string{"psql --file", join, "pg_restore"} {

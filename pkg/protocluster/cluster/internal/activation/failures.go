@@ -14,6 +14,12 @@ const (
 	minStartBackoff = 10 * time.Millisecond
 	maxStartBackoff = time.Second // maximum backoff; a record expires twice this long after its backoff ends
 
+	// A start during which the lease lapses may be what causes the lapse, by keeping every processor busy, and then stalls the whole
+	// member. If it recurs, the next start waits firstLapsePause, and each further one four times as long, up to maxLapseBackoff.
+	// Parked messages, which no caller waits for, go on to maxStartPause.
+	firstLapsePause = time.Second
+	maxLapseBackoff = 10 * time.Second
+
 	// maxStartFailures bounds the records, since callers can invent identities
 	// faster than records expire. Dropping a record only allows an earlier retry.
 	maxStartFailures = 10_000
@@ -34,15 +40,48 @@ type Failures struct {
 
 type startFailure struct {
 	times  int
+	lapses int       // starts during which the lease has lapsed, since the last successful one
 	until  time.Time // end of the backoff
 	cause  error
 	number uint64 // sequence number of the failure on this node
 }
 
-func (s *startFailure) over(now time.Time) bool { return now.Sub(s.until) > 2*maxStartBackoff }
+func (s *startFailure) over(now time.Time) bool {
+	if s.lapses > 0 {
+		return now.Sub(s.until) > 2*maxStartPause
+	}
+	return now.Sub(s.until) > 2*maxStartBackoff
+}
+
+// lapsePause returns the pause after the given number of lapses, which is at most limit.
+func lapsePause(lapses int, limit time.Duration) time.Duration {
+	if lapses < 2 {
+		return 0
+	}
+	return backoff.Delay(2*lapses-3, firstLapsePause, limit)
+}
 
 // add records a failed start of id.
-func (s *Failures) add(id Identity, cause error) {
+func (s *Failures) add(id Identity, cause error) { s.record(id, cause, false) }
+
+// addLapse records that a lapse of the lease has interrupted a start of id, and returns how often that has happened in a row.
+func (s *Failures) addLapse(id Identity, cause error) (lapses int) { return s.record(id, cause, true) }
+
+// started records a successful start of id. The backoff of an actor that then stops at once still grows.
+func (s *Failures) started(id Identity) {
+	if s.count.Load() == 0 {
+		return
+	}
+	s.unstarted.remove(id)
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.records[id].lapses > 0 {
+		delete(s.records, id)
+	}
+}
+
+func (s *Failures) record(id Identity, cause error, lapsed bool) (lapses int) {
 	defer s.unstarted.add(id, cause) // after the backoff, which other callers are about to check
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -60,13 +99,21 @@ func (s *Failures) add(id Identity, cause error) {
 	}
 	last := s.records[id]
 	if last.over(now) {
-		last.times = 0
+		last = startFailure{}
 	}
-	last.times++
-	last.until, last.cause = now.Add(backoff.Delay(last.times, minStartBackoff, maxStartBackoff)), cause
+	var pause time.Duration
+	if lapsed {
+		last.lapses++
+		pause = lapsePause(last.lapses, maxLapseBackoff)
+	} else {
+		last.times++
+		pause = backoff.Delay(last.times, minStartBackoff, maxStartBackoff)
+	}
+	last.until, last.cause = now.Add(pause), cause
 	last.number = s.count.Load() + 1
 	s.records[id] = last
 	s.count.Store(last.number)
+	return last.lapses
 }
 
 // Mark returns the present moment in the sequence of failures. A mark is never 0.

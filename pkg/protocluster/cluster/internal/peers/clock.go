@@ -16,8 +16,9 @@ import (
 )
 
 const (
-	// minJump is how far the wall clock must move against the monotonic clock to count as having jumped.
-	minJump = time.Second
+	// minJump is how far the wall clock must move against the monotonic clock to count as having jumped. A smaller step is
+	// like drift, which the next vote notices.
+	minJump = 5 * time.Second
 	// compareEvery is how often a member compares a clock that it trusts, while nothing else changes.
 	compareEvery = 10 * time.Second
 )
@@ -180,14 +181,12 @@ func (c *Clock) warnOfStores(readings []reading) {
 	}
 }
 
-// tell answers another member's request for the time.
+// tell answers another member's request for the time. Only a trusted clock votes, or members that share a machine could
+// confirm each other's jump. The clock of a member without state is never trusted.
 func (c *Clock) tell() *clusterpb.ContractReply {
-	if c.skew.Load() == nil {
+	s, _ := c.standing.Load()
+	if !s.trusted || c.hasJumped(s) {
 		return new(clusterpb.ContractReply)
 	}
-	reply := &clusterpb.ContractReply{ClockMs: c.wall(time.Now()).UnixMilli()}
-	if s, _ := c.standing.Load(); !c.hasJumped(s) {
-		reply.SteadyNs = int64(time.Since(s.steady))
-	}
-	return reply
+	return &clusterpb.ContractReply{ClockMs: c.wall(time.Now()).UnixMilli(), SteadyNs: int64(time.Since(s.steady))}
 }

@@ -44,6 +44,7 @@ type Follower struct {
 	Loads     *Loads
 	Absences  Absences
 	Update    func(view *roster.View) // see cluster.Locator.Update
+	Reroute   func()                  // called once a view is installed
 	Joined    func(m roster.Member, epoch uint64)
 	Left      func(m roster.Member, epoch uint64, lost bool)
 
@@ -67,6 +68,7 @@ func (f *Follower) Run(ctx context.Context) {
 			}
 			f.install(view, joined)
 			f.Ownership.Installed(view)
+			f.Reroute()
 		}
 		select {
 		case <-changed:

@@ -6,6 +6,7 @@
 // commands:
 //
 //	members.go, where.go, drain.go, failures.go, hot.go  query the members
+//	stalled.go                                           stalled and drop -stalled
 //	kinds.go, list.go, schedules.go, work.go             list what the cluster hosts and stores
 //	calls.go                                             calls and parked
 //	calls_filter.go                                      selects calls, and scans the outbox for them

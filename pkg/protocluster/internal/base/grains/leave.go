@@ -9,6 +9,8 @@ const (
 	LeaveTimeout = 30 * time.Second
 	// GatewayGrace is how long a service waits for its callers' calls before it leaves. It equals the default request timeout.
 	GatewayGrace = 5 * time.Second
+	// ArriveFor is how long the last host of a kind waits for one-way messages that are in flight, since no other could take them.
+	ArriveFor = 100 * time.Millisecond
 	// LeaveNotice is how long the member waits for the others to acknowledge its departure.
 	LeaveNotice = 2 * time.Second
 
@@ -34,6 +36,8 @@ const (
 
 	// ForwardFor is how long the member then keeps forwarding messages that were already in flight.
 	ForwardFor = 100 * time.Millisecond
+	// FlushFor is how long any node that stops waits for the confirmation of its one-way messages, even if it is out of time.
+	FlushFor = 2 * time.Second
 	// RefuseFor is how long it keeps rejecting late messages after it has left the view.
 	// Once it has disconnected, their outcome would be unknown to their senders.
 	RefuseFor = 50 * time.Millisecond
@@ -44,11 +48,17 @@ const (
 // TimeToExit returns the part of a service's drain time that its slow calls may not use.
 func TimeToExit(drainTime time.Duration) time.Duration { return min(drainTime/5, time.Second) }
 
+// TimeToSettle returns how long a member may put off announcing its departure, so that one-way messages can reach their grains.
+func TimeToSettle(left time.Duration) time.Duration { return min(left, LeaveTimeout) / 2 }
+
 // TimeAfterStays returns how much of the time that is left for a program's own call to Leave the stays may not use.
 func TimeAfterStays(left time.Duration) time.Duration { return min(left/3, AfterStay) }
 
 // PaceWindow returns when the member begins to measure how fast its activations handle their backlogs, and for how long.
 func PaceWindow(left time.Duration) (after, length time.Duration) { return left / 2, left / 4 }
+
+// TimeToPassOn returns how long before the deadline a stalled save gives up, so that the messages behind it can reach another member.
+func TimeToPassOn(left time.Duration) time.Duration { return min(left/3, 2*time.Second) }
 
 // TimeToStop returns how long before the deadline the remaining work is canceled, so that the actors can stop in time.
 func TimeToStop(left time.Duration) time.Duration { return min(left/10, MaxStopTime) }

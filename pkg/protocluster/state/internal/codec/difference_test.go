@@ -1,6 +1,7 @@
 package codec
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -104,5 +105,5 @@ func TestGuesses_NestedAndProtobuf(t *testing.T) {
 	s := messageShape(order(t), nil)
 	strays := s.strays("", parse([]byte(`{"total_cents":"1","extra":1}`)))
 	require.Len(t, strays, 1)
-	assert.NotContains(t, strays[0].absent(), "totalCents")
+	assert.NotContains(t, s.absent(maps.Keys(strays[0].object)), "totalCents")
 }

@@ -1,6 +1,10 @@
 package codec
 
-import "slices"
+import (
+	"iter"
+	"maps"
+	"slices"
+)
 
 // maxGuesses limits the work of Guesses.
 const maxGuesses = 100
@@ -31,7 +35,7 @@ func (c *Codec) Guesses(version int, data []byte) (values []any) {
 		return nil
 	}
 	for i, s := range strays {
-		for _, name := range s.absent() {
+		for _, name := range s.shape.absent(maps.Keys(s.object)) {
 			f := s.shape.Fields[name]
 			s.object[name] = unknown[i]
 			// A field that is always written has been renamed, and its type has changed too.
@@ -48,11 +52,11 @@ func (c *Codec) Guesses(version int, data []byte) (values []any) {
 	return values
 }
 
-// absent returns the fields that the object of s lacks.
-func (s stray) absent() []string {
+// absent returns the fields that an object with the given members lacks.
+func (s *shape) absent(members iter.Seq[string]) []string {
 	present := make(map[*shape]bool)
-	for name := range s.object {
-		present[s.shape.field(name)] = true
+	for name := range members {
+		present[s.field(name)] = true
 	}
-	return slices.DeleteFunc(sortedKeys(s.shape.Fields), func(name string) bool { return present[s.shape.Fields[name]] })
+	return slices.DeleteFunc(sortedKeys(s.Fields), func(name string) bool { return present[s.Fields[name]] })
 }

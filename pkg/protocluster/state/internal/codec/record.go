@@ -14,6 +14,10 @@ type Record struct {
 	EnumNames bool            `json:"enumNames,omitzero"` // from v0.16.0 or earlier; it is only copied, so that the file stays current
 	Shape     *shape          `json:"shape"`
 	Older     map[int]earlier `json:"older,omitempty"` // by version
+
+	// KeepsFields marks a state whose last release keeps unknown fields. Nothing shows when v0.16.0, which doesn't, has been
+	// replaced, so only a new record gets the mark. The author adds it to an older one.
+	KeepsFields bool `json:"keepsFields,omitzero"`
 }
 
 func (c *Codec) record() *Record {
@@ -22,9 +26,20 @@ func (c *Codec) record() *Record {
 	return r
 }
 
-// Evolve compares the type with its record, which is nil if the type is new. It returns the record that replaces old,
+// EvolveState compares the type with its record, which is nil if the type is new. It returns the record that replaces old,
 // unless one of the findings is breaking.
-func (c *Codec) Evolve(old *Record) (*Record, Findings) {
+func (c *Codec) EvolveState(old *Record) (*Record, Findings) {
+	now := c.shape()
+	next, f := c.evolve(old, func(s *shape) string { return old.whyNotKept(s, now) })
+	next.KeepsFields = old == nil || old.KeepsFields
+	return next, f
+}
+
+// EvolveEvents is EvolveState for the events of a journal.
+func (c *Codec) EvolveEvents(old *Record) (*Record, Findings) { return c.evolve(old, nil) }
+
+// evolve implements the Evolve methods. See difference for whyNotKept.
+func (c *Codec) evolve(old *Record, whyNotKept func(*shape) string) (*Record, Findings) {
 	next := c.record()
 	if old == nil {
 		return next, Findings{}
@@ -32,7 +47,7 @@ func (c *Codec) Evolve(old *Record) (*Record, Findings) {
 	next.EnumNames, next.Older = old.EnumNames, map[int]earlier{}
 	next.Unstored = next.Lowers && (c.version > old.Version || c.version == old.Version && old.Unstored)
 	maps.Copy(next.Older, old.Older)
-	d := &difference{convert: fmt.Sprintf(
+	d := &difference{whyNotKept: whyNotKept, convert: fmt.Sprintf(
 		"set Version to %d with a Lift and a Lower function, and remove Lower in the release after that", old.Version+1)}
 	switch previous, recorded := old.Older[c.version]; {
 	case c.version == old.Version && next.Unstored: // it may still change
@@ -70,11 +85,11 @@ func (c *Codec) Evolve(old *Record) (*Record, Findings) {
 	return next, d.Findings
 }
 
-// EvolveSnapshot is Evolve for the state of a journal. A snapshot that would now be encoded differently is rebuilt from the
+// EvolveSnapshot is EvolveState for a journal. A snapshot that would now be encoded differently is rebuilt from the
 // events, so only the changes that escape that check are breaking. With a Lift function, the events may be incomplete.
 func (c *Codec) EvolveSnapshot(old *Record) (*Record, Findings) {
 	if old == nil || old.Lifts || c.lift != nil {
-		return c.Evolve(old)
+		return c.evolve(old, nil)
 	}
 	next := c.record()
 	next.EnumNames = old.EnumNames

@@ -26,9 +26,6 @@ func (r rewriter) setInPlace(v reflect.Value, at place) {
 		return
 	}
 
-	if hasUnknownFields(v, plan) {
-		detach.Field(v, plan.unknown[0]).SetZero()
-	}
 	for _, i := range plan.fields {
 		r.setInPlace(detach.Field(v, i), at.ofFields())
 	}
@@ -89,7 +86,7 @@ func (r rewriter) target(p reflect.Value) (reflect.Value, bool) {
 }
 
 func (r rewriter) fields(v reflect.Value, plan *walkPlan, at place) (result reflect.Value, changed bool) {
-	result, changed = v, r.copying || hasUnknownFields(v, plan)
+	result, changed = v, r.copying
 	if changed {
 		result = copyOfStruct(v, plan)
 	}

@@ -2,6 +2,8 @@ package codec
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
 	"math"
 	"reflect"
 	"slices"
@@ -10,30 +12,48 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
 )
 
-// JSON keeps neither the fact that two references lead to the same memory, nor the unknown fields of a protobuf message. So
-// that an actor behaves the same before and after its state is reloaded, the state in memory gives them up too. Copying only
-// the affected parts is much cheaper than decoding, and keeps the fields tagged `json:"-"`.
+// JSON doesn't keep the fact that two references lead to the same memory. So that an actor behaves the same before and after its
+// state is reloaded, the state in memory gives that up too. Copying only the affected parts is much cheaper than decoding, and
+// keeps the fields tagged `json:"-"`.
 
-// Settle drops the unknown protobuf fields of v, a *T, and separates its references to the same memory: all but one of them
-// get a copy. A pointer into v may then lead to a part that v no longer has.
+// Settle separates the references of v, a *T, to the same memory: all but one of them get a copy. A pointer into v may then
+// lead to a part that v no longer has. It leaves alone a value that cannot be stored, which a journal allows.
 func (c *Codec) Settle(v any) {
+	if ranks, err := runSurvey(v); err == nil && len(ranks) > 0 {
+		root := reflect.ValueOf(v).Elem()
+		r := rewriter{ranks: ranks, indexed: indexedTypes(root.Type())}
+		r.setInPlace(root, inRoot)
+	}
+}
+
+// Survey returns an error if v, a *T, has unknown protobuf fields, which its encoding would lack. If it has looked for them, it
+// also knows whether v is settled, which spares the caller the same walk in Settle.
+func (c *Codec) Survey(v any) (settled bool, err error) {
+	if !c.hasMessages {
+		return false, nil
+	}
+	ranks, err := runSurvey(v)
+	if err != nil {
+		return false, fmt.Errorf("%s%w", c.name, err)
+	}
+	return len(ranks) == 0, nil
+}
+
+// runSurvey returns the result of contested for the references of v, a *T.
+func runSurvey(v any) (ranks map[span]int, err error) {
 	root := reflect.ValueOf(v)
 	plan := walkPlanOf(root.Type().Elem())
 	if plan.flat {
-		return
+		return ranks, nil
 	}
 
 	s := surveys.Get().(*survey)
 	defer surveys.Put(s)
 	*s = survey{walker: walker{visitor: s}, claims: append(s.claims[:0], claim{spanOf(root), rootRank})}
-	if cyclic := s.walk(root.Elem(), plan, inRoot) != nil; cyclic {
-		return // a journal's state need not be storable
+	if err := s.walk(root.Elem(), plan, inRoot); err != nil {
+		return nil, err
 	}
-
-	if ranks := contested(s.claims); len(ranks) > 0 || s.hasUnknown {
-		r := rewriter{ranks: ranks, indexed: indexedTypes(root.Type().Elem())}
-		r.setInPlace(root.Elem(), inRoot)
-	}
+	return contested(s.claims), nil
 }
 
 // surveys holds idle surveys for the sake of their buffers.
@@ -43,20 +63,20 @@ var surveys = sync.Pool{New: func() any { return new(survey) }} //nolint:gocheck
 type survey struct {
 	walker
 
-	claims     []claim // one for each reference
-	hasUnknown bool
+	claims []claim // one for each reference
 }
 
+var errUnknownProtobuf = errors.New(" has a protobuf field that this release doesn't know, and would lose it; " +
+	"try again once every member is updated, or copy only the known fields from the request")
+
 func (s *survey) visit(v reflect.Value, plan *walkPlan, at place) (enter bool, _ error) {
-	s.hasUnknown = s.hasUnknown || hasUnknownFields(v, plan)
+	if plan.unknown != nil && detach.Field(v, plan.unknown[0]).Len() > 0 {
+		return false, errUnknownProtobuf
+	}
 	if c := claimOf(v, at); c.span != (span{}) {
 		s.claims = append(s.claims, c)
 	}
 	return true, nil
-}
-
-func hasUnknownFields(v reflect.Value, plan *walkPlan) bool {
-	return plan.unknown != nil && detach.Field(v, plan.unknown[0]).Len() > 0
 }
 
 // A span is the range of addresses that a reference leads to. For a slice, it includes the room that append may use.

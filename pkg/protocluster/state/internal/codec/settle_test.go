@@ -109,7 +109,6 @@ func TestSettle_LeavesTheRestAlone(t *testing.T) {
 
 func TestSettle_Protobuf(t *testing.T) {
 	f := &typepb.Field{Name: "a"}
-	f.ProtoReflect().SetUnknown([]byte{0xf8, 1, 1})
 	m := &typepb.Type{Fields: []*typepb.Field{f, f}}
 	codecOf[typepb.Type](t, nil).Settle(m)
 	m.Fields[1].Name = "b"
@@ -154,7 +153,6 @@ func TestSettle_DoesNotWriteToSharedMemory(t *testing.T) {
 	}
 	type order struct{ Catalog *catalog }
 	n, field := new(1), &typepb.Field{Name: "a"}
-	field.ProtoReflect().SetUnknown([]byte{0xf8, 1, 1})
 	shared := &catalog{n, n, []*int{n, n}, map[string]*int{"a": n, "b": n}, field}
 
 	o := &order{shared}
@@ -163,7 +161,6 @@ func TestSettle_DoesNotWriteToSharedMemory(t *testing.T) {
 		assert.Same(t, n, p)
 	}
 	assert.Same(t, field, shared.Field)
-	assert.NotEmpty(t, field.ProtoReflect().GetUnknown())
 	assert.NotSame(t, o.Catalog.A, o.Catalog.B)
 	assert.True(t, proto.Equal(&typepb.Field{Name: "a"}, o.Catalog.Field))
 }

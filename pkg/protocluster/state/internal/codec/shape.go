@@ -44,6 +44,8 @@ const (
 	mapType      = "map by "   // followed by the type of the keys
 	customType   = "custom "   // followed by the Go type and the JSON of its zero value
 	quotedType   = "quoted "   // followed by a scalar type
+
+	recursiveType = "the type " // followed by how far up it is
 )
 
 func (c *Codec) shape() *shape {
@@ -133,7 +135,7 @@ func structShape(t reflect.Type, inner []reflect.Type) *shape {
 }
 
 func recursion(levels int) *shape {
-	return &shape{Type: fmt.Sprintf("the type %d levels up", levels)}
+	return &shape{Type: fmt.Sprintf("%s%d levels up", recursiveType, levels)}
 }
 
 // customShape describes a type with its own encoding by its name and its zero value, which is all that can be known.

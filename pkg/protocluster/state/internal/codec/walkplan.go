@@ -23,7 +23,8 @@ type walkPlan struct {
 }
 
 func newWalkPlan(t reflect.Type) *walkPlan {
-	plan := &walkPlan{flat: isFlat(t), hasTimes: holdsTimes(t, map[reflect.Type]bool{}), isTime: t == timeType, custom: hasOwnMarshaler(t)}
+	plan := &walkPlan{flat: isFlat(t), isTime: isTime(t), custom: hasOwnMarshaler(t)}
+	plan.hasTimes = mayHold(t, isTime, map[reflect.Type]bool{})
 	if t.Kind() != reflect.Struct || plan.custom {
 		return plan
 	}
@@ -92,21 +93,24 @@ func isFlat(t reflect.Type) bool {
 	return true
 }
 
-func holdsTimes(t reflect.Type, seen map[reflect.Type]bool) bool {
+func isTime(t reflect.Type) bool { return t == timeType }
+
+// mayHold reports whether the stored part of t may hold a wanted type, which must be a message or have its own marshaler.
+func mayHold(t reflect.Type, wanted func(reflect.Type) bool, seen map[reflect.Type]bool) bool {
 	if seen[t] || hasOwnMarshaler(t) || isMessage(t) {
-		return t == timeType
+		return wanted(t)
 	}
 	seen[t] = true
 	switch t.Kind() {
 	case reflect.Interface:
 		return true
 	case reflect.Map:
-		return holdsTimes(t.Key(), seen) || holdsTimes(t.Elem(), seen)
+		return mayHold(t.Key(), wanted, seen) || mayHold(t.Elem(), wanted, seen)
 	case reflect.Pointer, reflect.Slice, reflect.Array:
-		return holdsTimes(t.Elem(), seen)
+		return mayHold(t.Elem(), wanted, seen)
 	case reflect.Struct:
 		for _, f := range dataFields(t) {
-			if holdsTimes(f.Type, seen) {
+			if mayHold(f.Type, wanted, seen) {
 				return true
 			}
 		}

@@ -71,7 +71,7 @@ func (o *observer) next(s commit.Step, resumes bool, result save) (violated stri
 	o.excused = o.excused || transient || s.Interrupted && s.End != commit.Panicked
 	o.broken = o.broken || s.Interrupted || s.End == commit.Invalid
 	o.failed = o.failed || s.Answer.Failure() && s.End != commit.Saving
-	reports := !slices.Contains([]commit.Outcome{commit.Wait, commit.Log, commit.Relay}, outcome)
+	reports := !slices.Contains([]commit.Outcome{commit.Wait, commit.Log, commit.Relay, commit.Requeue}, outcome)
 	rejected := outcome == commit.Send && s.Answer == commit.Rejection
 	o.answered, o.over = o.answered || reports, result != saved || s.End == commit.Panicked || reports && arrival.Durable()
 	looksOwn := slices.Contains([]commit.Answer{commit.Reply, commit.Error, commit.Final, commit.Masked}, s.Answer)
@@ -82,6 +82,8 @@ func (o *observer) next(s commit.Step, resumes bool, result save) (violated stri
 		return "a message has one outcome"
 	case (rejected || outcome == commit.NotDelivered) && o.changed:
 		return "a request that is reported as not executed has changed nothing"
+	case outcome == commit.Requeue && (arrival != commit.OneWay || o.changed || o.stashed || o.broken):
+		return "a one-way message runs again only if it has saved nothing, has no verdict and doesn't return from the stash"
 	case outcome == commit.NotDelivered && o.stashed:
 		return "a stashed request is not also retried"
 	case rejected && o.keyed:
@@ -126,8 +128,8 @@ func TestMessage_Invariants(t *testing.T) {
 		}
 		visited[o] = true
 		for _, s := range steps {
-			for i := range save(8) {
-				after, resumes, result := o, i >= 4, i%4
+			for i := range save(10) {
+				after, resumes, result := o, i >= 5, i%5
 				violated := after.next(s, resumes, result)
 				if violated == "" && (visited[after] || after.over) {
 					continue
@@ -149,5 +151,5 @@ func TestMessage_Invariants(t *testing.T) {
 			search(observer{message: commit.New(p, arrival), policy: p, arrival: arrival}, fmt.Sprintf("arrival %d, %+v", arrival, p))
 		}
 	}
-	t.Logf("%d states, %d inputs each", len(visited), 8*len(steps))
+	t.Logf("%d states, %d inputs each", len(visited), 10*len(steps))
 }

@@ -84,6 +84,7 @@ const (
 	NotDelivered // the caller learns that the request had no effect
 	Uncertain    // the caller learns that the outcome is unknown
 	Log          // changes were lost, and no caller is waiting
+	Requeue      // the one-way message runs again in the next activation
 	Rerun        // the request was interrupted, and the caller is told to retry it
 
 	// For posted messages and reminders.
@@ -102,4 +103,5 @@ const (
 	NotWritten   Failure = iota // nothing was written
 	MaybeWritten                // the store did not say
 	Refused                     // nothing was written, and a retry would fail too
+	Skipped                     // like NotWritten, but it was not attempted, because the step may have seen changes that were not saved
 )

@@ -36,13 +36,14 @@
 //     state.SafeToRepeat, or the handler called state.ReadOnly and all its calls are safe to repeat.
 //   - The error is temporary. It has the gRPC code Unavailable, ResourceExhausted, DeadlineExceeded or Canceled, is a net.Error,
 //     or comes from state.RetryAfter. That doesn't apply if a call of the handler may have changed its receiver, unless the
-//     call is idempotent or has its own key. Another run would repeat that change, or skip it even if the handler has undone it.
+//     call is idempotent and has no key. Another run would repeat that change, or skip it even if the handler has undone it.
 //   - The handler was canceled. It returned an error after the cluster had canceled its context, because the member lost its lease
 //     or is stopping the activation.
 //   - The store failed. The handler returned the store's error from a query.
 //   - The handler ran out of time or got no answer. It returned an error after the request's deadline had passed, or after its last
 //     call to a virtual actor got no answer, and all its calls are safe to repeat. A failed query counts as a call without an answer,
 //     and so does a call that returns state.ErrIndexNotReady. If the handler returns that error itself, the call need not be its last.
+//     Running out of time doesn't count if the handler has gone on to change another actor, which may have undone an earlier call.
 //
 // The last four cases don't apply to an error that is marked state.Final.
 //

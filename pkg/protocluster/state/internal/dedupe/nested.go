@@ -27,16 +27,21 @@ type nestedCalls struct {
 	answered atomic.Bool // the request will not run again
 
 	mu         sync.Mutex
+	deadline   time.Time        // of the request; zero if it has none
 	derived    map[string]int   // number of calls with each content
 	unused     map[string][]int // by content, the numbers of undelivered calls, which the next such calls reuse
 	unsafe     bool             // running the handler again could repeat the effect of a call
-	effective  int              // number of calls with derived keys that may have changed their receivers
+	effective  int              // number of calls with keys that may have changed their receivers
+	late       bool             // such a call began after the deadline, so it may have undone an earlier one
 	unanswered bool             // the last call got no answer, or found an index not ready
 	passedOn   bool             // the last call's error was the other actor's own reply, which that actor may have stored
 }
 
 // In returns the context for a run of the request's handler, in which its calls to other actors get derived keys.
 func (c *Call) In(ctx actor.Context) actor.Context {
+	c.nested.mu.Lock()
+	defer c.nested.mu.Unlock()
+	c.nested.deadline, _ = ctx.Deadline()
 	return actor.Internal(bridge.Key{}).WithValues(ctx, &callsContext{ctx, &c.nested})
 }
 
@@ -69,6 +74,7 @@ func (n *nestedCalls) Derive(c grains.NestedCall) (key string, expires time.Time
 	if c.Principal != n.call.owner { // omitted for the key's owner, so that the key matches the one that earlier releases derive
 		content += fmt.Sprintf(" for %q", c.Principal)
 	}
+	keyedEnded := n.Keyed()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.derived == nil {
@@ -82,15 +88,30 @@ func (n *nestedCalls) Derive(c grains.NestedCall) (key string, expires time.Time
 		number = n.derived[content]
 	}
 	key = digest.Of(fmt.Appendf(nil, "%q %s %s %q %s %d", n.id, n.call.source, n.call.row.Request, n.salt, content, number))
-	n.effective++
 	return key, n.call.row.Expires, func(err error) {
+		keyedEnded(err)
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		if isUndelivered(err) {
 			n.unused[content] = append(n.unused[content], number)
 		}
+	}
+}
+
+// Keyed implements grains.Calls.
+func (n *nestedCalls) Keyed() (ended func(error)) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.effective++
+	late := !n.deadline.IsZero() && !time.Now().Before(n.deadline)
+
+	return func(err error) {
+		n.mu.Lock()
+		defer n.mu.Unlock()
 		if _, refused := errors.AsType[*actor.ReplyError](err); refused || isUndelivered(err) {
 			n.effective--
+		} else if late {
+			n.late = true
 		}
 	}
 }
@@ -122,7 +143,7 @@ func (n *nestedCalls) lastReplied() bool {
 }
 
 // hasEffect reports whether a call may have changed its receiver. Another run would repeat that change, unless the call has a
-// derived key. It would then get the stored reply, which may be out of date, or about a change that this run has undone.
+// key. It would then get the stored reply, which may be out of date, or about a change that this run has undone.
 func (n *nestedCalls) hasEffect() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()

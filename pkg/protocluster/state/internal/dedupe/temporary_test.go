@@ -16,6 +16,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -125,7 +126,7 @@ func TestTemporaryError_AfterAnEffect(t *testing.T) {
 		taken  int
 	}{
 		{name: "a call that fails", handle: func(_ *checkout, ctx actor.Context) { ctx.Respond(call(ctx, "pay")) }},
-		{name: "a call with its own key", taken: 1, handle: func(c *checkout, ctx actor.Context) {
+		{name: "a call with its own key", stored: true, taken: 1, handle: func(c *checkout, ctx actor.Context) {
 			call(ctx, "take", cluster.WithIdempotencyKey(state.MessageID(ctx)))
 			ctx.Respond(c.outcome())
 		}},
@@ -142,6 +143,17 @@ func TestTemporaryError_AfterAnEffect(t *testing.T) {
 			outcome := c.outcome()
 			if outcome != "paid" {
 				call(ctx, "free", cluster.Idempotent())
+			}
+			ctx.Respond(outcome)
+		}},
+		{name: "a call that is undone after the deadline", stored: true, handle: func(c *checkout, ctx actor.Context) {
+			call(ctx, "take")
+			outcome := c.outcome()
+			if outcome != "paid" {
+				<-ctx.Done()
+				_, err := askHall(context.WithoutCancel(ctx), cluster.FromContext(ctx), "free")
+				assert.NoError(t, err)
+				outcome = ctx.Err()
 			}
 			ctx.Respond(outcome)
 		}},
@@ -162,4 +174,26 @@ func TestTemporaryError_AfterAnEffect(t *testing.T) {
 			assert.Equal(t, row.taken, taken)
 		})
 	}
+}
+
+func TestTemporaryError_IsRecognizedFromAnotherNode(t *testing.T) {
+	c := &checkout{err: &net.OpError{Op: "dial", Err: errors.New("connection refused")}}
+	kinds := c.kinds(func(ctx actor.Context) {
+		reply, err := askHall(ctx, cluster.FromContext(ctx), "pay")
+		if err != nil {
+			reply = fmt.Errorf("pay: %w", err)
+		}
+		ctx.Respond(reply)
+	})
+	testkit.Run(t, 0, func(t *testing.T, tc *testkit.Cluster) {
+		tc.Add(cluster.WithKinds(kinds[1]))
+		node := tc.Add(cluster.WithKinds(kinds[0])).Cluster
+		buy := func() error {
+			_, err := cluster.Request[any](t.Context(), node, kinds[0].ID("ada"), "buy", cluster.WithIdempotencyKey("pay-7"))
+			return err
+		}
+
+		require.ErrorContains(t, buy(), "connection refused")
+		assert.NoError(t, buy())
+	}, testkit.WithLookup(partition.New()))
 }

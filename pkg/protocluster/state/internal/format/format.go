@@ -70,7 +70,7 @@ func (f Format) Read(ctx context.Context, store driver.Store, id cluster.Identit
 		}
 		*r = now
 	}
-	if value, err = f.codec.Read(r.State.Type, r.State.JSON); err != nil {
+	if value, _, err = f.codec.ReadState(r.State.Type, r.State.JSON); err != nil {
 		return nil, fmt.Errorf("%w: %w", wire.ErrUnreadable, err)
 	}
 	return value, nil
@@ -90,7 +90,8 @@ func (f Format) CheckNoEvents(ctx context.Context, store driver.Store, id cluste
 
 // DecodeState lets package testkit describe a stored state.
 func (f Format) DecodeState(stored driver.Value) (any, error) {
-	return f.codec.Read(stored.Type, stored.JSON)
+	value, _, err := f.codec.ReadState(stored.Type, stored.JSON)
+	return value, err
 }
 
 // DecodeEvent lets package testkit describe a stored event. The kind must have a journal.
@@ -141,9 +142,9 @@ func (f Format) EvolveSchema(recorded []byte) (record []byte, breaking, cautions
 		breaking = []string{"it changed between a state.Type and a state.Journal, and a member with the Type can't read events. " +
 			"Undo that, and give the new form a kind of its own"}
 	case f.journal == nil:
-		next.State = evolve("state "+f.codec.Name(), old.State, f.codec.Evolve)
+		next.State = evolve("state "+f.codec.Name(), old.State, f.codec.EvolveState)
 	default:
-		next.Events = evolve("event "+f.journal.Events().Name(), old.Events, f.journal.Events().Evolve)
+		next.Events = evolve("event "+f.journal.Events().Name(), old.Events, f.journal.Events().EvolveEvents)
 		next.Snapshot = evolve("state "+f.codec.Name(), old.Snapshot, f.codec.EvolveSnapshot)
 	}
 	if err == nil {

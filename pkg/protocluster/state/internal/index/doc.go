@@ -15,5 +15,5 @@
 //
 // Invariant: a query never silently misses an identity, except between a change of the keys and the end of its repair. While the
 // index is being built or has a stale identity, the query fails with ErrIndexNotReady. An identity whose state cannot be
-// decoded stays stale, so unreadable.go works around those that cannot affect the result.
+// decoded stays stale, so unreadable.go works around it. A query names the unreadable identities that may belong on its page.
 package index

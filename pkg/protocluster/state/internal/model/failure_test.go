@@ -13,6 +13,8 @@ func (m *model) stop() {
 				m.tell(s, unknown)
 			}
 			r.saveFailed = false
+		case m.runsAgain(s):
+			s.run, s.due = nil, true
 		case r.saveFailed:
 			m.failSave(s)
 		default:
@@ -20,6 +22,13 @@ func (m *model) stop() {
 		}
 	}
 	m.visible, m.failing, m.mayStop, m.mustStop = m.stored, false, false, false
+	m.skipping = false
+}
+
+// runsAgain reports whether s is a one-way message that the section "Batches" passes to the next activation.
+func (m *model) runsAgain(s *subject) bool {
+	r := s.run
+	return m.batch && s.arrival == oneWay && r.skipped && !r.written && !r.failure.in(panics, nan, badPost)
 }
 
 // failSave is the table "Failed saves".

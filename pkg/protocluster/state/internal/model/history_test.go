@@ -51,8 +51,8 @@ type fault string
 const (
 	healthy     fault = "healthy"
 	hiccup      fault = "hiccup"      // a save is applied and reports an error, and its retry succeeds
-	down        fault = "down"        // a save fails without effect
-	unconfirmed fault = "unconfirmed" // a save is applied, but each attempt reports an error
+	down        fault = "down"        // a save fails without effect, for as long as that of a request is retried
+	unconfirmed fault = "unconfirmed" // a save is applied, but each attempt in that time reports an error
 	takeover    fault = "takeover"    // a save fails with ErrStale
 	crash       fault = "crash"       // the member is killed before the late steps
 	lostReply   fault = "lost"        // the answers before the late steps are lost, and the connection breaks
@@ -80,6 +80,7 @@ const (
 
 func (a arrival) isRequest() bool { return a == request || a.hasOwnKey() }
 func (a arrival) hasOwnKey() bool { return a == ownKey || a == twice }
+func (a arrival) isHeld() bool    { return a == oneWay || a == reminder }
 func (a arrival) isPosted() bool  { return a == posted || a == posted2 }
 
 // A step is part of a script. It has up to one word of each of these groups, in this order.

@@ -19,9 +19,12 @@ type model struct {
 	visible  data // as the activation sees it
 
 	failing  bool // a save has failed, so the steps from there on have failed saves
+	skipping bool // the steps from here on are not part of that save
+	unheld   bool // that save has a step without a caller, so it must not give up
 	applying bool // the store is applying those saves nevertheless
 	mayStop  bool // the activation has a reason to stop
 	mustStop bool // it must not start another handler
+	stalled  bool // a save has waited for the store, so a late answer may have arrived during a step
 	cut      bool // answers are being lost
 }
 
@@ -60,6 +63,7 @@ type run struct {
 	kept       bool // it has changes that were not discarded
 	written    bool // some of them are in the store
 	saveFailed bool
+	skipped    bool // that is because of the save of an earlier step
 	unanswered bool // its last call got no answer
 	unsafe     bool // it has made a call that is not safe to repeat
 }
@@ -148,8 +152,16 @@ func (m *model) happen(e event) (problem string) {
 			m.answerLate(s)
 		}
 	case saveFails:
-		if m.applying, m.mustStop = false, true; !m.failing {
+		if m.applying, m.skipping, m.mustStop = false, true, true; !m.failing {
 			return "no step is being saved"
+		}
+		if m.unheld {
+			return "a save without a caller waits for the store"
+		}
+	case saveStalls:
+		isHeld := func(s *subject) bool { return s.runs > 0 && (s.arrival.isHeld() || s.has(park)) } // a timer's message may answer it
+		if m.stalled = true; !slices.ContainsFunc(m.subjects, isHeld) {
+			return "only a save without a caller waits for the store"
 		}
 	case saveRefused:
 		m.mustStop = m.mustStop || m.failing
@@ -239,6 +251,10 @@ func (m *model) save(s *subject, n int) bool {
 			m.failing, m.mayStop, m.applying = true, true, m.fault == unconfirmed
 		}
 	}
+	if m.failing && !s.run.saveFailed {
+		s.run.skipped = m.skipping
+	}
+	m.unheld = m.unheld || m.failing && !m.skipping && m.fault != takeover && s.arrival.isHeld() && s.run.kept
 	if !m.failing || m.applying {
 		m.stored = m.visible
 		s.run.written = s.run.kept

@@ -53,6 +53,10 @@ var notable = []string{
 	// A failed save is not an attempt, and doesn't undo an earlier save.
 	"keep down@1 posted:mark,reply",
 	"keep+pure down@2 request:mark,save,mark,reply",
+	// A save without a caller outlasts a fault, and a refusal loses only its own message.
+	"keep down@1 oneway:mark,reply oneway:mark,reply",
+	"keep+batch unconfirmed@1 request:mark,reply oneway:mark,reply",
+	"keep+batch healthy oneway:mark,reply oneway:mark,poison oneway:mark,reply",
 	// These depend on whether an answer is stored.
 	"keep+dedupe+pure healthy key:reply",
 	"keep+dedupe healthy key:notifytimeout,fail",

@@ -21,6 +21,7 @@ const (
 	waitEnds    happening = "waited"   // a slow step has waited, and notes which callers have their answer
 	lateAnswer  happening = "answer"   // a request is answered from outside its own steps
 	saveFails   happening = "failure"  // the first attempt of the save that the fault affects
+	saveStalls  happening = "stall"    // likewise, if the save is retried until the fault has ended
 	saveRefused happening = "refusal"  // the store refuses a change that contains poison
 	stops       happening = "stop"     // the activation stops or restarts
 	crashes     happening = "crash"    // the member is killed

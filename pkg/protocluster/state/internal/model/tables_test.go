@@ -1,6 +1,9 @@
 package model_test
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 const (
 	maxAttempts = 10
@@ -73,6 +76,7 @@ func (m *model) step(s *subject, n int) {
 // have failed saves.
 func (m *model) awaitRefusal(s *subject, n int, after data) {
 	if _, shared := m.sharesTransaction(s, n); m.failing || shared && m.either() {
+		m.skipping = m.skipping || !m.failing
 		m.visible, m.failing = after, true
 		m.visible.deleted[s.index] = s.arrival.isPosted()
 	}
@@ -209,6 +213,10 @@ func (m *model) answerLate(s *subject) {
 	}
 	if r.awaits.in(forward, goroutine) && m.stored.keys[s.index] == keyOnly {
 		m.tell(s, r.answer) // without waiting for the save
+	}
+	if m.stalled && slices.ContainsFunc(m.subjects, func(o *subject) bool { return o.has(panics) }) && m.either() {
+		m.conclude(s, true) // the step that it waits for panics, so the answer is not stored
+		return
 	}
 	m.storeKey(s, true, true)
 	m.conclude(s, m.save(s, len(s.steps)-1))

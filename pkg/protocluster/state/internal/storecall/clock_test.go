@@ -238,13 +238,42 @@ func TestClock_DatabaseIsAWitness(t *testing.T) {
 	})
 }
 
+func TestClock_MembersOfOneMachineCannotOutvoteTheDatabase(t *testing.T) {
+	for _, others := range []int{0, 1} {
+		runSite(t, withClock, func(t *testing.T, s site) {
+			together, healthy := s.start(3), s.start(others)
+			s.deposit(together[0], 1)
+			for _, m := range together {
+				m.set(day)
+			}
+			testkit.Advance(time.Minute)
+
+			for _, m := range together {
+				require.ErrorIs(t, m.Ready(), grains.ErrWrongClock)
+				assert.Zero(t, m.wrongCalls.Load())
+			}
+			for _, m := range healthy {
+				s.deposit(m, 2)
+			}
+
+			for _, m := range together {
+				m.set(0)
+			}
+			testkit.Advance(time.Minute)
+			s.deposit(together[0], 2)
+		})
+	}
+}
+
 func TestClock_WrongDatabaseStopsNoMember(t *testing.T) {
 	runSite(t, withClock, func(t *testing.T, s site) {
 		first := s.start(1)[0]
 		s.store.(*server).skew.Store(int64(day))
 		testkit.Advance(time.Minute)
 		s.deposit(first, 1)
-		s.deposit(s.start(1)[0], 2)
+		first.set(2 * time.Second) // a small step, as by NTP
+		s.deposit(first, 2)
+		s.deposit(s.start(1)[0], 3)
 	})
 }
 

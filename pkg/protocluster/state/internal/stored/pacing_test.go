@@ -39,7 +39,7 @@ func (s *stallingStore) Save(ctx context.Context, c *driver.Change) error {
 	return s.Store.Save(ctx, c)
 }
 
-func TestPacing_RetriesOnlyWhileTheStoreMakesProgress(t *testing.T) {
+func TestPacing_RetriesOnlyASaveWithoutACaller(t *testing.T) {
 	const healthy, slow = 10 * time.Millisecond, time.Second
 	for _, row := range []struct {
 		name           string
@@ -48,9 +48,9 @@ func TestPacing_RetriesOnlyWhileTheStoreMakesProgress(t *testing.T) {
 		want           int64
 	}{
 		{name: "a lost response", first: healthy, stall: time.Second, oneWay: true, want: 2},
-		{name: "an outage", first: healthy, stall: 6 * time.Second, oneWay: true, want: 1},
+		{name: "an outage", first: healthy, stall: 6 * time.Second, oneWay: true, want: 2},
 		{name: "an overload", first: slow, stall: 6 * time.Second, oneWay: true, want: 2},
-		{name: "an overload that becomes an outage", first: slow, stall: 15 * time.Second, oneWay: true, want: 1},
+		{name: "an overload that becomes an outage", first: slow, stall: 15 * time.Second, oneWay: true, want: 2},
 		{name: "a batch with a request", first: slow, stall: 6 * time.Second, oneWay: true, asking: true, want: 3},
 		{name: "only a request", first: slow, stall: 6 * time.Second, asking: true, want: 1},
 	} {

@@ -24,6 +24,15 @@ func (rp *replier) beginHandler(s *step) {
 	defer rp.mu.Unlock()
 	s.Resume()
 	s.stashed, s.owed = false, false
+	rp.beginStep(s)
+}
+
+// beginStep makes s the running step. A caller that has its answer won't repeat the request, so the further steps are unattended,
+// like those of a one-way message. It requires rp.mu to be held.
+func (rp *replier) beginStep(s *step) {
+	if settled := s.unsaved == 0; settled && s.told && !s.arrival.Durable() {
+		s.unattended = true
+	}
 	s.unsaved++
 	rp.current = s
 }
@@ -47,8 +56,7 @@ func (rp *replier) beginContinuation(s *step) error {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	s.pending--
-	s.unsaved++
-	rp.current = s
+	rp.beginStep(s)
 	if s.rejection != nil {
 		s.outputs = append(s.outputs, *s.rejection)
 		s.rejection = nil
@@ -160,6 +168,15 @@ func (rp *replier) takeHandled() ([]outbox.Result, error) {
 	handled := rp.handled
 	rp.handled = nil
 	return handled, rp.failure
+}
+
+// takeRequeued removes and returns the one-way messages that must run again.
+func (rp *replier) takeRequeued() []actor.Envelope {
+	rp.mu.Lock()
+	defer rp.mu.Unlock()
+	requeued := rp.requeued
+	rp.requeued = nil
+	return requeued
 }
 
 // failed returns the reason that the activation saves nothing more, or nil.

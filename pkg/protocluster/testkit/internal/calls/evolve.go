@@ -29,7 +29,22 @@ func (r *Record) Evolve(old *Record) (breaking, cautions []string) {
 			c.cautions = append(c.cautions, fmt.Sprintf("method %s is new. Update every member before you call it", method))
 		}
 	}
-	return c.breaking, c.cautions
+	return append(c.breaking, r.Ambiguities(old.Methods)...), c.cautions
+}
+
+// Ambiguities returns the changes after which a message no longer selects its method, because another takes the same request.
+// The argument old is the field Methods of an earlier record.
+func (r *Record) Ambiguities(old map[string]string) (breaking []string) {
+	for _, method := range slices.Sorted(maps.Keys(r.Methods)) {
+		request := r.Methods[method]
+		took := slices.DeleteFunc(slices.Collect(maps.Keys(old)), func(m string) bool { return old[m] != request })
+		if len(took) == 1 && took[0] != method && r.Methods[took[0]] == request {
+			breaking = append(breaking, fmt.Sprintf("method %s takes %s, like %s, so such a message from cluster.Send, cluster.Request, "+
+				"state.Post or a topic would reach neither. Give it a request type of its own. If only the generated client calls %[3]s, "+
+				`add %[1]q: %[2]q to "methods" in the file instead`, method, request, took[0]))
+		}
+	}
+	return breaking
 }
 
 type comparison struct {

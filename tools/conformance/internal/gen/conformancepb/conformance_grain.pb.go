@@ -75,10 +75,20 @@ func (c ConformanceServiceGrainClient) IdempotentUnary(ctx context.Context, requ
 	return grain.Call[*IdempotentUnaryResponse](ctx, c.client, grain.Method{Name: "IdempotentUnary", Idempotent: true}, request, opts...)
 }
 
+// SendUnary calls Unary without waiting for it. See [grain.Send].
+func (c ConformanceServiceGrainClient) SendUnary(ctx context.Context, request *UnaryRequest, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Unary"}, request, opts...)
+}
+
 // PostUnary saves a call of Unary with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c ConformanceServiceGrainClient) PostUnary(ctx context.Context, request *UnaryRequest, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "Unary"}, request, opts...)
+}
+
+// SendIdempotentUnary calls IdempotentUnary without waiting for it. See [grain.Send].
+func (c ConformanceServiceGrainClient) SendIdempotentUnary(ctx context.Context, request *IdempotentUnaryRequest, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "IdempotentUnary", Idempotent: true}, request, opts...)
 }
 
 // PostIdempotentUnary saves a call of IdempotentUnary with the calling actor's state, for later delivery.

@@ -68,10 +68,20 @@ func (c CartGrainClient) Items(ctx context.Context, request *ItemsRequest, opts 
 	return grain.Call[*ItemsReply](ctx, c.client, grain.Method{Name: "Items", Idempotent: true}, request, opts...)
 }
 
+// SendAdd calls Add without waiting for it. See [grain.Send].
+func (c CartGrainClient) SendAdd(ctx context.Context, request *AddRequest, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Add"}, request, opts...)
+}
+
 // PostAdd saves a call of Add with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c CartGrainClient) PostAdd(ctx context.Context, request *AddRequest, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "Add"}, request, opts...)
+}
+
+// SendItems calls Items without waiting for it. See [grain.Send].
+func (c CartGrainClient) SendItems(ctx context.Context, request *ItemsRequest, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Items", Idempotent: true}, request, opts...)
 }
 
 // PostItems saves a call of Items with the calling actor's state, for later delivery.

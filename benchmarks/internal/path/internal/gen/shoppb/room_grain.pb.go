@@ -69,6 +69,11 @@ func (c RoomGrainClient) Watch(ctx context.Context, request *WatchRequest, opts 
 	return grain.Read[*Line](ctx, c.client, grain.Method{Name: "Watch", Idempotent: true}, request, opts...)
 }
 
+// SendSay calls Say without waiting for it. See [grain.Send].
+func (c RoomGrainClient) SendSay(ctx context.Context, request *Line, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Say"}, request, opts...)
+}
+
 // PostSay saves a call of Say with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c RoomGrainClient) PostSay(ctx context.Context, request *Line, opts ...grain.PostOption) error {

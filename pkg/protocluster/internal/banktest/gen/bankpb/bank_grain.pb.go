@@ -79,16 +79,31 @@ func (c AccountGrainClient) Credit(ctx context.Context, request *Money, opts ...
 	return grain.Call[*emptypb.Empty](ctx, c.client, grain.Method{Name: "Credit"}, request, opts...)
 }
 
+// SendTransfer calls Transfer without waiting for it. See [grain.Send].
+func (c AccountGrainClient) SendTransfer(ctx context.Context, request *TransferRequest, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Transfer"}, request, opts...)
+}
+
 // PostTransfer saves a call of Transfer with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c AccountGrainClient) PostTransfer(ctx context.Context, request *TransferRequest, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "Transfer"}, request, opts...)
 }
 
+// SendBalance calls Balance without waiting for it. See [grain.Send].
+func (c AccountGrainClient) SendBalance(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Balance", Idempotent: true}, request, opts...)
+}
+
 // PostBalance saves a call of Balance with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c AccountGrainClient) PostBalance(ctx context.Context, request *emptypb.Empty, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "Balance"}, request, opts...)
+}
+
+// SendCredit calls Credit without waiting for it. See [grain.Send].
+func (c AccountGrainClient) SendCredit(ctx context.Context, request *Money, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Credit"}, request, opts...)
 }
 
 // PostCredit saves a call of Credit with the calling actor's state, for later delivery.
@@ -166,6 +181,11 @@ func NewAccountFeesGrainClient(node *cluster.Cluster, identity string, opts ...g
 // ChargeFee takes a fee from the account.
 func (c AccountFeesGrainClient) ChargeFee(ctx context.Context, request *Money, opts ...cluster.CallOption) (*emptypb.Empty, error) {
 	return grain.Call[*emptypb.Empty](ctx, c.client, grain.Method{Name: "ChargeFee"}, request, opts...)
+}
+
+// SendChargeFee calls ChargeFee without waiting for it. See [grain.Send].
+func (c AccountFeesGrainClient) SendChargeFee(ctx context.Context, request *Money, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "ChargeFee"}, request, opts...)
 }
 
 // PostChargeFee saves a call of ChargeFee with the calling actor's state, for later delivery.
@@ -263,10 +283,20 @@ func (c OrderGrainClient) Dispute(ctx context.Context, request *emptypb.Empty, o
 	return grain.Call[*emptypb.Empty](ctx, c.client, grain.Method{Name: "Dispute"}, request, opts...)
 }
 
+// SendPlace calls Place without waiting for it. See [grain.Send].
+func (c OrderGrainClient) SendPlace(ctx context.Context, request *PlaceRequest, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Place"}, request, opts...)
+}
+
 // PostPlace saves a call of Place with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c OrderGrainClient) PostPlace(ctx context.Context, request *PlaceRequest, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "Place"}, request, opts...)
+}
+
+// SendCharge calls Charge without waiting for it. See [grain.Send].
+func (c OrderGrainClient) SendCharge(ctx context.Context, request *ChargeRequest, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Charge"}, request, opts...)
 }
 
 // PostCharge saves a call of Charge with the calling actor's state, for later delivery.
@@ -292,6 +322,11 @@ func (c OrderGrainClient) UnscheduleCharge(ctx context.Context, request *ChargeR
 	return grain.Unschedule(ctx, c.client, grain.Method{Name: "Charge"}, request)
 }
 
+// SendRemind calls Remind without waiting for it. See [grain.Send].
+func (c OrderGrainClient) SendRemind(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Remind"}, request, opts...)
+}
+
 // PostRemind saves a call of Remind with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c OrderGrainClient) PostRemind(ctx context.Context, request *emptypb.Empty, opts ...grain.PostOption) error {
@@ -313,6 +348,11 @@ func (c OrderGrainClient) ScheduleRemindOn(ctx context.Context, request *emptypb
 // UnscheduleRemind cancels the calls that were scheduled with an equal request.
 func (c OrderGrainClient) UnscheduleRemind(ctx context.Context, request *emptypb.Empty) error {
 	return grain.Unschedule(ctx, c.client, grain.Method{Name: "Remind"}, request)
+}
+
+// SendDispute calls Dispute without waiting for it. See [grain.Send].
+func (c OrderGrainClient) SendDispute(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Dispute"}, request, opts...)
 }
 
 // PostDispute saves a call of Dispute with the calling actor's state, for later delivery.
@@ -394,10 +434,20 @@ func (c UserGrainClient) Close(ctx context.Context, request *emptypb.Empty, opts
 	return grain.Call[*emptypb.Empty](ctx, c.client, grain.Method{Name: "Close"}, request, opts...)
 }
 
+// SendSignUp calls SignUp without waiting for it. See [grain.Send].
+func (c UserGrainClient) SendSignUp(ctx context.Context, request *SignUpRequest, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "SignUp"}, request, opts...)
+}
+
 // PostSignUp saves a call of SignUp with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c UserGrainClient) PostSignUp(ctx context.Context, request *SignUpRequest, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "SignUp"}, request, opts...)
+}
+
+// SendClose calls Close without waiting for it. See [grain.Send].
+func (c UserGrainClient) SendClose(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Close"}, request, opts...)
 }
 
 // PostClose saves a call of Close with the calling actor's state, for later delivery.
@@ -462,6 +512,11 @@ func (c HistoryGrainClient) Forget(ctx context.Context, request *emptypb.Empty, 
 	return grain.Call[*emptypb.Empty](ctx, c.client, grain.Method{Name: "Forget"}, request, opts...)
 }
 
+// SendRecord calls Record without waiting for it. See [grain.Send].
+func (c HistoryGrainClient) SendRecord(ctx context.Context, request *Row, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Record"}, request, opts...)
+}
+
 // PostRecord saves a call of Record with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c HistoryGrainClient) PostRecord(ctx context.Context, request *Row, opts ...grain.PostOption) error {
@@ -483,6 +538,11 @@ func (c HistoryGrainClient) ScheduleRecordOn(ctx context.Context, request *Row, 
 // UnscheduleRecord cancels the calls that were scheduled with an equal request.
 func (c HistoryGrainClient) UnscheduleRecord(ctx context.Context, request *Row) error {
 	return grain.Unschedule(ctx, c.client, grain.Method{Name: "Record"}, request)
+}
+
+// SendForget calls Forget without waiting for it. See [grain.Send].
+func (c HistoryGrainClient) SendForget(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Forget"}, request, opts...)
 }
 
 // PostForget saves a call of Forget with the calling actor's state, for later delivery.
@@ -566,10 +626,20 @@ func (c VaultGrainClient) Count(ctx context.Context, request *emptypb.Empty, opt
 	return grain.Call[*Coins](ctx, c.client, grain.Method{Name: "Get", Idempotent: true}, request, opts...)
 }
 
+// SendStore calls Store without waiting for it. See [grain.Send].
+func (c VaultGrainClient) SendStore(ctx context.Context, request *Coins, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Put"}, request, opts...)
+}
+
 // PostStore saves a call of Store with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c VaultGrainClient) PostStore(ctx context.Context, request *Coins, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "Put"}, request, opts...)
+}
+
+// SendCount calls Count without waiting for it. See [grain.Send].
+func (c VaultGrainClient) SendCount(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Get", Idempotent: true}, request, opts...)
 }
 
 // PostCount saves a call of Count with the calling actor's state, for later delivery.

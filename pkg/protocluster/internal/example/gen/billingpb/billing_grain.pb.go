@@ -76,10 +76,20 @@ func (c OrderGrainClient) Get(ctx context.Context, request *emptypb.Empty, opts 
 	return grain.Call[*OrderStatus](ctx, c.client, grain.Method{Name: "Get", Idempotent: true}, request, opts...)
 }
 
+// SendPlace calls Place without waiting for it. See [grain.Send].
+func (c OrderGrainClient) SendPlace(ctx context.Context, request *Money, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Place"}, request, opts...)
+}
+
 // PostPlace saves a call of Place with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c OrderGrainClient) PostPlace(ctx context.Context, request *Money, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "Place"}, request, opts...)
+}
+
+// SendCharge calls Charge without waiting for it. See [grain.Send].
+func (c OrderGrainClient) SendCharge(ctx context.Context, request *Money, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Charge"}, request, opts...)
 }
 
 // PostCharge saves a call of Charge with the calling actor's state, for later delivery.
@@ -103,6 +113,11 @@ func (c OrderGrainClient) ScheduleChargeOn(ctx context.Context, request *Money, 
 // UnscheduleCharge cancels the calls that were scheduled with an equal request.
 func (c OrderGrainClient) UnscheduleCharge(ctx context.Context, request *Money) error {
 	return grain.Unschedule(ctx, c.client, grain.Method{Name: "Charge"}, request)
+}
+
+// SendGet calls Get without waiting for it. See [grain.Send].
+func (c OrderGrainClient) SendGet(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Get", Idempotent: true}, request, opts...)
 }
 
 // PostGet saves a call of Get with the calling actor's state, for later delivery.
@@ -158,6 +173,11 @@ func NewWalletGrainClient(node *cluster.Cluster, identity string, opts ...grain.
 // Deposit adds money, and returns the balance.
 func (c WalletGrainClient) Deposit(ctx context.Context, request *Money, opts ...cluster.CallOption) (*Money, error) {
 	return grain.Call[*Money](ctx, c.client, grain.Method{Name: "Deposit"}, request, opts...)
+}
+
+// SendDeposit calls Deposit without waiting for it. See [grain.Send].
+func (c WalletGrainClient) SendDeposit(ctx context.Context, request *Money, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Deposit"}, request, opts...)
 }
 
 // PostDeposit saves a call of Deposit with the calling actor's state, for later delivery.
@@ -222,10 +242,20 @@ func (c SubscriptionGrainClient) Bill(ctx context.Context, request *emptypb.Empt
 	return grain.Call[*emptypb.Empty](ctx, c.client, grain.Method{Name: "Bill"}, request, opts...)
 }
 
+// SendStart calls Start without waiting for it. See [grain.Send].
+func (c SubscriptionGrainClient) SendStart(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Start"}, request, opts...)
+}
+
 // PostStart saves a call of Start with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c SubscriptionGrainClient) PostStart(ctx context.Context, request *emptypb.Empty, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "Start"}, request, opts...)
+}
+
+// SendBill calls Bill without waiting for it. See [grain.Send].
+func (c SubscriptionGrainClient) SendBill(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Bill"}, request, opts...)
 }
 
 // PostBill saves a call of Bill with the calling actor's state, for later delivery.

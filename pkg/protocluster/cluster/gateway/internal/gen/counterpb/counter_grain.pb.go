@@ -76,10 +76,20 @@ func (c CounterGrainClient) Watch(ctx context.Context, request *WatchRequest, op
 	return grain.Read[*Count](ctx, c.client, grain.Method{Name: "Watch"}, request, opts...)
 }
 
+// SendAdd calls Add without waiting for it. See [grain.Send].
+func (c CounterGrainClient) SendAdd(ctx context.Context, request *AddRequest, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Add"}, request, opts...)
+}
+
 // PostAdd saves a call of Add with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c CounterGrainClient) PostAdd(ctx context.Context, request *AddRequest, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "Add"}, request, opts...)
+}
+
+// SendTotal calls Total without waiting for it. See [grain.Send].
+func (c CounterGrainClient) SendTotal(ctx context.Context, request *TotalRequest, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Total", Idempotent: true}, request, opts...)
 }
 
 // PostTotal saves a call of Total with the calling actor's state, for later delivery.

@@ -85,10 +85,20 @@ func (c DoorGrainClient) Audit(ctx context.Context, request *wrapperspb.StringVa
 	return grain.Read[*wrapperspb.StringValue](ctx, c.client, grain.Method{Name: "Audit"}, request, opts...)
 }
 
+// SendKnock calls Knock without waiting for it. See [grain.Send].
+func (c DoorGrainClient) SendKnock(ctx context.Context, request *wrapperspb.StringValue, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Ring"}, request, opts...)
+}
+
 // PostKnock saves a call of Knock with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c DoorGrainClient) PostKnock(ctx context.Context, request *wrapperspb.StringValue, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "Ring"}, request, opts...)
+}
+
+// SendUnlock calls Unlock without waiting for it. See [grain.Send].
+func (c DoorGrainClient) SendUnlock(ctx context.Context, request *wrapperspb.StringValue, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Open"}, request, opts...)
 }
 
 // PostUnlock saves a call of Unlock with the calling actor's state, for later delivery.

@@ -79,10 +79,20 @@ func (c CartGrainClient) Watch(ctx context.Context, request *WatchRequest, opts 
 	return grain.Read[*Change](ctx, c.client, grain.Method{Name: "Watch"}, request, opts...)
 }
 
+// SendAdd calls Add without waiting for it. See [grain.Send].
+func (c CartGrainClient) SendAdd(ctx context.Context, request *AddRequest, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Add"}, request, opts...)
+}
+
 // PostAdd saves a call of Add with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c CartGrainClient) PostAdd(ctx context.Context, request *AddRequest, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "Add"}, request, opts...)
+}
+
+// SendItems calls Items without waiting for it. See [grain.Send].
+func (c CartGrainClient) SendItems(ctx context.Context, request *ItemsRequest, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Items", Idempotent: true}, request, opts...)
 }
 
 // PostItems saves a call of Items with the calling actor's state, for later delivery.
@@ -137,6 +147,11 @@ func NewTillGrainClient(node *cluster.Cluster, identity string, opts ...grain.Cl
 // Pay calls Pay on the grain.
 func (c TillGrainClient) Pay(ctx context.Context, request *AddRequest, opts ...cluster.CallOption) (*AddReply, error) {
 	return grain.Call[*AddReply](ctx, c.client, grain.Method{Name: "Pay", Idempotent: true}, request, opts...)
+}
+
+// SendPay calls Pay without waiting for it. See [grain.Send].
+func (c TillGrainClient) SendPay(ctx context.Context, request *AddRequest, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Pay", Idempotent: true}, request, opts...)
 }
 
 // PostPay saves a call of Pay with the calling actor's state, for later delivery.
@@ -204,10 +219,22 @@ func (c BellGrainClient) Toll(ctx context.Context, request *emptypb.Empty, opts 
 	return grain.Call[*emptypb.Empty](ctx, c.client, grain.Method{Name: "Toll"}, request, opts...)
 }
 
+// SendRing calls Ring without waiting for it. See [grain.Send].
+func (c BellGrainClient) SendRing(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Ring"}, request, opts...)
+}
+
 // PostRing saves a call of Ring with the calling actor's state, for later delivery.
 // See [grain.Post].
 func (c BellGrainClient) PostRing(ctx context.Context, request *emptypb.Empty, opts ...grain.PostOption) error {
 	return grain.Post(ctx, c.client, grain.Method{Name: "Ring"}, request, opts...)
+}
+
+// SendToll calls Toll without waiting for it. See [grain.Send].
+//
+// Deprecated: Do not use.
+func (c BellGrainClient) SendToll(ctx context.Context, request *emptypb.Empty, opts ...cluster.CallOption) error {
+	return grain.Send(ctx, c.client, grain.Method{Name: "Toll"}, request, opts...)
 }
 
 // PostToll saves a call of Toll with the calling actor's state, for later delivery.

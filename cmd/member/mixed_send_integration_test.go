@@ -1,0 +1,65 @@
+//go:build integration
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/cmd/internal/release"
+	"github.com/protocluster/workshop/internal/ports"
+)
+
+// The members of v0.16.0 neither number nor confirm one-way messages. Each member is replaced at its own address, so a sender must
+// notice that its host has changed its version.
+func TestService_MixedVersionsPassOneWayMessages(t *testing.T) {
+	old, current := buildService(t, release.Latest(t, checkout), "tally"), buildService(t, checkout, "tally")
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	defer cancel()
+
+	store, api, peer := filepath.Join(t.TempDir(), "tally.db"), ports.Reserve(t, 2), ports.Reserve(t, 2)
+	var members [2]*process
+	replace := func(i int, program string) {
+		if members[i] != nil {
+			members[i].terminate(ctx)
+		}
+		members[i] = launch(t, fmt.Sprint("member ", i), program, "-provider=database", "-store", store,
+			"-address", fmt.Sprint("127.0.0.1:", peer[i]), "-api", fmt.Sprint("127.0.0.1:", api[i]))
+		members[i].awaitLog(ctx, "up")
+	}
+	replace(0, old)
+	replace(1, old)
+
+	sent := 0
+	for _, step := range []struct {
+		member  int
+		program string
+	}{{0, current}, {1, current}, {1, old}, {0, old}} {
+		replace(step.member, step.program)
+		for _, port := range api {
+			sent += 20
+			require.Equal(t, fmt.Sprintf("map[{Received:%d Misplaced:0}:12] <nil>", sent), sendRound(ctx, t, port))
+		}
+	}
+}
+
+func sendRound(ctx context.Context, t *testing.T, port int) string {
+	t.Helper()
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, fmt.Sprintf("http://127.0.0.1:%d/round", port), nil)
+	require.NoError(t, err)
+	request.Close = true // the member may be replaced before the next request
+	response, err := http.DefaultClient.Do(request)
+	require.NoError(t, err)
+	defer response.Body.Close()
+
+	body, err := io.ReadAll(response.Body)
+	require.NoError(t, err)
+	return string(body)
+}

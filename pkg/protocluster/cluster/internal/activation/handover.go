@@ -1,0 +1,101 @@
+package activation
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+)
+
+// This file keeps the order of one-way messages through a move. The new owner starts an identity only when the old one has
+// released it, and until then takes only forwarded messages. The old owner therefore delays its release until the new one has those.
+
+// maxHandover is how long a release waits for that. The identity handles no calls meanwhile.
+const maxHandover = 3 * time.Second
+
+// A Forwarder keeps the one-way messages that this member forwards until their new host has confirmed them.
+type Forwarder interface {
+	// Forward accepts e, unless it returns an error. It blocks while there is no room.
+	Forward(ctx context.Context, id Identity, to *actor.PID, e actor.Envelope) error
+	// AwaitForwarded waits until the messages that it has accepted for id so far are confirmed or given up, or ctx is done.
+	AwaitForwarded(ctx context.Context, id Identity)
+	// Forwarding returns the identities for which it has messages.
+	Forwarding() []Identity
+}
+
+// AwaitHandover waits until the owner of id has the one-way messages that this member held for it, or for a few seconds.
+func (p *Parking) AwaitHandover(ctx context.Context, id Identity) {
+	p.awaitHandovers(ctx, []Identity{id})
+}
+
+// AwaitHandovers is like AwaitHandover, for all identities.
+func (p *Parking) AwaitHandovers(ctx context.Context) {
+	parked := p.identities() // first, because messages pass from here to the forwarder
+	p.awaitHandovers(ctx, slices.Concat(parked, p.Forwarder.Forwarding()))
+}
+
+func (p *Parking) awaitHandovers(ctx context.Context, ids []Identity) {
+	ctx, cancel := context.WithTimeout(ctx, maxHandover)
+	defer cancel()
+	for _, id := range ids {
+		pollWhile(ctx, func() bool { return p.urge(id) })
+		p.Forwarder.AwaitForwarded(ctx, id)
+	}
+}
+
+// urge reports whether id belongs elsewhere, and its task may have one-way messages left to forward. If those are behind a
+// request, it interrupts that request's lookup, which is waiting for the handover.
+func (p *Parking) urge(id Identity) (pending bool) {
+	if _, moved := p.ownerElsewhere(id); !moved {
+		return false
+	}
+	p.with(id, func(w *queue) {
+		requests := 0
+		for requests < w.messages.Len() && isFuture(w.messages.At(requests).Sender) {
+			requests++
+		}
+		onlyRequests := requests > 0 && requests == w.messages.Len() // if the queue is empty, the task may have the last message
+		if pending = !onlyRequests && !w.delay.circles(); pending && requests > 0 {
+			w.interrupt()
+		}
+	})
+	return pending
+}
+
+// AwaitStarts waits for the starts that parked messages have asked for, unless they have already failed, or until ctx is done. A
+// member that is leaving begins none, and may have no host to forward the messages to. From now on, AboutToLeave returns true.
+func (t *Table) AwaitStarts(ctx context.Context) {
+	t.aboutToLeave.Store(true)
+	pollWhile(ctx, func() bool { return slices.ContainsFunc(t.Parking.identities(), t.awaitsFirstStart) })
+}
+
+// AboutToLeave reports whether this member must accept no new one-way messages for inactive identities. Their senders keep them, and
+// look the identities up instead.
+func (t *Table) AboutToLeave() bool { return t.aboutToLeave.Load() }
+
+func (t *Table) awaitsFirstStart(id Identity) (awaits bool) {
+	if _, moved := t.Parking.ownerElsewhere(id); moved {
+		return false
+	}
+	_, failure := t.Failures.Last(id)
+	onlySlow := failure == nil && t.starting(id) // a lookup may have timed out
+	t.Parking.with(id, func(w *queue) { awaits = w.messages.Len() > 0 && (w.delay.cause == nil || onlySlow) })
+	return awaits
+}
+
+// starting reports whether id has an activation whose start has yet to succeed or fail.
+func (t *Table) starting(id Identity) bool {
+	a := t.get(id)
+	return a != nil && !a.Started().IsOpen()
+}
+
+// pollWhile returns once the condition is false, or ctx is done.
+func pollWhile(ctx context.Context, condition func() bool) {
+	for condition() {
+		if !background.Sleep(ctx, retryPause) {
+			return
+		}
+	}
+}

@@ -1,0 +1,191 @@
+package activation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+)
+
+// maxSlowStart is how long parked requests wait for an activation that is slow to start. After that, it is worth a warning too.
+const maxSlowStart = time.Minute
+
+// deliver is the stepFunc of the parked messages. It passes them to the member that owns id. If that is this one or unknown, it
+// activates id after any pause, and forwards the messages unless the activation has taken them.
+func (p *Parking) deliver(task, step context.Context, id Identity, d delay) {
+	if task.Err() != nil {
+		p.drop(id, roster.ErrClosed)
+		return
+	}
+	p.warnOfDelay(id, d)
+
+	pause := time.Until(d.until)
+	if owner, ok := p.ownerElsewhere(id); ok && (pause <= 0 || !d.circles()) {
+		p.passToOwner(task, step, id, PID(id, owner))
+		pause = 0
+	}
+	if waiting, _ := p.status(id); !waiting || pause > 0 && !background.Sleep(step, pause) {
+		return
+	}
+
+	if err := p.tryDeliver(task, step, id); err != nil && step.Err() == nil {
+		p.setBack(id, err, d.waited())
+	}
+}
+
+// ownerElsewhere returns the address of the member that owns id, if that is known and is not this one.
+func (p *Parking) ownerElsewhere(id Identity) (address string, ok bool) {
+	owner, ok := p.Route(id)
+	return owner.Address, ok && owner.Address != p.System.Address() && p.Roster.IsMember(owner.Address) // the view changes after the route
+}
+
+// passToOwner forwards the messages for id that need no lookup. They overtake the requests that do, because the owner answers a
+// lookup only after the handover.
+func (p *Parking) passToOwner(task, step context.Context, id Identity, pid *actor.PID) {
+	var kept backlog
+	for _, e := range p.takeRequests(id) {
+		if p.needsNoLookup(e) {
+			p.forward(task, id, pid, e)
+		} else {
+			kept.Push(e, 0)
+		}
+	}
+	p.passOn(task, step, id, pid, p.needsNoLookup)
+	p.keep(id, kept, nil)
+}
+
+// needsNoLookup reports whether e may go to an owner that has not confirmed an activation. Only a request that would be forwarded waits for
+// that, so that its caller learns that it was not delivered if the owner has failed.
+func (p *Parking) needsNoLookup(e actor.Envelope) bool {
+	return !isFuture(e.Sender) || p.staysHere(e)
+}
+
+// Reroute ends the pauses and lookups of the parked messages that now belong on another member, or of all if this one is leaving.
+// Call it when either may have changed.
+func (p *Parking) Reroute() {
+	for _, id := range p.identities() {
+		if _, moved := p.ownerElsewhere(id); moved || p.leaving() {
+			p.with(id, func(w *queue) {
+				w.delay.skip()
+				w.interrupt()
+			})
+		}
+	}
+}
+
+var errStale = errors.New("cluster: the identity lookup returns an activation that has stopped")
+
+// tryDeliver looks up id, and forwards its messages if the activation is on another member.
+func (p *Parking) tryDeliver(task, step context.Context, id Identity) error {
+	here, stale := PID(id, p.System.Address()), false
+	_, before := p.status(id)
+	err := p.Locate(step, id, func(pid *actor.PID) {
+		if !pid.Equal(here) {
+			p.passOn(task, step, id, pid, func(actor.Envelope) bool { return true })
+		} else if waiting, takes := p.status(id); waiting { // that activation has stopped, so they are for the next one
+			p.Forget(id, here)
+			stale = takes == before
+		}
+	})
+	if stale {
+		return errStale
+	}
+	return err
+}
+
+// setBack records that a lookup of id has failed with err, after its messages had already waited for the given time. It rejects the
+// requests unless the start is only slow, and the other messages only if they are hopeless.
+func (p *Parking) setBack(id Identity, err error, waited time.Duration) {
+	if p.hopeless(id, err, waited) {
+		p.drop(id, err)
+		return
+	}
+
+	limit := p.pauseLimit(err)
+	timedOut := errors.Is(err, context.DeadlineExceeded) && !p.Errors.IsFailed(err)
+	if timedOut {
+		limit = retryPause
+	}
+	p.with(id, func(w *queue) { w.delay.note(err, limit) })
+
+	_, moved := p.ownerElsewhere(id) // the requests would hold up the messages behind them
+	if slow := timedOut || errors.Is(err, errStale); !slow || moved || waited > maxSlowStart {
+		p.refuse(id, p.takeRequests(id), err)
+	}
+}
+
+// hopeless reports whether the messages for id can never be delivered from here, now that a lookup has failed with err.
+func (p *Parking) hopeless(id Identity, err error, waited time.Duration) bool {
+	if errors.Is(err, actor.ErrPermanent) || p.Check(id) != nil {
+		return true
+	}
+	if p.starting(id) || !p.leaving() && slices.Contains(p.Roster.Self().Kinds, id.Kind) {
+		return false
+	}
+	_, routed := p.ownerElsewhere(id)
+	return !p.Roster.HostedElsewhere(id.Kind) || p.leaving() && !routed && waited > grains.LeaveTimeout
+}
+
+// pauseLimit returns the longest pause after err.
+func (p *Parking) pauseLimit(err error) time.Duration {
+	ownFault := p.Errors.IsFailed(err) && !p.StoreFailed(err) && !errors.Is(err, actor.ErrOverloaded)
+	if ownFault && !p.leaving() {
+		return maxStartPause
+	}
+	return maxPause
+}
+
+func (p *Parking) leaving() bool { return p.Roster.Self().Status == roster.Leaving }
+
+// warnOfDelay logs that the messages for id are waiting, unless that may still be a passing fault or a slow start.
+func (p *Parking) warnOfDelay(id Identity, d delay) {
+	failing := d.waited() >= maxPause && p.Errors.IsFailed(d.cause)
+	if (failing || d.circles() || d.waited() >= maxSlowStart) && p.warnedWaiting.Allow(warnInterval) {
+		p.System.Logger().Warn("cluster: one-way messages are waiting, because no activation can take them yet",
+			"identity", id.Text(), "for", d.waited().Round(time.Second).String(), "cause", d.cause)
+	}
+}
+
+// drop reports the messages that are parked for id as not delivered, and returns their number.
+func (p *Parking) drop(id Identity, cause error) int {
+	b := p.takeAndReset(id)
+	all := b.Take()
+	p.refuse(id, all, cause)
+	return len(all)
+}
+
+// passOn forwards the messages for id to pid, which is on another member, up to the first for which may returns false. Each
+// counts in the kind's room until its turn, because sending can block.
+func (p *Parking) passOn(task, step context.Context, id Identity, pid *actor.PID, may func(actor.Envelope) bool) {
+	for step.Err() == nil {
+		e, ok := p.takeFirst(id, may)
+		if !ok {
+			return
+		}
+		p.forward(task, id, pid, e)
+	}
+}
+
+// forward sends e to pid, which is on another member.
+func (p *Parking) forward(ctx context.Context, id Identity, pid *actor.PID, e actor.Envelope) {
+	switch made := hopsOf(e) + 1; {
+	case isFuture(e.Sender) && made > maxHops:
+		p.refuse(id, []actor.Envelope{e}, errTooManyHops)
+	case isFuture(e.Sender) && p.staysHere(e):
+		p.refuse(id, []actor.Envelope{e}, fmt.Errorf("cluster: %s moved to %s", id.Text(), pid.Address))
+	default:
+		p.send(ctx, id, pid, withHops(e, made))
+	}
+}
+
+// staysHere reports whether the request e must be rejected rather than forwarded. If it is from another node, its caller retries on
+// the new host, and can then track the outcome. If it has an idempotency key, that host might ignore it.
+func (p *Parking) staysHere(e actor.Envelope) bool {
+	return e.Sender.Address != p.System.Address() || HasKey(e)
+}

@@ -1,0 +1,59 @@
+package activation
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+)
+
+// Stalled implements inspect.Stalls.
+func (t *Table) Stalled() (all []inspect.Stall) {
+	t.mu.Lock()
+	stalls := maps.Clone(t.holds.stalls)
+	t.mu.Unlock()
+
+	for a, s := range stalls {
+		all = append(all, inspect.Stall{ID: inspect.Identity(a.ID), Since: s.since, Error: describe(s.cause()),
+			Queued: t.System.Internal(bridge.Key{}).Queued(PID(a.ID, t.System.Address()))})
+	}
+	return append(all, t.Parking.stalled()...)
+}
+
+// stalled returns the identities whose parked messages are waiting for a start that has failed.
+func (p *Parking) stalled() (all []inspect.Stall) {
+	for _, id := range p.identities() {
+		var d delay
+		var queued int
+		p.with(id, func(w *queue) { d, queued = w.delay, w.messages.Len() })
+		if d.cause != nil && queued > 0 {
+			all = append(all, inspect.Stall{ID: inspect.Identity(id), Starting: true, Since: d.since,
+				Queued: queued, Error: describe(d.cause)})
+		}
+	}
+	return all
+}
+
+// describe returns the beginning of the text of err.
+func describe(err error) string { return fmt.Sprintf("%.1000v", err) }
+
+// DropStalled implements inspect.Stalls.
+func (t *Table) DropStalled(id inspect.Identity, queued bool) []inspect.Stall {
+	a := t.get(Identity(id))
+	ended := slices.DeleteFunc(t.Stalled(), func(s inspect.Stall) bool { return s.ID != id })
+	for i, s := range ended {
+		switch {
+		case s.Starting:
+			ended[i].Queued = t.Parking.drop(Identity(id), errDiscarded)
+		case a != nil:
+			a.discards.CompareAndSwap(false, queued)
+			t.Drop([]*Activation{a})
+		}
+	}
+	return ended
+}
+
+var errDiscarded = errors.New("cluster: an operator has dropped the messages of a stalled identity")

@@ -1,0 +1,167 @@
+package oneway
+
+import (
+	"errors"
+	"maps"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/window"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
+	"github.com/protocluster/workshop/pkg/protocluster/remote"
+)
+
+// ReceiverID is the actor ID to which batches are sent. It is part of the wire protocol.
+const ReceiverID = roster.EndpointName + "/sends"
+
+// forgetAfter is how long a member remembers a session that is not used, at least. A sender closes an idle one much sooner,
+// so only a sender that was cut off for this long can miss its session.
+const forgetAfter = 10 * time.Minute
+
+// A Receiver queues and confirms the one-way messages that other nodes send to a member. It is safe for concurrent use.
+type Receiver struct {
+	System *actor.System
+	Remote *remote.Remote
+	// Takes reports whether this member should queue a message for id. It does not block.
+	Takes func(id identity, forwarded bool) bool
+	// Accept is [activation.Parking.Accept].
+	Accept func(grain string, e actor.Envelope) error
+
+	mu       sync.Mutex
+	sessions map[string]*session // by the sender's address
+	swept    time.Time
+}
+
+type session struct {
+	id   uint64
+	used time.Time // guarded by Receiver.mu
+
+	mu sync.Mutex // held while a batch is judged, because its repeat can arrive on another connection
+	window.Session[arrival]
+}
+
+// An arrival is a message of a batch, or the error in decoding it.
+type arrival struct {
+	wire.Message
+	err error
+}
+
+// Open begins a session with the node at the given address, and forgets that node's previous one.
+func (r *Receiver) Open(from string) *clusterpb.ContractReply {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	now := time.Now()
+	if r.sessions == nil {
+		r.sessions = make(map[string]*session)
+	}
+	if now.Sub(r.swept) > idleTimeout {
+		maps.DeleteFunc(r.sessions, func(_ string, s *session) bool { return now.Sub(s.used) > forgetAfter })
+		r.swept = now
+	}
+
+	s := &session{id: rand.Uint64() | 1, used: now} // random, so that no other process at this address recognizes it
+	r.sessions[from] = s
+	return &clusterpb.ContractReply{Session: s.id, MaxMessageBytes: uint64(r.Remote.Internal(bridge.Key{}).MaxPacked())}
+}
+
+// find returns the session with the node at the given address if it has the given ID, and otherwise nil.
+func (r *Receiver) find(from string, id uint64) *session {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s := r.sessions[from]
+	if s == nil || s.id != id {
+		return nil
+	}
+	s.used = time.Now()
+	return s
+}
+
+// Receive answers a batch that was sent to [ReceiverID]. It does not block, and returns false for any other message.
+func (r *Receiver) Receive(id string, e actor.Envelope) bool {
+	sends, ok := e.Message.(*clusterpb.Sends)
+	if !ok || id != ReceiverID || e.Sender == nil {
+		return false
+	}
+	reader := wire.NewReader(r.Remote.Types(), e.Sender.Address)
+	if reader.Read(sends.GetBatch()) != nil {
+		return false
+	}
+	_ = r.System.TrySend(e.Sender, r.answer(e.Sender.Address, sends, reader)) // if the reply is lost, the sender repeats the batch
+	return true
+}
+
+func (r *Receiver) answer(from string, sends *clusterpb.Sends, reader *wire.Reader) *clusterpb.SendsReply {
+	s := r.find(from, sends.GetSession())
+	if s == nil {
+		return &clusterpb.SendsReply{Outcome: clusterpb.SendsReply_UNKNOWN_SESSION}
+	}
+	arrivals := func(yield func(string, arrival) bool) {
+		for reader.Next() {
+			m, err := reader.Message()
+			if !yield(m.To, arrival{m, err}) {
+				return
+			}
+		}
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	in := intake{Receiver: r, from: from}
+	verdict, ok := s.Receive(window.Header{Number: sends.GetNumber(), Floor: sends.GetFloor()}, arrivals, in.take)
+	if !ok {
+		return &clusterpb.SendsReply{Outcome: clusterpb.SendsReply_OUT_OF_ORDER}
+	}
+	return encodeVerdict(r.Remote.Types(), verdict)
+}
+
+// intake queues the messages of one batch.
+type intake struct {
+	*Receiver
+	from     string
+	admitted string // the target of the previous message, if Takes has allowed it
+}
+
+// take queues a message. It returns nil, one of the window's refusals, or a permanent error.
+func (in *intake) take(a arrival) error {
+	err := in.queue(a)
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, actor.ErrPermanent):
+		in.Remote.Internal(bridge.Key{}).CountRejected(a.Message, err)
+		return err
+	case errors.Is(err, actor.ErrMailboxFull):
+		return window.ErrFull
+	}
+	return window.ErrElsewhere
+}
+
+func (in *intake) queue(a arrival) error {
+	if a.err != nil {
+		return a.err
+	}
+	grain, forwarded := strings.CutPrefix(a.To, forwardedPrefix)
+	if a.To != in.admitted {
+		id, ok := activation.ParseGrain(grain)
+		if !ok {
+			return wire.Fault(wire.ErrMalformed, "%.100q is not the ID of a virtual actor", a.To)
+		}
+		if !in.Takes(id, forwarded) {
+			return window.ErrElsewhere
+		}
+		in.admitted = a.To
+	}
+
+	a.To = grain
+	if wire.IsStop(a.Envelope.Message) {
+		return in.Remote.Internal(bridge.Key{}).Receive(in.from, a.Message)
+	}
+	return in.Accept(a.To, a.Envelope)
+}

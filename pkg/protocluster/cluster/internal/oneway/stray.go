@@ -1,0 +1,150 @@
+package oneway
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/window"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
+)
+
+const (
+	minPause, maxPause = 5 * time.Millisecond, 250 * time.Millisecond
+	maxFullPause       = time.Second // a whole kind can be full for long
+
+	warnAfter    = 25 // failures in a row, which take a few seconds
+	warnInterval = 10 * time.Second
+)
+
+// pause backs off after the given number of failures in a row, for at most limit. It returns false if ctx is done.
+func pause(ctx context.Context, failures int, limit time.Duration) bool {
+	if failures <= 0 {
+		return ctx.Err() == nil
+	}
+	return background.Sleep(ctx, backoff.Half(backoff.Delay(failures, minPause, limit)))
+}
+
+// adopt starts the goroutine that routes or drops a stray, unless the sender has stopped. s.mu must be held.
+func (s *Sender) adopt(stray window.Stray[key]) bool {
+	return !s.stopped && s.tasks.Go("route", func(ctx context.Context) {
+		address, err := s.findHost(ctx, stray)
+		if err == nil {
+			err = s.route(stray.Grain, address)
+		}
+		if err != nil {
+			s.drop(stray.Grain, err)
+		}
+	}) != nil
+}
+
+// findHost returns the address to which the messages of stray should go next. It fails only if they must be given up.
+func (s *Sender) findHost(ctx context.Context, stray window.Stray[key]) (string, error) {
+	k, failures, limit := stray.Grain, stray.Refusals, maxFullPause
+	needsLookup := false
+	if errors.Is(stray.Refusal, window.ErrElsewhere) {
+		s.Uncache(k.id)
+		needsLookup = !k.forwarded // the new owner would answer only once it has the forwarded messages
+		failures, limit = failures-1, maxPause
+	}
+
+	for ; pause(ctx, failures, limit); failures++ {
+		if s.closing.Load() && !s.mayBeHosted(k.id.Kind) {
+			return "", fmt.Errorf("cluster: this node is leaving, and no other member hosts kind %q: %w", k.id.Kind, actor.ErrNotDelivered)
+		}
+		if needsLookup {
+			if err := s.lookUp(ctx, k.id, failures); err != nil {
+				return "", err
+			}
+		}
+		if address := s.Route(ctx, k.id); address != "" {
+			return address, nil
+		}
+		needsLookup = true
+	}
+	return "", errStopped
+}
+
+// lookUp waits for id to become active, which is what ends a move. It returns only a permanent error, because the owner
+// takes the messages for a grain that is failing to start.
+func (s *Sender) lookUp(ctx context.Context, id identity, failures int) error {
+	err := s.LookUp(ctx, id)
+	if err == nil || errors.Is(err, actor.ErrPermanent) {
+		return err
+	}
+	if failures >= warnAfter && s.warnedHeld.Allow(warnInterval) {
+		s.System.Logger().Warn("cluster: one-way messages are waiting on this node, because no member takes them yet",
+			"identity", id.Text(), "cause", err)
+	}
+	return nil
+}
+
+// mayBeHosted reports whether a member hosts kind, or is about to.
+func (s *Sender) mayBeHosted(kind string) bool {
+	return slices.ContainsFunc(s.Roster.View().Members, func(m roster.Member) bool {
+		return m.Status <= roster.Up && slices.Contains(m.Kinds, kind)
+	})
+}
+
+func (s *Sender) route(k key, address string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.stopped {
+		return errStopped
+	}
+	s.window.Route(k, address)
+	s.wakeChannel(address)
+	return nil
+}
+
+// drop gives up the messages of a stray.
+func (s *Sender) drop(k key, why error) {
+	count := 0
+	s.update("", func() report {
+		r := s.window.Drop(k, why)
+		count = len(r.Rejected)
+		return r
+	})
+	if s.warnedDropped.Allow(warnInterval) {
+		s.System.Logger().Warn("cluster: dropped one-way messages, because no member could take them",
+			"identity", k.id.Text(), "count", count, "cause", why)
+	}
+}
+
+// reportRejected publishes dead letters for messages that were meant for the member at address.
+func (s *Sender) reportRejected(address string, rejected []window.Rejection[*wire.Parcel]) {
+	for _, r := range rejected {
+		e, raw := s.envelope(r.Message), r.Message.Raw()
+		var err error
+		if e.Message, err = s.Remote.Types().Decode(raw.Type, raw.Payload); err != nil {
+			e.Message = wire.Bounced{Type: raw.Type}
+		}
+		s.System.Internal(bridge.Key{}).Refuse(actor.NewPID(address, r.Message.Target), e, r.Err)
+	}
+}
+
+// reportUnknown counts and logs messages that the member at address may or may not have taken.
+func (s *Sender) reportUnknown(address string, unknown []*wire.Parcel) {
+	if len(unknown) == 0 {
+		return
+	}
+	s.Counters.UnknownSends.Add(uint64(len(unknown)))
+	s.System.Logger().Warn("cluster: one-way messages may be lost, because their host has not confirmed them; "+
+		"use state.Post for messages that must survive a crash", "host", address, "count", len(unknown), "first", unknown[0].Target)
+}
+
+// envelope returns the message of p, still encoded, with its sender and metadata.
+func (s *Sender) envelope(p *wire.Parcel) actor.Envelope {
+	e := actor.Envelope{Message: p.Raw(), Meta: p.Meta}
+	if p.Sender != "" {
+		e.Sender = actor.NewPID(s.System.Address(), p.Sender)
+	}
+	return e
+}

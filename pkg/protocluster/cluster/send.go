@@ -1,0 +1,185 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/oneway"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
+)
+
+// This file has the path of a one-way message. It goes straight to a grain that belongs on this member. Otherwise it
+// enters the node's oneway.Sender, which keeps it until a host has confirmed it.
+
+var errOneWayKey = fmt.Errorf("cluster: a one-way message cannot have an idempotency key; "+
+	"omit the key, or use a request or state.Post (%w)", actor.ErrPermanent)
+
+// errNeedsLookup means that a message cannot be handed over before its grain is active. It is never a call's error.
+var errNeedsLookup = errors.New("cluster: the message needs a lookup")
+
+// send returns once this node holds the message. It retries transient failures until ctx is done.
+func (d *delivery) send(ctx context.Context) error {
+	if d.call.reliesOnKey() {
+		return d.fail(ctx, nil, errOneWayKey)
+	}
+	if err := d.check(ctx); err != nil {
+		return err
+	}
+	e := actor.Envelope{Message: d.call.outbound()}
+	if d.call.header != nil || d.call.Method != "" {
+		e.Meta = &actor.Meta{Header: d.call.headers(), Method: d.call.Method}
+	}
+
+	for {
+		pid, err := d.sendAtOnce(ctx, e)
+		if errors.Is(err, errNeedsLookup) {
+			pid, err = d.sendAfterLookup(ctx, e)
+		}
+		if err == nil {
+			return nil
+		}
+		if err = d.fail(ctx, pid, err); err != nil {
+			return err
+		}
+	}
+}
+
+// sendAtOnce makes an attempt that waits for nothing but room. It also returns the destination.
+func (d *delivery) sendAtOnce(ctx context.Context, e actor.Envelope) (*actor.PID, error) {
+	n, id := d.node, d.id.internal()
+	pid, located := n.directory.Destination(ctx, id)
+	local, unknown := pid.Address == n.system.Address(), pid.Address == ""
+	switch {
+	case !located && wire.IsStop(e.Message): // it would miss an activation that is about to start
+		return nil, errNeedsLookup
+	case unknown && (!d.call.noWait || len(n.cluster.View().Hosts(id.Kind)) == 0): // there is no host, or no Router
+		return nil, errNeedsLookup
+	case local && !located && !d.call.noWait && n.lacksLease(id.Kind): // as in a new cluster, which may be about to shut down again
+		return nil, errNeedsLookup
+	case local && !n.sends.Holds(id) && (located || n.owners.Takes(id, false)):
+		return pid, d.sendLocally(pid, located, e)
+	case local && !located && !d.call.noWait && n.table.AboutToLeave(): // it may be too late to start the grain
+		return nil, errNeedsLookup
+	}
+
+	err := d.hold(ctx, pid, e)
+	if local && wire.Unsendable(err) { // it may not have to leave this node
+		return nil, errNeedsLookup
+	}
+	return pid, err
+}
+
+// sendAfterLookup makes an attempt that waits for the activation. It also returns its PID, if there is one.
+func (d *delivery) sendAfterLookup(ctx context.Context, e actor.Envelope) (*actor.PID, error) {
+	pid, _, err := d.locate(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if pid.Address != d.node.system.Address() {
+		return pid, d.hold(ctx, pid, e)
+	}
+	if err := d.node.sends.Await(ctx, d.until, d.id.internal()); err != nil {
+		return pid, err
+	}
+	return pid, d.sendLocally(pid, true, e)
+}
+
+// hold passes e to the node's sender.
+func (d *delivery) hold(ctx context.Context, to *actor.PID, e actor.Envelope) error {
+	until := d.until
+	if d.call.noWait {
+		until = d.failed.began
+	}
+	return d.node.sends.Send(ctx, until, d.id.internal(), to, e)
+}
+
+// sendLocally queues e on this member. The argument located reports whether pid belongs to an activation.
+func (d *delivery) sendLocally(pid *actor.PID, located bool, e actor.Envelope) (err error) {
+	if raw, ok := e.Message.(*wire.Raw); ok { // no other node will decode it
+		if e.Message, err = d.node.remote.Types().Decode(raw.Type, raw.Payload); err != nil {
+			return err
+		}
+	}
+	if located {
+		return d.node.system.Internal(bridge.Key{}).TrySendEnvelope(pid, e)
+	}
+	return d.node.table.Parking.Accept(pid.ID, e)
+}
+
+// lacksLease reports whether this member needs a lease to run kind, and has none.
+func (n *node) lacksLease(kind string) bool {
+	k, m := n.table.Kinds[kind], n.owners.Sealed.Membership()
+	return k != nil && k.Strict && m != nil && !m.Serves()
+}
+
+// newSender returns the node's sender, which uses the directory only once it has a message.
+func (n *node) newSender(ctx context.Context) *oneway.Sender {
+	return oneway.NewSender(ctx, oneway.Config{
+		System: n.system, Remote: n.remote, Roster: n.roster, Counters: n.stats,
+		Route: func(ctx context.Context, id activation.Identity) string {
+			pid, _ := n.directory.Destination(ctx, id)
+			return pid.Address
+		},
+		LookUp: func(ctx context.Context, id activation.Identity) error {
+			_, _, err := n.directory.Locate(ctx, time.Now().Add(n.config.requestTimeout()), id, false, nil)
+			return err
+		},
+		Uncache: func(id activation.Identity) { n.uncache(inspect.Identity(id)) },
+	})
+}
+
+// leave implements the graceful part of Leave. It ends by waiting for the confirmation of this node's one-way messages.
+func (n *node) leave(ctx context.Context) error {
+	n.sends.BeginShutdown()
+	if !n.roster.Client {
+		n.settleSends(ctx)
+	}
+	return n.handOff(ctx)
+}
+
+// settleSends gets the one-way messages that this member has sent or accepted to their grains, while it can still start those. It
+// can't count on the other members for that, because they may be leaving too.
+func (n *node) settleSends(ctx context.Context) {
+	left := grains.LeaveTimeout
+	if deadline, ok := ctx.Deadline(); ok {
+		left = time.Until(deadline)
+	}
+	ctx, cancel := context.WithTimeout(ctx, grains.TimeToSettle(left))
+	defer cancel()
+
+	if slices.ContainsFunc(n.kinds, func(k Kind) bool { return !n.roster.HostedElsewhere(k.Name) }) {
+		background.Sleep(ctx, grains.ArriveFor)
+	}
+	n.sends.AwaitSent(ctx) // first, because what other members refuse comes back to this one
+	n.table.AwaitStarts(ctx)
+}
+
+// boundWait limits a leaving node's wait for other members to take its messages, unless ctx has a deadline. A grain can be full forever.
+func boundWait(ctx context.Context) (context.Context, context.CancelFunc) {
+	return timers.Bound(ctx, timers.Unless(ctx, time.Now().Add(grains.LeaveTimeout)))
+}
+
+// stopSends gives the node's one-way messages a last chance, and returns an error if its shutdown has lost any.
+func (n *node) stopSends(ctx context.Context) error {
+	if n.sends == nil {
+		return nil
+	}
+	n.sends.BeginShutdown()
+	briefly, cancel := context.WithTimeout(ctx, grains.FlushFor)
+	defer cancel()
+	n.sends.Flush(briefly)
+
+	ctx, cancel = context.WithTimeout(ctx, grains.CloseTimeout)
+	defer cancel()
+	return n.sends.Stop(ctx)
+}

@@ -1,0 +1,92 @@
+package testkit_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+)
+
+type (
+	roomV1 struct{ Name string }
+	roomV2 struct {
+		Name string
+		Area int `json:",omitzero"`
+	}
+	roomV3 struct {
+		Name   string
+		Area   int `json:",omitzero"`
+		Height int `json:",omitzero"`
+	}
+	roomWithoutTags struct {
+		Name         string
+		Area, Height int
+	}
+)
+
+func editFile(t *testing.T, file string, edit func(string) string) {
+	t.Helper()
+	data, err := os.ReadFile(file)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(file, []byte(edit(string(data))), 0o600))
+}
+
+func TestCheckSchema_CountsTheReleasesOfANewField(t *testing.T) {
+	const one, two = "takes one release", "takes two releases, because "
+	type funds struct{ Available, Limit, Fee int64 }
+	withFee := storing(state.Type[funds]{Version: 2, Lift: func(version int, data []byte, f *funds) error {
+		var old fundsV2
+		err := liftFunds(version, data, &old)
+		f.Available, f.Limit = old.Available, old.Limit
+		return err
+	}})
+	for _, row := range []struct {
+		name     string
+		old, now release
+		want     string
+		breaks   bool
+	}{
+		{name: "omitted", old: plain[roomV1](), now: plain[roomV2](), want: one},
+		{name: "always stored", old: plain[roomV1](), now: plain[roomWithoutTags](), want: one},
+		{name: "nested", old: plain[pair[int, *roomV1]](), now: plain[pair[int, *roomV2]](), want: one},
+		{name: "beside an omitted field", old: plain[roomV2](), now: plain[roomV3](), want: two + ".Area is left out"},
+		{name: "beside one that is no longer omitted", old: plain[roomV2](), now: plain[roomWithoutTags](), want: one},
+		{name: "in a list", old: plain[[]roomV1](), now: plain[[]roomV2](), want: two + "its struct is in a list"},
+		{name: "in two places", old: plain[pair[roomV1, roomV1]](), now: plain[pair[roomV2, roomV2]](), want: two + "its struct"},
+		{name: "after Lower", old: second(liftFunds, lowerFunds), now: withFee, want: two + "the last release has a Lower", breaks: true},
+		{name: "in an event", old: journaling[roomV1](1, map[string]any{"e": roomV1{}}),
+			now: journaling[roomV1](1, map[string]any{"e": roomV2{}}), want: two + "a journal"},
+	} {
+		failure := checkSchema(t, row.now, recordAll(t, row.old), "")
+		assert.Contains(t, failure, row.want, row.name)
+		assert.Equal(t, row.breaks, strings.Contains(failure, "would break"), row.name)
+	}
+}
+
+func TestCheckSchema_ProtectsARollbackToV016(t *testing.T) {
+	file := recordAll(t, plain[roomV1]())
+	editFile(t, file, strings.NewReplacer(",\n      \"keepsFields\": true", "").Replace)
+
+	assert.Empty(t, checkSchema(t, plain[roomV1](), file, ""))
+	assert.Empty(t, checkSchema(t, plain[roomV1](), file, "1"))
+	assert.Regexp(t, "compatible(?s:.*)two releases.*v0.16.0", checkSchema(t, plain[roomV2](), file, ""))
+	assert.Regexp(t, "would break(?s:.*)v0.16.0", checkSchema(t, plain[roomWithoutTags](), file, "1"))
+
+	editFile(t, file, strings.NewReplacer(`"version": 1,`, `"version": 1, "keepsFields": true,`).Replace)
+	assert.Empty(t, checkSchema(t, plain[roomWithoutTags](), file, "1"))
+}
+
+func TestCheckSchema_ReadsWhatAnEditorSaves(t *testing.T) {
+	for name, save := range map[string]func(string) string{
+		"byte-order mark": func(s string) string { return "\ufeff" + s },
+		"UTF-16":          func(s string) string { return "\xff\xfe" + strings.Join(strings.Split(s, ""), "\x00") + "\x00" },
+	} {
+		file := recordAll(t, plain[roomV1]())
+		editFile(t, file, save)
+		assert.Empty(t, checkSchema(t, plain[roomV1](), file, ""), name)
+	}
+}
