@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# Usage: BUILD=FLAGS repeat-changed.sh RELEASE PACKAGE...
+# Usage: BUILD=FLAGS [REPEAT_SECONDS=N] repeat-changed.sh RELEASE PACKAGE...
 #
 # Runs the short tests of each test file that is new or has changed since RELEASE, 25 times. It takes
 # whole files, because a changed helper or table changes the tests beside it. BUILD holds the flags for go build.
+# With REPEAT_SECONDS, a package that has run twice stops repeating once its tests have taken that long.
 set -euo pipefail
-export GO=${GO:-go} BUILD=${BUILD:-}
+export GO=${GO:-go} BUILD=${BUILD:-} REPEAT_SECONDS=${REPEAT_SECONDS:-}
 release=$1
 shift
 base=$("$(dirname "$0")/commit-of.sh" "$release")
@@ -21,17 +22,24 @@ repeat() {
 	[ -n "$names" ] || return 0
 	# shellcheck disable=SC2086 # one argument for each flag
 	"$GO" test -c -vet=off -ldflags='-s -w' $BUILD -o "$binary" "./$dir" || return 1
+	local start=$SECONDS runs=0 seed=0 count
+	in_time() { [ -z "$REPEAT_SECONDS" ] || [ "$runs" -eq 0 ] || [ $((SECONDS - start)) -lt "$REPEAT_SECONDS" ]; }
 	passes() {
-		(cd "$dir" && "$binary" -test.short -test.timeout=10m -test.count=5 -test.shuffle="$1" -test.run="^(${names//$'\n'/|})\$") >"$log" 2>&1 &&
-			return
+		seed=$((seed + 1))
+		(cd "$dir" && "$binary" -test.short -test.timeout=10m -test.count="$1" -test.shuffle="$seed" \
+			-test.run="^(${names//$'\n'/|})\$") >"$log" 2>&1 && return
 		printf '%s\nFAIL\t%s\n' "$(<"$log")" "$dir"
 		return 1
 	}
-	for seed in {1..5}; do passes "$seed" || return 1; done # a process shuffles its tests only once
+	for count in 2 3 5 5 5 5; do # a process shuffles its tests only once
+		in_time || break
+		passes "$count" || return 1
+		runs=$((runs + count))
+	done
 	if names=$(grep ^Example <<<"$names"); then # the flag -count doesn't repeat examples
-		for seed in {6..25}; do passes "$seed" || return 1; done
+		while [ "$seed" -lt "$runs" ]; do passes 1 || return 1; done
 	fi
-	printf 'ok  \t%s\t%d s\n' "$dir" "$SECONDS"
+	printf 'ok  \t%s\t%d runs\t%d s\n' "$dir" "$runs" "$SECONDS"
 }
 export -f repeat
 

@@ -59,6 +59,12 @@ func TestRepeatChanged(t *testing.T) {
 		assert.Equal(t, want, strings.Count(out, name), "runs of %s", name)
 	}
 
+	out, ok = run("rm p/runs && REPEAT_SECONDS=0 " + repeat + " && cat p/runs")
+	require.True(t, ok, out)
+	for _, name := range []string{"TestEdited", "TestNew", "Example"} {
+		assert.Equal(t, 2, strings.Count(out, name), "runs of %s without time to repeat it", name)
+	}
+
 	c.write("p/new_test.go", test("Flaky", "if runs++; runs == 3 { t.Fail() }"))
 	out, ok = run(repeat)
 	assert.False(t, ok)
