@@ -87,7 +87,7 @@ func TestPublish_FullSubscriberMissesMessagesAndDelaysNobody(t *testing.T) {
 func byText(a, b any) int { return strings.Compare(a.(string), b.(string)) }
 
 func TestPublish_KeepsOrderAsTheTopicMovesBehindAStalledConnection(t *testing.T) {
-	for _, stall := range []time.Duration{time.Second, 2500 * time.Millisecond, 4500 * time.Millisecond} {
+	for _, stall := range []time.Duration{500 * time.Millisecond, 4500 * time.Millisecond, 30 * time.Second} {
 		t.Run(stall.String(), func(t *testing.T) {
 			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 				publisher, client := c.Node(0), c.AddClient()
@@ -108,15 +108,12 @@ func TestPublish_KeepsOrderAsTheTopicMovesBehindAStalledConnection(t *testing.T)
 				c.Add()
 				c.AwaitMembers(2)
 				publishAll("2")
-				testkit.Advance(6 * time.Second)
+				testkit.Advance(stall + 10*time.Second)
 
 				for _, i := range inboxes {
-					got := i.take()
-					assert.True(t, slices.IsSortedFunc(got, byText), "got %v", got)
-					if stall < 3*time.Second {
-						assert.Equal(t, []any{"1", "2"}, got)
-					}
+					i.expect(t, "1", "2")
 				}
+				assert.Zero(t, missed(c))
 			}, hosting, testkit.WithLookup(partition.New()))
 		})
 	}
@@ -130,5 +127,109 @@ func TestLeave_ReportsThePublicationsThatATopicDrops(t *testing.T) {
 			publish(t, node, "news", "unread")
 		}
 		assert.ErrorContains(t, node.Leave(t.Context()), "lost 5 one-way messages")
+	}, hosting)
+}
+
+// The topics move twice while their subscribers are full, so that three members hold messages for each.
+func TestPublish_KeepsOrderAsTheTopicMovesAheadOfAFullSubscriber(t *testing.T) {
+	const topics = 8 // so that some move
+	var inboxes, healthy [topics]inbox
+	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
+		unblock := make(chan struct{})
+		stuck := cluster.NewKind("stuck", actor.PropsFromFunc(func(ctx actor.Context) {
+			if m, ok := ctx.Message().(string); ok {
+				<-unblock
+				id, _ := cluster.IdentityOf(ctx)
+				inboxes[id.Identity[0]-'0'].receive(ctx.WithMessage(strings.TrimSpace(m)))
+			}
+		}), cluster.WithMaxQueuedBytes(1))
+		node := c.Add(cluster.WithKinds(stuck))
+		c.Add(cluster.WithKinds(pubsub.Kind()))
+		for k := range topics {
+			require.NoError(t, pubsub.SubscribeIdentity(t.Context(), node.Cluster, fmt.Sprint(k), stuck.ID(fmt.Sprint(k))))
+			require.NoError(t, pubsub.Subscribe(t.Context(), node.Cluster, fmt.Sprint(k), node.System().Spawn(actor.PropsFromFunc(healthy[k].receive))))
+		}
+
+		var want []any
+		for round := range 3 {
+			for range 4 {
+				want = append(want, fmt.Sprint(len(want)))
+				for k := range topics {
+					publish(t, node, fmt.Sprint(k), fmt.Sprintf("%-64s", want[len(want)-1])) // a smaller message has no weight
+				}
+				testkit.Advance(100 * time.Millisecond)
+			}
+			if round < 2 {
+				c.Add(cluster.WithKinds(pubsub.Kind()))
+				testkit.Advance(5 * time.Second)
+			}
+		}
+		for k := range topics {
+			assert.Len(t, healthy[k].take(), len(want))
+		}
+
+		close(unblock)
+		testkit.Advance(20 * time.Second)
+		for k := range topics {
+			inboxes[k].expect(t, want...)
+		}
+		assert.Zero(t, missed(c))
+	}, testkit.WithLookup(partition.New()))
+}
+
+func TestPublish_OutlastsAPartitionOfThePlainSubscribersNode(t *testing.T) {
+	toClient, fromClient := testkit.Route{From: "10.0.0.1", To: "10.0.0.2"}, testkit.Route{From: "10.0.0.2", To: "10.0.0.1"}
+	for name, cut := range map[string][]testkit.Route{"both ways": {toClient, fromClient}, "only the confirmations": {fromClient}} {
+		t.Run(name, func(t *testing.T) {
+			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+				i, _ := subscribe(t, c.AddClient(), "news")
+				testkit.Advance(time.Second)
+				for _, route := range cut {
+					c.Network.Cut(route)
+				}
+				var want []any
+				for _, pause := range []time.Duration{0, 1, 3, 5, 10, 40} {
+					testkit.Advance(pause * time.Second)
+					want = append(want, fmt.Sprint(len(want)))
+					publish(t, c.Node(0), "news", want[len(want)-1])
+				}
+
+				c.Network.HealAll()
+				testkit.Advance(20 * time.Second)
+				i.expect(t, want...)
+				assert.Zero(t, missed(c))
+			}, hosting)
+		})
+	}
+}
+
+func TestPublish_CountsWhatALongPartitionLoses(t *testing.T) {
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		i, _ := subscribe(t, c.AddClient(), "news")
+		c.Network.Cut(testkit.Route{From: "10.0.0.1", To: "10.0.0.2"})
+		c.Network.Cut(testkit.Route{From: "10.0.0.2", To: "10.0.0.1"})
+		for range 3 {
+			publish(t, c.Node(0), "news", "held")
+		}
+		testkit.Advance(150 * time.Second)
+		assert.Equal(t, 3, missed(c))
+
+		publish(t, c.Node(0), "news", "after the subscription has lapsed")
+		c.Network.HealAll()
+		testkit.Advance(30 * time.Second)
+		assert.Equal(t, 4, missed(c))
+		publish(t, c.Node(0), "news", "again")
+		i.expect(t, "again")
+	}, hosting)
+}
+
+func TestLeave_WithdrawsTheNodesPlainSubscribers(t *testing.T) {
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		client := c.AddClient()
+		subscribe(t, client, "news")
+		require.NoError(t, client.Leave(t.Context()))
+		publish(t, c.Node(0), "news", "to nobody")
+		testkit.Advance(150 * time.Second)
+		assert.Zero(t, missed(c))
 	}, hosting)
 }

@@ -1,0 +1,93 @@
+package pubsub
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+)
+
+// retryDelay is the pause after a message that has failed for a temporary reason.
+const retryDelay = 100 * time.Millisecond
+
+var errLeft = errors.New("pubsub: the node that held the publications has left")
+
+// local is this package's part of one node. It owns the work that outlives an activation, and is safe for concurrent use.
+type local struct {
+	node    *cluster.Cluster
+	tasks   *background.Tasks // a leaving node waits for them
+	leaving atomic.Bool
+	lost    atomic.Int64 // the messages for virtual actors that were given up since then
+
+	spawn  sync.Once
+	hubPID atomic.Pointer[actor.PID] // nil until the node subscribes
+}
+
+type localKey struct{}
+
+// localOf returns the local part of c, or an error if c is not running.
+func localOf(c *cluster.Cluster) (*local, error) {
+	l, err := c.Internal(bridge.Key{}).Attach(localKey{}, func(node context.Context) grains.Attachment {
+		return &local{node: c, tasks: background.NewTasks(node)}
+	})
+	if err != nil {
+		return nil, err
+	}
+	return l.(*local), nil
+}
+
+// hub returns the PID of the node's hub, which it starts on first use.
+func (l *local) hub() *actor.PID {
+	l.spawn.Do(func() { l.hubPID.Store(spawnHub(l.node)) })
+	return l.hubPID.Load()
+}
+
+// isStranded reports whether this node is leaving, and no member is left to host kind.
+func (l *local) isStranded(kind string) bool { return l.leaving.Load() && !isHosted(l.node, kind) }
+
+// deliver sends a control message to id in the background, and repeats it until it is answered or can't be.
+func (l *local) deliver(id cluster.Identity, message any) {
+	l.tasks.Go("handover", func(ctx context.Context) {
+		for isHosted(l.node, id.Kind) {
+			_, err := cluster.Request[any](ctx, l.node, id, message, cluster.Idempotent())
+			if err == nil || isFinal(err) || !background.Sleep(ctx, retryDelay) {
+				return
+			}
+		}
+	})
+}
+
+// Finish implements grains.Attachment. It uses at most half of the time that is left.
+func (l *local) Finish(ctx context.Context) {
+	left := grains.LeaveTimeout
+	if deadline, ok := ctx.Deadline(); ok {
+		left = time.Until(deadline)
+	}
+	limited, cancel := context.WithTimeout(ctx, grains.TimeToSettle(left))
+	defer cancel()
+
+	l.leaving.Store(true)
+	_ = l.tasks.Finish(limited) // Stop reports what is lost
+	_ = l.tasks.Stop(ctx)
+	if hub := l.hubPID.Load(); hub != nil {
+		_, _ = l.node.System().Ask(ctx, hub, withdraw{}) // otherwise the subscriptions expire
+	}
+}
+
+// Stop implements grains.Attachment.
+func (l *local) Stop(ctx context.Context) error {
+	l.leaving.Store(true)
+	err := l.tasks.Stop(ctx)
+	if lost := l.lost.Load(); lost > 0 {
+		return fmt.Errorf("pubsub: lost %d one-way messages with publications, because no member took them in time; see the log", lost)
+	}
+	return err
+}
