@@ -155,7 +155,7 @@ func TestPublish_KeepsOrderAsTheTopicMovesAheadOfAFullSubscriber(t *testing.T) {
 			for range 4 {
 				want = append(want, fmt.Sprint(len(want)))
 				for k := range topics {
-					publish(t, node, fmt.Sprint(k), fmt.Sprintf("%-64s", want[len(want)-1])) // a smaller message has no weight
+					publish(t, node, fmt.Sprint(k), fmt.Sprintf("%-20000s", want[len(want)-1])) // a smaller message has no weight
 				}
 				testkit.Advance(100 * time.Millisecond)
 			}
