@@ -5,16 +5,14 @@ import (
 	"context"
 	"encoding/json"
 	"net"
-	"time"
+	"sync"
 
 	"github.com/protocluster/workshop/internal/program"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/dialing"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
 )
-
-// discoverTimeout limits the search for a member, and dialTimeout each attempt to reach one.
-const discoverTimeout, dialTimeout = 5 * time.Second, time.Second
 
 // discover returns the address of a running member, if the cluster's membership is in the service's
 // database. Otherwise it returns "", and the operator is asked for -at.
@@ -24,19 +22,33 @@ func discover(ctx context.Context, p *program.Program) string {
 	if where == "" || cmp.Or(env("MEMBER_PROVIDER"), d.providerFor(where)) != providerDatabase {
 		return ""
 	}
-	ctx, cancel := context.WithTimeout(ctx, discoverTimeout)
+	return firstToAnswer(ctx, storedMembers(ctx, p, where, cmp.Or(env("MEMBER_CLUSTER"), d.cluster)))
+}
+
+// firstToAnswer dials all addresses at once, because some members may have crashed. It returns "" if none accepts a connection.
+func firstToAnswer(ctx context.Context, addresses []string) string {
+	ctx, cancel := context.WithTimeout(ctx, dialing.Timeout)
 	defer cancel()
-	for _, address := range storedMembers(ctx, p, where, cmp.Or(env("MEMBER_CLUSTER"), d.cluster)) {
-		if conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", address); err == nil { // some may have crashed
-			_ = conn.Close()
-			return address
-		}
+	var dials sync.WaitGroup
+	var first sync.Once
+	var answered string
+	for _, address := range addresses {
+		dials.Go(func() {
+			if conn, err := new(net.Dialer).DialContext(ctx, "tcp", address); err == nil {
+				_ = conn.Close()
+				first.Do(func() { answered = address })
+				cancel()
+			}
+		})
 	}
-	return ""
+	dials.Wait()
+	return answered
 }
 
 // storedMembers returns the addresses in the view of a cluster, or nil if it cannot be read. It changes nothing.
 func storedMembers(ctx context.Context, p *program.Program, where, cluster string) (addresses []string) {
+	ctx, cancel := context.WithTimeout(ctx, dialing.Timeout)
+	defer cancel()
 	store, err := storeAt(ctx, where, false, postgres.WithPassword(p.DatabasePassword))
 	if err != nil {
 		return nil

@@ -42,7 +42,8 @@
 // sent if there is nothing to piggyback on. If no acknowledgment arrives within 2.5 times
 // Params.Renew, the caller reconnects, unless its own process is starved of CPU. A Grant
 // needs no separate acknowledgment, because the next Renew carries one. Neither does a
-// Renew that asks for no Grant.
+// Renew that asks for no Grant. The caller waits equally long for a new connection before
+// it dials again, but one attempt continues meanwhile; see package dialing.
 //
 // Each peer's send queue is bounded in length and age, and drains over whichever
 // connection is available. A node dials and sends only to addresses that it has seen in

@@ -12,6 +12,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/dialing"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/seatpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
@@ -34,6 +35,7 @@ type peers struct {
 	address      string // this node's address
 	self         string // the ID of this node's first incarnation
 	dial         func(address string) (*grpc.ClientConn, error)
+	attempts     dialing.Attempts // holds the connections from dial that are slow to be established
 	explain      func(err error) string
 	renew        time.Duration // the lease renewal interval
 	stallTimeout time.Duration // how long a connection may make no progress
@@ -271,6 +273,7 @@ func (l *peers) finish() {
 	l.mu.Unlock()
 	close(l.ending)
 	l.work.Wait()
+	l.attempts.Close()
 }
 
 // report fills in the connection statistics.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/automanaged"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
@@ -18,9 +19,13 @@ type named struct {
 
 	names map[string]string
 	from  time.Time
+	takes time.Duration // the duration of each lookup
 }
 
-func (n named) LookupNetIP(_ context.Context, _, host string) ([]netip.Addr, error) {
+func (n named) LookupNetIP(ctx context.Context, _, host string) ([]netip.Addr, error) {
+	if !background.Sleep(ctx, n.takes) {
+		return nil, &net.DNSError{Err: "i/o timeout", Name: host, IsTimeout: true}
+	}
 	if ip := n.names[host]; ip != "" && !time.Now().Before(n.from) {
 		return []netip.Addr{netip.MustParseAddr(ip)}, nil
 	}
@@ -64,7 +69,7 @@ func TestJoin_DelayedDNS(t *testing.T) {
 		var nodes []*node
 		for i, name := range []string{"first", "second"} {
 			provider := automanaged.New("first:6330", "absent:6330")
-			at := named{network.Host(host(i + 1)), names, time.Now().Add(3 * time.Second)}
+			at := named{network.Host(host(i + 1)), names, time.Now().Add(3 * time.Second), 0}
 			if i == 0 { // the second node has no seed to contact yet
 				checked := make(chan error, 1)
 				go func() { checked <- provider.Check(t.Context(), at) }()
@@ -74,6 +79,23 @@ func TestJoin_DelayedDNS(t *testing.T) {
 				at.from = time.Now().Add(3 * time.Second)
 			}
 			nodes = append(nodes, run(t, provider, at, name+":8090"))
+		}
+		allSee(t, nodes...)
+	})
+}
+
+func TestJoin_SlowDNS(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network := testkit.NewNetwork()
+		var nodes []*node
+		for i := range 2 {
+			provider := automanaged.New("first:6330")
+			at := named{Host: network.Host(host(i + 1)), names: map[string]string{"first": host(1)}, takes: 2200 * time.Millisecond}
+			if err := provider.Check(t.Context(), at); err != nil {
+				t.Errorf("Check = %v", err)
+			}
+			nodes = append(nodes, run(t, provider, at, host(i+1)+":8090"))
+			testkit.Advance(10 * time.Second)
 		}
 		allSee(t, nodes...)
 	})

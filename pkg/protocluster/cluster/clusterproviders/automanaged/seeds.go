@@ -11,10 +11,11 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/dialing"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// dialTimeout is the timeout for dialing a seed.
+// dialTimeout is the timeout for dialing a seed, once its name has been looked up.
 const dialTimeout = 2 * time.Second
 
 // A JoinError reports that a node could not join a cluster, because it is not a seed
@@ -114,7 +115,21 @@ func toward(ctx context.Context, network remote.Network, c Config, listens bool)
 	}
 }
 
-func dial(ctx context.Context, network remote.Network, address string) (netip.Addr, error) {
+// dial connects to one of a seed's addresses, and returns the local address of the connection.
+func dial(ctx context.Context, network remote.Network, seed string) (local netip.Addr, err error) {
+	if namesOf(network) == nil {
+		return dialAddress(ctx, network, seed)
+	}
+	addresses, err := resolve(ctx, network, seed)
+	for _, a := range addresses {
+		if local, err = dialAddress(ctx, network, a.String()); err == nil {
+			break
+		}
+	}
+	return local, err
+}
+
+func dialAddress(ctx context.Context, network remote.Network, address string) (netip.Addr, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	conn, err := network.Dial(ctx, address)
@@ -160,7 +175,7 @@ func resolve(ctx context.Context, network remote.Network, address string) ([]net
 		if names == nil {
 			return nil, err
 		}
-		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+		ctx, cancel := context.WithTimeout(ctx, dialing.Timeout)
 		defer cancel()
 		if ips, err = names.LookupNetIP(ctx, "ip", host); err != nil {
 			return nil, err

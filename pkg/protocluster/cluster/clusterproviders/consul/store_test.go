@@ -285,3 +285,11 @@ func TestClose_WithoutConsul(t *testing.T) {
 		}
 	})
 }
+
+func TestStore_SlowLookups(t *testing.T) {
+	inBubble(t, func(t *testing.T, b *fixture) {
+		storetest.TestSlowLookups(t, b.node, func(n storetest.Node) cluster.Store {
+			return open(t, n, consul.WithAddress("consul:8500"))
+		})
+	})
+}

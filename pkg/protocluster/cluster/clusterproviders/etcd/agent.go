@@ -14,12 +14,12 @@ import (
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/credentials"
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/dialing"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/keepalive"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
 const (
-	dialTimeout = 5 * time.Second
 	// pingAfter is how long a connection may be idle before it is pinged. etcd rejects
 	// pings that are less than 5 seconds apart.
 	pingAfter   = 10 * time.Second
@@ -92,7 +92,7 @@ func (a *agent) connect(ctx context.Context) (*grpc.ClientConn, error) {
 			// etcd's return.
 			grpc.WithConnectParams(grpc.ConnectParams{
 				Backoff:           backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},
-				MinConnectTimeout: dialTimeout,
+				MinConnectTimeout: dialing.Timeout,
 			}),
 		},
 	})
@@ -105,7 +105,7 @@ func (a *agent) connect(ctx context.Context) (*grpc.ClientConn, error) {
 
 // dial connects over the node's network and records the last error, for use in messages.
 func (a *agent) dial(ctx context.Context, address string) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	ctx, cancel := context.WithTimeout(ctx, dialing.Timeout)
 	defer cancel()
 	conn, err := a.network.Dial(ctx, address)
 	if err != nil {

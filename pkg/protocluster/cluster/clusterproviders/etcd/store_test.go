@@ -167,3 +167,11 @@ func TestStore_TooLargeForAProxy(t *testing.T) {
 		}, etcd.WithEndpoints("proxy:80"))
 	}
 }
+
+func TestStore_SlowLookups(t *testing.T) {
+	inBubble(t, func(t *testing.T, b *fixture) {
+		storetest.TestSlowLookups(t, b.node, func(n storetest.Node) cluster.Store {
+			return open(t, n, etcd.WithEndpoints("example.com:2379"))
+		})
+	})
+}

@@ -209,3 +209,11 @@ func TestStore_TooLargeForAProxy(t *testing.T) {
 		}, kubernetes.WithConfig(kubernetes.Config{Server: "http://proxy"}))
 	}
 }
+
+func TestStore_SlowLookups(t *testing.T) {
+	inBubble(t, func(t *testing.T, b *fixture) {
+		storetest.TestSlowLookups(t, b.node, func(n storetest.Node) cluster.Store {
+			return open(t, n, kubernetes.WithConfig(kubernetes.Config{Server: "http://api"}))
+		})
+	})
+}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/reporter"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/dialing"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
@@ -30,6 +31,8 @@ type Link struct {
 	self    *reporter.Reporter // set for the local node, which is called directly
 	node    *cluster.Cluster
 	token   string
+
+	attempts dialing.Attempts
 
 	mu    sync.Mutex
 	conn  *grpc.ClientConn // nil until dialed
@@ -62,6 +65,7 @@ func (l *Link) Close() {
 	if conn != nil {
 		_ = conn.Close()
 	}
+	l.attempts.Close()
 }
 
 // Poll requests one of a series of reports. After a failure, it prepares the connection for the next one.
@@ -94,7 +98,7 @@ func (l *Link) report(ctx context.Context, request *dashboardpb.ReportRequest) (
 	if l.self != nil {
 		return l.self.Report(l.node, request), nil
 	}
-	client, err := l.client()
+	client, err := l.client(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -105,7 +109,7 @@ func (l *Link) find(ctx context.Context, request *dashboardpb.FindRequest) (*das
 	if l.self != nil {
 		return l.self.Find(request), nil
 	}
-	client, err := l.client()
+	client, err := l.client(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -114,7 +118,7 @@ func (l *Link) find(ctx context.Context, request *dashboardpb.FindRequest) (*das
 
 // Ask runs an admin command on the member. It uses gRPC even if the link is local.
 func (l *Link) Ask(ctx context.Context, request *dashboardpb.AskRequest) (*dashboardpb.AskReply, error) {
-	client, err := l.client()
+	client, err := l.client(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +143,7 @@ func (l *Link) Hottest(ctx context.Context, limit int) (*dashboardpb.HottestRepl
 	if l.self != nil {
 		return l.self.Hottest(ctx, limit), nil
 	}
-	client, err := l.client()
+	client, err := l.client(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -151,7 +155,7 @@ func (l *Link) Warnings(ctx context.Context) (*dashboardpb.TroublesReply, error)
 	if l.self != nil {
 		return l.self.RecentWarnings(), nil
 	}
-	client, err := l.client()
+	client, err := l.client(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -166,7 +170,7 @@ func (l *Link) Destinations(ctx context.Context) (*dashboardpb.HeirsReply, error
 	}
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
-	client, err := l.client()
+	client, err := l.client(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -182,7 +186,7 @@ func (l *Link) Leave(ctx context.Context) error {
 	if l.self != nil {
 		return l.self.Leave()
 	}
-	client, err := l.client()
+	client, err := l.client(ctx)
 	if err != nil {
 		return err
 	}
@@ -199,19 +203,33 @@ func (l *Link) withToken(ctx context.Context) context.Context {
 }
 
 // client returns a client for the member's reporter, on a dedicated connection.
-func (l *Link) client() (dashboardpb.ReporterClient, error) {
+func (l *Link) client(ctx context.Context) (dashboardpb.ReporterClient, error) {
+	l.mu.Lock()
+	conn := l.conn
+	l.mu.Unlock()
+	if conn != nil {
+		return dashboardpb.NewReporterClient(conn), nil
+	}
+
+	remote := l.node.Remote()
+	if remote == nil {
+		return nil, cluster.ErrNotJoined
+	}
+	conn, err := l.attempts.Connect(ctx, l.Address, remote.Dial)
+	if err != nil {
+		return nil, err
+	}
+	return dashboardpb.NewReporterClient(l.adopt(conn)), nil
+}
+
+// adopt makes conn the link's connection and returns it. If a concurrent call was faster, it returns that one instead.
+func (l *Link) adopt(conn *grpc.ClientConn) *grpc.ClientConn {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.conn == nil {
-		remote := l.node.Remote()
-		if remote == nil {
-			return nil, cluster.ErrNotJoined
-		}
-		conn, err := remote.Dial(l.Address)
-		if err != nil {
-			return nil, err
-		}
-		l.conn, l.fresh = conn, time.Now()
+	if l.conn != nil {
+		_ = conn.Close()
+		return l.conn
 	}
-	return dashboardpb.NewReporterClient(l.conn), nil
+	l.conn, l.fresh = conn, time.Now()
+	return conn
 }

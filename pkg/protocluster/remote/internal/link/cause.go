@@ -51,11 +51,14 @@ var hints = []struct {
 	{"no such host", "the host name cannot be resolved", unclear},
 	{"no route to host", "check that the address is correct", unclear},
 	{"network is unreachable", "check that the address is correct", unclear},
-	{"deadline exceeded", "no response; check the address and any firewall in between", unclear},
-	{"i/o timeout", "no response; check the address and any firewall in between", unclear},
+	{"deadline exceeded", noResponse, unclear},
+	{"i/o timeout", noResponse, unclear},
 }
 
-const connectionRefused = "connection refused"
+const (
+	connectionRefused = "connection refused"
+	noResponse        = "no response; check the address and any firewall in between, and how long a name lookup takes"
+)
 
 // portable rewords a refusal on Windows or Wine as on other systems. Only the text of a dial error
 // survives gRPC and a peer's report, and the peer may run on another system than this node.

@@ -7,16 +7,18 @@ import (
 	"sync"
 	"time"
 
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/dialing"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
 )
 
 const (
 	slowDial         = 300 * time.Millisecond // a slower connection attempt triggers a probe
-	probeTimeout     = time.Second            // timeout for one probe attempt
+	probeTimeout     = time.Second            // how long a probe waits for a connection, and then for its response
 	minProbeBackoff  = 250 * time.Millisecond // initial backoff between attempts
 	maxProbeBackoff  = 2 * time.Second
 	reportTTL        = 10 * time.Second // how long reports from other nodes remain valid
@@ -38,6 +40,8 @@ type prober struct {
 	clock   *clock
 	table   *table
 	notices *notices
+
+	attempts dialing.Attempts // holds the connections of probes that are slow to be established
 
 	mu       sync.Mutex
 	look     func(d *suspect)    // starts a probe goroutine; nil before Open
@@ -136,6 +140,9 @@ func (s *prober) drop(d *suspect, wrong bool) {
 	delete(s.suspects, d.address)
 	logged := d.cause.text != ""
 	asked := d.asked
+	if wrong && logged && s.reports[d.address].dialError != "" {
+		delete(s.reports, d.address) // dialing was slow or failed in both directions, so the other node may be about to succeed too
+	}
 	s.changed()
 	s.mu.Unlock()
 	if !wrong {
@@ -258,14 +265,20 @@ func (s *prober) verdict(nodes map[string]bool) (why *Unreached, look <-chan str
 }
 
 // try opens a new connection to address and returns any error. It calls a nonexistent
-// method, so an Unimplemented response counts as success.
+// method, so an Unimplemented response counts as success. If connecting times out, a later
+// call can finish the attempt.
 func (s *prober) try(ctx context.Context, address string) error {
-	conn, err := newClient(address, s.config.Dial, clientTLS(s.config.TLS))
+	briefly, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	conn, err := s.attempts.Connect(briefly, address, func(address string) (*grpc.ClientConn, error) {
+		return newClient(address, s.config.Dial, clientTLS(s.config.TLS))
+	})
 	if err != nil {
 		return err
 	}
 	defer func() { _ = conn.Close() }()
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+
+	ctx, cancel = context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	err = conn.Invoke(ctx, "/protocluster.remote.Remote/Try", new(remotepb.Frame), new(remotepb.Frame))
 	if status.Code(err) == codes.Unimplemented {

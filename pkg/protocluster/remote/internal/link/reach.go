@@ -100,10 +100,9 @@ func (e *Endpoint) Prove(ctx context.Context, address string) (bool, error) {
 		}
 		w, look := e.prober.report(address)
 		switch {
-		case w.at < asked:
-		case w.dialError == "":
+		case w.dialError == "" && w.at >= max(0, asked-probeTimeout): // a slow dial can succeed between two calls
 			return true, nil
-		default:
+		case w.at >= asked:
 			return false, &Unreached{Address: e.node.Address(), Nodes: 1, Others: 1, Node: address, Cause: w.dialError}
 		}
 		select {
