@@ -20,11 +20,7 @@ var renamed = sync.OnceValue(func() (all Renamed) {
 	if _, err := protoregistry.GlobalFiles.FindFileByPath(File); err != nil {
 		return nil
 	}
-	var files []protoreflect.FileDescriptor
-	for f := range protoregistry.GlobalFiles.RangeFiles { // reading options would take the registry's lock again
-		files = append(files, f)
-	}
-	for _, f := range files {
+	for _, f := range files() {
 		all = all.with(f.Messages())
 	}
 	return all

@@ -3,11 +3,9 @@ package cluster
 import (
 	"fmt"
 	"maps"
-	"slices"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"github.com/protocluster/workshop/internal/grainoptions"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -23,11 +21,8 @@ type sharedRequests map[protoreflect.FullName][]protoreflect.Name
 // findAmbiguities examines the given kinds, and the other services that the program links.
 func findAmbiguities(kinds []Kind) ambiguities {
 	a := ambiguities{}
-	for _, f := range slices.Collect(protoregistry.GlobalFiles.RangeFiles) { // reading options would take the registry's lock again
-		for i := range f.Services().Len() {
-			s := f.Services().Get(i)
-			a.add(grainoptions.Kind(s), s)
-		}
+	for _, s := range grainoptions.Services() {
+		a.add(grainoptions.Kind(s), s)
 	}
 
 	for _, k := range kinds {

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"github.com/protocluster/workshop/internal/grainoptions"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
@@ -61,15 +60,7 @@ func (k Kind) services() []protoreflect.ServiceDescriptor {
 	if k.descriptor == nil {
 		return nil
 	}
-	all, names := []protoreflect.ServiceDescriptor{k.descriptor}, grainoptions.ServiceNames(k.descriptor)
-	for _, f := range slices.Collect(protoregistry.GlobalFiles.RangeFiles) { // reading options would take the registry's lock again
-		for i := range f.Services().Len() {
-			if s := f.Services().Get(i); slices.Contains(names, grainoptions.Extends(s)) {
-				all = append(all, s)
-			}
-		}
-	}
-	return all
+	return append([]protoreflect.ServiceDescriptor{k.descriptor}, grainoptions.Extensions(k.descriptor)...)
 }
 
 // Lacks completes a sentence about a kind that has no such method.

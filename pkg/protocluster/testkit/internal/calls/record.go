@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"github.com/protocluster/workshop/internal/grainoptions"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
@@ -43,7 +42,7 @@ func Of(kind cluster.Kind) *Record {
 	}
 	r := &Record{Methods: map[string]string{}, Types: map[string]members{}, reserved: map[string]func(int32) bool{}}
 	hosted, _ := kind.Props.Value(grains.Methods{}).([]string)
-	for _, service := range withExtensions(kind.Service) {
+	for _, service := range append(grainoptions.Extensions(kind.Service), kind.Service) {
 		for i := range service.Methods().Len() {
 			m := service.Methods().Get(i)
 			if name := grainoptions.Method(m); !m.IsStreamingServer() && slices.Contains(hosted, name) {
@@ -52,19 +51,6 @@ func Of(kind cluster.Kind) *Record {
 		}
 	}
 	return r
-}
-
-// withExtensions returns service, and the program's services that extend it.
-func withExtensions(service protoreflect.ServiceDescriptor) []protoreflect.ServiceDescriptor {
-	var all []protoreflect.ServiceDescriptor
-	for _, f := range slices.Collect(protoregistry.GlobalFiles.RangeFiles) { // reading options would take the registry's lock again
-		for i := range f.Services().Len() {
-			if s := f.Services().Get(i); slices.Contains(grainoptions.ServiceNames(service), grainoptions.Extends(s)) {
-				all = append(all, s)
-			}
-		}
-	}
-	return append(all, service)
 }
 
 // addMessage records m and the types in it, and returns its name.
