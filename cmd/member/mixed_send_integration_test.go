@@ -5,8 +5,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"io"
-	"net/http"
 	"path/filepath"
 	"testing"
 	"time"
@@ -45,21 +43,7 @@ func TestService_MixedVersionsPassOneWayMessages(t *testing.T) {
 		replace(step.member, step.program)
 		for _, port := range api {
 			sent += 20
-			require.Equal(t, fmt.Sprintf("map[{Received:%d Misplaced:0}:12] <nil>", sent), sendRound(ctx, t, port))
+			require.Equal(t, fmt.Sprintf("map[{Received:%d Misplaced:0}:12] <nil>", sent), post(ctx, t, port, "/round"))
 		}
 	}
-}
-
-func sendRound(ctx context.Context, t *testing.T, port int) string {
-	t.Helper()
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, fmt.Sprintf("http://127.0.0.1:%d/round", port), nil)
-	require.NoError(t, err)
-	request.Close = true // the member may be replaced before the next request
-	response, err := http.DefaultClient.Do(request)
-	require.NoError(t, err)
-	defer response.Body.Close()
-
-	body, err := io.ReadAll(response.Body)
-	require.NoError(t, err)
-	return string(body)
 }
