@@ -3,6 +3,7 @@ package connection
 import (
 	"errors"
 	"io"
+	"strings"
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -54,5 +55,14 @@ func TestClassify(t *testing.T) {
 	}
 	if got := verdict(Classify(io.ErrUnexpectedEOF)); got != "unknown" {
 		t.Errorf("a broken connection is %s, want unknown", got)
+	}
+}
+
+func TestExplain_BlamesALockOnlyAfterWaitingForOne(t *testing.T) {
+	const notAcceptingConnections = "55000"
+	for code, want := range map[string]bool{CodeLockTimeout: true, notAcceptingConnections: false} {
+		if err := Explain(&pgconn.PgError{Code: code}); strings.Contains(err.Error(), "holds a lock") != want {
+			t.Errorf("Explain(%s) = %q, want it to mention a lock: %t", code, err, want)
+		}
 	}
 }
