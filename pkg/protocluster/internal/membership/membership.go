@@ -215,6 +215,13 @@ func (m *Membership) Leave() {
 // Drained records that the host of a leaving node has no activations left.
 func (m *Membership) Drained() { m.step(sealedview.Drained{}) }
 
+// Left reports whether the node is out of the view after a call to Leave. It remains valid after Run has returned.
+func (m *Membership) Left() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.left || m.leaving && m.node.View() == nil
+}
+
 // Takeover returns how much longer a joining node must wait before it can override
 // the members, or 0 if it is not waiting for an override.
 func (m *Membership) Takeover() time.Duration {

@@ -7,6 +7,8 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
 // This file keeps the order of one-way messages through a move. The new owner starts an identity only when the old one has
@@ -45,23 +47,53 @@ func (p *Parking) awaitHandovers(ctx context.Context, ids []Identity) {
 	}
 }
 
-// urge reports whether id belongs elsewhere, and its task may have one-way messages left to forward. If those are behind a
+// urge reports whether id belongs elsewhere, and its task may have one-way messages left to forward. If those are parked with a
 // request, it interrupts that request's lookup, which is waiting for the handover.
 func (p *Parking) urge(id Identity) (pending bool) {
 	if _, moved := p.ownerElsewhere(id); !moved {
 		return false
 	}
 	p.with(id, func(w *queue) {
-		requests := 0
-		for requests < w.messages.Len() && isFuture(w.messages.At(requests).Sender) {
-			requests++
-		}
-		onlyRequests := requests > 0 && requests == w.messages.Len() // if the queue is empty, the task may have the last message
+		requests := w.messages.Requests()
+		onlyRequests := requests > 0 && !hasOneWay(&w.messages) // if the queue is empty, the task may have the last message
 		if pending = !onlyRequests && !w.delay.circles(); pending && requests > 0 {
 			w.interrupt()
 		}
 	})
 	return pending
+}
+
+// bypass must be called before the parked messages for id go to another member. An activation that is starting here has newer ones
+// in its mailbox, so it must pass those on too, instead of handling them.
+func (t *Table) bypass(id Identity) {
+	if a := t.get(id); a != nil && !a.Started().IsOpen() {
+		t.end([]*Activation{a}, finished)
+	}
+}
+
+// Dismiss is like Drop, for activations whose new owner has waited long enough. It reports whether that owner should still wait
+// for their queued messages, which follow only once a handler has returned. That ends grains.PassOnWithin after the first call.
+func (t *Table) Dismiss(list []*Activation) (passingOn bool) {
+	t.Drop(list)
+	list = t.withBacklog(list)
+
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, a := range list {
+		if _, again := t.dismissed[a]; !again && !a.ended.IsOpen() {
+			t.dismissed[a] = time.Now()
+		}
+		passingOn = passingOn || a.ended.IsOpen() || time.Since(t.dismissed[a]) < grains.PassOnWithin
+	}
+	return passingOn
+}
+
+// withBacklog returns those of the given ending activations that have queued messages.
+func (t *Table) withBacklog(list []*Activation) []*Activation {
+	return slices.DeleteFunc(slices.Clone(list), func(a *Activation) bool {
+		queued := t.System.Internal(bridge.Key{}).Queued(PID(a.ID, t.System.Address()))
+		return queued == 0 || queued == 1 && a.hasStarted() // that one is the PoisonPill
+	})
 }
 
 // AwaitStarts waits for the starts that parked messages have asked for, unless they have already failed, or until ctx is done. A

@@ -20,6 +20,9 @@ const maxSlowStart = time.Minute
 // activates id after any pause, and forwards the messages unless the activation has taken them.
 func (p *Parking) deliver(task, step context.Context, id Identity, d delay) {
 	if task.Err() != nil {
+		if owner, ok := p.ownerElsewhere(id); ok { // the forwarder stops later
+			p.passToOwner(task, context.WithoutCancel(step), id, PID(id, owner))
+		}
 		p.drop(id, roster.ErrClosed)
 		return
 	}
@@ -49,14 +52,18 @@ func (p *Parking) ownerElsewhere(id Identity) (address string, ok bool) {
 // lookup only after the handover.
 func (p *Parking) passToOwner(task, step context.Context, id Identity, pid *actor.PID) {
 	var kept backlog
-	for _, e := range p.takeRequests(id) {
+	pass := func(e actor.Envelope) {
 		if p.needsNoLookup(e) {
 			p.forward(task, id, pid, e)
 		} else {
 			kept.Push(e, 0)
 		}
 	}
-	p.passOn(task, step, id, pid, p.needsNoLookup)
+
+	for _, e := range p.takeRequests(id) { // first, because forwarding a backlog can take long
+		pass(e)
+	}
+	p.passOn(step, id, pass)
 	p.keep(id, kept, nil)
 }
 
@@ -87,7 +94,7 @@ func (p *Parking) tryDeliver(task, step context.Context, id Identity) error {
 	_, before := p.status(id)
 	err := p.Locate(step, id, func(pid *actor.PID) {
 		if !pid.Equal(here) {
-			p.passOn(task, step, id, pid, func(actor.Envelope) bool { return true })
+			p.passOn(step, id, func(e actor.Envelope) { p.forward(task, id, pid, e) })
 		} else if waiting, takes := p.status(id); waiting { // that activation has stopped, so they are for the next one
 			p.Forget(id, here)
 			stale = takes == before
@@ -160,15 +167,21 @@ func (p *Parking) drop(id Identity, cause error) int {
 	return len(all)
 }
 
-// passOn forwards the messages for id to pid, which is on another member, up to the first for which may returns false. Each
-// counts in the kind's room until its turn, because sending can block.
-func (p *Parking) passOn(task, step context.Context, id Identity, pid *actor.PID, may func(actor.Envelope) bool) {
+// passOn calls pass with each message for id, which belongs on another member. Each counts in the kind's room until its turn,
+// because sending can block.
+func (p *Parking) passOn(step context.Context, id Identity, pass func(actor.Envelope)) {
+	var oneWay bool
+	p.with(id, func(w *queue) { oneWay = hasOneWay(&w.messages) })
+	if oneWay {
+		p.bypass(id)
+	}
+
 	for step.Err() == nil {
-		e, ok := p.takeFirst(id, may)
+		e, ok := p.takeFirst(id)
 		if !ok {
 			return
 		}
-		p.forward(task, id, pid, e)
+		pass(e)
 	}
 }
 

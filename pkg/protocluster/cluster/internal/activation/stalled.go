@@ -23,6 +23,13 @@ func (t *Table) Stalled() (all []inspect.Stall) {
 	return append(all, t.Parking.stalled()...)
 }
 
+// AnyStalled reports whether any of the given activations is ending, and waiting for its store.
+func (t *Table) AnyStalled(list []*Activation) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.ContainsFunc(list, func(a *Activation) bool { return a.life.ending() && t.holds.stalls[a] != nil })
+}
+
 // stalled returns the identities whose parked messages are waiting for a start that has failed.
 func (p *Parking) stalled() (all []inspect.Stall) {
 	for _, id := range p.identities() {

@@ -22,6 +22,7 @@ type previousOwners struct {
 type addition struct {
 	at      time.Time
 	handoff uint64
+	expires time.Time
 }
 
 // add adds members to the set, and reports whether it was empty before.
@@ -32,7 +33,7 @@ func (f *previousOwners) add(members []string) (first bool) {
 	if f.since == nil {
 		f.since = make(map[string]addition)
 	}
-	added := addition{at: time.Now(), handoff: f.latest() + 1}
+	added := addition{at: time.Now(), handoff: f.latest() + 1, expires: time.Now().Add(releaseGiveUp)}
 	for _, id := range members {
 		f.since[id] = added
 	}
@@ -71,6 +72,16 @@ func (f *previousOwners) released(list map[string]bool, handoff uint64) {
 	f.some.Store(len(f.since) > 0)
 }
 
+// renew postpones the expiry of member's entry, if it has one.
+func (f *previousOwners) renew(member string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if added, ok := f.since[member]; ok {
+		added.expires = time.Now().Add(releaseGiveUp)
+		f.since[member] = added
+	}
+}
+
 // late reports whether member has been in the set for longer than endTimeout.
 func (f *previousOwners) late(member string) bool {
 	f.mu.Lock()
@@ -87,7 +98,7 @@ func (f *previousOwners) drop(is func(member string) bool) {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	maps.DeleteFunc(f.since, func(id string, added addition) bool { return is(id) || time.Since(added.at) > releaseGiveUp })
+	maps.DeleteFunc(f.since, func(id string, added addition) bool { return is(id) || time.Now().After(added.expires) })
 	f.some.Store(len(f.since) > 0)
 }
 

@@ -33,6 +33,9 @@ const (
 	FinishTimeout = 10 * time.Second
 	// MaxStopTime is the longest that [TimeToStop] can be.
 	MaxStopTime = 500 * time.Millisecond
+	// PassOnWithin is how long an activation that is out of time has to return from its handler, so that its queued messages can follow
+	// it to the new owner. It outlasts a store call.
+	PassOnWithin = 5 * time.Second
 
 	// ForwardFor is how long the member then keeps forwarding messages that were already in flight.
 	ForwardFor = 100 * time.Millisecond

@@ -1,0 +1,60 @@
+package activation
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/latest"
+)
+
+// forwarded is a Forwarder whose messages are confirmed at once.
+type forwarded struct{ messages []any }
+
+func (f *forwarded) Forward(_ context.Context, _ Identity, _ *actor.PID, e actor.Envelope) error {
+	f.messages = append(f.messages, e.Message)
+	return nil
+}
+
+func (*forwarded) AwaitForwarded(context.Context, Identity) {}
+func (*forwarded) Forwarding() []Identity                   { return nil }
+
+// A local request without a key, such as a reminder, is forwarded only once the new owner has started the grain. That can take
+// longer than a leaving member has.
+func TestParking_OneWayMessagesDoNotWaitForTheLookupOfARequest(t *testing.T) {
+	id, owner := Identity{"user", "a"}, roster.Member{ID: "owner", Address: "10.0.0.2:8090"}
+	synctest.Test(t, func(t *testing.T) {
+		system, tasks, sent := actor.NewSystem(), background.NewTasks(t.Context()), new(forwarded)
+		defer system.Shutdown(t.Context())
+		p := NewTable(Config{
+			System: system, Tasks: tasks, Forwarding: tasks, Forwarder: sent,
+			Roster: roster.New(false, latest.New(&roster.View{Members: []roster.Member{owner}}), nil, nil),
+			Size:   func(any) int { return 1 },
+			Forget: func(Identity, *actor.PID) {},
+			Route:  func(Identity) (roster.Member, bool) { return owner, true },
+			Locate: func(ctx context.Context, _ Identity, _ func(*actor.PID)) error {
+				<-ctx.Done()
+				return ctx.Err()
+			},
+		}, nil).Parking
+		reply := system.NewFuture(time.Minute)
+		p.Park(id.Grain(), actor.Envelope{Message: "request", Sender: reply.PID()})
+		synctest.Wait()
+
+		p.requeue(id, backlogOf(actor.Envelope{Message: 1}, actor.Envelope{Message: 2}), 0, true)
+		synctest.Wait()
+		assert.Equal(t, []any{1, 2}, sent.messages, "after the activation has stopped")
+
+		p.Park(id.Grain(), actor.Envelope{Message: 3})
+		assert.NoError(t, tasks.Stop(t.Context()))
+		assert.Equal(t, []any{1, 2, 3}, sent.messages, "after the member has stopped")
+		_, err := reply.Wait(t.Context())
+		assert.ErrorIs(t, err, actor.ErrNotDelivered)
+	})
+}
