@@ -52,6 +52,7 @@ func TestCheckSchema_CountsTheReleasesOfANewField(t *testing.T) {
 	}{
 		{name: "omitted", old: plain[roomV1](), now: plain[roomV2](), want: one},
 		{name: "always stored", old: plain[roomV1](), now: plain[roomWithoutTags](), want: one},
+		{name: "beside a map", old: plain[struct{ Items map[string]int64 }](), now: plain[struct{ Items, Saved map[string]int64 }](), want: one},
 		{name: "nested", old: plain[pair[int, *roomV1]](), now: plain[pair[int, *roomV2]](), want: one},
 		{name: "beside an omitted field", old: plain[roomV2](), now: plain[roomV3](), want: two + ".Area is left out"},
 		{name: "beside one that is no longer omitted", old: plain[roomV2](), now: plain[roomWithoutTags](), want: one},

@@ -48,7 +48,7 @@ func TestKeep_UnknownFields(t *testing.T) {
 		{name: "a read", first: func(ctx actor.Context) { state.ReadOnly(ctx) }, want: kept},
 		{name: "a failed reset", first: fail(reset), fails: true, want: kept},
 		{name: "a failed erasure", first: fail(erase), fails: true, want: kept},
-		{name: "a reset", first: reset, want: removed},
+		{name: "a zero state", first: reset, want: `{"Name":"lab","Area":30,"Heater":{"Watts":1}}`},
 		{name: "an erasure", first: erase, want: removed},
 		{name: "an erasure and a change", first: func(ctx actor.Context) { erase(ctx); refill(ctx) }, want: removed},
 		{name: "a removed struct", first: func(ctx actor.Context) { state.Of[oldRoom](ctx).Heater = nil },
@@ -73,6 +73,20 @@ func TestKeep_UnknownFields(t *testing.T) {
 			assert.Len(t, page.Items, 1)
 		})
 	}
+}
+
+func TestKeep_UnknownFieldOutlastsAnEmptiedState(t *testing.T) {
+	store := memory.New()
+	value := driver.Value{Type: 1, JSON: []byte(`{"Watts":5,"Eco":true}`)}
+	require.NoError(t, store.Save(t.Context(), &driver.Change{ID: statefixture.Ada(), Version: 1, State: value}))
+	run := func(step statefixture.Step) string {
+		statefixture.RunScript(t, func(s statefixture.Script) { s.Do(step) },
+			statefixture.Scripted(nil, state.Keep(store, state.Type[oldHeater]{})))
+		return string(statefixture.Record(t, store, statefixture.Ada()).State.JSON)
+	}
+
+	assert.JSONEq(t, `{"Watts":0,"Eco":true}`, run(func(ctx actor.Context) { state.Of[oldHeater](ctx).Watts -= 5 }))
+	assert.Empty(t, run(func(ctx actor.Context) { state.Erase(ctx) }))
 }
 
 func TestKeep_RefusesUnknownProtobufFields(t *testing.T) {
