@@ -29,3 +29,6 @@ func (s *Store) SaveBatch(ctx context.Context, changes ...*driver.Change) (each 
 	}
 	return each, err
 }
+
+// WrittenTables returns the tables whose rows a save tests for locks.
+func WrittenTables() []string { return writtenTables() }

@@ -13,9 +13,11 @@ import (
 // interval between snapshots.
 const Limit = 128
 
-// A Hint says what an activation will read after its Load.
+// A Hint describes the Load of an activation, and says what it will read afterward.
 type Hint struct {
 	Events, Keys bool
+	// Patient lets the Load outlast its context while it receives data. That context only guards against a lost response.
+	Patient bool
 
 	Found atomic.Value // what the store has read, in a form of its own
 }

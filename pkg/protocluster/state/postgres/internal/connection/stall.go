@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -147,8 +146,7 @@ func (g *stallGuard) countStuck(ctx context.Context, conn *pgxpool.Conn) int {
 	g.mu.Lock()
 	asked := slices.Clone(g.sessions)
 	g.mu.Unlock()
-	rows, _ := conn.Query(ctx, selectStuck, pgx.QueryExecModeExec, asked) // CollectRows returns the error
-	stuck, _ := pgx.CollectRows(rows, pgx.RowTo[int64])                   // a role that may not look finds none
+	stuck, _ := querySessions(ctx, conn, selectStuck, asked) // a role that may not look finds none
 	if conn.Conn().IsClosed() {
 		return 0
 	}

@@ -1,0 +1,188 @@
+package group
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+)
+
+// A call can be slow by itself, as when a trigger works on its row. It would hold up its batch, and its retries would
+// hold up every later one. A Group that Isolates therefore finds such calls, and keeps them apart:
+//
+//   - While all of its batches have been in flight for slowBatch, it runs one spare batch.
+//   - A batch is overtaken if a later one succeeds at a pace at which it would long have ended. The store is then healthy, so the
+//     batch is interrupted, and its calls are queued again. A slow store overtakes nothing, so none of its work is wasted.
+//   - The keys of a batch that was overtaken or has timed out are divided into parts, which never share a batch. The parts
+//     of an overtaken batch are held to the same pace. A key leaves its part when one of its calls succeeds.
+//   - A key that was overtaken or has timed out on its own is slow, until one of its calls is quick. One slow call at a time may
+//     take as long as it needs.
+
+const (
+	maxParts = 16          // few, because a call may wait for all the parts before it, but enough to divide a batch in three rounds
+	partFor  = time.Minute // how long an unused part is remembered
+)
+
+var errInterrupted = errors.New("interrupted, because its batch was slow")
+
+// A part is a set of keys, one of which may be slow. The nil part holds all the keys that are not suspected.
+type part struct {
+	slow  bool      // it has a single key, which is slow
+	tried time.Time // when its keys were last in a batch
+	seen  time.Time // when it was made, or its slow key was last in the queue
+
+	allowed time.Duration // that of the batch that it comes from; see flight
+}
+
+func (p *part) isSlow() bool { return p != nil && p.slow }
+
+// A flight is a batch that has started. Its mutable fields are guarded by Group.mu.
+type flight struct {
+	began time.Time
+	calls int
+	probe bool // it is a spare batch of suspected keys, so it must soon make room for the others
+
+	slow      bool          // it is the one slow call that may run
+	overtaken bool          // it has taken longer than allowed
+	allowed   time.Duration // ample for it at the pace of the batch that has overtaken it or its keys; 0 if none has
+	interrupt func()        // nil unless the whole batch is running
+}
+
+// slots returns the maximum number of batches in flight.
+func (g *Group[K, In, Out]) slots() int {
+	if g.Isolates {
+		return g.Parallel + 1
+	}
+	return g.Parallel
+}
+
+// nextPart returns the part that the next batch is taken from. The caller holds g.mu, as it does for the next four methods.
+func (g *Group[K, In, Out]) nextPart(spare bool) *part {
+	if len(g.parts) == 0 {
+		return nil
+	}
+	now := time.Now()
+	if now.After(g.sweepAt) {
+		maps.DeleteFunc(g.parts, func(_ K, p *part) bool { return now.Sub(p.seen) > partFor })
+		g.sweepAt = now.Add(time.Second)
+	}
+
+	var others []*part // in the order of the queue
+	var slow *part     // the one that has gone longest without a turn
+	for _, c := range g.waiting {
+		switch p := g.parts[c.Key]; {
+		case c.withdrawn:
+		case !p.isSlow():
+			others = append(others, p)
+		default:
+			if p.seen = now; slow == nil || p.tried.Before(slow.tried) {
+				slow = p
+			}
+		}
+	}
+	switch {
+	case slow != nil && !spare && !g.hasSlowFlight():
+		slow.tried = now
+		return slow
+	case len(others) == 0, spare && slices.Contains(others, nil):
+		return nil
+	}
+	return others[0]
+}
+
+func (g *Group[K, In, Out]) hasSlowFlight() bool {
+	return slices.ContainsFunc(g.flying, func(f *flight) bool { return f.slow })
+}
+
+// overtake deals with the batches that quick, which has just succeeded, has overtaken.
+func (g *Group[K, In, Out]) overtake(quick *flight) {
+	took := time.Since(quick.began)
+	for _, f := range g.flying[:slices.Index(g.flying, quick)] {
+		expected := took * time.Duration(max(1, f.calls/quick.calls))
+		if allowed := slowBatch + 2*expected; time.Since(f.began) >= allowed {
+			f.allowed = allowed
+			g.markOvertaken(f)
+		}
+	}
+}
+
+// markOvertaken interrupts f, unless it can be the one slow call.
+func (g *Group[K, In, Out]) markOvertaken(f *flight) {
+	if f.interrupt == nil {
+		return
+	}
+	f.overtaken = true
+	if f.calls == 1 && !g.hasSlowFlight() {
+		f.slow = true
+	}
+	if !f.slow {
+		f.interrupt()
+	}
+}
+
+// divide assigns the keys of batch to new parts.
+func (g *Group[K, In, Out]) divide(batch []*Call[K, In, Out], allowed time.Duration) {
+	if g.parts == nil {
+		g.parts = make(map[K]*part)
+	}
+	for calls := range slices.Chunk(batch, (len(batch)+maxParts-1)/maxParts) {
+		p := &part{slow: len(batch) == 1, tried: time.Now(), seen: time.Now(), allowed: allowed}
+		for _, c := range calls {
+			if p.slow || !g.parts[c.Key].isSlow() {
+				g.parts[c.Key] = p
+			}
+		}
+	}
+}
+
+// runWatched is like run for the whole batch of f, which it lets a later batch interrupt.
+func (g *Group[K, In, Out]) runWatched(ctx context.Context, f *flight, batch []*Call[K, In, Out]) error {
+	ctx, interrupt := context.WithCancel(ctx)
+	defer interrupt()
+	g.mu.Lock()
+	f.interrupt = interrupt
+	switch {
+	case f.slow:
+	case f.allowed > 0:
+		defer time.AfterFunc(f.allowed, func() {
+			g.mu.Lock()
+			defer g.mu.Unlock()
+			g.markOvertaken(f)
+		}).Stop()
+	case f.probe:
+		defer time.AfterFunc(slowBatch, interrupt).Stop()
+	}
+	g.mu.Unlock()
+
+	err := g.run(ctx, batch)
+	if err != nil && ctx.Err() != nil {
+		err = fail(batch, errInterrupted)
+	}
+	g.judge(f, batch, err)
+	return err
+}
+
+// judge updates the parts after the batch of f has ended with err.
+func (g *Group[K, In, Out]) judge(f *flight, batch []*Call[K, In, Out], err error) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	f.interrupt = nil
+	took := time.Since(f.began)
+	switch {
+	case f.overtaken:
+		g.divide(batch, f.allowed)
+	case took >= g.Timeout:
+		g.divide(batch, 0)
+	case err == nil:
+		g.overtake(f)
+		if stillSlow := f.slow && took > slowBatch+g.fastest; stillSlow || len(g.parts) == 0 {
+			return
+		}
+		for _, c := range batch {
+			if c.Err == nil && (f.slow || !g.parts[c.Key].isSlow()) {
+				delete(g.parts, c.Key)
+			}
+		}
+	}
+}

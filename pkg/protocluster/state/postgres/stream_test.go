@@ -1,0 +1,105 @@
+package postgres_test
+
+import (
+	"context"
+	"log/slog"
+	"net"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+func loadInSlices(t *testing.T, server *postgrestest.Server) {
+	for _, url := range []string{server.URL(), server.URL() + " default_query_exec_mode=simple_protocol"} {
+		s := open(t, url)
+		for i, size := range []int{256 << 10, 256<<10 + 2, 320 << 10, 320<<10 + 2} { // the slices divide characters
+			c := change(uint64(i), `"`+strings.Repeat("é", size/2-1)+`"`)
+			require.NoError(t, s.Save(t.Context(), c))
+			for _, token := range []actor.Token{{}, {Epoch: 1}} {
+				r, err := s.Load(t.Context(), ada, token)
+				require.NoError(t, err)
+				assert.True(t, string(c.State.JSON) == string(r.State.JSON), "%d bytes", size)
+				assert.Equal(t, []any{c.Version, c.Version, c.Writer, 1}, []any{r.Version, r.Taken, r.Writer, r.State.Type})
+			}
+		}
+	}
+}
+
+// A slowLink delivers a megabyte a second, until its budget of bytes is spent.
+type slowLink struct {
+	net.Conn
+
+	budget *atomic.Int64
+}
+
+func (c slowLink) Read(p []byte) (int, error) {
+	for {
+		n, err := c.Conn.Read(p)
+		<-time.After(time.Duration(n) * time.Microsecond)
+		if err != nil || c.budget.Add(-int64(n)) > 0 {
+			return n, err
+		}
+	}
+}
+
+func openSlow(t *testing.T, url string, bytes int64) *postgres.Store {
+	config, budget := poolConfig(t, url+" connect_timeout=2"), new(atomic.Int64)
+	budget.Store(bytes)
+	config.ConnConfig.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := new(net.Dialer).DialContext(ctx, network, address)
+		return slowLink{conn, budget}, err
+	}
+	return openPool(t, config)
+}
+
+func TestLoad_OnASlowLink(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it outlasts every timeout")
+	}
+	const size = 6_000_000
+	url := postgrestest.Start(t, "fsync = off").URL()
+	require.NoError(t, open(t, url).Save(t.Context(), change(0, `"`+strings.Repeat("x", size)+`"`)))
+
+	t.Run("goes on while data arrives", func(t *testing.T) {
+		grow := actor.PropsFromFunc(func(ctx actor.Context) {
+			if more, ok := ctx.Message().(string); ok {
+				*state.Of[string](ctx) += more
+				ctx.Respond(len(*state.Of[string](ctx)))
+			}
+		})
+		logged := captureLog(t)
+		c := testkit.NewCluster(t, 1, testkit.WithClusterLogger(slog.Default()),
+			testkit.WithKinds(cluster.NewKind(ada.Kind, grow, state.Keep(openSlow(t, url, 1<<60), state.Type[string]{}))))
+		defer c.Close()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+
+		got, err := cluster.Request[int](ctx, c.Node(0).Cluster, ada, "x")
+		require.NoError(t, err)
+		assert.Equal(t, size+1, got)
+		c.Close()
+		assert.Contains(t, logged.String(), "a state is large")
+	})
+	t.Run("ends when none does", func(t *testing.T) {
+		_, err := openSlow(t, url, 1<<20).Load(t.Context(), ada, actor.Token{})
+		require.ErrorContains(t, err, "read a large state, after")
+		require.NotErrorIs(t, err, context.Canceled, "that would not count as a failure of the store")
+	})
+	t.Run("keeps the deadline of a query", func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		_, err := openSlow(t, url, 1<<60).Load(ctx, ada, actor.Token{})
+		require.ErrorIs(t, err, context.DeadlineExceeded)
+	})
+}
