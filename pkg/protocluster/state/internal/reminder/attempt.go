@@ -20,7 +20,7 @@ func (s *scheduler) send(ctx actor.Context, r driver.Reminder) {
 	k := keyOf(r)
 	s.unsettled[k] = true
 	s.inFlight++
-	s.perIdentity[r.ID]++
+	s.perIdentity[r.ID] = append(s.perIdentity[r.ID], sending{r, time.Now()})
 	s.recent[k] = ctx.System().Scheduler().SendOnce(recentFor, ctx.Self(), slow{k})
 	m := &statepb.Reminder{Name: r.Name, Id: OccurrenceID(r), DueMs: r.At.UnixMilli(), EveryMs: r.Every.Milliseconds(), Each: r.Each}
 	node, done := cluster.FromContext(ctx), ctx.System().NewFuture(0)
@@ -62,8 +62,8 @@ func (s *scheduler) send(ctx actor.Context, r driver.Reminder) {
 func (s *scheduler) release(ctx actor.Context, k key) {
 	s.inFlight--
 	s.unthrottle(ctx, k)
-	s.perIdentity[k.id]--
-	if s.perIdentity[k.id] == 0 {
+	s.perIdentity[k.id] = slices.DeleteFunc(s.perIdentity[k.id], func(sent sending) bool { return keyOf(sent.Reminder) == k })
+	if len(s.perIdentity[k.id]) == 0 {
 		delete(s.perIdentity, k.id)
 	}
 	if excess := s.excess[k.id]; len(excess) > 0 {

@@ -4,7 +4,8 @@
 // and each slot has a scheduler (scheduler.go), which is itself a virtual actor. Every second, it reads the rows that
 // are due soon, and sends each one on time. If the handler succeeds, the scheduler advances or deletes the row, and
 // otherwise it retries (attempt.go). A scheduler with no reminders of its own reads less often. A schedule that waits for its
-// last call is postponed until the end of that call wakes it (waiting.go).
+// last call is postponed until the end of that call wakes it (waiting.go). The overdue schedules of one identity are sent in
+// the order of their times (order.go).
 //
 // The schedulers of one store are the identities of a delivery kind (kind.go). Its hosts keep them active, and also sweep the
 // store's outbox. Join adds such a kind for each store, unless the application has registered state.Reminders. Members with

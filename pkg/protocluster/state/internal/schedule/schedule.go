@@ -15,7 +15,14 @@
 // even if that has passed, but it too waits for the last call.
 package schedule
 
-import "time"
+import (
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/calendar"
+)
+
+// A Calendar gives the times of a rule by a cron expression.
+type Calendar = calendar.Calendar
 
 // A Rule gives the times of a schedule. They have millisecond precision.
 type Rule struct {
@@ -31,20 +38,20 @@ func (r Rule) Repeats() bool { return r.Every > 0 || r.Calendar != Calendar{} }
 func (r Rule) after(t time.Time) time.Time {
 	switch {
 	case r.Calendar != Calendar{}:
-		return r.Calendar.times().after(t)
+		return r.Calendar.After(t)
 	case r.First.After(t):
 		return r.First
 	case r.Every == 0:
 		return time.Time{}
 	}
-	return r.latest(t).Add(r.Every)
+	return r.Latest(t).Add(r.Every)
 }
 
-// latest returns the last time of r that is not after t. First must be one of its times, and not after t.
-func (r Rule) latest(t time.Time) time.Time {
+// Latest returns the last time of r that is not after t. First must be one of its times, and not after t.
+func (r Rule) Latest(t time.Time) time.Time {
 	switch {
 	case r.Calendar != Calendar{}:
-		return r.Calendar.times().latest(r.First, t)
+		return r.Calendar.Latest(r.First, t)
 	case r.Every == 0:
 		return r.First
 	}
@@ -86,7 +93,7 @@ func (s State) Tick(now time.Time) (next State, call time.Time) {
 	if s = s.realign(); !s.Due(now) || s.Call != Finished {
 		return s, time.Time{}
 	}
-	s.Last, s.Call = s.Rest.latest(now), Posted
+	s.Last, s.Call = s.Rest.Latest(now), Posted
 	return s.from(s.Rest, s.Rest.after(now)), s.Last
 }
 
@@ -94,7 +101,7 @@ func (s State) Tick(now time.Time) (next State, call time.Time) {
 // so if the rules have changed since, it is taken to stand for the calendar's nearest time.
 func (s State) realign() State {
 	if c := s.Rest.Calendar; c != (Calendar{}) {
-		s.Rest.First = c.times().nearest(s.Rest.First, s.Last)
+		s.Rest.First = c.Nearest(s.Rest.First, s.Last)
 	}
 	return s
 }

@@ -1,4 +1,5 @@
-package schedule
+// Package calendar computes the times of a cron expression in a time zone. It implements grain.Calendar.
+package calendar
 
 import (
 	"fmt"
@@ -45,6 +46,15 @@ func (c Calendar) parse() (calendarTimes, error) {
 	return calendarTimes{wall, zone}, err
 }
 
+// After returns the first time of c that is after t, or zero if there is none or c is invalid.
+func (c Calendar) After(t time.Time) time.Time { return c.times().after(t) }
+
+// Latest returns the last time of c that is not after t, given that first is such a time.
+func (c Calendar) Latest(first, t time.Time) time.Time { return c.times().latest(first, t) }
+
+// Nearest returns the time of c that is nearest to t among those after used, or t if there is none. A tie goes to the later time.
+func (c Calendar) Nearest(t, used time.Time) time.Time { return c.times().nearest(t, used) }
+
 // times returns the times of c. There are none if it is invalid.
 func (c Calendar) times() calendarTimes {
 	t, _ := c.parse()
@@ -89,20 +99,28 @@ func (c calendarTimes) firstReached(t time.Time) time.Time {
 	return time.Time{}
 }
 
-// nearest returns the time that is nearest to t among those after used, or t if there is none. A tie goes to the later time.
 func (c calendarTimes) nearest(t, used time.Time) time.Time {
 	later := c.after(t.Add(-time.Millisecond))
 	if !later.After(t) {
 		return t
 	}
-	if earlier := c.after(laterOf(t.Add(-later.Sub(t)), used)); earlier.Before(t) {
+	from := t.Add(-later.Sub(t))
+	if used.After(from) {
+		from = used
+	}
+	if earlier := c.after(from); earlier.Before(t) {
 		return c.latest(earlier, t)
 	}
 	return later
 }
 
-// latest returns the last time that is not after t, given that first is such a time.
 func (c calendarTimes) latest(first, t time.Time) time.Time {
+	for back := time.Minute; back < t.Sub(first)/16; back *= 16 { // skip most of a long outage
+		if recent := c.after(t.Add(-back)); !recent.IsZero() && !recent.After(t) {
+			first = recent
+			break
+		}
+	}
 	for next := c.after(first); !next.IsZero() && !next.After(t); next = c.after(next) {
 		first = next
 	}
