@@ -11,7 +11,8 @@ import (
 // A call can be slow by itself, as when a trigger works on its row. It would hold up its batch, and its retries would
 // hold up every later one. A Group that Isolates therefore finds such calls, and keeps them apart:
 //
-//   - While all of its batches have been in flight for slowBatch, it runs one spare batch.
+//   - While all of its batches have been in flight for slowBatch, it runs a spare one. That has a single call, or it would add to
+//     an overload.
 //   - A batch is overtaken if a later one succeeds at a pace at which it would long have ended. The store is then healthy, so the
 //     batch is interrupted, and its calls are queued again. A slow store overtakes nothing, so none of its work is wasted.
 //   - The keys of a batch that was overtaken or has timed out are divided into parts, which never share a batch. The parts
@@ -38,10 +39,10 @@ type part struct {
 func (p *part) isSlow() bool { return p != nil && p.slow }
 
 // A flight is a batch that has started. Its mutable fields are guarded by Group.mu.
-type flight struct {
+type flight[K comparable, In, Out any] struct {
 	began time.Time
-	calls int
-	probe bool // it is a spare batch of suspected keys, so it must soon make room for the others
+	batch []*Call[K, In, Out]
+	probe bool // it is a spare batch with a suspected key, so it must soon make room for the others
 
 	slow      bool          // it is the one slow call that may run
 	overtaken bool          // it has taken longer than allowed
@@ -57,8 +58,31 @@ func (g *Group[K, In, Out]) slots() int {
 	return g.Parallel
 }
 
-// nextPart returns the part that the next batch is taken from. The caller holds g.mu, as it does for the next four methods.
-func (g *Group[K, In, Out]) nextPart(spare bool) *part {
+// nextSpare dequeues the call of a spare batch, if there is one, and returns its part. It prefers a key that is not suspected, and
+// avoids those in flight, whose rows may be locked. The caller holds g.mu, as it does for the next five methods.
+func (g *Group[K, In, Out]) nextSpare() ([]*Call[K, In, Out], *part) {
+	inFlight := make(map[K]bool)
+	for _, f := range g.flying {
+		for _, c := range f.batch {
+			inFlight[c.Key] = true
+		}
+	}
+	eligible := func(c *Call[K, In, Out]) bool { return !c.withdrawn && !inFlight[c.Key] && !g.parts[c.Key].isSlow() }
+
+	i := slices.IndexFunc(g.waiting, func(c *Call[K, In, Out]) bool { return eligible(c) && g.parts[c.Key] == nil })
+	if i < 0 {
+		i = slices.IndexFunc(g.waiting, eligible)
+	}
+	if i < 0 {
+		return nil, nil
+	}
+	c := g.waiting[i]
+	c.started, g.waiting = true, slices.Delete(g.waiting, i, i+1)
+	return []*Call[K, In, Out]{c}, g.parts[c.Key]
+}
+
+// nextPart returns the part that the next regular batch is taken from.
+func (g *Group[K, In, Out]) nextPart() *part {
 	if len(g.parts) == 0 {
 		return nil
 	}
@@ -82,24 +106,24 @@ func (g *Group[K, In, Out]) nextPart(spare bool) *part {
 		}
 	}
 	switch {
-	case slow != nil && !spare && !g.hasSlowFlight():
+	case slow != nil && !g.hasSlowFlight():
 		slow.tried = now
 		return slow
-	case len(others) == 0, spare && slices.Contains(others, nil):
+	case len(others) == 0:
 		return nil
 	}
 	return others[0]
 }
 
 func (g *Group[K, In, Out]) hasSlowFlight() bool {
-	return slices.ContainsFunc(g.flying, func(f *flight) bool { return f.slow })
+	return slices.ContainsFunc(g.flying, func(f *flight[K, In, Out]) bool { return f.slow })
 }
 
 // overtake deals with the batches that quick, which has just succeeded, has overtaken.
-func (g *Group[K, In, Out]) overtake(quick *flight) {
+func (g *Group[K, In, Out]) overtake(quick *flight[K, In, Out]) {
 	took := time.Since(quick.began)
 	for _, f := range g.flying[:slices.Index(g.flying, quick)] {
-		expected := took * time.Duration(max(1, f.calls/quick.calls))
+		expected := took * time.Duration(max(1, len(f.batch)/len(quick.batch)))
 		if allowed := slowBatch + 2*expected; time.Since(f.began) >= allowed {
 			f.allowed = allowed
 			g.markOvertaken(f)
@@ -108,12 +132,12 @@ func (g *Group[K, In, Out]) overtake(quick *flight) {
 }
 
 // markOvertaken interrupts f, unless it can be the one slow call.
-func (g *Group[K, In, Out]) markOvertaken(f *flight) {
+func (g *Group[K, In, Out]) markOvertaken(f *flight[K, In, Out]) {
 	if f.interrupt == nil {
 		return
 	}
 	f.overtaken = true
-	if f.calls == 1 && !g.hasSlowFlight() {
+	if len(f.batch) == 1 && !g.hasSlowFlight() {
 		f.slow = true
 	}
 	if !f.slow {
@@ -137,7 +161,7 @@ func (g *Group[K, In, Out]) divide(batch []*Call[K, In, Out], allowed time.Durat
 }
 
 // runWatched is like run for the whole batch of f, which it lets a later batch interrupt.
-func (g *Group[K, In, Out]) runWatched(ctx context.Context, f *flight, batch []*Call[K, In, Out]) error {
+func (g *Group[K, In, Out]) runWatched(ctx context.Context, f *flight[K, In, Out]) error {
 	ctx, interrupt := context.WithCancel(ctx)
 	defer interrupt()
 	g.mu.Lock()
@@ -155,31 +179,31 @@ func (g *Group[K, In, Out]) runWatched(ctx context.Context, f *flight, batch []*
 	}
 	g.mu.Unlock()
 
-	err := g.run(ctx, batch)
+	err := g.run(ctx, f.batch)
 	if err != nil && ctx.Err() != nil {
-		err = fail(batch, errInterrupted)
+		err = fail(f.batch, errInterrupted)
 	}
-	g.judge(f, batch, err)
+	g.judge(f, err)
 	return err
 }
 
 // judge updates the parts after the batch of f has ended with err.
-func (g *Group[K, In, Out]) judge(f *flight, batch []*Call[K, In, Out], err error) {
+func (g *Group[K, In, Out]) judge(f *flight[K, In, Out], err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	f.interrupt = nil
 	took := time.Since(f.began)
 	switch {
 	case f.overtaken:
-		g.divide(batch, f.allowed)
+		g.divide(f.batch, f.allowed)
 	case took >= g.Timeout:
-		g.divide(batch, 0)
+		g.divide(f.batch, 0)
 	case err == nil:
 		g.overtake(f)
 		if stillSlow := f.slow && took > slowBatch+g.fastest; stillSlow || len(g.parts) == 0 {
 			return
 		}
-		for _, c := range batch {
+		for _, c := range f.batch {
 			if c.Err == nil && (f.slow || !g.parts[c.Key].isSlow()) {
 				delete(g.parts, c.Key)
 			}
