@@ -81,7 +81,8 @@ func describe(h grain.Handlers[meter]) protoreflect.ServiceDescriptor {
 
 func kinds(store state.Store) []cluster.Kind {
 	durable, h := state.Durable(store, state.Type[first]{}), handlers(
-		func(s *first) *int64 { return &s.Calls }, func(s *first) *int64 { return &s.Sends }, func(s *first) *int64 { return &s.Publications })
+		func(s *first) *int64 { return &s.Calls }, func(s *first) *int64 { return &s.Sends },
+		func(s *first) *int64 { return &s.Publications })
 	if os.Getenv("RELEASE") == "2" {
 		durable, h = state.Durable(store, state.Type[second]{}), handlers(
 			func(s *second) *int64 { return &s.Calls }, func(s *second) *int64 { return &s.Sends },
