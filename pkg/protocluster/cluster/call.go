@@ -32,6 +32,8 @@ type Call struct {
 
 	carrier any  // delivered in place of Message if not nil; see node.unwrap
 	noWait  bool // a one-way call fails instead of waiting
+
+	keep *func(ctx context.Context, ready *Call) error // takes the call in place of its delivery; see internals.Prepare
 }
 
 // Header returns the value of the header key, or "" if it is not set. The handler reads

@@ -132,7 +132,7 @@ func TestLeave_ReportsThePublicationsThatATopicDrops(t *testing.T) {
 
 // The topics move twice while their subscribers are full, so that three members hold messages for each.
 func TestPublish_KeepsOrderAsTheTopicMovesAheadOfAFullSubscriber(t *testing.T) {
-	const topics = 8 // so that some move
+
 	var inboxes, healthy [topics]inbox
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
 		unblock := make(chan struct{})

@@ -27,6 +27,9 @@ type local struct {
 	leaving atomic.Bool
 	lost    atomic.Int64 // the messages for virtual actors that were given up since then
 
+	published  *outbox  // has the handlers' publications, once their changes are saved
+	registries sync.Map // the topic of each *registry that is active here and has subscribers
+
 	spawn  sync.Once
 	hubPID atomic.Pointer[actor.PID] // nil until the node subscribes
 }
@@ -36,7 +39,9 @@ type localKey struct{}
 // localOf returns the local part of c, or an error if c is not running.
 func localOf(c *cluster.Cluster) (*local, error) {
 	l, err := c.Internal(bridge.Key{}).Attach(localKey{}, func(node context.Context) grains.Attachment {
-		return &local{node: c, tasks: background.NewTasks(node)}
+		l := &local{node: c, tasks: background.NewTasks(node)}
+		l.published = newOutbox(l, &misses{node: c})
+		return l
 	})
 	if err != nil {
 		return nil, err

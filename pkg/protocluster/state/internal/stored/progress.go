@@ -90,11 +90,11 @@ func (rp *replier) hasAnswer(s *step) bool {
 	return s.answerIn(s.outputs) >= 0
 }
 
-// countOutputs returns the number of outputs that s has so far.
-func (rp *replier) countOutputs(s *step) int {
+// countOutputs returns the number of outputs and of publications that s has so far.
+func (rp *replier) countOutputs(s *step) (outputs, published int) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	return len(s.outputs)
+	return len(s.outputs), len(s.published)
 }
 
 // retract removes the answers that s has given to its own message after its first n outputs. The argument void

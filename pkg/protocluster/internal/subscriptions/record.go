@@ -1,0 +1,170 @@
+package subscriptions
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net/url"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
+)
+
+// RecordKind is the kind under which subscriptions are stored.
+const RecordKind = "protocluster.subscription"
+
+const (
+	pageSize    = 1000
+	callTimeout = 4 * time.Second // shorter than the default request timeout, so that a subscriber learns the cause
+	concurrency = 16              // of the calls for one change, which lets a store commit them together
+	// maxName is the length of the longest escaped name that is part of a record's identity.
+	maxName = 800
+	// hashed begins the hash that replaces a longer one. Escaping never yields it.
+	hashed = "#"
+)
+
+// A list is a set of names with a record for each, whose identities begin with the list. Such an identity is "topic/HASH/NAME" or
+// "subscriber/HASH/NAME", where the hash is that of the list's owner. The record's state is the name too, as a JSON string. Both are escaped.
+type list string
+
+// bySubscriber is the union of the lists that topicsOf returns. It can only be read.
+const bySubscriber list = "subscriber/"
+
+func subscribersOf(topic string) list { return list("topic/" + hash(topic) + "/") }
+
+func topicsOf(id cluster.Identity) list { return bySubscriber + list(hash(nameOf(id))+"/") }
+
+func nameOf(id cluster.Identity) string { return id.Kind + "/" + id.Identity }
+
+func hash(name string) string {
+	sum := sha256.Sum256([]byte(name))
+	return hex.EncodeToString(sum[:16])
+}
+
+func add(ctx context.Context, store driver.Store, topic string, id cluster.Identity) error {
+	if err := topicsOf(id).set(ctx, store, topic, true); err != nil {
+		return err
+	}
+	return subscribersOf(topic).set(ctx, store, nameOf(id), true)
+}
+
+func remove(ctx context.Context, store driver.Store, topic string, id cluster.Identity) error {
+	if err := subscribersOf(topic).set(ctx, store, nameOf(id), false); err != nil {
+		return err
+	}
+	return topicsOf(id).set(ctx, store, topic, false)
+}
+
+// set adds name to l, or removes it if present is false.
+func (l list) set(ctx context.Context, store driver.Store, name string, present bool) error {
+	escaped := url.QueryEscape(name)
+	id := cluster.Identity{Kind: RecordKind, Identity: string(l) + escaped}
+	if len(escaped) > maxName {
+		id.Identity = string(l) + hashed + hash(name)
+	}
+	var value driver.Value
+	if present {
+		value = driver.Value{Type: 1, JSON: []byte(`"` + escaped + `"`)}
+	}
+
+	return call(ctx, func(ctx context.Context) error {
+		for {
+			r, err := store.Load(ctx, id, actor.Token{})
+			if err != nil || (r.State.JSON != nil) == present {
+				return err
+			}
+			err = store.Save(ctx, &driver.Change{ID: id, Writer: rand.Uint64N(1 << 63), From: r.Version, Version: r.Version + 1, State: value})
+			if !errors.Is(err, driver.ErrStale) || ctx.Err() != nil {
+				return err
+			}
+		}
+	})
+}
+
+// each calls f with the names in l.
+func (l list) each(ctx context.Context, store driver.Store, f func(name string)) error {
+	for after := ""; ; {
+		var page []string
+		err := call(ctx, func(ctx context.Context) (err error) {
+			page, err = store.Identities(ctx, RecordKind, string(l), after, pageSize)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+
+		for _, identity := range page {
+			name, err := nameIn(ctx, store, identity)
+			if err != nil {
+				return err
+			}
+			if name != "" {
+				f(name)
+			}
+			after = identity
+		}
+		if len(page) < pageSize {
+			return nil
+		}
+	}
+}
+
+// nameIn returns the name that the record with the given identity holds, or "" if it has none.
+func nameIn(ctx context.Context, store driver.Store, identity string) (name string, err error) {
+	escaped := identity[strings.LastIndex(identity, "/")+1:]
+	if strings.HasPrefix(escaped, hashed) {
+		err = call(ctx, func(ctx context.Context) error {
+			r, err := store.Load(ctx, cluster.Identity{Kind: RecordKind, Identity: identity}, actor.Token{})
+			escaped = strings.Trim(string(r.State.JSON), `"`)
+			return err
+		})
+	}
+	name, _ = url.QueryUnescape(escaped) // a record that was edited by hand must not hide the others
+	return name, err
+}
+
+// call calls a store, and converts a panic into an error.
+func call(ctx context.Context, f func(ctx context.Context) error) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	defer func() {
+		if v := recover(); v != nil {
+			err = fmt.Errorf("the store panicked: %v", v)
+		}
+		if err != nil {
+			err = fmt.Errorf("access the stored subscriptions: %w", wire.StoreError(err))
+		}
+	}()
+	return f(ctx)
+}
+
+// ForEach calls f for several items at a time, and returns once those calls have. It stops at the first error.
+func ForEach[T any](items []T, f func(T) error) error {
+	var next atomic.Int64
+	var failure atomic.Pointer[error]
+	var workers sync.WaitGroup
+	for range min(len(items), concurrency) {
+		workers.Go(func() {
+			for i := next.Add(1) - 1; i < int64(len(items)) && failure.Load() == nil; i = next.Add(1) - 1 {
+				if err := f(items[i]); err != nil {
+					failure.CompareAndSwap(nil, &err)
+				}
+			}
+		})
+	}
+	workers.Wait()
+
+	if err := failure.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
