@@ -33,7 +33,8 @@ const (
 )
 
 // A list is a set of names with a record for each, whose identities begin with the list. Such an identity is "topic/HASH/NAME" or
-// "subscriber/HASH/NAME", where the hash is that of the list's owner. The record's state is the name too, as a JSON string. Both are escaped.
+// "subscriber/HASH/NAME", where the hash is that of the list's owner. The record's state is the name too, as a JSON string.
+// Both are escaped.
 type list string
 
 // bySubscriber is the union of the lists that topicsOf returns. It can only be read.
@@ -82,7 +83,8 @@ func (l list) set(ctx context.Context, store driver.Store, name string, present 
 			if err != nil || (r.State.JSON != nil) == present {
 				return err
 			}
-			err = store.Save(ctx, &driver.Change{ID: id, Writer: rand.Uint64N(1 << 63), From: r.Version, Version: r.Version + 1, State: value})
+			c := &driver.Change{ID: id, Writer: rand.Uint64N(1 << 63), From: r.Version, Version: r.Version + 1, State: value}
+			err = store.Save(ctx, c)
 			if !errors.Is(err, driver.ErrStale) || ctx.Err() != nil {
 				return err
 			}
