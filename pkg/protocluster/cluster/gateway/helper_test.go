@@ -99,14 +99,14 @@ func counters() cluster.Kind {
 }
 
 // dial serves server on c's simulated network and connects to it from another host.
-func dial(t *testing.T, c *testkit.Cluster, server *grpc.Server) *grpc.ClientConn {
+func dial(t *testing.T, c *testkit.Cluster, server *grpc.Server, opts ...grpc.DialOption) *grpc.ClientConn {
 	t.Helper()
 	listener, err := c.Network.Host("gateway").Listen(t.Context(), ":0")
 	require.NoError(t, err)
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(listener) }()
-	conn, err := grpc.NewClient("passthrough:///"+listener.Addr().String(), grpc.WithContextDialer(c.Network.Host("outside").Dial),
-		grpc.WithTransportCredentials(insecure.NewCredentials()))
+	opts = append(opts, grpc.WithContextDialer(c.Network.Host("outside").Dial), grpc.WithTransportCredentials(insecure.NewCredentials()))
+	conn, err := grpc.NewClient("passthrough:///"+listener.Addr().String(), opts...)
 	require.NoError(t, err)
 	t.Cleanup(func() {
 		require.NoError(t, conn.Close())

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/connectivity"
+	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
@@ -82,4 +83,26 @@ func TestLimits_HeadersAndIdleTimeout(t *testing.T) {
 		testkit.Advance(6 * time.Minute)
 		assert.Equal(t, connectivity.Idle, conn.GetState())
 	})
+}
+
+func TestLimits_AllowKeepalivePings(t *testing.T) {
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		server := grpc.NewServer(gateway.Limits{}.ServerOptions()...)
+		require.NoError(t, gateway.Register(server, c.Node(0).Cluster, []cluster.Kind{counters()}))
+		conn := dial(t, c, server, grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, PermitWithoutStream: true}))
+		conn.Connect()
+		testkit.Advance(time.Minute)
+		assert.Equal(t, connectivity.Ready, conn.GetState(), "without a call")
+
+		client := counterpb.NewCounterClient(conn)
+		watch, err := client.Watch(metadata.AppendToOutgoingContext(t.Context(), "grain-identity", "1"), &counterpb.WatchRequest{})
+		require.NoError(t, err)
+		testkit.Advance(time.Minute)
+		_, err = client.Add(call(t, "1"), &counterpb.AddRequest{Count: 1})
+		require.NoError(t, err)
+		for range 2 {
+			_, err = watch.Recv()
+			require.NoError(t, err, "with a quiet stream")
+		}
+	}, testkit.WithKinds(counters()))
 }
