@@ -56,7 +56,21 @@ func (g *gateway) statusOf(ctx context.Context, err error) error {
 	if message := explain(err, code); message != "" {
 		return status.Error(code, "gateway: "+message)
 	}
-	return g.conceal(ctx, code, g.summarize(ctx, err), err)
+	summary := g.summarize(ctx, err)
+	if code == codes.DeadlineExceeded && !wire.StoreFailed(err) && g.hasDefaultTimeout(ctx) {
+		summary += timeoutAdvice
+	}
+	return g.conceal(ctx, code, summary, err)
+}
+
+const timeoutAdvice = "; it had no deadline, so the default timeout applied; for more time, set a deadline " +
+	"(over HTTP, with the header Connect-Timeout-Ms), or raise the default with cluster.WithRequestTimeout"
+
+// hasDefaultTimeout reports whether ctx belongs to a call of a method whose caller has set no deadline.
+func (g *gateway) hasDefaultTimeout(ctx context.Context) bool {
+	path, _ := grpc.Method(ctx)
+	_, limited := ctx.Deadline()
+	return g.methods[path] != nil && !limited
 }
 
 // ownStatus returns the status with which the application has failed a call, without the text of any error that wraps it. It
