@@ -51,6 +51,8 @@ func codeWithoutReply(err error) codes.Code {
 		return codes.DeadlineExceeded
 	case interrupted(err):
 		return codes.Unavailable
+	case errors.Is(err, grain.ErrNoMethod): // the member doesn't know the type of the request
+		return codes.Unimplemented
 	case errors.Is(err, remote.ErrUnknownType), errors.Is(err, remote.ErrMalformed), errors.Is(err, remote.ErrForbidden):
 		return codes.Internal // a retry would fail in the same way
 	case errors.Is(err, grains.ErrKeyIgnored):

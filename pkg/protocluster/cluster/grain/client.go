@@ -6,8 +6,12 @@ import (
 	"fmt"
 	"reflect"
 
+	"google.golang.org/protobuf/proto"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/grpcstatus"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
 // Client is the implementation shared by all generated clients.
@@ -62,7 +66,7 @@ func Call[R any](ctx context.Context, c Client, m Method, request any, opts ...c
 	}
 	r, ok := reply.(R)
 	if err != nil {
-		err = grpcstatus.Attach(err)
+		err = callError(err, request)
 	} else if !ok {
 		err = c.wrongReply(m, reply, reflect.TypeFor[R]())
 	}
@@ -95,6 +99,16 @@ func (c Client) do(ctx context.Context, call cluster.Call, opts []cluster.CallOp
 		}
 	}
 	return c.node.Do(ctx, &call)
+}
+
+// callError returns the error for a call that has failed with err. A member that lacks a method usually lacks the type of its request
+// too, and then rejects the call before it looks for the method.
+func callError(err error, request any) error {
+	_, sendable := request.(proto.Message) // so it is the receiver that doesn't know the type
+	if sendable && errors.Is(err, actor.ErrNotDelivered) && errors.Is(err, wire.ErrUnknownType) {
+		err = fmt.Errorf("%w: %w", ErrNoMethod, err)
+	}
+	return grpcstatus.Attach(err)
 }
 
 func (c Client) wrongReply(m Method, reply any, want reflect.Type) error {

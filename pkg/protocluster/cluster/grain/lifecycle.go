@@ -45,8 +45,8 @@ var (
 	// ErrLeaving is the stop reason of a grain whose member is leaving the cluster.
 	ErrLeaving = errors.New("grain: member is leaving the cluster")
 
-	// ErrNoMethod reports a call to a method that the grain does not have. The call was
-	// not executed.
+	// ErrNoMethod reports a call to a method that the grain does not have, or with a type of
+	// request that its member does not know. The call was not executed.
 	ErrNoMethod = errors.New("grain: no such method")
 	// ErrLater is returned by a method to defer its reply. The method must later call
 	// Respond on its [Context] with the reply or an error, for example from the handler of
