@@ -48,6 +48,9 @@ func (e *PermissionError) Is(target error) bool {
 // errUnexpectedResponse reports a response that cannot have come from Consul.
 var errUnexpectedResponse = errors.New("the response is not from Consul; check the address and any proxy")
 
+// primaryDown is the accessor ID in a denial that is due to Consul's down_policy.
+const primaryDown = "primary-dc-down"
+
 // A rule is an ACL rule in policy syntax.
 type rule string
 
@@ -68,6 +71,9 @@ func (s *store) failed(doing string, needs rule, err error) error {
 	case strings.Contains(status.Body, "Missing node registration"):
 		return fmt.Errorf("consul: %s: the agent at %s is not registered in that datacenter; use WithAddress to select "+
 			"an agent in the datacenter, or omit WithDatacenter: %w", doing, s.address, bodyError(status))
+	case strings.Contains(status.Body, primaryDown): // it is an outage, whatever the status says
+		return fmt.Errorf("consul: %s: the agent at %s cannot check the token, because it cannot reach Consul's primary datacenter: %w",
+			doing, s.address, bodyError(status))
 	case status.Code == http.StatusForbidden || denied(status.Body):
 		return &PermissionError{Address: s.address, Doing: doing, Rule: string(needs.orList(status.Body)), Err: bodyError(status)}
 	case status.Code == http.StatusRequestEntityTooLarge:

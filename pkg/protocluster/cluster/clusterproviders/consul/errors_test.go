@@ -3,14 +3,17 @@ package consul_test
 import (
 	"context"
 	"errors"
+	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/storetest"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 // calls returns the store calls that Consul can deny, with the rule that each needs.
@@ -110,4 +113,23 @@ func TestPermissionError_MatchesErrDenied(t *testing.T) {
 	if err := error(&consul.PermissionError{Err: errors.New("no")}); !errors.Is(err, cluster.ErrDenied) {
 		t.Errorf("%v does not match cluster.ErrDenied", err)
 	}
+}
+
+// A join gives up when it is denied, so it must not take this answer for a denial.
+func TestPermissionError_NotWhileThePrimaryDatacenterIsDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network := testkit.NewNetwork()
+		serveWith(t, network, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			http.Error(w, "Permission denied: token with AccessorID 'primary-dc-down' lacks permission 'key:read'", http.StatusForbidden)
+		}))
+		store := open(t, storetest.Node{Name: "shop", Over: network.Host("node"), Log: new(storetest.Journal)}, consul.WithAddress("consul:8500"))
+		defer store.Close(t.Context())
+
+		for _, c := range calls(store) {
+			err := c.call(t.Context())
+			if err == nil || errors.Is(err, cluster.ErrDenied) || !strings.Contains(err.Error(), "primary datacenter") {
+				t.Errorf("%s = %v, want an outage that names the primary datacenter", c.name, err)
+			}
+		}
+	})
 }
