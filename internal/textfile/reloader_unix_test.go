@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/internal/textfile"
 )
 
 // A tool that hands over a key through a pipe writes it once, so opening the pipe again would block.
@@ -28,4 +30,21 @@ func TestReloader_ReadsAPipeOnce(t *testing.T) {
 		assert.Equal(t, "secret", string(*got))
 	}
 	assert.NoError(t, <-written)
+}
+
+func TestToken_RepeatsWhatAPipeHeld(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "token")
+	for _, want := range []string{"first", "second"} {
+		require.NoError(t, syscall.Mkfifo(name, 0o600))
+		written := make(chan error, 1)
+		go func() { written <- os.WriteFile(name, []byte(want+"\n"), 0o600) }()
+
+		for range 3 {
+			got, err := textfile.Token(name)
+			require.NoError(t, err)
+			assert.Equal(t, want, got)
+		}
+		require.NoError(t, <-written)
+		require.NoError(t, os.Rename(name, name+want)) // so that the next pipe gets another inode
+	}
 }

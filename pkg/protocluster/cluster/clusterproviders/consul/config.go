@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
+	"github.com/protocluster/workshop/internal/textfile"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/redact"
 )
 
@@ -31,7 +32,7 @@ type Config struct {
 	// Token is the node's ACL token. The default is CONSUL_HTTP_TOKEN.
 	Token string
 	// TokenFile names a file that contains the ACL token. It overrides Token and is
-	// reread for each request. Unless Token is set, the default is
+	// reread for each request. A pipe is read once. Unless Token is set, the default is
 	// CONSUL_HTTP_TOKEN_FILE.
 	TokenFile string
 	// TLS enables and configures TLS. If it is nil, TLS is used when the address is an
@@ -100,17 +101,19 @@ func (c Config) address() string {
 	return cmp.Or(c.Address, os.Getenv(api.HTTPAddrEnvName), "localhost:8500")
 }
 
-// credentials returns either the token or the name of the token file.
-func (c Config) credentials() (token, file string) {
-	switch {
-	case c.TokenFile != "":
-		return "", c.TokenFile
-	case c.Token != "":
-		return c.Token, ""
-	case os.Getenv(api.HTTPTokenFileEnvName) != "":
-		return "", os.Getenv(api.HTTPTokenFileEnvName)
+// credentials returns the token, and the name of its file if it has one.
+func (c Config) credentials() (token, file string, err error) {
+	file = c.TokenFile
+	if c.Token == "" {
+		file = cmp.Or(file, os.Getenv(api.HTTPTokenFileEnvName))
 	}
-	return os.Getenv(api.HTTPTokenEnvName), ""
+	if file == "" {
+		return cmp.Or(c.Token, os.Getenv(api.HTTPTokenEnvName)), "", nil
+	}
+	if token, err = textfile.Token(file); err != nil {
+		return "", "", fmt.Errorf("consul: reading the token file: %w", err)
+	}
+	return token, file, nil
 }
 
 // validate returns the errors in c that can be detected without contacting Consul.
@@ -134,11 +137,6 @@ func (c Config) validate() error {
 	folders := strings.FieldsFunc(c.prefix(), func(r rune) bool { return r == '/' })
 	if plain := strings.Join(folders, "/"); plain != c.prefix() {
 		fault("the prefix %q has an extra slash; write it as %q", c.prefix(), plain)
-	}
-	if _, file := c.credentials(); file != "" {
-		if _, err := os.ReadFile(file); err != nil {
-			fault("reading the token file: %w", err)
-		}
 	}
 	return errors.Join(errs...)
 }

@@ -199,3 +199,20 @@ func TestUnixSocket(t *testing.T) {
 		t.Errorf("Write = %v", err)
 	}
 }
+
+func TestCheck_NamesAnEmptyFile(t *testing.T) {
+	empty := filepath.Join(t.TempDir(), "secret")
+	if err := os.WriteFile(empty, []byte("\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, variables := range [][]string{{"CONSUL_HTTP_TOKEN_FILE"}, {"CONSUL_CLIENT_CERT", "CONSUL_CLIENT_KEY"}} {
+		t.Run(variables[0], func(t *testing.T) {
+			for _, name := range variables {
+				t.Setenv(name, empty)
+			}
+			if err := consul.New().Check(t.Context(), remote.TCP{}); err == nil || !strings.Contains(err.Error(), empty+" is empty") {
+				t.Errorf("Check = %v, want it to name the empty file", err)
+			}
+		})
+	}
+}

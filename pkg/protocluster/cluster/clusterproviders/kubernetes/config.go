@@ -77,7 +77,7 @@ func (c Config) complete() (Config, error) {
 		fault("the namespace %q is invalid; use only lowercase letters, digits and hyphens", c.Namespace)
 	}
 	if c.TokenFile != "" {
-		if _, err := os.ReadFile(c.TokenFile); err != nil {
+		if _, err := textfile.Token(c.TokenFile); err != nil {
 			fault("reading the token file: %w", err)
 		}
 	}
