@@ -28,11 +28,17 @@ func run(ctx context.Context, c *config, signals <-chan os.Signal, out io.Writer
 	logger := system.Logger() // never blocks
 	c.tls.logger = logger
 	c.warn(logger, os.Environ())
+	if err := c.checkVariables(); err != nil {
+		return err
+	}
 	closeStore, err := c.openStore(ctx, logger)
 	if err != nil {
 		return err
 	}
 	defer closeStore()
+	if err := c.checkNames(ctx); err != nil {
+		return err
+	}
 	config, err := c.clusterConfig(ctx)
 	if err != nil {
 		return err

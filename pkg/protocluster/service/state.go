@@ -15,6 +15,7 @@ import (
 	"regexp"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -138,9 +139,24 @@ func isMisnamedFile(where string) bool {
 	return err == nil && info.Mode().IsRegular() && (isPostgres(where) || misspelledURL.MatchString(where))
 }
 
+// checkStoreName returns an error if stray text in a -store value would select another database, unless a file of that name exists.
+func checkStoreName(where string) error {
+	if _, err := os.Stat(where); err == nil {
+		return nil
+	}
+	if isPostgres(where) { // its password may contain anything, and the server rejects an unknown database
+		first, _ := utf8.DecodeRuneInString(strings.TrimSpace(where))
+		return strayText(string(first))
+	}
+	return strayText(where)
+}
+
 // storeAt opens the PostgreSQL database or SQLite file named by a -store value.
 // If create is false, the tables must already exist. The options apply only to PostgreSQL.
 func storeAt(ctx context.Context, where string, create bool, opts ...postgres.Option) (closingStore, error) {
+	if err := checkStoreName(where); err != nil {
+		return nil, err
+	}
 	switch {
 	case isMisnamedFile(where):
 	case isPostgres(where):

@@ -2,6 +2,8 @@ package service
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"log/slog"
@@ -10,7 +12,9 @@ import (
 	"strings"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/exposure"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
 // variableName returns the name of the environment variable that sets a flag.
@@ -53,6 +57,65 @@ func (c *config) warn(logger *slog.Logger, environ []string) {
 		logger.Warn("value has leading or trailing whitespace and is used as is; remove the whitespace",
 			"flag", "-"+name, "variable", variableName(name))
 	}
+}
+
+const byteOrderMark = "\ufeff"
+
+// trailingComment matches a comment that an environment file has left in a value.
+var trailingComment = regexp.MustCompile(`\s#`)
+
+// strayText returns an error if a name contains text that was evidently not meant as a part of it. Docker, systemd and shells
+// differ in what they remove from the lines of an environment file. The error omits the name.
+func strayText(name string) error {
+	var what string
+	switch {
+	case strings.Contains(name, byteOrderMark):
+		what = "contains a byte-order mark; save its file as UTF-8 without one"
+	case trailingComment.MatchString(name):
+		what = "ends with a comment; move that to a line of its own"
+	case name != strings.TrimSpace(name):
+		what = "begins or ends with whitespace; remove it, and give its file Unix line endings"
+	case name != strings.Trim(name, `"'`):
+		what = "begins or ends with a quote; remove the quotes, which docker run --env-file keeps"
+	default:
+		return nil
+	}
+	return errors.New("the value " + what)
+}
+
+// checkVariables returns an error for each flag's variable that a byte-order mark hides.
+func (c *config) checkVariables() error {
+	var errs []error
+	c.flagSet.VisitAll(func(f *flag.Flag) {
+		if name := variableName(f.Name); c.program.Getenv(byteOrderMark+name) != "" {
+			errs = append(errs, fmt.Errorf("member: the variable %s has a byte-order mark before its name, so it has no effect; "+
+				"save its file as UTF-8 without one", name))
+		}
+	})
+	return errors.Join(errs...)
+}
+
+// checkNames returns an error for each name whose stray text would silently select another cluster. The store must be open, because
+// a cluster that it already knows under such a name is accepted.
+func (c *config) checkNames(ctx context.Context) error {
+	var errs []error
+	for _, name := range []string{"cluster", "consul-prefix", "etcd-prefix", "kubernetes-namespace"} {
+		value := c.flagSet.Lookup(name).Value.String()
+		if err := strayText(value); err != nil && (name != "cluster" || !c.hasStoredView(ctx)) {
+			errs = append(errs, fmt.Errorf("member: -%s %q: %w", name, value, err))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// hasStoredView reports whether the store holds a view of the cluster.
+func (c *config) hasStoredView(ctx context.Context) bool {
+	store, ok := c.openedStore.(closingStore)
+	if !ok {
+		return false
+	}
+	view, _ := store.Inspect(bridge.Key{}, store).(inspect.Views).View(ctx, c.cluster) // nil after an error
+	return view != nil
 }
 
 // warnExposed logs the risk of serving unlimited kinds to callers outside the cluster.

@@ -2,8 +2,10 @@ package service
 
 import (
 	"bytes"
+	"database/sql"
 	"io"
 	"log/slog"
+	"os"
 	"strings"
 	"testing"
 
@@ -62,4 +64,62 @@ func TestConfig_ExplainLoopback(t *testing.T) {
 		require.ErrorIs(t, err, io.EOF)
 		assert.Equal(t, want, strings.Contains(err.Error(), "-advertise"), "%s: %v", args, err)
 	}
+}
+
+func TestRun_RefusesStrayText(t *testing.T) {
+	for _, row := range []struct {
+		setting, want string
+		args          []string
+	}{
+		{`MEMBER_STORE="shop.db"`, "-store: the value begins or ends with a quote", nil},
+		{`MEMBER_STORE='postgres://shop:hunter2@127.0.0.1/shop'`, "quote", nil},
+		{`MEMBER_STORE="host=127.0.0.1 password=hunter2"`, "quote", nil},
+		{"MEMBER_STORE=shop.db # production", "comment", nil},
+		{"MEMBER_STORE=shop.db\r", "line endings", nil},
+		{"MEMBER_STORE=\ufeffshop.db", "byte-order mark", nil},
+		{"\ufeffMEMBER_STORE=shop.db", "MEMBER_STORE has a byte-order mark", nil},
+		{`MEMBER_CLUSTER='bank'`, `-cluster "'bank'": the value begins or ends with a quote`, []string{"-store="}},
+		{"MEMBER_CLUSTER=bank\t#production", "comment", []string{"-store="}},
+		{`MEMBER_CONSUL_PREFIX="bank"`, "-consul-prefix", []string{"-store="}},
+		{`MEMBER_ETCD_PREFIX=bank # production`, "-etcd-prefix", []string{"-store="}},
+		{`MEMBER_KUBERNETES_NAMESPACE=bank `, "-kubernetes-namespace", []string{"-store="}},
+	} {
+		t.Chdir(t.TempDir())
+		name, value, _ := strings.Cut(row.setting, "=")
+		c, err := parseConfig(testProgram(row.args, environment(map[string]string{name: value}), io.Discard))
+		require.NoError(t, err)
+
+		err = run(t.Context(), c, nil, io.Discard)
+		require.ErrorContains(t, err, row.want, row.setting)
+		assert.Regexp(t, "the value|the variable", err.Error())
+		assert.NotContains(t, err.Error(), "hunter2")
+		files, err := os.ReadDir(".")
+		require.NoError(t, err)
+		assert.Empty(t, files, row.setting)
+	}
+}
+
+func TestStrayText_AcceptsOrdinaryValues(t *testing.T) {
+	for _, where := range []string{"ada's shop.db", "shop#1.db", "host=db password='a #b'", " host=db", "postgres://db/shop"} {
+		assert.NoError(t, checkStoreName(where), where)
+	}
+}
+
+// Earlier releases created such databases and clusters.
+func TestStrayText_AcceptsWhatExists(t *testing.T) {
+	t.Chdir(t.TempDir())
+	c, err := parse([]string{"-store='shop.db'", "-cluster='bank'"}, environment(nil), io.Discard)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(c.store, nil, 0o600))
+	closeStore, err := c.openStore(t.Context(), slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	defer closeStore()
+	require.ErrorContains(t, c.checkNames(t.Context()), "quote")
+
+	db, err := sql.Open("sqlite", c.store)
+	require.NoError(t, err)
+	defer db.Close()
+	_, err = db.Exec(`INSERT INTO grain_view (cluster, version, data) VALUES (?, 1, ?)`, c.cluster, []byte("{}"))
+	require.NoError(t, err)
+	assert.NoError(t, c.checkNames(t.Context()))
 }
