@@ -93,13 +93,16 @@ func TestDeploy_OverridesNoSafeDefault(t *testing.T) {
 	assert.Equal(t, []any{10 * time.Minute, 10_000}, []any{user.IdleTimeout, user.MaxActive})
 }
 
-func TestDeploy_UnitLoadsItsCertificate(t *testing.T) {
+// A credential is a copy, so the member would never see a renewed certificate.
+func TestDeploy_UnitReadsItsCertificateInPlace(t *testing.T) {
 	text, err := os.ReadFile("../../deploy/systemd/member.service")
 	require.NoError(t, err)
 	for variable, file := range map[string]string{"CERT": "cert.pem", "KEY": "key.pem", "CA": "ca.pem"} {
-		assert.Contains(t, string(text), "\nLoadCredential="+file+":")
-		assert.Contains(t, string(text), "\nEnvironment=MEMBER_TLS_"+variable+"=/run/credentials/%n/"+file)
+		assert.Contains(t, string(text), "\nEnvironment=MEMBER_TLS_"+variable+"=/etc/member/"+file)
 	}
+	assert.NotContains(t, string(text), "\nLoadCredential")
+	assert.Contains(t, string(text), "\nSupplementaryGroups=member-secrets\n")
+	assert.Regexp(t, `install -m 640 -g member-secrets \S+ /etc/member/key.pem`, string(text))
 }
 
 func TestDeploy_LabLimitsActivations(t *testing.T) {
