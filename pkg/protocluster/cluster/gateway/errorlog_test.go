@@ -254,7 +254,7 @@ func failHTTP(t *testing.T, _ *testkit.Cluster, node *cluster.Cluster, path stri
 	}
 }
 
-var neutral = regexp.MustCompile(`^gateway: [a-z ;]+ \(error ID (\w+)\)$`)
+var neutral = regexp.MustCompile(`^gateway: [a-z ;]+(?:` + regexp.QuoteMeta(gateway.TimeoutAdvice) + `)? \(error ID (\w+)\)$`)
 
 func TestOutage_OnlyTheLogHasTheCause(t *testing.T) {
 	onEveryRoute(t, func(t *testing.T, fail failingCall, log *logBuffer) {
