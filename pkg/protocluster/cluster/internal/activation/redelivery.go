@@ -190,7 +190,7 @@ func (p *Parking) forward(ctx context.Context, id Identity, pid *actor.PID, e ac
 	switch made := hopsOf(e) + 1; {
 	case isFuture(e.Sender) && made > maxHops:
 		p.refuse(id, []actor.Envelope{e}, errTooManyHops)
-	case isFuture(e.Sender) && p.staysHere(e):
+	case isFuture(e.Sender) && p.staysHere(e), grains.IsPrivate(e.Message): // the library's own messages never leave their process
 		p.refuse(id, []actor.Envelope{e}, fmt.Errorf("cluster: %s moved to %s", id.Text(), pid.Address))
 	default:
 		p.send(ctx, id, pid, withHops(e, made))
