@@ -37,6 +37,8 @@ const (
 	// it to the new owner. It outlasts a store call.
 	PassOnWithin = 5 * time.Second
 
+	// LateNotice is how long the last member, once its actors have stopped, waits for a view store that has missed LeaveNotice.
+	LateNotice = 8 * time.Second
 	// ForwardFor is how long the member then keeps forwarding messages that were already in flight.
 	ForwardFor = 100 * time.Millisecond
 	// FlushFor is how long any node that stops waits for the confirmation of its one-way messages, even if it is out of time.
