@@ -4,7 +4,8 @@
 // members join, leave or crash, and while the store is down or locked. It checks that:
 //
 //   - each job is handled or fails its call, unless it was a one-way message on a member that crashed, or to a PID on one that had left;
-//   - no job is saved twice, and a handler runs twice only for a posted or deduplicated call that a fault has interrupted;
+//   - no job is saved twice, and a handler runs twice only for a posted or deduplicated call that a fault has interrupted,
+//     or for a message behind a failed save in a batch;
 //   - a job whose caller was told that it was not delivered has no effect, and one that was handled without a crash is saved.
 //
 // Package router has the same count for plain actors.
@@ -123,7 +124,7 @@ func (w *world) fault(j *job) string {
 	crashed := isFatal(w.event) && j.exposed
 	saveFailed := j.stateful() && (w.event == "outage" || w.event == "lock")
 	interrupted := crashed || saveFailed || strings.HasSuffix(j.way, "await") && w.event != "nothing" && w.event != "evict"
-	repeatable := j.posted() || j.awaited() && j.deduplicates()
+	repeatable := j.posted() || j.awaited() && j.deduplicates() || j.kind == "batched" && crashed
 	effect := j.done.Load() > 0
 	if j.stateful() {
 		effect = saved > 0
