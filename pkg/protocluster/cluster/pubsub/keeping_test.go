@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -119,15 +120,87 @@ func TestPublish_KeepsOrderAsTheTopicMovesBehindAStalledConnection(t *testing.T)
 	}
 }
 
+// Leave fails for a kind that has only just stopped, but not for one that an earlier deploy has removed.
 func TestLeave_ReportsThePublicationsThatATopicDrops(t *testing.T) {
-	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
-		node := c.Node(0)
-		require.NoError(t, pubsub.SubscribeIdentity(t.Context(), node.Cluster, "news", cluster.Identity{Kind: "unhosted", Identity: "1"}))
-		for range 5 {
-			publish(t, node, "news", "unread")
+	for _, removed := range []bool{false, true} {
+		testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
+			r := newReaders(nil)
+			node := c.Add(cluster.WithKinds(pubsub.Kind()))
+			c.Add(cluster.WithKinds(r.Kind))
+			require.NoError(t, pubsub.SubscribeIdentity(t.Context(), node.Cluster, "news", r.ID("1")))
+			c.Leave(1)
+			if removed {
+				testkit.Advance(70 * time.Second)
+			}
+			for range 5 {
+				publish(t, node, "news", "unread")
+			}
+
+			if err := node.Leave(t.Context()); removed {
+				assert.NoError(t, err)
+			} else {
+				assert.ErrorContains(t, err, "lost 5 one-way messages")
+			}
+			assert.EqualValues(t, 5, inspect.Of(node.Cluster).MissedPublications.Load())
+		})
+	}
+}
+
+func TestPublish_HasLeftForARemoteActorWhenItReturns(t *testing.T) {
+	for name, end := range map[string]func(t *testing.T, host, client *testkit.Node, pid *actor.PID){
+		"Unsubscribe": func(t *testing.T, _, client *testkit.Node, pid *actor.PID) {
+			require.NoError(t, pubsub.Unsubscribe(t.Context(), client.Cluster, "news", pid))
+		},
+		"Poison": func(_ *testing.T, _, client *testkit.Node, pid *actor.PID) { client.System().Poison(pid) },
+		"Close":  func(t *testing.T, host, _ *testkit.Node, _ *actor.PID) { require.NoError(t, host.Close()) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+				client := c.AddClient()
+				c.Network.Shape(testkit.Link{Latency: 5 * time.Millisecond})
+				i, pid := subscribe(t, client, "news")
+				testkit.Advance(time.Second)
+				for _, m := range []string{"1", "2", "3"} {
+					publish(t, c.Node(0), "news", m)
+				}
+				testkit.Advance(6 * time.Millisecond) // enough for one way, but not for a round trip
+				end(t, c.Node(0), client, pid)
+				i.expect(t, "1", "2", "3")
+			}, hosting)
+		})
+	}
+}
+
+// A handover over such links takes longer than the time that nodes get to renew their subscriptions.
+func TestTopic_WaitsForASlowHandover(t *testing.T) {
+	r := newReaders(nil)
+	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
+		var inboxes [2 * topics]*inbox
+		for k := range inboxes {
+			inboxes[k], _ = subscribe(t, c.Node(2), fmt.Sprint(k))
+			require.NoError(t, pubsub.SubscribeIdentity(t.Context(), c.Node(1).Cluster, fmt.Sprint(k), r.ID("ada")))
 		}
-		assert.ErrorContains(t, node.Leave(t.Context()), "lost 5 one-way messages")
-	}, hosting)
+		c.Network.Shape(testkit.Link{Latency: 150 * time.Millisecond})
+
+		const published = 12
+		var all sync.WaitGroup
+		for k := range inboxes {
+			all.Go(func() {
+				for range published {
+					assert.NoError(t, pubsub.Publish(t.Context(), c.Node(0).Cluster, fmt.Sprint(k), "news"))
+					<-time.After(100 * time.Millisecond)
+				}
+			})
+		}
+		testkit.Advance(time.Second)
+		c.Leave(1)
+		all.Wait()
+		testkit.Advance(10 * time.Second)
+		for _, i := range inboxes {
+			assert.Len(t, i.take(), published)
+		}
+		assert.Len(t, r.heard.take(), published*len(inboxes))
+	}, hosting, testkit.WithKinds(r.Kind))
 }
 
 // The topics move twice while their subscribers are full, so that three members hold messages for each.

@@ -13,12 +13,20 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 )
 
-// retryDelay is the pause after a message that has failed for a temporary reason.
-const retryDelay = 100 * time.Millisecond
+const (
+	// retryDelay is the pause after a message that has failed for a temporary reason.
+	retryDelay = 100 * time.Millisecond
+	// retiredAfter is how long a kind must have been without a host before it counts as removed from the program.
+	retiredAfter = time.Minute
+)
 
-var errLeft = errors.New("pubsub: the node that held the publications has left")
+var (
+	errLeft    = errors.New("pubsub: the node that held the publications has left")
+	errRetired = errors.New("pubsub: no member hosts the subscriber's kind; if you have removed it, call UnsubscribeIdentity")
+)
 
 // local is this package's part of one node. It owns the work that outlives an activation, and is safe for concurrent use.
 type local struct {
@@ -28,7 +36,12 @@ type local struct {
 	lost    atomic.Int64 // the messages for virtual actors that were given up since then
 
 	published  *outbox  // has the handlers' publications, once their changes are saved
-	registries sync.Map // the topic of each *registry that is active here and has subscribers
+	registries sync.Map // the topic of each *registry that has subscribers, until it has handed them over
+	holders    holders
+	lastHosted sync.Map // for each kind, the time.Time at which the last view that had it was replaced
+
+	loadFailure atomic.Pointer[loadFailure] // the latest of any registry
+	warned      logs.Throttle               // about members with different stores
 
 	spawn  sync.Once
 	hubPID atomic.Pointer[actor.PID] // nil until the node subscribes
@@ -39,7 +52,7 @@ type localKey struct{}
 // localOf returns the local part of c, or an error if c is not running.
 func localOf(c *cluster.Cluster) (*local, error) {
 	l, err := c.Internal(bridge.Key{}).Attach(localKey{}, func(node context.Context) grains.Attachment {
-		l := &local{node: c, tasks: background.NewTasks(node)}
+		l := &local{node: c, tasks: background.NewTasks(node), holders: holders{of: make(map[cluster.Identity]int)}}
 		l.published = newOutbox(l, &misses{node: c})
 		return l
 	})
@@ -58,16 +71,39 @@ func (l *local) hub() *actor.PID {
 // isStranded reports whether this node is leaving, and no member is left to host kind.
 func (l *local) isStranded(kind string) bool { return l.leaving.Load() && !isHosted(l.node, kind) }
 
-// deliver sends a control message to id in the background, and repeats it until it is answered or can't be.
-func (l *local) deliver(id cluster.Identity, message any) {
-	l.tasks.Go("handover", func(ctx context.Context) {
-		for isHosted(l.node, id.Kind) {
-			_, err := cluster.Request[any](ctx, l.node, id, message, cluster.Idempotent())
-			if err == nil || isFinal(err) || !background.Sleep(ctx, retryDelay) {
-				return
-			}
+// isRetired reports whether kind seems to be removed from the program, rather than stopped along with this member.
+func (l *local) isRetired(kind string) bool {
+	if kind == kindName || kindsIn(l.node.View())[kind] {
+		return false
+	}
+	last, ok := l.lastHosted.Load(kind)
+	return !ok || time.Since(last.(time.Time)) > retiredAfter
+}
+
+// handOver runs f in the background, and makes the next activation of id wait for it. If this node no longer starts
+// work, it calls f at once, with a context that is done.
+func (l *local) handOver(ctx context.Context, id cluster.Identity, f func(ctx context.Context)) {
+	release := l.holders.add(id)
+	run := func(ctx context.Context) {
+		defer release()
+		f(ctx)
+	}
+	if l.tasks.Go("handover", run) == nil {
+		done, cancel := context.WithCancel(ctx)
+		cancel()
+		run(done)
+	}
+}
+
+// deliver sends a control message to id, and repeats it until it is answered or can't be.
+func (l *local) deliver(ctx context.Context, id cluster.Identity, message any) {
+	for ctx.Err() == nil && isHosted(l.node, id.Kind) {
+		_, err := cluster.Request[any](ctx, l.node, id, message, cluster.Idempotent())
+		if err == nil || isFinal(err) {
+			return
 		}
-	})
+		background.Sleep(ctx, retryDelay)
+	}
 }
 
 // Finish implements grains.Attachment. It uses at most half of the time that is left.

@@ -25,7 +25,7 @@ const RecordKind = "protocluster.subscription"
 const (
 	pageSize    = 1000
 	callTimeout = 4 * time.Second // shorter than the default request timeout, so that a subscriber learns the cause
-	concurrency = 16              // of the calls for one change, which lets a store commit them together
+	concurrency = 256             // of the calls for one change, which lets a store commit them together
 	// maxName is the length of the longest escaped name that is part of a record's identity.
 	maxName = 800
 	// hashed begins the hash that replaces a longer one. Escaping never yields it.
@@ -65,16 +65,21 @@ func remove(ctx context.Context, store driver.Store, topic string, id cluster.Id
 	return topicsOf(id).set(ctx, store, topic, false)
 }
 
+// record returns the identity of the record for name.
+func (l list) record(name string) cluster.Identity {
+	escaped := url.QueryEscape(name)
+	if len(escaped) > maxName {
+		escaped = hashed + hash(name)
+	}
+	return cluster.Identity{Kind: RecordKind, Identity: string(l) + escaped}
+}
+
 // set adds name to l, or removes it if present is false.
 func (l list) set(ctx context.Context, store driver.Store, name string, present bool) error {
-	escaped := url.QueryEscape(name)
-	id := cluster.Identity{Kind: RecordKind, Identity: string(l) + escaped}
-	if len(escaped) > maxName {
-		id.Identity = string(l) + hashed + hash(name)
-	}
+	id := l.record(name)
 	var value driver.Value
 	if present {
-		value = driver.Value{Type: 1, JSON: []byte(`"` + escaped + `"`)}
+		value = driver.Value{Type: 1, JSON: []byte(`"` + url.QueryEscape(name) + `"`)}
 	}
 
 	return call(ctx, func(ctx context.Context) error {

@@ -1,0 +1,138 @@
+package pubsub
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/subscriptions"
+)
+
+// settling is the least time that a topic or a registry waits after a possible move, so that nodes can renew their subscriptions.
+const settling = 250 * time.Millisecond
+
+// A clerk is the actor that tells other members what its own member holds.
+type clerk struct {
+	local  *local
+	stores *subscriptions.Stores
+}
+
+// Receive implements actor.Actor.
+func (c clerk) Receive(ctx actor.Context) {
+	switch m := ctx.Message().(type) {
+	case *clusterpb.Subscriber: // a topic or a registry that has started
+		ctx.Respond(c.local.holders.count(decodeSubscriber(m).identity()) > 0)
+	case *clusterpb.IdentityChange: // an erasure
+		system, sender := ctx.System(), ctx.Sender()
+		answer := func(ctx context.Context) { system.Send(sender, c.topicsOf(ctx, m.GetRemoved())) }
+		if sender != nil && c.local.tasks.Go("erasure", answer) == nil {
+			ctx.Respond(new(clusterpb.Subscriptions)) // the member has handed everything over
+		}
+	}
+}
+
+// topicsOf returns a message that lists the topics of the given subscribers, or an error.
+func (c clerk) topicsOf(ctx context.Context, subscribers []*clusterpb.Subscriber) any {
+	m := new(clusterpb.Subscriptions)
+	for _, encoded := range subscribers {
+		to := decodeSubscriber(encoded)
+		topics, err := c.stores.TopicsOf(ctx, to.identity())
+		if err != nil {
+			return err
+		}
+		for r, topic := range c.local.registries.Range {
+			if r.(*registry).has(to) {
+				topics = append(topics, topic.(string))
+			}
+		}
+		for _, topic := range topics {
+			m.Subscribers = append(m.Subscribers, toIdentity(topicID(topic)).encode())
+		}
+	}
+	return m
+}
+
+// holders counts a member's activations and unfinished handovers, for each topic and registry. It is safe for concurrent use.
+type holders struct {
+	mu sync.Mutex
+	of map[cluster.Identity]int
+}
+
+// add adds a holder of id, until release is called.
+func (h *holders) add(id cluster.Identity) (release func()) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.of[id]++
+
+	return sync.OnceFunc(func() {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		if h.of[id]--; h.of[id] == 0 {
+			delete(h.of, id)
+		}
+	})
+}
+
+func (h *holders) count(id cluster.Identity) int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.of[id]
+}
+
+// settled tells a topic or a registry that its previous activation has handed over, or has had its time.
+type settled struct{ grains.Private }
+
+// hold registers the activation of ctx until release is called. If it may have moved, it is sent settled once no earlier
+// activation has anything left for it, or after limit.
+func (l *local) hold(ctx actor.Context, mayHaveMoved bool, limit time.Duration) (release func()) {
+	id, _ := cluster.IdentityOf(ctx)
+	self, remove := ctx.Self(), l.holders.add(id)
+	if !mayHaveMoved {
+		return remove
+	}
+
+	cancel := l.tasks.Go("settling", func(ctx context.Context) {
+		limited, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		began := time.Now()
+		l.awaitPredecessors(limited, id)
+		if background.Sleep(ctx, settling-time.Since(began)) && ctx.Err() == nil {
+			l.node.System().Send(self, settled{})
+		}
+	})
+	return func() {
+		remove()
+		if cancel != nil {
+			cancel()
+		}
+	}
+}
+
+// awaitPredecessors waits until the caller is the only holder of id in the cluster, or until ctx is done.
+func (l *local) awaitPredecessors(ctx context.Context, id cluster.Identity) {
+	system := l.node.System()
+	others := slices.DeleteFunc(slices.Clone(l.node.View().Members), func(m cluster.Member) bool {
+		return !m.Hosts(subscriptions.RegistryKind) || m.Address == system.Address()
+	})
+	for {
+		answers := make(map[string]*actor.Future, len(others))
+		for _, m := range others {
+			answers[m.ID] = system.RequestFuture(actor.NewPID(m.Address, subscriptions.ClerkName), toIdentity(id).encode(), maxListWait)
+		}
+		others = slices.DeleteFunc(others, func(m cluster.Member) bool {
+			holds, err := answers[m.ID].Wait(ctx)
+			_, isMember := l.node.View().Member(m.ID)
+			return holds == false || errors.Is(err, actor.ErrNoActor) || !isMember
+		})
+		if len(others) == 0 && l.holders.count(id) <= 1 || !background.Sleep(ctx, retryDelay) {
+			return
+		}
+	}
+}

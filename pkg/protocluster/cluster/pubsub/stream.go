@@ -1,0 +1,111 @@
+package pubsub
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"math/rand/v2"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
+)
+
+const (
+	// maxBatch is the size of a full batch for a relay. A larger publication is sent alone.
+	maxBatch = wire.BatchBytes - wire.NestingOverhead
+	// maxAheadBytes limits the unconfirmed publications that are on their way to a relay, as does maxQueued.
+	maxAheadBytes = 8 << 20
+	// leavingRelayTTL replaces relayTTL once the sending node is leaving.
+	leavingRelayTTL = 10 * time.Second
+)
+
+// A stream numbers the publications of an outbox for one relay, from zero. The relay takes them only in that order, so they can
+// leave without waiting for the earlier ones to be confirmed. They don't use cluster.Send, because a relay may be on a client.
+type stream struct {
+	id    uint64
+	first uint64 // the number of the first publication in the relay's queue
+	used  time.Time
+}
+
+// streamTo returns the stream for a relay. The caller must hold o.mu.
+func (o *outbox) streamTo(relay subscriber) *stream {
+	s := o.streams[relay]
+	if s == nil {
+		maps.DeleteFunc(o.streams, func(to subscriber, s *stream) bool { return o.queues[to] == nil && time.Since(s.used) > relayTTL })
+		s = &stream{id: rand.Uint64()}
+		o.streams[relay] = s
+	}
+	s.used = time.Now()
+	return s
+}
+
+// sendAhead sends p, which is about to join q, unless it has to wait for its turn. The caller must hold o.mu.
+func (o *outbox) sendAhead(relay subscriber, q *queue, p *publication) {
+	hasRoom := len(q.messages) < maxQueued && q.bytes < maxAheadBytes
+	if !hasRoom || len(q.ahead) < len(q.messages) || o.follows(relay) {
+		return
+	}
+	s := o.streamTo(relay)
+	batch := &clusterpb.RelayBatch{Stream: s.id, Number: s.first + uint64(len(q.ahead)), Publications: []*clusterpb.Publication{p.encoded}}
+	q.ahead = append(q.ahead, o.local.node.System().RequestFuture(relay.pid(), batch, relayTTL))
+}
+
+// nextReply returns the reply that confirms the first n of the waiting publications. It sends them, unless they have been sent ahead.
+func (o *outbox) nextReply(relay subscriber, q *queue, waiting []*publication) (reply *actor.Future, n int) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if len(q.ahead) > 0 {
+		return q.ahead[0], 1
+	}
+
+	s := o.streamTo(relay)
+	batch, size := &clusterpb.RelayBatch{Stream: s.id, Number: s.first}, 0
+	for i, p := range waiting {
+		if size += p.size(); i > 0 && size > maxBatch {
+			break
+		}
+		batch.Publications = append(batch.Publications, p.encoded)
+	}
+	return o.local.node.System().RequestFuture(relay.pid(), batch, relayTTL), len(batch.Publications)
+}
+
+// rewind makes the publications of q leave again. If the relay has found a gap before the first, because earlier ones were given
+// up, they start a new stream.
+func (o *outbox) rewind(relay subscriber, q *queue, gap bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	q.ahead = nil
+	if gap {
+		delete(o.streams, relay)
+	}
+}
+
+// deliverBatch repeats the first of the waiting publications of q until the relay confirms them.
+// It returns how many have been confirmed or given up, which may be the whole queue.
+func (o *outbox) deliverBatch(ctx context.Context, relay subscriber, q *queue, waiting []*publication) (int, error) {
+	for began := time.Now(); ; {
+		reply, n := o.nextReply(relay, q, waiting)
+		taken, err := reply.Wait(ctx)
+		if taken == true {
+			return n, nil
+		}
+		o.rewind(relay, q, err == nil)
+
+		patience := relayTTL
+		if o.local.leaving.Load() {
+			patience = leavingRelayTTL
+		}
+		switch {
+		case err == nil:
+		case q.dismissed.Load(), errors.Is(err, actor.ErrNoActor): // nobody is subscribed there any more
+			return o.queued(relay), nil
+		case isFinal(err):
+			return n, err
+		case time.Since(began) >= patience, !background.Sleep(ctx, retryDelay):
+			return o.queued(relay), err
+		}
+	}
+}
