@@ -99,7 +99,7 @@ func (r *registry) noteSaved(to subscriber, on bool) {
 
 func (r *registry) warnOfOtherStores() {
 	if r.local.warned.Allow(warnEvery) {
-		r.local.node.System().Logger().Warn("pubsub: this member lacks the store that has a topic's subscriptions, so a crash can lose them; "+
-			"give all members that register pubsub.Kind() the same stores", "topic", r.topic)
+		r.local.node.System().Logger().Warn("pubsub: this member lacks the store that has a topic's subscriptions, "+
+			"so a crash can lose them; give all members that register pubsub.Kind() the same stores", "topic", r.topic)
 	}
 }
