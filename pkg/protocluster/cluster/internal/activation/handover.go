@@ -13,6 +13,7 @@ import (
 
 // This file keeps the order of one-way messages through a move. The new owner starts an identity only when the old one has
 // released it, and until then takes only forwarded messages. The old owner therefore delays its release until the new one has those.
+// It also waits for the confirmation of the messages that the identity has sent, which its next activation could overtake.
 
 // maxHandover is how long a release waits for that. The identity handles no calls meanwhile.
 const maxHandover = 3 * time.Second
@@ -25,25 +26,36 @@ type Forwarder interface {
 	AwaitForwarded(ctx context.Context, id Identity)
 	// Forwarding returns the identities for which it has messages.
 	Forwarding() []Identity
+	// AwaitAuthor waits until the messages that the grain id has sent from this member are confirmed or given up, the last of them
+	// is as old as patience, or ctx is done.
+	AwaitAuthor(ctx context.Context, id Identity, patience time.Duration)
+	// Authors returns the grains that have such messages.
+	Authors() []Identity
 }
 
-// AwaitHandover waits until the owner of id has the one-way messages that this member held for it, or for a few seconds.
+// AwaitHandover waits until the owner of id has the one-way messages that this member held for it, and those that id has sent
+// are confirmed, or for a few seconds.
 func (p *Parking) AwaitHandover(ctx context.Context, id Identity) {
-	p.awaitHandovers(ctx, []Identity{id})
+	p.awaitHandovers(ctx, []Identity{id}, []Identity{id})
 }
 
 // AwaitHandovers is like AwaitHandover, for all identities.
 func (p *Parking) AwaitHandovers(ctx context.Context) {
 	parked := p.identities() // first, because messages pass from here to the forwarder
-	p.awaitHandovers(ctx, slices.Concat(parked, p.Forwarder.Forwarding()))
+	p.awaitHandovers(ctx, slices.Concat(parked, p.Forwarder.Forwarding()), p.Forwarder.Authors())
 }
 
-func (p *Parking) awaitHandovers(ctx context.Context, ids []Identity) {
+func (p *Parking) awaitHandovers(ctx context.Context, receivers, authors []Identity) {
 	ctx, cancel := context.WithTimeout(ctx, maxHandover)
 	defer cancel()
-	for _, id := range ids {
+	for _, id := range receivers {
 		pollWhile(ctx, func() bool { return p.urge(id) })
 		p.Forwarder.AwaitForwarded(ctx, id)
+	}
+	for _, id := range authors {
+		if _, moved := p.ownerElsewhere(id); moved && !p.active(id) { // one that is staying keeps sending
+			p.Forwarder.AwaitAuthor(ctx, id, maxHandover)
+		}
 	}
 }
 
@@ -116,6 +128,8 @@ func (t *Table) awaitsFirstStart(id Identity) (awaits bool) {
 	t.Parking.with(id, func(w *queue) { awaits = w.messages.Len() > 0 && (w.delay.cause == nil || onlySlow) })
 	return awaits
 }
+
+func (t *Table) has(id Identity) bool { return t.get(id) != nil }
 
 // starting reports whether id has an activation whose start has yet to succeed or fail.
 func (t *Table) starting(id Identity) bool {

@@ -22,8 +22,10 @@ func (f *forwarded) Forward(_ context.Context, _ Identity, _ *actor.PID, e actor
 	return nil
 }
 
-func (*forwarded) AwaitForwarded(context.Context, Identity) {}
-func (*forwarded) Forwarding() []Identity                   { return nil }
+func (*forwarded) AwaitForwarded(context.Context, Identity)             {}
+func (*forwarded) AwaitAuthor(context.Context, Identity, time.Duration) {}
+func (*forwarded) Authors() []Identity                                  { return nil }
+func (*forwarded) Forwarding() []Identity                               { return nil }
 
 // A local request without a key, such as a reminder, is forwarded only once the new owner has started the grain. That can take
 // longer than a leaving member has.

@@ -4,8 +4,10 @@ import (
 	"errors"
 	"maps"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -21,21 +23,28 @@ import (
 // ReceiverID is the actor ID to which batches are sent. It is part of the wire protocol.
 const ReceiverID = roster.EndpointName + "/sends"
 
-// forgetAfter is how long a member remembers a session that is not used, at least. A sender closes an idle one much sooner,
-// so only a sender that was cut off for this long can miss its session.
-const forgetAfter = 10 * time.Minute
+// A member forgets a session only if it has been unused for forgetAfter, and keptSessions others have been used since. A sender closes
+// an idle one much sooner, so only a sender that was cut off for this long can miss its session.
+const (
+	forgetAfter  = 10 * time.Minute
+	keptSessions = 1024
+)
 
 // A Receiver queues and confirms the one-way messages that other nodes send to a member. It is safe for concurrent use.
 type Receiver struct {
 	System *actor.System
 	Remote *remote.Remote
+	Roster *roster.Roster
 	// Takes reports whether this member should queue a message for id. It does not block.
 	Takes func(id identity, forwarded bool) bool
 	// Accept is [activation.Parking.Accept].
 	Accept func(grain string, e actor.Envelope) error
 
+	retired atomic.Bool // it takes no more messages, and opens no sessions; set with mu held
+
 	mu       sync.Mutex
-	sessions map[string]*session // by the sender's address
+	receipts map[uint64]keptReceipt // of other members, by session
+	sessions map[string]*session    // by the sender's address
 	swept    time.Time
 }
 
@@ -53,22 +62,34 @@ type arrival struct {
 	err error
 }
 
-// Open begins a session with the node at the given address, and forgets that node's previous one.
+// Open begins a session with the node at the given address, and forgets that node's previous one. It returns nil after
+// [Receiver.Retire], because the session would have no receipt.
 func (r *Receiver) Open(from string) *clusterpb.ContractReply {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if r.retired.Load() {
+		return nil
+	}
+
 	now := time.Now()
 	if r.sessions == nil {
 		r.sessions = make(map[string]*session)
 	}
-	if now.Sub(r.swept) > idleTimeout {
-		maps.DeleteFunc(r.sessions, func(_ string, s *session) bool { return now.Sub(s.used) > forgetAfter })
+	if len(r.sessions) > keptSessions && now.Sub(r.swept) > idleTimeout {
+		r.sweep()
 		r.swept = now
 	}
 
 	s := &session{id: rand.Uint64() | 1, used: now} // random, so that no other process at this address recognizes it
 	r.sessions[from] = s
 	return &clusterpb.ContractReply{Session: s.id, MaxMessageBytes: uint64(r.Remote.Internal(bridge.Key{}).MaxPacked())}
+}
+
+// sweep forgets old sessions. r.mu must be held, and there must be more than keptSessions.
+func (r *Receiver) sweep() {
+	newestFirst := slices.SortedFunc(maps.Values(r.sessions), func(a, b *session) int { return b.used.Compare(a.used) })
+	oldestKept := newestFirst[keptSessions-1].used
+	maps.DeleteFunc(r.sessions, func(_ string, s *session) bool { return s.used.Before(oldestKept) && time.Since(s.used) > forgetAfter })
 }
 
 // find returns the session with the node at the given address if it has the given ID, and otherwise nil.
@@ -130,6 +151,10 @@ type intake struct {
 
 // take queues a message. It returns nil, one of the window's refusals, or a permanent error.
 func (in *intake) take(a arrival) error {
+	if in.retired.Load() {
+		return window.ErrElsewhere
+	}
+
 	err := in.queue(a)
 	switch {
 	case err == nil:

@@ -82,6 +82,7 @@ type Sender struct {
 
 	mu       sync.Mutex
 	window   *window.Sender[key, *wire.Parcel]
+	authors  authors
 	channels map[string]*channel   // by address; there is one for each host that the window has messages for
 	waiters  map[key]chan struct{} // each is closed when its queue or pool shrinks; that of the zero key, when the window is empty
 	stopped  bool
@@ -91,11 +92,13 @@ type Sender struct {
 func NewSender(ctx context.Context, config Config) *Sender {
 	limits := window.Limits{Queue: maxQueue, Pool: maxPool, QueueCost: queueCost, Batch: maxBatch, Flight: maxFlight}
 	return &Sender{Config: config, tasks: background.NewTasks(ctx), filter: filter{seed: maphash.MakeSeed()},
-		window: window.NewSender[key, *wire.Parcel](limits), channels: make(map[string]*channel), waiters: make(map[key]chan struct{})}
+		authors: authors{byID: make(map[identity]*author), spans: make(map[key][]span)},
+		window:  window.NewSender[key, *wire.Parcel](limits), channels: make(map[string]*channel), waiters: make(map[key]chan struct{})}
 }
 
 // Send accepts e for id, which is probably at to. The address of to may be empty. If there is no room, Send waits until
 // ctx is done or until passes, unless that is zero, and then returns an error that matches [actor.ErrOverloaded].
+// If ctx belongs to a grain, that grain is the author of e; see [Sender.AwaitAuthor].
 func (s *Sender) Send(ctx context.Context, until time.Time, id identity, to *actor.PID, e actor.Envelope) error {
 	return s.send(ctx, until, key{id: id}, to, e)
 }
@@ -110,8 +113,9 @@ func (s *Sender) send(ctx context.Context, until time.Time, k key, to *actor.PID
 	if err != nil {
 		return err
 	}
+	from := authorOf(ctx, k, e)
 	for {
-		room, err := s.add(k, to.Address, p)
+		room, err := s.add(from, k, to.Address, p)
 		if room == nil {
 			return err
 		}
@@ -121,8 +125,8 @@ func (s *Sender) send(ctx context.Context, until time.Time, k key, to *actor.PID
 	}
 }
 
-// add adds p to the window. If there is no room, it returns a channel that is closed when there may be.
-func (s *Sender) add(k key, address string, p *wire.Parcel) (room <-chan struct{}, err error) {
+// add adds p to the window. Its author may be nil. If there is no room, add returns a channel that is closed when there may be.
+func (s *Sender) add(from *identity, k key, address string, p *wire.Parcel) (room <-chan struct{}, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.stopped {
@@ -141,6 +145,9 @@ func (s *Sender) add(k key, address string, p *wire.Parcel) (room <-chan struct{
 			s.adopt(window.Stray[key]{Grain: k, Refusal: window.ErrElsewhere})
 		}
 	case window.Appended:
+	}
+	if from != nil {
+		s.authors.add(*from, k, s.window.Mark())
 	}
 	if host != "" {
 		s.wakeChannel(host)
@@ -254,6 +261,7 @@ func (s *Sender) update(address string, change func() report) {
 		s.unknown.Add(int64(len(r.Unknown)))
 	}
 	for _, k := range r.Advanced {
+		s.authors.trim(k, s.window.Holds)
 		s.wake(k)
 		s.wake(k.pool())
 	}

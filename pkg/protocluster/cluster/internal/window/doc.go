@@ -12,6 +12,8 @@
 //     Each batch shows that by its floor.
 //  3. A queue changes its host only while none of its messages is in a batch.
 //  4. When the sender abandons a session, it gives up the messages that the host may have taken. It keeps the others.
+//  5. A host that leaves stops taking messages, and only then records its verdicts. A sender that settles the session with that
+//     record keeps exactly the messages that the host has not taken.
 //
 // A session belongs to one process, and a host that doesn't recognize one takes nothing from it. The host may therefore forget
 // a session at any time. At worst, the sender can't learn what became of its latest batches.
@@ -26,5 +28,5 @@
 //   - sender.go has the queues and their limits.
 //   - line.go makes the batches for one host, and applies their verdicts.
 //   - session.go is the host's side.
-//   - explore_test.go and world_test.go enumerate short histories with losses, resets, moves and restarts.
+//   - explore_test.go and world_test.go enumerate short histories with losses, resets, moves, leaves and restarts.
 package window

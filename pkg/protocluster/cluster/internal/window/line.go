@@ -205,16 +205,43 @@ func (q *queue[K, M]) stray(report *Report[K, M]) {
 	report.Strays = append(report.Strays, Stray[K]{q.grain, q.refusal, q.refusals})
 }
 
+func (b *Batch[K, M]) mayBeTaken() bool { return b.reached || b.stage == sending }
+
+// InDoubt reports whether host may have taken a batch whose verdict has not been applied.
+func (s *Sender[K, M]) InDoubt(host string) bool {
+	l := s.lines[host]
+	return l != nil && len(l.batches) > 0 && l.batches[0].mayBeTaken()
+}
+
+// Settle is like [Sender.Abandon], but gives up no message. The host must have stopped taking messages, and judged must return
+// the verdict that it had reached on a batch by then, or false if it had none.
+func (s *Sender[K, M]) Settle(host string, judged func(*Batch[K, M]) (Verdict, bool)) (report Report[K, M]) {
+	l := s.lines[host]
+	if l == nil {
+		return report
+	}
+
+	for _, b := range l.batches {
+		verdict, ok := judged(b)
+		if !ok {
+			break
+		}
+		b.verdict = verdict
+		s.apply(b, &report)
+	}
+	s.closeLine(l, &report)
+	return report
+}
+
 // Abandon ends the session with host, along with its attempts. A later batch for host needs a new session.
 func (s *Sender[K, M]) Abandon(host string) (report Report[K, M]) {
 	l := s.lines[host]
 	if l == nil {
 		return report
 	}
-	delete(s.lines, host)
 
 	for _, b := range l.batches {
-		if !b.reached && b.stage != sending {
+		if !b.mayBeTaken() {
 			break // the host has taken no later batch either
 		}
 		for _, r := range b.runs {
@@ -227,10 +254,16 @@ func (s *Sender[K, M]) Abandon(host string) (report Report[K, M]) {
 			s.remove(r.queue, len(r.entries), &report)
 		}
 	}
+	s.closeLine(l, &report)
+	return report
+}
+
+// closeLine removes l, and makes strays of its queues.
+func (s *Sender[K, M]) closeLine(l *line[K, M], report *Report[K, M]) {
+	delete(s.lines, l.host)
 	for _, q := range s.queues {
 		if q.line == l {
-			q.stray(&report)
+			q.stray(report)
 		}
 	}
-	return report
 }

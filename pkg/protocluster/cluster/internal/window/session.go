@@ -4,6 +4,7 @@ import (
 	"errors"
 	"iter"
 	"maps"
+	"slices"
 )
 
 // MaxBatches is the most batches that a session can have in flight. It is part of the wire protocol.
@@ -65,6 +66,12 @@ func (s *Session[M]) Receive(h Header, batch iter.Seq2[string, M], take func(M) 
 	verdict := s.judge(h.Number, batch, take)
 	s.verdicts = append(s.verdicts, verdict)
 	return verdict, true
+}
+
+// Verdicts returns the verdicts that the sender may not have applied, and the number of the first one's batch. If the host takes
+// no message from now on, they are all that [Sender.Settle] needs.
+func (s *Session[M]) Verdicts() (floor uint64, verdicts []Verdict) {
+	return s.floor, slices.Clone(s.verdicts)
 }
 
 // raiseFloor forgets the verdicts that the sender has applied.

@@ -39,6 +39,10 @@ const (
 type host struct {
 	session int // the only one that it recognizes
 	Session[int]
+
+	left     bool // it takes nothing more in this session, and has recorded floor and verdicts
+	floor    uint64
+	verdicts []Verdict
 }
 
 type attempt struct {
@@ -83,6 +87,11 @@ func (w *world) steps() (steps []step) {
 			fault("restart "+hostName(h), func() { w.hosts[h] = host{session: -1} })
 			fault("abandon "+hostName(h), func() { w.abandon(h) })
 		}
+		if w.hasLeft(h) {
+			add("settle "+hostName(h), func() { w.settle(h) })
+		} else if w.open[h] && w.hosts[h].session == w.session[h] {
+			fault("leave "+hostName(h), func() { w.leave(h) })
+		}
 	}
 	for _, a := range w.attempts {
 		name := fmt.Sprint(hostName(a.host), a.header.Number)
@@ -102,7 +111,7 @@ func (w *world) steps() (steps []step) {
 	}
 	for _, g := range []string{"a", "b"} {
 		if w.strays[g] { // a further refusal counts as a fault, or histories would have no end
-			steps = append(steps, step{"route " + g, w.full[g], func() { w.route(g) }})
+			steps = append(steps, step{"route " + g, w.full[g] || w.hasLeft(w.owner[g]), func() { w.route(g) }})
 		}
 		if w.full[g] {
 			add("drain "+g, func() { delete(w.full, g) })
@@ -166,6 +175,8 @@ func (w *world) arrive(a *attempt) {
 	a.verdict, a.answered = h.Receive(a.header, batch, func(m int) error {
 		g := w.grain(m)
 		switch {
+		case h.left:
+			return ErrElsewhere
 		case m == w.spoiled:
 			return errSpoiled
 		case w.owner[g] != a.host:
@@ -218,6 +229,36 @@ func (w *world) fail(a *attempt, reached bool) {
 
 // abandon abandons the session with h. The host keeps it until the sender opens the next one.
 func (w *world) abandon(h int) {
+	w.endSession(h)
+	w.note(w.sender.Abandon(hostName(h)))
+}
+
+// leave makes h take nothing more. The next session is with a new process at its address.
+func (w *world) leave(h int) {
+	host := &w.hosts[h]
+	host.left = true
+	host.floor, host.verdicts = host.Verdicts()
+}
+
+func (w *world) hasLeft(h int) bool { return w.open[h] && w.hosts[h].left }
+
+// settle ends the session with h, which has left, by its record.
+func (w *world) settle(h int) {
+	w.endSession(h)
+	host := &w.hosts[h]
+	report := w.sender.Settle(hostName(h), func(b *Batch[string, int]) (Verdict, bool) {
+		if i := b.Number - host.floor; i < uint64(len(host.verdicts)) {
+			return host.verdicts[i], true
+		}
+		return nil, false
+	})
+	if len(report.Unknown) > 0 {
+		w.problem = "a leave has lost messages"
+	}
+	w.note(report)
+}
+
+func (w *world) endSession(h int) {
 	for _, a := range slices.Clone(w.attempts) {
 		if a.host != h {
 			continue
@@ -226,7 +267,6 @@ func (w *world) abandon(h int) {
 			w.late = append(w.late, a)
 		}
 	}
-	w.note(w.sender.Abandon(hostName(h)))
 	w.session[h], w.open[h] = w.session[h]+1, false
 }
 
@@ -267,6 +307,11 @@ func (w *world) check() {
 func (w *world) finish() {
 	w.faults = 0
 	clear(w.full)
+	for h := range w.hosts {
+		if w.hasLeft(h) {
+			w.settle(h)
+		}
+	}
 	for round := 0; w.added < len(w.script) || w.sender.Len() > 0; round++ {
 		if round == 30 {
 			w.problem = "the sender is stuck"

@@ -41,6 +41,8 @@ const (
 	LateNotice = 8 * time.Second
 	// ForwardFor is how long the member then keeps forwarding messages that were already in flight.
 	ForwardFor = 100 * time.Millisecond
+	// HandOnFor is how long it waits for another member to take its record of the one-way messages that it has confirmed.
+	HandOnFor = 3 * time.Second
 	// FlushFor is how long any node that stops waits for the confirmation of its one-way messages, even if it is out of time.
 	FlushFor = 2 * time.Second
 	// RefuseFor is how long it keeps rejecting late messages after it has left the view.

@@ -1,0 +1,111 @@
+package oneway
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
+)
+
+// authors records which grains of this node have sent the messages in the window. The next activation of such a grain may be on
+// another node, whose messages would overtake those. Sender.mu guards it.
+type authors struct {
+	byID  map[identity]*author // each has a span
+	spans map[key][]span       // in the order of each queue; none is empty
+}
+
+// An author is a grain that has unconfirmed messages.
+type author struct {
+	id        identity
+	spans     int
+	lastSent  time.Time
+	confirmed chan struct{} // closed with its last span; nil until someone waits
+}
+
+// A span is a sequence of messages in a queue that no other author's message interrupts.
+type span struct {
+	author *author
+	end    uint64 // the window's mark after its last message
+}
+
+// authorOf returns the grain whose move should wait for e, which is sent to k with ctx, or nil if there is none.
+func authorOf(ctx context.Context, k key, e actor.Envelope) *identity {
+	a := activation.Of(ctx)
+	if a == nil || k.forwarded || a.ID == k.id { // a grain's message to itself can be confirmed only after its move
+		return nil
+	}
+	if _, relayed := e.Message.(*wire.Raw); relayed { // a topic keeps the order for each subscriber, and must not wait for any
+		return nil
+	}
+	return &a.ID
+}
+
+// add records that the grain from has sent the latest message to k, after which the window has the given mark.
+func (as *authors) add(from identity, k key, mark uint64) {
+	a := as.byID[from]
+	if a == nil {
+		a = &author{id: from}
+		as.byID[from] = a
+	}
+	a.lastSent = time.Now()
+
+	spans := as.spans[k]
+	if n := len(spans); n > 0 && spans[n-1].author == a {
+		spans[n-1].end = mark
+		return
+	}
+	as.spans[k] = append(spans, span{a, mark})
+	a.spans++
+}
+
+// trim removes the spans of k whose messages have left the window.
+func (as *authors) trim(k key, holds func(k key, mark uint64) bool) {
+	spans := as.spans[k]
+	for ; len(spans) > 0 && !holds(k, spans[0].end); spans = spans[1:] {
+		as.release(spans[0].author)
+	}
+
+	if len(spans) == 0 {
+		delete(as.spans, k)
+	} else {
+		as.spans[k] = spans
+	}
+}
+
+func (as *authors) release(a *author) {
+	if a.spans--; a.spans > 0 {
+		return
+	}
+	delete(as.byID, a.id)
+	if a.confirmed != nil {
+		close(a.confirmed)
+	}
+}
+
+// Authors implements [activation.Forwarder].
+func (s *Sender) Authors() []identity {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Collect(maps.Keys(s.authors.byID))
+}
+
+// AwaitAuthor implements [activation.Forwarder].
+func (s *Sender) AwaitAuthor(ctx context.Context, id identity, patience time.Duration) {
+	s.mu.Lock()
+	a := s.authors.byID[id]
+	if a == nil {
+		s.mu.Unlock()
+		return
+	}
+	if a.confirmed == nil {
+		a.confirmed = make(chan struct{})
+	}
+	confirmed, until := a.confirmed, a.lastSent.Add(patience)
+	s.mu.Unlock()
+
+	_ = s.wait(ctx, until, confirmed) // the grain moves either way
+}
