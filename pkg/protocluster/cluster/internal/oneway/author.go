@@ -35,7 +35,7 @@ type span struct {
 // authorOf returns the grain whose move should wait for e, which is sent to k with ctx, or nil if there is none.
 func authorOf(ctx context.Context, k key, e actor.Envelope) *identity {
 	a := activation.Of(ctx)
-	if a == nil || k.forwarded || a.ID == k.id { // a grain's message to itself can be confirmed only after its move
+	if a == nil || k.forwarded || a.ID == k.id { // a message to itself could be confirmed only after the move
 		return nil
 	}
 	if _, relayed := e.Message.(*wire.Raw); relayed { // a topic keeps the order for each subscriber, and must not wait for any
