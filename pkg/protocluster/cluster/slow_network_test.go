@@ -103,3 +103,39 @@ func TestSlowNetwork_OnOneSide(t *testing.T) {
 		}
 	}
 }
+
+// A probe that is slow to connect makes other nodes probe, and theirs are just as slow.
+func TestSlowNetwork_ProbingEnds(t *testing.T) {
+	for i, lookup := range []time.Duration{2500 * time.Millisecond, 1200 * time.Millisecond, 1800 * time.Millisecond} {
+		if testing.Short() && i > 0 {
+			break
+		}
+		t.Run(lookup.String(), func(t *testing.T) {
+			delay, out := new(atomic.Int64), new(logs)
+			slow := testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config {
+				c.Remote = c.Remote.With(remote.WithNetwork(slowLookups{c.Remote.Network, delay}))
+				return c
+			})
+			testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
+				requestEverywhere := func() {
+					for _, n := range c.Nodes() {
+						requestAll(t, "a member", n, "user", 10*time.Second)
+					}
+				}
+				requestEverywhere()
+				c.Network.Shape(testkit.Link{Latency: time.Millisecond, Jitter: time.Millisecond})
+				delay.Store(int64(lookup))
+				defer delay.Store(0)
+
+				require.NoError(t, c.New().Join(within(t, time.Minute)))
+				requestEverywhere()
+				testkit.Advance(20 * time.Second)
+				probes := len(out.lines("peer is reachable again"))
+				require.NotZero(t, probes)
+
+				testkit.Advance(10 * time.Second)
+				assert.Equal(t, probes, len(out.lines("peer is reachable again")))
+			}, slow, testkit.WithKinds(newRecorder().kind("user")), testkit.WithLookup(partition.New()), testkit.WithClusterLogger(out.logger()))
+		})
+	}
+}

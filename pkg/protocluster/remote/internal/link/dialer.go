@@ -19,17 +19,17 @@ type dialer struct {
 // dial returns a new connection that triggers a probe of address if it cannot be
 // established.
 func (d dialer) dial(address string, opts ...grpc.DialOption) (*grpc.ClientConn, error) {
-	secure := probingCreds{clientTLS(d.config.TLS), func() { d.prober.raise(address, false) }}
+	secure := probingCreds{clientTLS(d.config.TLS), func() { d.prober.raise(address, ownDial) }}
 	return newClient(address, d.dialAndProbe, secure, opts...)
 }
 
 // dialAndProbe dials address, and triggers a probe if dialing fails or is slow.
 func (d dialer) dialAndProbe(ctx context.Context, address string) (net.Conn, error) {
-	slow := time.AfterFunc(slowDial, func() { d.prober.raise(address, false) })
+	slow := time.AfterFunc(slowDial, func() { d.prober.raise(address, ownDial) })
 	defer slow.Stop()
 	conn, err := d.config.Dial(ctx, address)
 	if err != nil && ctx.Err() == nil {
-		d.prober.raise(address, false)
+		d.prober.raise(address, ownDial)
 	}
 	return conn, err
 }

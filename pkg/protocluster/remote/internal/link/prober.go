@@ -33,7 +33,8 @@ const (
 // A suspect address is therefore dialed repeatedly, until an attempt succeeds or the
 // result no longer matters. A failure is reported to the suspect node, if it has
 // connected to this one, and to the other nodes. Only nodes that are connected to the
-// suspect probe it in turn, which limits the load on a slow network.
+// suspect probe it in turn, which limits the load on a slow network. The [origin] of a probe
+// limits who hears of its timeouts.
 type prober struct {
 	config  *Config
 	node    Node
@@ -55,8 +56,20 @@ type suspect struct {
 	address string
 	raised  time.Duration // when it was last suspected
 	cause   cause         // why dialing fails; zero until confirmed
-	asked   bool          // the node itself requested the probe and is waiting for the result
+	origin  origin        // the greatest of the reasons to probe it
+	spread  bool          // the other nodes have been told
 }
+
+// An origin is a reason to probe an address. A timeout may only mean that connecting is slow, and each report of one starts further
+// probes that are just as slow. So a probe reports a timeout only where that starts probes of a lesser origin, and the chain ends.
+type origin int
+
+const (
+	complaint origin = iota // the node has said that it cannot dial this one; nobody is told of a timeout
+	hearsay                 // another node cannot dial it; only the node itself is told
+	ownDial                 // a dial of this node is slow or has failed; all nodes are told
+	nodeAsked               // like ownDial, but the node itself has asked for the probe and is waiting for the result
+)
 
 // open sets the function that starts a probe. A nil function disables probing.
 func (s *prober) open(look func(d *suspect)) {
@@ -72,7 +85,7 @@ func (s *prober) changed() {
 }
 
 // raise marks address as suspect and starts probing it.
-func (s *prober) raise(address string, asked bool) {
+func (s *prober) raise(address string, from origin) {
 	if strings.HasPrefix(address, ClientPrefix) || address == s.node.Address() {
 		return
 	}
@@ -85,7 +98,7 @@ func (s *prober) raise(address string, asked bool) {
 		s.look(d)
 	}
 	if d != nil {
-		d.raised, d.asked = s.clock.read(), d.asked || asked
+		d.raised, d.origin = s.clock.read(), max(d.origin, from)
 	}
 }
 
@@ -107,8 +120,8 @@ func (s *prober) resolve(ctx context.Context, d *suspect) {
 			s.drop(d, err == nil)
 			return
 		}
-		if attempt > 1 || status.Code(err) == codes.DeadlineExceeded {
-			if to := s.confirm(d, explain(err)); to != nil && to != told {
+		if timedOut := status.Code(err) == codes.DeadlineExceeded; attempt > 1 || timedOut {
+			if to := s.confirm(d, explain(err), timedOut); to != nil && to != told {
 				told, step = to, 1 // the node acts only on a second report, so retry soon
 			}
 		}
@@ -139,7 +152,7 @@ func (s *prober) drop(d *suspect, wrong bool) {
 	s.mu.Lock()
 	delete(s.suspects, d.address)
 	logged := d.cause.text != ""
-	asked := d.asked
+	asked := d.origin == nodeAsked
 	if wrong && logged && s.reports[d.address].dialError != "" {
 		delete(s.reports, d.address) // dialing was slow or failed in both directions, so the other node may be about to succeed too
 	}
@@ -157,19 +170,22 @@ func (s *prober) drop(d *suspect, wrong bool) {
 }
 
 // confirm records that d is unreachable, logs it, and notifies the node itself. The first
-// time, it also notifies the other nodes so that they probe too. It returns the session
-// over which it notified the node, or nil.
-func (s *prober) confirm(d *suspect, why cause) *session {
+// time, it also notifies the other nodes so that they probe too. After a timeout, d's
+// origin limits both. It returns the session over which it notified the node, or nil.
+func (s *prober) confirm(d *suspect, why cause, timedOut bool) *session {
 	s.mu.Lock()
 	first := d.cause.text == ""
 	d.cause = why
 	if first {
 		s.changed()
 	}
+	tellNode := why.blame != local && (!timedOut || d.origin >= hearsay)
+	tellOthers := tellNode && !d.spread && (!timedOut || d.origin >= ownDial)
+	d.spread = d.spread || tellOthers
 	s.mu.Unlock()
 	s.notices.warn("peer is unreachable", d.address, why)
 	s.table.useInbound(d.address, why)
-	if why.blame == local {
+	if !tellNode {
 		return nil
 	}
 	m := &remotepb.Signal{Kind: remotepb.Signal_UNREACHED, Address: d.address, Failure: &remotepb.Failure{Text: why.text}}
@@ -177,7 +193,7 @@ func (s *prober) confirm(d *suspect, why cause) *session {
 	if to != nil {
 		to.control.push(m)
 	}
-	if !first {
+	if !tellOthers {
 		return to
 	}
 	sessions, _ := s.table.snapshot()
@@ -196,9 +212,12 @@ func (s *prober) observe(from *session, m *remotepb.Signal) {
 	case from.Client && m.Address == own:
 		return // a client may be on any network
 	case m.Address != own:
-		asked := m.Address == from.Address
-		if s.suspected(m.Address) || s.permits(m.Address) && (asked || s.table.session(m.Address) != nil) {
-			s.raise(m.Address, asked)
+		reason := hearsay
+		if m.Address == from.Address {
+			reason = nodeAsked
+		}
+		if s.suspected(m.Address) || s.permits(m.Address) && (reason == nodeAsked || s.table.session(m.Address) != nil) {
+			s.raise(m.Address, reason)
 		}
 		return
 	case m.Kind == remotepb.Signal_REACHED:
@@ -210,7 +229,7 @@ func (s *prober) observe(from *session, m *remotepb.Signal) {
 		why = "no reason given"
 	}
 	s.note(from, why)
-	s.raise(from.Address, false) // ignore the report if the reporter is unreachable itself
+	s.raise(from.Address, complaint) // ignore the report if the reporter is unreachable itself
 	s.notices.warn("peer cannot reach this node", from.Address, explain(status.Error(codes.Unavailable, why)), "address", own)
 }
 
