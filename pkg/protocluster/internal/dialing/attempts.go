@@ -4,7 +4,7 @@
 // But a name lookup or the handshakes on a distant network can take much longer. [Attempts] therefore keeps one attempt for each
 // address running after its caller has given up, and hands its connection to a later caller.
 //
-// Only [Attempts.Connect] starts a goroutine, and it waits for it.
+// Only [Attempts.Connect] and [Dial] start goroutines, and they wait for them.
 package dialing
 
 import (

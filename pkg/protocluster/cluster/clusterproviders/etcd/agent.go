@@ -105,9 +105,7 @@ func (a *agent) connect(ctx context.Context) (*grpc.ClientConn, error) {
 
 // dial connects over the node's network and records the last error, for use in messages.
 func (a *agent) dial(ctx context.Context, address string) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, dialing.Timeout)
-	defer cancel()
-	conn, err := a.network.Dial(ctx, address)
+	conn, err := dialing.Dial(ctx, address, a.network.Dial)
 	if err != nil {
 		a.lost.Store(&err)
 		return nil, err
