@@ -139,16 +139,24 @@ func isMisnamedFile(where string) bool {
 	return err == nil && info.Mode().IsRegular() && (isPostgres(where) || misspelledURL.MatchString(where))
 }
 
-// checkStoreName returns an error if stray text in a -store value would select another database, unless a file of that name exists.
+// checkStoreName returns an error if stray text in a -store value would select another database. The name of a file or a directory
+// that exists may contain anything.
 func checkStoreName(where string) error {
-	if _, err := os.Stat(where); err == nil {
-		return nil
-	}
-	if isPostgres(where) { // its password may contain anything, and the server rejects an unknown database
+	if isPostgres(where) && !isMisnamedFile(where) { // its password may contain anything, and the server rejects an unknown database
 		first, _ := utf8.DecodeRuneInString(strings.TrimSpace(where))
 		return strayText(string(first))
 	}
-	return strayText(where)
+	return strayText(missingPart(where))
+}
+
+// missingPart returns the end of path, from its first element that does not exist.
+func missingPart(path string) string {
+	for end := len(path); end > 0; end = strings.LastIndexAny(path[:end], "/"+string(os.PathSeparator)) {
+		if _, err := os.Stat(path[:end]); err == nil {
+			return path[min(end+1, len(path)):]
+		}
+	}
+	return path
 }
 
 // storeAt opens the PostgreSQL database or SQLite file named by a -store value.

@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
@@ -61,26 +62,24 @@ func (c *config) warn(logger *slog.Logger, environ []string) {
 
 const byteOrderMark = "\ufeff"
 
-// trailingComment matches a comment that an environment file has left in a value.
-var trailingComment = regexp.MustCompile(`\s#`)
-
-// strayText returns an error if a name contains text that was evidently not meant as a part of it. Docker, systemd and shells
-// differ in what they remove from the lines of an environment file. The error omits the name.
+// strayText returns an error if a name contains a character that belongs to the syntax or the encoding of an environment file.
+// Docker, systemd and shells differ in what they remove from its lines. The error omits the name.
 func strayText(name string) error {
-	var what string
-	switch {
-	case strings.Contains(name, byteOrderMark):
-		what = "contains a byte-order mark; save its file as UTF-8 without one"
-	case trailingComment.MatchString(name):
-		what = "ends with a comment; move that to a line of its own"
-	case name != strings.TrimSpace(name):
-		what = "begins or ends with whitespace; remove it, and give its file Unix line endings"
-	case name != strings.Trim(name, `"'`):
-		what = "begins or ends with a quote; remove the quotes, which docker run --env-file keeps"
-	default:
-		return nil
+	for i, r := range name {
+		var what string
+		switch atEdge := i == 0 || i == len(name)-1; {
+		case r == '#' || r == ';':
+			what = "starts a comment; move that to a line of its own"
+		case unicode.Is(unicode.Quotation_Mark, r) || r == '`':
+			what = "is a quote; remove the quotes, which docker run --env-file keeps"
+		case !unicode.IsPrint(r) || r == ' ' && atEdge:
+			what = "is invisible; remove it and any comment, and save its file as UTF-8 with Unix line endings and no byte-order mark"
+		default:
+			continue
+		}
+		return fmt.Errorf("the value contains %q, which %s", r, what)
 	}
-	return errors.New("the value " + what)
+	return nil
 }
 
 // checkVariables returns an error for each flag's variable that a byte-order mark hides.

@@ -71,14 +71,22 @@ func TestRun_RefusesStrayText(t *testing.T) {
 		setting, want string
 		args          []string
 	}{
-		{`MEMBER_STORE="shop.db"`, "-store: the value begins or ends with a quote", nil},
+		{`MEMBER_STORE="shop.db"`, `-store: the value contains '"', which is a quote`, nil},
 		{`MEMBER_STORE='postgres://shop:hunter2@127.0.0.1/shop'`, "quote", nil},
 		{`MEMBER_STORE="host=127.0.0.1 password=hunter2"`, "quote", nil},
 		{"MEMBER_STORE=shop.db # production", "comment", nil},
+		{"MEMBER_STORE=shop.db# production", "comment", nil},
+		{"MEMBER_STORE=shop.db ; see docs/stores", "comment", nil},
+		{"MEMBER_STORE=# shop.db", "comment", nil},
+		{"MEMBER_STORE=“shop.db”", "quote", nil},
+		{`MEMBER_STORE=./"shop.db"`, "quote", nil},
+		{"MEMBER_STORE=shop\u200b.db", "invisible", nil},
+		{"MEMBER_CLUSTER=# the name", "comment", []string{"-store="}},
+		{"MEMBER_CLUSTER=“bank”", "quote", []string{"-store="}},
 		{"MEMBER_STORE=shop.db\r", "line endings", nil},
 		{"MEMBER_STORE=\ufeffshop.db", "byte-order mark", nil},
 		{"\ufeffMEMBER_STORE=shop.db", "MEMBER_STORE has a byte-order mark", nil},
-		{`MEMBER_CLUSTER='bank'`, `-cluster "'bank'": the value begins or ends with a quote`, []string{"-store="}},
+		{`MEMBER_CLUSTER='bank'`, `-cluster "'bank'": the value contains '\'', which is a quote`, []string{"-store="}},
 		{"MEMBER_CLUSTER=bank\t#production", "comment", []string{"-store="}},
 		{`MEMBER_CONSUL_PREFIX="bank"`, "-consul-prefix", []string{"-store="}},
 		{`MEMBER_ETCD_PREFIX=bank # production`, "-etcd-prefix", []string{"-store="}},
@@ -100,7 +108,11 @@ func TestRun_RefusesStrayText(t *testing.T) {
 }
 
 func TestStrayText_AcceptsOrdinaryValues(t *testing.T) {
-	for _, where := range []string{"ada's shop.db", "shop#1.db", "host=db password='a #b'", " host=db", "postgres://db/shop"} {
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.Mkdir("Ada's project #2", 0o700))
+	for _, where := range []string{
+		"my shop (1).db", "café.db", "Ada's project #2/shop.db", "host=db password='a #b'", " host=db", "postgres://db/shop",
+	} {
 		assert.NoError(t, checkStoreName(where), where)
 	}
 }
