@@ -57,7 +57,7 @@ func (g *gateway) statusOf(ctx context.Context, err error) error {
 		return status.Error(code, "gateway: "+message)
 	}
 	summary := g.summarize(ctx, err)
-	if code == codes.DeadlineExceeded && !wire.StoreFailed(err) && g.hasDefaultTimeout(ctx) {
+	if code == codes.DeadlineExceeded && stillWaiting(err) && g.hasDefaultTimeout(ctx) {
 		summary += timeoutAdvice
 	}
 	return g.conceal(ctx, code, summary, err)
@@ -65,6 +65,13 @@ func (g *gateway) statusOf(ctx context.Context, err error) error {
 
 const timeoutAdvice = "; it had no deadline, so the default timeout applied; for more time, set a deadline " +
 	"(over HTTP, with the header Connect-Timeout-Ms), or raise the default with cluster.WithRequestTimeout"
+
+// stillWaiting reports whether a call that has timed out was waiting for its grain. Otherwise, the timeout is one that the grain, an
+// interceptor or the store has reported.
+func stillWaiting(err error) bool {
+	_, replied := errors.AsType[*actor.ReplyError](err)
+	return !replied && startFailure(err) == nil && !wire.StoreFailed(err)
+}
 
 // hasDefaultTimeout reports whether ctx belongs to a call of a method whose caller has set no deadline.
 func (g *gateway) hasDefaultTimeout(ctx context.Context) bool {
