@@ -33,6 +33,9 @@ func codeOf(err error) codes.Code {
 		}
 		return codes.FailedPrecondition
 	}
+	if errors.Is(err, grain.ErrNoMethod) {
+		return codes.Unimplemented
+	}
 	if own, ok := errors.AsType[*actor.ReplyError](err); ok {
 		return codeOfReply(own.Err)
 	}
@@ -51,8 +54,6 @@ func codeWithoutReply(err error) codes.Code {
 		return codes.DeadlineExceeded
 	case interrupted(err):
 		return codes.Unavailable
-	case errors.Is(err, grain.ErrNoMethod): // the member doesn't know the type of the request
-		return codes.Unimplemented
 	case errors.Is(err, remote.ErrUnknownType), errors.Is(err, remote.ErrMalformed), errors.Is(err, remote.ErrForbidden):
 		return codes.Internal // a retry would fail in the same way
 	case errors.Is(err, grains.ErrKeyIgnored):
@@ -69,8 +70,6 @@ func codeWithoutReply(err error) codes.Code {
 func codeOfReply(err error) codes.Code {
 	code := status.FromContextError(err).Code()
 	switch {
-	case errors.Is(err, grain.ErrNoMethod):
-		code = codes.Unimplemented
 	case errors.Is(err, cluster.ErrKeyReused), errors.Is(err, grains.ErrInvalidPaging):
 		code = codes.InvalidArgument
 	case errors.Is(err, grains.ErrDuplicate):

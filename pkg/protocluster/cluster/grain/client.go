@@ -101,12 +101,21 @@ func (c Client) do(ctx context.Context, call cluster.Call, opts []cluster.CallOp
 	return c.node.Do(ctx, &call)
 }
 
-// callError returns the error for a call that has failed with err. A member that lacks a method usually lacks the type of its request
-// too, and then rejects the call before it looks for the method.
+// errReceived accompanies each ErrNoMethod that a client returns. An error that already has it is therefore about a call that the
+// called grain has made. Other nodes recognize it by its text, which the verb %.0w omits from the message.
+var errReceived = errors.New("grain: a client has received this error")
+
+// callError returns the error for a call that has failed with err. It matches ErrNoMethod only if that describes this call.
 func callError(err error, request any) error {
 	_, sendable := request.(proto.Message) // so it is the receiver that doesn't know the type
-	if sendable && errors.Is(err, actor.ErrNotDelivered) && errors.Is(err, wire.ErrUnknownType) {
-		err = fmt.Errorf("%w: %w", ErrNoMethod, err)
+	switch {
+	case errors.Is(err, errReceived):
+		err = wire.Except(err, ErrNoMethod)
+	case errors.Is(err, ErrNoMethod):
+		err = fmt.Errorf("%w%.0w", err, errReceived)
+	case sendable && errors.Is(err, actor.ErrNotDelivered) && errors.Is(err, wire.ErrUnknownType):
+		// A member that lacks a method usually lacks the type of its request too, and then rejects the call before it looks for the method.
+		err = fmt.Errorf("%w: %w%.0w", ErrNoMethod, err, errReceived)
 	}
 	return grpcstatus.Attach(err)
 }

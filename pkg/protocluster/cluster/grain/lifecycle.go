@@ -46,7 +46,9 @@ var (
 	ErrLeaving = errors.New("grain: member is leaving the cluster")
 
 	// ErrNoMethod reports a call to a method that the grain does not have, or with a type of
-	// request that its member does not know. The call was not executed.
+	// request that its member does not know. The call was not executed. If a method
+	// returns this error from a generated client, the error of its own caller's generated
+	// client does not match it.
 	ErrNoMethod = errors.New("grain: no such method")
 	// ErrLater is returned by a method to defer its reply. The method must later call
 	// Respond on its [Context] with the reply or an error, for example from the handler of

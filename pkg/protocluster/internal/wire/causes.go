@@ -122,6 +122,8 @@ func (t *Types) eachCause(err error, yield func(*remotepb.Cause) bool) bool {
 	switch e := err.(type) { //nolint:errorlint // walks the tree explicitly
 	case *actor.ReplyError:
 		return t.eachCause(e.Err, yield)
+	case *exceptError:
+		return t.eachCause(e.error, yield)
 	case *Error:
 		return t.eachCause(e.cause, yield)
 	case found:
@@ -272,3 +274,16 @@ func (e *Error) As(target any) bool { return errors.As(e.cause, target) }
 //
 //nolint:gochecknoglobals // read-only table
 var builtin = [...]error{context.DeadlineExceeded, context.Canceled}
+
+// Except returns an error that matches everything that err matches, except hidden. Another node receives all of err's causes.
+func Except(err, hidden error) error { return &exceptError{err, hidden} }
+
+type exceptError struct {
+	error
+
+	hidden error
+}
+
+func (e *exceptError) Is(target error) bool { return target != e.hidden && errors.Is(e.error, target) }
+
+func (e *exceptError) As(target any) bool { return errors.As(e.error, target) }
