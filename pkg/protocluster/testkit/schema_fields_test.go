@@ -1,6 +1,7 @@
 package testkit_test
 
 import (
+	"encoding/json"
 	"os"
 	"strings"
 	"testing"
@@ -27,6 +28,14 @@ type (
 		Area, Height int
 	}
 )
+
+// withDefaults ignores unknown fields, as the usual way to set defaults does.
+type withDefaults roomV1
+
+func (r *withDefaults) UnmarshalJSON(data []byte) error {
+	r.Name = "lobby"
+	return json.Unmarshal(data, (*roomV1)(r))
+}
 
 func editFile(t *testing.T, file string, edit func(string) string) {
 	t.Helper()
@@ -55,7 +64,15 @@ func TestCheckSchema_CountsTheReleasesOfANewField(t *testing.T) {
 		{name: "beside a map", old: plain[struct{ Items map[string]int64 }](), now: plain[struct{ Items, Saved map[string]int64 }](), want: one},
 		{name: "nested", old: plain[pair[int, *roomV1]](), now: plain[pair[int, *roomV2]](), want: one},
 		{name: "beside an omitted field", old: plain[roomV2](), now: plain[roomV3](), want: two + ".Area is left out"},
-		{name: "beside one that is no longer omitted", old: plain[roomV2](), now: plain[roomWithoutTags](), want: one},
+		{name: "beside one that is no longer omitted", old: plain[roomV2](), now: plain[roomWithoutTags](),
+			want: two + ".Area is left out", breaks: true},
+		{name: "by value", old: plain[pair[int, roomV1]](), now: plain[pair[int, roomV2]](), want: two + "its struct is empty, is in a"},
+		{name: "embedded", old: plain[struct{ roomV1 }](), now: plain[struct{ roomV2 }](), want: two + "its struct embeds"},
+		{name: "with a decoder", old: plain[withDefaults](), now: plain[roomV2](), want: "UnmarshalJSON"},
+		{name: "with the name of another", old: plain[struct{ Room *roomV1 }](), now: plain[struct {
+			Room *roomV1
+			Name string
+		}](), want: two + ".Room has a field of the same name", breaks: true},
 		{name: "in a list", old: plain[[]roomV1](), now: plain[[]roomV2](), want: two + "its struct is in a list"},
 		{name: "in two places", old: plain[pair[roomV1, roomV1]](), now: plain[pair[roomV2, roomV2]](), want: two + "its struct"},
 		{name: "after Lower", old: second(liftFunds, lowerFunds), now: withFee, want: two + "the last release has a Lower", breaks: true},

@@ -6,8 +6,9 @@ import "reflect"
 type Member struct {
 	Name    string
 	Type    reflect.Type
-	Omitted bool // it is left out while its field has the zero value
-	Quoted  bool // the option "string" applies
+	Index   []int // of its field, for reflect.Value.FieldByIndex
+	Omitted bool  // it is left out while its field has the zero value
+	Quoted  bool  // the option "string" applies
 }
 
 // Members returns the members of the object of the struct type t, including those of embedded structs.
@@ -17,7 +18,7 @@ func Members(t reflect.Type) (members []Member) {
 		for depth := 1; depth < len(f.index); depth++ {
 			omitted = omitted || t.FieldByIndex(f.index[:depth]).Type.Kind() == reflect.Pointer
 		}
-		members = append(members, Member{Name: f.name, Type: f.typ, Omitted: omitted, Quoted: f.quoted})
+		members = append(members, Member{Name: f.name, Type: f.typ, Index: f.index, Omitted: omitted, Quoted: f.quoted})
 	}
 	return members
 }

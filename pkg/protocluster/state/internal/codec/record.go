@@ -18,6 +18,8 @@ type Record struct {
 	// KeepsFields marks a state whose last release keeps unknown fields. Nothing shows when v0.16.0, which doesn't, has been
 	// replaced, so only a new record gets the mark. The author adds it to an older one.
 	KeepsFields bool `json:"keepsFields,omitzero"`
+	// Unkept holds the paths of the structs that keep none, for a reason that Shape doesn't show. It requires KeepsFields.
+	Unkept []string `json:"unkept,omitempty"`
 }
 
 func (c *Codec) record() *Record {
@@ -29,9 +31,12 @@ func (c *Codec) record() *Record {
 // EvolveState compares the type with its record, which is nil if the type is new. It returns the record that replaces old,
 // unless one of the findings is breaking.
 func (c *Codec) EvolveState(old *Record) (*Record, Findings) {
-	now := c.shape()
-	next, f := c.evolve(old, func(s *shape) string { return old.whyNotKept(s, now) })
+	routes := c.routes(c.shape())
+	next, f := c.evolve(old, func(path, name string) string { return old.whyNotKept(path, name, routes) })
 	next.KeepsFields = old == nil || old.KeepsFields
+	if next.KeepsFields {
+		next.Unkept = next.Shape.parts(nil).unkept(routes)
+	}
 	return next, f
 }
 
@@ -39,7 +44,7 @@ func (c *Codec) EvolveState(old *Record) (*Record, Findings) {
 func (c *Codec) EvolveEvents(old *Record) (*Record, Findings) { return c.evolve(old, nil) }
 
 // evolve implements the Evolve methods. See difference for whyNotKept.
-func (c *Codec) evolve(old *Record, whyNotKept func(*shape) string) (*Record, Findings) {
+func (c *Codec) evolve(old *Record, whyNotKept func(path, name string) string) (*Record, Findings) {
 	next := c.record()
 	if old == nil {
 		return next, Findings{}

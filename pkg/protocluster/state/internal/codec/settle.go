@@ -9,6 +9,10 @@ import (
 	"slices"
 	"sync"
 
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protopath"
+	"google.golang.org/protobuf/reflect/protorange"
+
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
 )
 
@@ -50,11 +54,15 @@ func runSurvey(v any) (ranks map[span]int, err error) {
 	s := surveys.Get().(*survey)
 	defer surveys.Put(s)
 	*s = survey{walker: walker{visitor: s}, claims: append(s.claims[:0], claim{spanOf(root), rootRank})}
+	s.unpacks = plan.unknown != nil || root.Elem().Kind() == reflect.Interface && holdsMessage(root.Elem())
 	if err := s.walk(root.Elem(), plan, inRoot); err != nil {
 		return nil, err
 	}
 	return contested(s.claims), nil
 }
+
+// holdsMessage reports whether the interface v holds a protobuf message, or a pointer to one.
+func holdsMessage(v reflect.Value) bool { return !v.IsNil() && isMessage(indirect(v.Elem().Type())) }
 
 // surveys holds idle surveys for the sake of their buffers.
 var surveys = sync.Pool{New: func() any { return new(survey) }} //nolint:gochecknoglobals // holds no state
@@ -63,7 +71,8 @@ var surveys = sync.Pool{New: func() any { return new(survey) }} //nolint:gocheck
 type survey struct {
 	walker
 
-	claims []claim // one for each reference
+	claims  []claim // one for each reference
+	unpacks bool    // the value is a message, whose encoding unpacks each Any; that of a Go struct keeps the bytes
 }
 
 var errUnknownProtobuf = errors.New(" has a protobuf field that this release doesn't know, and would lose it; " +
@@ -73,10 +82,23 @@ func (s *survey) visit(v reflect.Value, plan *walkPlan, at place) (enter bool, _
 	if plan.unknown != nil && detach.Field(v, plan.unknown[0]).Len() > 0 {
 		return false, errUnknownProtobuf
 	}
+	if plan.isAny && s.unpacks && packsUnknown(v.Addr().Interface().(proto.Message)) {
+		return false, errUnknownProtobuf
+	}
 	if c := claimOf(v, at); c.span != (span{}) {
 		s.claims = append(s.claims, c)
 	}
 	return true, nil
+}
+
+// packsUnknown reports whether the Any m holds a message with unknown fields, at any depth.
+func packsUnknown(m proto.Message) bool {
+	return protorange.Range(m.ProtoReflect(), func(p protopath.Values) error {
+		if p.Index(-1).Step.Kind() == protopath.UnknownAccessStep {
+			return errUnknownProtobuf
+		}
+		return nil
+	}) != nil
 }
 
 // A span is the range of addresses that a reference leads to. For a slice, it includes the room that append may use.

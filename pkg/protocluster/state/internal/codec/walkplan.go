@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"google.golang.org/protobuf/types/known/anypb"
+
 	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
 )
@@ -16,6 +18,7 @@ type walkPlan struct {
 	flat     bool  // they hold neither
 	hasTimes bool  // they may hold a time
 	isTime   bool  // the type is time.Time
+	isAny    bool  // the type is anypb.Any
 	custom   bool  // the type has its own marshaler, so the walk skips its contents
 	fields   []int // of a struct, the stored fields that are not flat
 	copied   []int // of a struct, the fields that a copy takes over
@@ -23,7 +26,7 @@ type walkPlan struct {
 }
 
 func newWalkPlan(t reflect.Type) *walkPlan {
-	plan := &walkPlan{flat: isFlat(t), isTime: isTime(t), custom: hasOwnMarshaler(t)}
+	plan := &walkPlan{flat: isFlat(t), isTime: isTime(t), isAny: t == reflect.TypeFor[anypb.Any](), custom: hasOwnMarshaler(t)}
 	plan.hasTimes = mayHold(t, isTime, map[reflect.Type]bool{})
 	if t.Kind() != reflect.Struct || plan.custom {
 		return plan

@@ -1,6 +1,7 @@
 package stored_test
 
 import (
+	"cmp"
 	"errors"
 	"testing"
 
@@ -29,7 +30,12 @@ func TestKeep_UnknownFields(t *testing.T) {
 		kept    = `{"Name":"lab","Area":30,"Heater":{"Watts":1,"Eco":true}}`
 		removed = `{"Name":"lab","Heater":{"Watts":1}}`
 	)
-	refill := func(ctx actor.Context) { *state.Of[oldRoom](ctx) = oldRoom{"lab", &oldHeater{1}} }
+	refill := func(ctx actor.Context) {
+		r := state.Of[oldRoom](ctx)
+		r.Name, r.Heater = "lab", cmp.Or(r.Heater, new(oldHeater))
+		r.Heater.Watts = 1
+	}
+	replace := func(ctx actor.Context) { state.Of[oldRoom](ctx).Heater = &oldHeater{5} }
 	reset := func(ctx actor.Context) { *state.Of[oldRoom](ctx) = oldRoom{} }
 	erase := func(ctx actor.Context) { state.Erase(ctx) }
 	fail := func(step statefixture.Step) statefixture.Step {
@@ -49,6 +55,8 @@ func TestKeep_UnknownFields(t *testing.T) {
 		{name: "a failed reset", first: fail(reset), fails: true, want: kept},
 		{name: "a failed erasure", first: fail(erase), fails: true, want: kept},
 		{name: "a zero state", first: reset, want: `{"Name":"lab","Area":30,"Heater":{"Watts":1}}`},
+		{name: "a replaced struct", first: replace, want: `{"Name":"lab","Area":30,"Heater":{"Watts":1}}`},
+		{name: "a failed replacement", first: fail(replace), fails: true, want: kept},
 		{name: "an erasure", first: erase, want: removed},
 		{name: "an erasure and a change", first: func(ctx actor.Context) { erase(ctx); refill(ctx) }, want: removed},
 		{name: "a removed struct", first: func(ctx actor.Context) { state.Of[oldRoom](ctx).Heater = nil },
@@ -73,6 +81,23 @@ func TestKeep_UnknownFields(t *testing.T) {
 			assert.Len(t, page.Items, 1)
 		})
 	}
+}
+
+func TestKeep_SavesAReplacementThatLooksEqual(t *testing.T) {
+	store := memory.New()
+	value := driver.Value{Type: 1, JSON: []byte(`{"Name":"a","Heater":{"Watts":5,"Eco":true}}`)}
+	require.NoError(t, store.Save(t.Context(), &driver.Change{ID: statefixture.Ada(), Version: 1, State: value}))
+
+	statefixture.RunScript(t, func(s statefixture.Script) {
+		look := func(ctx actor.Context) { state.Of[oldRoom](ctx) }
+		s.Do(look)
+		s.Do(func(ctx actor.Context) { state.Of[oldRoom](ctx).Heater = &oldHeater{5} })
+		s.Do(look)
+	}, statefixture.Scripted(nil, state.Keep(store, state.Type[oldRoom]{})))
+
+	r := statefixture.Record(t, store, statefixture.Ada())
+	assert.JSONEq(t, `{"Name":"a","Heater":{"Watts":5}}`, string(r.State.JSON))
+	assert.EqualValues(t, 2, r.Version, "only the replacement is a change")
 }
 
 func TestKeep_UnknownFieldOutlastsAnEmptiedState(t *testing.T) {
