@@ -5,12 +5,13 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
 )
 
-// On a slow link, a large state can take longer than any fixed timeout. A batch of loads therefore leaves it out, and its caller
-// reads it as a stream of slices, each of which shows progress.
+// On a slow link, a large state can take longer than any fixed timeout. A batch of loads or a page of an index therefore leaves it
+// out, and its caller reads it as a stream of slices, each of which shows progress.
 
 const (
 	// unlessLarge is the state of a row, or the empty string, which is not JSON, if that has more than 256 KiB.
@@ -25,6 +26,28 @@ const (
 
 // isLeftOut reports whether unlessLarge has left out the state.
 func isLeftOut(state driver.Value) bool { return state.JSON != nil && len(state.JSON) == 0 }
+
+// completeEntries reads the states that the entries of an index lack.
+func (s *Store) completeEntries(ctx context.Context, kind string, entries []driver.IndexEntry) error {
+	read := map[string]driver.Record{} // an identity may have many keys
+	for i := range entries {
+		e := &entries[i]
+		if !isLeftOut(e.Record.State) {
+			continue
+		}
+
+		r, ok := read[e.Identity]
+		if !ok {
+			l := loaded{readAhead: readAhead{id: cluster.Identity{Kind: kind, Identity: e.Identity}}}
+			if err := s.loadLarge(ctx, &l, false); err != nil {
+				return fmt.Errorf("%s: %w", l.id, err)
+			}
+			r, read[e.Identity] = l.Record, l.Record
+		}
+		e.Record, e.Outdated = r, r.Version != e.Record.Version || r.Writer != e.Record.Writer
+	}
+	return nil
+}
 
 // loadLarge reads the record of l again, with its state. If patient is set, ctx limits only the wait for its turn.
 func (s *Store) loadLarge(ctx context.Context, l *loaded, patient bool) error {

@@ -16,6 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -71,6 +72,18 @@ func TestLoad_OnASlowLink(t *testing.T) {
 	url := postgrestest.Start(t, "fsync = off").URL()
 	require.NoError(t, open(t, url).Save(t.Context(), change(0, `"`+strings.Repeat("x", size)+`"`)))
 
+	t.Run("serves a page of an index", func(t *testing.T) {
+		fast := open(t, url)
+		_, err := fast.OpenIndex(t.Context(), tag)
+		require.NoError(t, err)
+		buildTag(t, fast)
+
+		entries, err := openSlow(t, url, 1<<60).Entries(t.Context(), driver.IndexQuery{IndexID: tag, End: "z", Limit: 9})
+		require.NoError(t, err)
+		require.Len(t, entries, 1)
+		assert.Equal(t, size+2, len(entries[0].Record.State.JSON)) //nolint:testifylint // Len would print the state
+		assert.False(t, entries[0].Outdated)
+	})
 	t.Run("goes on while data arrives", func(t *testing.T) {
 		grow := actor.PropsFromFunc(func(ctx actor.Context) {
 			if more, ok := ctx.Message().(string); ok {
