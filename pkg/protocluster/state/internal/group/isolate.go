@@ -11,8 +11,9 @@ import (
 // A call can be slow by itself, as when a trigger works on its row. It would hold up its batch, and its retries would
 // hold up every later one. A Group that Isolates therefore finds such calls, and keeps them apart:
 //
-//   - While all of its batches have been in flight for slowBatch, it runs a spare one. That has a single call, or it would add to
-//     an overload.
+//   - While all of its batches have been in flight for slowBatch, it runs a spare one. That has a single call, and is left out if the
+//     last batch was slow too, or it would add to an overload. If all batches have been overtaken, there is no overload, and the spare
+//     one takes the keys that are not suspected at once.
 //   - A batch is overtaken if a later one succeeds at a pace at which it would long have ended. The store is then healthy, so the
 //     batch is interrupted, and its calls are queued again. A slow store overtakes nothing, so none of its work is wasted.
 //   - The keys of a batch that was overtaken or has timed out are divided into parts, which never share a batch. The parts
@@ -59,7 +60,7 @@ func (g *Group[K, In, Out]) slots() int {
 }
 
 // nextSpare dequeues the call of a spare batch, if there is one, and returns its part. It prefers a key that is not suspected, and
-// avoids those in flight, whose rows may be locked. The caller holds g.mu, as it does for the next five methods.
+// avoids large calls and the keys in flight, whose rows may be locked. The caller holds g.mu, as it does for the next six methods.
 func (g *Group[K, In, Out]) nextSpare() ([]*Call[K, In, Out], *part) {
 	inFlight := make(map[K]bool)
 	for _, f := range g.flying {
@@ -67,11 +68,16 @@ func (g *Group[K, In, Out]) nextSpare() ([]*Call[K, In, Out], *part) {
 			inFlight[c.Key] = true
 		}
 	}
-	eligible := func(c *Call[K, In, Out]) bool { return !c.withdrawn && !inFlight[c.Key] && !g.parts[c.Key].isSlow() }
+	eligible := func(c *Call[K, In, Out]) bool {
+		return !c.withdrawn && !inFlight[c.Key] && !g.parts[c.Key].isSlow() && (g.Size == nil || g.Size(c.In) < maxBytes)
+	}
 
-	i := slices.IndexFunc(g.waiting, func(c *Call[K, In, Out]) bool { return eligible(c) && g.parts[c.Key] == nil })
-	if i < 0 {
-		i = slices.IndexFunc(g.waiting, eligible)
+	i := slices.IndexFunc(g.waiting, eligible)
+	for newest, c := range slices.Backward(g.waiting) { // the oldest have arrived with the slow calls, and may be like them
+		if eligible(c) && g.parts[c.Key] == nil {
+			i = newest
+			break
+		}
 	}
 	if i < 0 {
 		return nil, nil
@@ -117,6 +123,11 @@ func (g *Group[K, In, Out]) nextPart() *part {
 
 func (g *Group[K, In, Out]) hasSlowFlight() bool {
 	return slices.ContainsFunc(g.flying, func(f *flight[K, In, Out]) bool { return f.slow })
+}
+
+// allOvertaken reports whether each batch in flight has been overtaken, or comes from one that was.
+func (g *Group[K, In, Out]) allOvertaken() bool {
+	return !slices.ContainsFunc(g.flying, func(f *flight[K, In, Out]) bool { return f.allowed == 0 })
 }
 
 // overtake deals with the batches that quick, which has just succeeded, has overtaken.
@@ -200,6 +211,9 @@ func (g *Group[K, In, Out]) judge(f *flight[K, In, Out], err error) {
 		g.divide(f.batch, 0)
 	case err == nil:
 		g.overtake(f)
+		if !f.slow {
+			g.crawls = took >= slowBatch+g.fastest
+		}
 		if stillSlow := f.slow && took > slowBatch+g.fastest; stillSlow || len(g.parts) == 0 {
 			return
 		}

@@ -82,6 +82,46 @@ func TestGroup_SlowCallsHoldUpNoOthers(t *testing.T) {
 	}
 }
 
+// Admission takes a queue that stands still for an overload, so new calls must not wait while the slow ones are told apart.
+func TestGroup_OthersPassTheSuspects(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := isolating()
+		defer g.Close()
+		ctx, cancel := context.WithTimeout(t.Context(), 12*time.Second)
+		defer cancel()
+
+		var callers sync.WaitGroup
+		for key := range 2 { // these make the slow calls share a batch
+			callers.Go(func() { persist(ctx, g, 90+key, 10*time.Millisecond) })
+			background.Sleep(ctx, time.Millisecond)
+		}
+		for key := range 10 {
+			callers.Go(func() { persist(ctx, g, key, 3*time.Second) })
+		}
+		background.Sleep(ctx, time.Second)
+		persist(ctx, g, 99, 0) // it overtakes them
+		for key := 100; key < 200; key++ {
+			background.Sleep(ctx, 60*time.Millisecond)
+			assert.Less(t, persist(ctx, g, key, 0), 100*time.Millisecond, key)
+		}
+		callers.Wait()
+	})
+}
+
+func TestGroup_LargeCallLeavesTheSpareBatchFree(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := isolating()
+		g.Size = func(d time.Duration) int { return int(d) }
+		defer g.Close()
+
+		for key := range 3 {
+			go func() { _, _ = g.Do(t.Context(), key, 3*time.Second) }()
+		}
+		background.Sleep(t.Context(), 100*time.Millisecond)
+		assert.Less(t, persist(t.Context(), g, 9, 0), time.Second)
+	})
+}
+
 func TestGroup_SlowCallMayFinish(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := isolating()
