@@ -47,7 +47,9 @@ func TestNewMethod_OnAnOldMember(t *testing.T) {
 		assert.NotErrorIs(t, err, grain.ErrNoMethod, "the caller's own node cannot send it")
 
 		server := grpc.NewServer(grpc.UnaryInterceptor(
-			func(ctx context.Context, _ any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) { return next(ctx, request) }))
+			func(ctx context.Context, _ any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
+				return next(ctx, request)
+			}))
 		require.NoError(t, gateway.Register(server, node, []cluster.Kind{counters()}))
 		var trailer metadata.MD
 		_, err = counterpb.NewCounterClient(dial(t, c, server)).Add(call(t, "1"), &counterpb.AddRequest{}, grpc.Trailer(&trailer))
