@@ -45,7 +45,7 @@ func parseFlags(args []string, out io.Writer) (*flags, error) {
 	set.BoolVar(&f.quick, "quick", false, "run one small round of each workload, to check correctness rather than speed")
 	set.IntVar(&f.options.Rounds, "rounds", 5, "number of measured rounds per contender")
 	set.StringVar(&f.against, "against", "", "compare with `file`, a build of this program that uses another version of the library")
-	set.StringVar(&f.page, "write", "", "write the tables to the Markdown `file`, and the chart and samples next to it")
+	set.StringVar(&f.page, "write", "", "write the summary to the Markdown `file`, and the charts and samples next to it")
 	set.StringVar(&f.cpuProfile, "cpuprofile", "", "write a CPU profile of the contender's last process to `file`; select one contender")
 	set.StringVar(&f.serverProfile, "serverprofile", "", "write a CPU profile of the contender's server process, if any, to `file`")
 	set.StringVar(&f.serverAllocs, "serverallocs", "", "write a profile of every allocation in that server to `file`; this slows it down")

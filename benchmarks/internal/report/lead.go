@@ -40,15 +40,19 @@ func leads() []lead {
 		{"cluster/request/remote/64", "", "Requests to remote virtual actors"},
 		{"grains/1000000", "memory per actor", "Memory per virtual actor"},
 		{"cluster/failover", "", "Failover from a new member"},
+		{"cluster/request/half/1", "", "Latency of one caller, half remote"},
+		{"remote/size/32768", "time per message", "Time per remote message of 32 KiB"},
+		{"streams/1", "CPU per message", "Streams, one member: CPU"},
+		{"streams/1", "resident memory per stream", "Streams, one member: memory"},
+		{"streams/3", "CPU per message", "Streams, three members: CPU"},
+		{"streams/3", "resident memory per stream", "Streams, three members: memory"},
+		{"streams/3-large", "CPU per message", "The same, 10 kB messages: CPU"},
+		{"streams/3-large", "resident memory per stream", "The same, 10 kB messages: memory"},
 	}
 }
 
 func (l lead) is(w bench.Workload, m bench.Metric) bool {
 	return l.workload == w.Name && l.metric == m.Name
-}
-
-func isLead(w bench.Workload, m bench.Metric) bool {
-	return slices.ContainsFunc(leads(), func(l lead) bool { return l.is(w, m) })
 }
 
 // A leadResult is the result of a lead.

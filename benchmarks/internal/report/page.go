@@ -1,6 +1,7 @@
 package report
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -16,7 +17,7 @@ const (
 	End   = "<!-- end -->"
 )
 
-// Measured is the generated content of a page.
+// Measured is the generated content of the page that sums up the results. [Full] has the rest.
 type Measured struct {
 	Results  []bench.Result
 	Picture  string // relative path of the scaling charts, or "" for none
@@ -63,10 +64,6 @@ func (m Measured) markdown() string {
 	}
 	fmt.Fprintf(&page, "\nMeasured %s, in %s, on %s.\nVersions: %s.\n",
 		days(m.Results), roundCounts(m.Results), m.Machine, strings.Join(m.Versions, ", "))
-	for _, t := range tablesWithout(m.Results, isLead) {
-		fmt.Fprintf(&page, "\n### %s\n", t.Title)
-		writeTable(&page, columns, t.Rows)
-	}
 	if m.Picture != "" {
 		page.WriteString("\n### Scaling\n\n")
 		page.WriteString("The number next to each contender is the fitted exponent: 0 means constant cost, 1 means " +
@@ -75,6 +72,21 @@ func (m Measured) markdown() string {
 	}
 	page.WriteString("\n")
 	return page.String()
+}
+
+// Full is like [Summary] for benchmarks/RESULTS.md, which has every metric of every workload.
+func Full(results []bench.Result) (string, error) {
+	tables := Tables(results)
+	if len(tables) == 0 {
+		return "", errors.New("report: there are no results; measure them with make bench")
+	}
+	var page strings.Builder
+	for _, t := range tables {
+		fmt.Fprintf(&page, "\n## %s\n", t.Title)
+		writeTable(&page, columns, t.Rows)
+	}
+	page.WriteString("\n")
+	return page.String(), nil
 }
 
 // roundCounts formats the number of rounds that the results have, as in "5 rounds" or "2 to 5 rounds, depending on the row".

@@ -78,7 +78,7 @@ func TestMeasured_Write(t *testing.T) {
 	}
 	result.Date = "2026-05-04"
 	later := result
-	later.Date, later.Workload.Title = "2026-06-01", "ask"
+	later.Date, later.Workload.Name, later.Workload.Title = "2026-06-01", "path/read", "ask"
 	m := report.Measured{Results: []bench.Result{later, result, result}, Picture: "page.svg",
 		Machine: "a machine", Versions: []string{"go1", "peer v2"}}
 	for range 2 { // the second Write must find the markers again
@@ -91,7 +91,7 @@ func TestMeasured_Write(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"# Mine\n", "## Mine too\n", "Measured between 4 May 2026 and 1 June 2026, in 3 rounds, on a machine.\nVersions: go1, peer v2.",
-		"| ask | 200 /s | no result | – |  |", "](page.svg)"} {
+		"| ask | 200 /s | protoactor-go no result (–) |", "](page.svg)"} {
 		if strings.Count(string(got), want) != 1 {
 			t.Errorf("found %d occurrences of %q, want 1:\n%s", strings.Count(string(got), want), want, got)
 		}
@@ -130,8 +130,8 @@ func TestMeasured_LeadsWithChosenRows(t *testing.T) {
 	}
 	first, rest, _ := strings.Cut(string(got), "Measured on")
 	if !strings.Contains(first, "](summary.svg)") || !strings.Contains(first, "| tell | 300 /s | River 100 /s (3.00 ×)<br>DBOS no result (–) |") ||
-		strings.Contains(rest, "| tell |") || !strings.Contains(rest, "| tell: bytes |") {
-		t.Errorf("want the chart and the throughput first, and only the bytes below:\n%s", got)
+		strings.Contains(rest, "| tell |") || strings.Contains(string(got), "| tell: bytes |") {
+		t.Errorf("want the chart and the throughput first, and no other rows:\n%s", got)
 	}
 	var chart strings.Builder
 	if err := report.Chart(&chart, results); err != nil {

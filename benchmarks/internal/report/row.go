@@ -22,10 +22,6 @@ type Table struct {
 // Tables returns one row for each metric of each result, split into a table in which
 // higher is better and one in which lower is better. It omits empty tables.
 func Tables(results []bench.Result) []Table {
-	return tablesWithout(results, func(bench.Workload, bench.Metric) bool { return false })
-}
-
-func tablesWithout(results []bench.Result, omit func(bench.Workload, bench.Metric) bool) []Table {
 	tables := []Table{{Title: "Throughput (higher is better)"}, {Title: "Latency, memory and cost (lower is better)"}}
 	for _, r := range results {
 		for metric, m := range r.Workload.Metrics {
@@ -33,9 +29,7 @@ func tablesWithout(results []bench.Result, omit func(bench.Workload, bench.Metri
 			if m.LessBetter {
 				t = &tables[1]
 			}
-			if !omit(r.Workload, m) {
-				t.Rows = append(t.Rows, metricRow(r, metric))
-			}
+			t.Rows = append(t.Rows, metricRow(r, metric))
 		}
 	}
 	return slices.DeleteFunc(tables, func(t Table) bool { return len(t.Rows) == 0 })

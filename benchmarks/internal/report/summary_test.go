@@ -1,8 +1,10 @@
 package report_test
 
 import (
+	"errors"
 	"flag"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -12,12 +14,13 @@ import (
 	"github.com/protocluster/workshop/benchmarks/internal/report"
 )
 
-var update = flag.Bool("update", false, "rewrite the figures in the project's README and docs/choosing.md")
+var update = flag.Bool("update", false, "rewrite the figures in the project's README, docs/choosing.md and benchmarks/RESULTS.md")
 
 // Run this test with -count=1. The test cache doesn't notice changes to files outside this module.
 func TestSummary_IsCurrent(t *testing.T) {
 	checkCurrent(t, "README.md", report.Summary)
 	checkCurrent(t, "docs/choosing.md", report.Capacity)
+	checkCurrent(t, "benchmarks/RESULTS.md", report.Full)
 }
 
 func checkCurrent(t *testing.T, name string, generate func([]bench.Result) (string, error)) {
@@ -43,4 +46,20 @@ func checkCurrent(t *testing.T, name string, generate func([]bench.Result) (stri
 func TestSummary_RequiresEveryFigure(t *testing.T) {
 	_, err := report.Summary(nil)
 	assert.ErrorContains(t, err, "path/change has no result for protocluster")
+}
+
+func TestFull_HasEveryMetric(t *testing.T) {
+	got, err := report.Full([]bench.Result{{
+		Workload: bench.Workload{Name: "local/tell/1to1", Title: "tell",
+			Metrics: []bench.Metric{{Unit: "/s"}, {Name: "bytes", Unit: "B", LessBetter: true}}},
+		Scores: []bench.Score{{Name: bench.Protocluster, Samples: []bench.Sample{{200, 8}}},
+			{Name: bench.ProtoActor, Err: errors.New("lost | one\nand more")}},
+	}})
+	require.NoError(t, err)
+	higher, lower, _ := strings.Cut(got, "(lower is better)")
+	assert.Contains(t, higher, "| tell | 200 /s | no result | – |  |")
+	assert.Contains(t, lower, "| tell: bytes | 8.00 B | no result | – |  |")
+
+	_, err = report.Full(nil)
+	assert.ErrorContains(t, err, "make bench")
 }
