@@ -55,6 +55,12 @@ func WithOutgoingFilters(filters ...Filter) Option {
 // the reply after that. Filters therefore do not see a failed save. If the kind uses
 // state.Deduplicate, they also run for a request that repeats a caller's idempotency key,
 // and can reject it. In that case next returns nil, and the caller gets the original reply.
+// If a filter rejects one of the cluster's own retries, the outcome is still unknown, so the
+// cluster keeps retrying until the deadline.
+//
+// A filter runs after the actor has been activated. It doesn't see a continuation's reply, or an
+// error that follows a stream's delivered messages. A topic's filters see the publication of a
+// grain with state as a one-way call, so their errors don't reach pubsub.Publish.
 func WithIncomingFilters(filters ...Filter) Option {
 	return func(c *Config) { c.Incoming = append(slices.Clip(c.Incoming), filters...) }
 }

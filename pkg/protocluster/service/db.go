@@ -30,6 +30,27 @@ import (
 //     the store, close its database at the end of the test.
 //
 // A wrapper has the database of the store that it embeds. For any other store, every query returns an error.
+//
+// # Migrations
+//
+// Older members keep running during a deploy, so each migration must leave their queries working. A member that migrates when it
+// starts serves no probes until it has finished, and the provided Kubernetes manifest allows ten minutes for that.
+//
+// On PostgreSQL, changing a column's type, even to a longer varchar, makes each query that returns it fail once on each connection,
+// with "cached plan must not change result type". So does adding a column under SELECT *. That ends within 30 seconds. Posted calls
+// are retried, but a route returns the error.
+//
+// On PostgreSQL, the table lock of the migration tool goose needs two connections. Unlike its session lock, it works through
+// PgBouncer. Goose has no lock for SQLite, where members that start together can apply a new migration twice.
+//
+// # Times
+//
+// Columns of the types date, timestamp and timestamptz scan into [time.Time] and [sql.NullTime] with every store. SQLite stores
+// times as text, so follow these rules in code that also runs there or in tests:
+//
+//   - Pass each time as a time.Time in UTC, so that times compare correctly. Don't use a string, now() or CURRENT_TIMESTAMP.
+//   - Select the column itself. An expression such as max(placed) returns a string, so use ORDER BY placed DESC LIMIT 1.
+//   - Write timestamptz(3) for timestamp(3) with time zone.
 func DB(store state.Store) *sql.DB {
 	if db := servicedb.Of(store, inMemory); db != nil {
 		return db

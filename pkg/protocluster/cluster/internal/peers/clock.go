@@ -26,6 +26,11 @@ const (
 // A Clock keeps a member whose wall clock is wrong away from its state stores. The members judge stored times by their
 // own clocks, so such a member would delete idempotency keys that have not expired, and deliver calls that are not due.
 //
+// It compares the clock with the database's and those of up to panelSize other members with state: when the member joins, every
+// compareEvery, and before the member uses a store after a jump. Another member counts only if its own clock has won and has not
+// jumped since, so the members of one machine can't confirm each other's jump. With SQLite, which has no clock, they follow
+// their machine's, as they must after it has slept.
+//
 // Invariant: [Clock.Admit] returns nil only if the clock has won a [vote], and has not jumped since.
 type Clock struct {
 	Config

@@ -5,7 +5,7 @@
 //
 //   - A [Tracker] (tracker.go) belongs to an activation. It computes the keys of each changed state, which are saved in the
 //     same transaction. A key that is new in a unique index is a claim. The tracker checks claims before the save, and
-//     the store's constraint decides between simultaneous ones.
+//     the store's constraint decides between simultaneous ones. (driver.Change.Claimed is unrelated: it concerns the fencing token.)
 //   - An indexer (indexer.go) runs on each host. It builds a new index from the identities that are already stored. It also
 //     catches up with stale identities: those that a member without the index has saved, as in a rolling update.
 //   - A repairer (repair.go) runs beside it. It rewrites all entries if the keys may have changed: when the executable is
