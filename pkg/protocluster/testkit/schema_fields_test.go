@@ -66,7 +66,9 @@ func TestCheckSchema_CountsTheReleasesOfANewField(t *testing.T) {
 		{name: "beside an omitted field", old: plain[roomV2](), now: plain[roomV3](), want: two + ".Area is left out"},
 		{name: "beside one that is no longer omitted", old: plain[roomV2](), now: plain[roomWithoutTags](),
 			want: two + ".Area is left out", breaks: true},
-		{name: "by value", old: plain[pair[int, roomV1]](), now: plain[pair[int, roomV2]](), want: two + "its struct is empty, is in a"},
+		{name: "by value", old: plain[pair[int, roomV1]](), now: plain[pair[int, roomV2]](), want: one},
+		{name: "beside one that is now omitted", old: plain[struct{ Area int }](), now: plain[roomV2](),
+			want: two + ".Area is now left out", breaks: true},
 		{name: "embedded", old: plain[struct{ roomV1 }](), now: plain[struct{ roomV2 }](), want: two + "its struct embeds"},
 		{name: "with a decoder", old: plain[withDefaults](), now: plain[roomV2](), want: "UnmarshalJSON"},
 		{name: "with the name of another", old: plain[struct{ Room *roomV1 }](), now: plain[struct {

@@ -15,7 +15,7 @@ import (
 var (
 	errLowers  = errors.New("the type has a Lower function")
 	errMovable = errors.New("its struct is in a list or a map, or could be copied to another place in the state")
-	errByValue = errors.New("its struct is empty, is in a variant or is not held by a pointer, so replacing it looks like changing it")
+	errVariant = errors.New("its struct is in a variant")
 	errNoRoute = errors.New("its struct embeds another, to which the field may belong, or is decoded by an UnmarshalJSON method, " +
 		"which may drop the field without an error")
 )
@@ -27,12 +27,11 @@ func (l layout) obstacle(path, name string, hasRoute bool) error {
 		isTwin := other != path && l[other].Type == objectType && slices.Equal(sortedKeys(l[other].Fields), sortedKeys(own.Fields))
 		return isTwin || strings.HasPrefix(l[other].Type, recursiveType) // a recursive shape doesn't describe all of its places
 	}
-	hasIdentity := path == "" || own.Nullable && len(own.Fields) > 0 && l[""].Type != variantsType // empty structs share an address
 	switch {
 	case strings.Contains(path, "[]"), slices.ContainsFunc(paths, mayHoldCopy):
 		return errMovable
-	case !hasIdentity:
-		return errByValue
+	case l[""].Type == variantsType:
+		return errVariant
 	}
 
 	for _, other := range paths {
@@ -73,6 +72,31 @@ func (r route) follow(v any) reflect.Value {
 	return at.Addr()
 }
 
+// filled returns the number of filled fields in each struct along r, starting with the state v itself.
+func (r route) filled(v any) []int {
+	counts := make([]int, len(r)+1)
+	for depth := range counts {
+		counts[depth] = filledFields(reflect.Indirect(r[:depth].follow(v)))
+	}
+	return counts
+}
+
+// filledFields counts the exported fields of v and its nested structs that are not zero. Any other value that is not zero counts as one.
+func filledFields(v reflect.Value) int {
+	if !v.IsValid() || v.IsZero() {
+		return 0
+	}
+	n := 0
+	if v = reflect.Indirect(v); v.Kind() == reflect.Struct {
+		for field, value := range v.Fields() {
+			if field.IsExported() {
+				n += filledFields(value)
+			}
+		}
+	}
+	return max(n, 1)
+}
+
 // routes returns the routes to the structs of s, which is the codec's shape, by their paths. It leaves out those in a list, a map
 // or a variant, and those that errNoRoute describes.
 func (c *Codec) routes(s *shape) map[string]route {
@@ -109,15 +133,28 @@ func (l layout) unkept(routes map[string]route) []string {
 	})
 }
 
-// whyNotKept returns why a release with the record r can't keep a new field of its struct at path, or "" if it can. The routes
-// are those of the next release. They stand in for r.Unkept, which a record that was marked by hand lacks.
-func (r *Record) whyNotKept(path, name string, routes map[string]route) string {
+// omittedIn returns the path of a field of l that next leaves out while it is empty, or "" if there is none.
+func (l layout) omittedIn(next layout) string {
+	for _, path := range sortedKeys(l) {
+		if p, ok := next[path]; ok && p.Omitted {
+			return path
+		}
+	}
+	return ""
+}
+
+// whyNotKept returns why a release with the record r can't keep a new field of its struct at path, or "" if it can. The layout and
+// the routes are those of the next release. The routes stand in for r.Unkept, which a record that was marked by hand lacks.
+func (r *Record) whyNotKept(path, name string, next layout, routes map[string]route) string {
 	_, hasRoute := routes[path]
-	switch err := r.Shape.parts(nil).obstacle(path, name, hasRoute && !slices.Contains(r.Unkept, path)); {
+	old := r.Shape.parts(nil)
+	switch err := old.obstacle(path, name, hasRoute && !slices.Contains(r.Unkept, path)); {
 	case r.Lowers:
 		return "the last release has a Lower function"
 	case err != nil:
 		return err.Error()
+	case old.omittedIn(next) != "":
+		return old.omittedIn(next) + " is now left out while empty, so the new field could be that one renamed"
 	case !r.KeepsFields:
 		return `the last release may use v0.16.0 of the library, which keeps no unknown fields (if it uses a later version, ` +
 			`add "keepsFields": true beside "version" in the file)`

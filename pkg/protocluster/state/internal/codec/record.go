@@ -31,11 +31,12 @@ func (c *Codec) record() *Record {
 // EvolveState compares the type with its record, which is nil if the type is new. It returns the record that replaces old,
 // unless one of the findings is breaking.
 func (c *Codec) EvolveState(old *Record) (*Record, Findings) {
-	routes := c.routes(c.shape())
-	next, f := c.evolve(old, func(path, name string) string { return old.whyNotKept(path, name, routes) })
+	shape := c.shape()
+	parts, routes := shape.parts(nil), c.routes(shape)
+	next, f := c.evolve(old, func(path, name string) string { return old.whyNotKept(path, name, parts, routes) })
 	next.KeepsFields = old == nil || old.KeepsFields
 	if next.KeepsFields {
-		next.Unkept = next.Shape.parts(nil).unkept(routes)
+		next.Unkept = parts.unkept(routes)
 	}
 	return next, f
 }

@@ -54,8 +54,8 @@ func TestKeep_UnknownFields(t *testing.T) {
 		{name: "a read", first: func(ctx actor.Context) { state.ReadOnly(ctx) }, want: kept},
 		{name: "a failed reset", first: fail(reset), fails: true, want: kept},
 		{name: "a failed erasure", first: fail(erase), fails: true, want: kept},
-		{name: "a zero state", first: reset, want: `{"Name":"lab","Area":30,"Heater":{"Watts":1}}`},
-		{name: "a replaced struct", first: replace, want: `{"Name":"lab","Area":30,"Heater":{"Watts":1}}`},
+		{name: "a reset", first: reset, want: removed},
+		{name: "a replaced struct", first: replace, fails: true, want: kept},
 		{name: "a failed replacement", first: fail(replace), fails: true, want: kept},
 		{name: "an erasure", first: erase, want: removed},
 		{name: "an erasure and a change", first: func(ctx actor.Context) { erase(ctx); refill(ctx) }, want: removed},
@@ -83,7 +83,7 @@ func TestKeep_UnknownFields(t *testing.T) {
 	}
 }
 
-func TestKeep_SavesAReplacementThatLooksEqual(t *testing.T) {
+func TestKeep_RefusesAReplacementThatLooksEqual(t *testing.T) {
 	store := memory.New()
 	value := driver.Value{Type: 1, JSON: []byte(`{"Name":"a","Heater":{"Watts":5,"Eco":true}}`)}
 	require.NoError(t, store.Save(t.Context(), &driver.Change{ID: statefixture.Ada(), Version: 1, State: value}))
@@ -91,13 +91,14 @@ func TestKeep_SavesAReplacementThatLooksEqual(t *testing.T) {
 	statefixture.RunScript(t, func(s statefixture.Script) {
 		look := func(ctx actor.Context) { state.Of[oldRoom](ctx) }
 		s.Do(look)
-		s.Do(func(ctx actor.Context) { state.Of[oldRoom](ctx).Heater = &oldHeater{5} })
+		err := s.Try(func(ctx actor.Context) { state.Of[oldRoom](ctx).Heater = &oldHeater{5} })
+		require.ErrorIs(s, err, state.ErrRefused)
 		s.Do(look)
 	}, statefixture.Scripted(nil, state.Keep(store, state.Type[oldRoom]{})))
 
 	r := statefixture.Record(t, store, statefixture.Ada())
-	assert.JSONEq(t, `{"Name":"a","Heater":{"Watts":5}}`, string(r.State.JSON))
-	assert.EqualValues(t, 2, r.Version, "only the replacement is a change")
+	assert.JSONEq(t, string(value.JSON), string(r.State.JSON))
+	assert.EqualValues(t, 1, r.Version)
 }
 
 func TestKeep_UnknownFieldOutlastsAnEmptiedState(t *testing.T) {
