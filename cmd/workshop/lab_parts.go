@@ -10,7 +10,6 @@ import (
 	"slices"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
@@ -21,7 +20,7 @@ import (
 type partsOptions struct {
 	wholelab.Options
 
-	code    lab.Code
+	code    labproc.Code
 	without wholelab.Part   // or ""
 	lines   []wholelab.Part // in the order of the course
 }
@@ -63,15 +62,15 @@ func labParts(ctx context.Context, a *app, args []string) error {
 	screen := partsScreen{term: a.term, partsRun: run}
 	screen.printSetup(running.Server)
 	err = screen.follow(ctx, running.Next)
-	if finished := err == nil || errors.Is(err, errFailed); finished && run.playsAll() && o.code == lab.Mine && o.without == "" {
+	if finished := err == nil || errors.Is(err, errFailed); finished && run.playsAll() && o.code == labproc.Mine && o.without == "" {
 		a.tracker.ranLab("parts")
 	}
 	return err
 }
 
 func parsePartsOptions(args []string) (partsOptions, error) {
-	o := partsOptions{code: lab.Mine}
-	o.Images = lab.ConsulImages()
+	o := partsOptions{code: labproc.Mine}
+	o.Images = labproc.ConsulImages()
 	names, err := flags("lab parts", args, func(f *flag.FlagSet) {
 		codeFlag(f, &o.code)
 		consulFlag(f, &o.Consul)
@@ -103,7 +102,7 @@ func (o partsOptions) command(line wholelab.Part) string {
 	if line != "" {
 		command += " " + string(line)
 	}
-	if o.code != lab.Mine {
+	if o.code != labproc.Mine {
 		command += " -code " + string(o.code)
 	}
 	if o.Consul != "" {
@@ -117,7 +116,7 @@ func (o partsOptions) command(line wholelab.Part) string {
 
 // castParts decides who plays each part.
 func (a *app) castParts(ctx context.Context, o partsOptions) (*partsRun, error) {
-	if o.code == lab.Mine {
+	if o.code == labproc.Mine {
 		if err := a.runner.recheck(ctx); err != nil {
 			return nil, err
 		}
@@ -162,7 +161,7 @@ func (o partsOptions) player(part wholelab.Part, e *course.Exercise) (wholelab.P
 	if part == o.without {
 		return wholelab.StandIn, nil
 	}
-	if o.code == lab.Solutions {
+	if o.code == labproc.Solutions {
 		return wholelab.Reference, nil
 	}
 	if stub, err := isStub(e, progress.Unmodified); stub || err != nil {

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 	"github.com/protocluster/workshop/internal/wholewire"
@@ -125,7 +124,7 @@ func (s partsScreen) printPlayers() {
 	}
 
 	switch {
-	case s.code == lab.Solutions:
+	case s.code == labproc.Solutions:
 	case s.runsTogether():
 		sentences = append(sentences, "All six parts are yours, and they ran together.")
 	case len(s.lines) == 1 && len(replaced) > 0:
@@ -158,7 +157,7 @@ func (s partsScreen) printFailure(part wholelab.Part, line wholelab.Line) {
 		restored := s.partsOptions
 		restored.without = ""
 		s.term.field("restore", restored.command(part))
-	} else if s.code == lab.Mine {
+	} else if s.code == labproc.Mine {
 		e := s.exercises[s.culprit(part, line)]
 		s.term.field("read", e.Page())
 		s.term.field("test", "go tool workshop test "+e.Name())
@@ -207,7 +206,7 @@ func (s partsScreen) printCompilerOutput(output string) {
 
 func (s partsScreen) printPath(steps []wholelab.Step) {
 	whose := "All six parts are yours, and ran together."
-	if s.code == lab.Solutions {
+	if s.code == labproc.Solutions {
 		whose = "The six reference solutions ran together."
 	}
 	s.term.println("\n" + s.term.paint(bold, whose+" A first call to "+wholewire.Watched+":"))
@@ -225,7 +224,7 @@ func (s partsScreen) printPath(steps []wholelab.Step) {
 
 func (s partsScreen) printNext() {
 	switch {
-	case s.code == lab.Solutions:
+	case s.code == labproc.Solutions:
 	case s.runsTogether() && !s.playsAll():
 		s.term.field("next", s.command("")+" (all six lines, and the path of a request)")
 	default:

@@ -4,13 +4,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
+	"github.com/protocluster/workshop/cmd/workshop/internal/dockerlab"
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 )
 
 func TestStatusText_UnreachableClient(t *testing.T) {
-	s := &lab.Status{
-		Code: lab.Mine, Page: "http://127.0.0.1:8080", Epoch: 7, Unavailable: 1, Users: 3,
-		Rows: []lab.Row{{Name: "client", State: "running", Health: "healthy"}, {Name: "member-1", State: "running", Health: "healthy", Users: 2, InView: true}},
+	s := &dockerlab.Status{
+		Code: labproc.Mine, Page: "http://127.0.0.1:8080", Epoch: 7, Unavailable: 1, Users: 3,
+		Rows: []dockerlab.Row{{Name: "client", State: "running", Health: "healthy"}, {Name: "member-1", State: "running", Health: "healthy", Users: 2, InView: true}},
 	}
 	if got := statusText(s); !strings.Contains(got, "at epoch 7; 1 of 3 users are unavailable") || !strings.Contains(got, "2 users  in the view") {
 		t.Errorf("status =\n%s", got)

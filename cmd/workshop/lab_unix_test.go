@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/dockerlab"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
-	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
 )
 
 func TestLab_SaysThatContainersRunOlderCode(t *testing.T) {
@@ -19,7 +19,7 @@ func TestLab_SaysThatContainersRunOlderCode(t *testing.T) {
 	const docker = "#!/bin/sh\n[ \"$1\" != ps ] || for n in 1 2 3; do echo \"c$n|member-$n|running|Up (healthy)\"; done\n"
 	require.NoError(t, os.WriteFile(filepath.Join(bin, "docker"), []byte(docker), 0o755))
 	t.Setenv("PATH", bin)
-	fixture.Write(t, l.root, lab.Dir+"/other/state.json", `{"code": "mine", "port": 8090, "sources": {"9.1": "before the edit"}}`)
+	fixture.Write(t, l.root, dockerlab.Dir+"/other/state.json", `{"code": "mine", "port": 8090, "sources": {"9.1": "before the edit"}}`)
 
 	for _, args := range [][]string{{"status"}, {"restart"}, {"restart", "member-2"}} {
 		l.run(0, "", append([]string{"lab", "-project", "other"}, args...)...).

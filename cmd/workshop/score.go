@@ -5,14 +5,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 	"github.com/protocluster/workshop/internal/verdict"
 )
 
 // scores reports whether a run with o is the learner's score: their own code, with nothing taken away, in every scenario.
 func (o walletOptions) scores() bool {
-	return o.code == lab.Mine && o.Without == "" && len(o.Scenarios) == len(wallet.Scenarios)
+	return o.code == labproc.Mine && o.Without == "" && len(o.Scenarios) == len(wallet.Scenarios)
 }
 
 // saveScore saves a run of the wallet lab for the book, if it is the learner's score. A failure to save is only a warning.

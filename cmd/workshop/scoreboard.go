@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
@@ -52,7 +51,7 @@ func (b *scoreboard) askPrediction(ctx context.Context) error {
 func (b *scoreboard) printSetup(server labproc.Server) {
 	b.term.println(b.term.paint(bold, "Ada deposits $1, $10 and $100 while her wallet's owner fails."))
 	switch {
-	case b.options.code == lab.Solutions:
+	case b.options.code == labproc.Solutions:
 		b.term.field("code", "the reference solutions, as three processes")
 	case b.standIn:
 		b.term.field("code", "your lease, wallet and member, as three processes; the reference placement stands in until yours passes")

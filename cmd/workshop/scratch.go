@@ -11,7 +11,6 @@ import (
 	"strconv"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
@@ -67,7 +66,7 @@ func labScratch(ctx context.Context, a *app, args []string) error {
 
 // labOptions returns the default options for judging an exercise.
 func (rn *runner) labOptions() *scratch.Options {
-	o := &scratch.Options{Images: lab.ConsulImages(), Command: scratchCommand, Progress: rn.term.note}
+	o := &scratch.Options{Images: labproc.ConsulImages(), Command: scratchCommand, Progress: rn.term.note}
 	o.Previous, o.Best = earlierRuns(rn.course.Root)
 	return o
 }

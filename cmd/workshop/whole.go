@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 )
@@ -16,7 +16,7 @@ import (
 type wholeOptions struct {
 	wholelab.Options
 
-	code lab.Code
+	code labproc.Code
 }
 
 // labWhole runs the lab of Whole cluster, and prints each scene's verdict as it ends.
@@ -48,8 +48,8 @@ func labWhole(ctx context.Context, a *app, args []string) error {
 }
 
 func parseWholeOptions(args []string) (wholeOptions, error) {
-	o := wholeOptions{code: lab.Mine}
-	o.Images = lab.ConsulImages()
+	o := wholeOptions{code: labproc.Mine}
+	o.Images = labproc.ConsulImages()
 	rest, err := flags("lab whole", args, func(f *flag.FlagSet) {
 		codeFlag(f, &o.code)
 		consulFlag(f, &o.Consul)
@@ -60,9 +60,9 @@ func parseWholeOptions(args []string) (wholeOptions, error) {
 	return o, err
 }
 
-func (a *app) buildWhole(ctx context.Context, e *course.Exercise, code lab.Code) (wholelab.Programs, error) {
+func (a *app) buildWhole(ctx context.Context, e *course.Exercise, code labproc.Code) (wholelab.Programs, error) {
 	var plan variant.Plan
-	if code == lab.Solutions {
+	if code == labproc.Solutions {
 		if err := plan.Solution(e); err != nil {
 			return "", err
 		}

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 	"github.com/protocluster/workshop/internal/wholewire"
@@ -29,7 +28,7 @@ var sceneWords = map[wholelab.Scene]struct{ status, fault string }{
 
 func (s wholeScreen) printSetup(server labproc.Server) {
 	whose := "your member"
-	if s.options.code == lab.Solutions {
+	if s.options.code == labproc.Solutions {
 		whose = "the reference solution"
 	}
 	s.term.println(s.term.paint(bold, "Three members call user/123 once a second, while its host fails."))

@@ -6,18 +6,19 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/lab"
+	"github.com/protocluster/workshop/cmd/workshop/internal/dockerlab"
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/internal/ports"
 	"github.com/protocluster/workshop/internal/soak"
 )
 
 // verified is the Compose project used for verification. It is separate from the
 // learner's own lab.
-const verified = lab.Project + "-verify"
+const verified = dockerlab.Project + "-verify"
 
 // lab checks that a cluster built from the solutions survives every lab scenario.
 func (p *Checker) lab(ctx context.Context) (f Result, err error) {
-	l := lab.Open(p.Course, verified, p.Logf)
+	l := dockerlab.Open(p.Course, verified, p.Logf)
 	free, err := ports.Free(ctx, 1)
 	if err != nil {
 		return f, err
@@ -27,11 +28,11 @@ func (p *Checker) lab(ctx context.Context) (f Result, err error) {
 		defer cancel()
 		err = errors.Join(err, l.Down(describeFailure))
 	}()
-	if err := l.Up(ctx, lab.Options{Code: lab.Solutions, Port: free[0]}); err != nil {
+	if err := l.Up(ctx, dockerlab.Options{Code: labproc.Solutions, Port: free[0]}); err != nil {
 		return f, err
 	}
 	answered, begun, evicted := 0, 0, 0
-	for _, s := range lab.Scenarios() {
+	for _, s := range dockerlab.Scenarios() {
 		if err := l.Play(ctx, s); err != nil {
 			f.problem("%s: %v", s.Name, err)
 		}
@@ -56,6 +57,6 @@ func (p *Checker) lab(ctx context.Context) (f Result, err error) {
 		f.problem("no quiet user was evicted in any scenario")
 	}
 	f.Summary = fmt.Sprintf("no double activations or lost writes: %s, %d replies, %d activations, %d evictions",
-		plural(len(lab.Scenarios()), "scenario"), answered, begun, evicted)
+		plural(len(dockerlab.Scenarios()), "scenario"), answered, begun, evicted)
 	return f, nil
 }
