@@ -12,6 +12,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/protocluster/workshop/internal/textfile"
@@ -51,6 +52,11 @@ func (c *Chapter) Heading() string {
 		return c.Title
 	}
 	return "Chapter " + c.ID + ": " + c.Title
+}
+
+// Filter returns those of exercises that are in c.
+func (c *Chapter) Filter(exercises []*Exercise) []*Exercise {
+	return slices.DeleteFunc(slices.Clone(exercises), func(e *Exercise) bool { return e.Chapter() != c })
 }
 
 // ErrNoCourse is returned by [Find] for a directory outside the workshop.
