@@ -37,16 +37,16 @@ func author(ctx context.Context, a *app, args []string) error {
 	case "check":
 		return authorCheck(ctx, a, args)
 	}
-	return &usageError{"author needs a subcommand: \"author new\" scaffolds an exercise, \"author stubs\" records " +
+	return usagef("author needs a subcommand: \"author new\" scaffolds an exercise, \"author stubs\" records " +
 		"stubs and test checksums, \"author check\" verifies an exercise, and \"author patch\" and \"author expand\" " +
-		"convert incorrect solutions to patches and back"}
+		"convert incorrect solutions to patches and back")
 }
 
 // authorNew creates the files for an exercise that the manifest lists as a draft.
 func authorNew(a *app, args []string) error {
 	if len(args) != 1 {
-		return &usageError{"author new needs the ID of an exercise that its chapter's " + course.Contents +
-			" lists as a draft, such as 4.4"}
+		return usagef("author new needs the ID of an exercise that its chapter's " + course.Contents +
+			" lists as a draft, such as 4.4")
 	}
 	e, err := a.course.Draft(args[0])
 	if err != nil {
@@ -102,7 +102,7 @@ func authorStubs(a *app, args []string) ([]string, error) {
 // optionally followed by misconceptions. It prints the files that were written.
 func convertIncorrect(a *app, command string, args []string, convert func(*course.Exercise, string) ([]string, error)) error {
 	if len(args) == 0 {
-		return &usageError{"author " + command + " needs an exercise, such as 4.4, optionally followed by misconceptions"}
+		return usagef("author %s needs an exercise, such as 4.4, optionally followed by misconceptions", command)
 	}
 	exercises, err := selectExercises(a.course, args[:1])
 	if err != nil {
@@ -116,8 +116,8 @@ func convertIncorrect(a *app, command string, args []string, convert func(*cours
 		}
 		if len(args) > 1 {
 			if i := slices.IndexFunc(args[1:], func(name string) bool { return !slices.Contains(names, name) }); i >= 0 {
-				return &usageError{fmt.Sprintf("%s has no incorrect solution %q; choose from %s",
-					e.ID, args[1+i], strings.Join(names, ", "))}
+				return usagef("%s has no incorrect solution %q; choose from %s",
+					e.ID, args[1+i], strings.Join(names, ", "))
 			}
 			names = args[1:]
 		}

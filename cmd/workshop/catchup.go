@@ -30,7 +30,7 @@ func catchUp(ctx context.Context, a *app, args []string) error {
 		return a.catchUpParts(ctx, parts, nil, yes)
 	}
 	if len(names) == 0 {
-		return &usageError{"catchup needs the stage or exercise that you want to work on; " + catchUpTargets}
+		return usagef("catchup needs the stage or exercise that you want to work on; " + catchUpTargets)
 	}
 	e, err := a.one("catchup", names)
 	if err != nil {
@@ -91,7 +91,7 @@ func (a *app) catchUpStage(ctx context.Context, e *course.Exercise, yes bool) er
 	if !caughtUp(e) {
 		if !yes {
 			question := fmt.Sprintf("Replace %s with the solution to %s?\nYour files will be backed up first.",
-				previous.LearnerDir(), title(previous))
+				previous.LearnerDir(), previous.Title)
 			if yes, err = a.term.ask(ctx, question); err != nil || !yes {
 				return err
 			}
@@ -108,7 +108,7 @@ func (a *app) catchUpStage(ctx context.Context, e *course.Exercise, yes bool) er
 	}
 	a.tracker.moveTo(e)
 	a.term.printf("%s has the solution to %s. Continue with:\n  go tool workshop watch %s\n",
-		previous.LearnerDir(), title(previous), e.Name())
+		previous.LearnerDir(), previous.Title, e.Name())
 	return nil
 }
 
@@ -116,7 +116,7 @@ func (a *app) catchUpStage(ctx context.Context, e *course.Exercise, yes bool) er
 func startingPoint(e *course.Exercise) (previous *course.Exercise, files map[string][]byte, err error) {
 	earlier, _ := e.Stages()
 	if len(earlier) == 0 {
-		return nil, nil, &usageError{title(e) + " has no earlier stages; " + catchUpTargets}
+		return nil, nil, usagef("%s has no earlier stages; %s", e.Title, catchUpTargets)
 	}
 	previous = earlier[len(earlier)-1]
 	files, err = variant.Reference(previous)

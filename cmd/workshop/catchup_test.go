@@ -26,7 +26,7 @@ func TestCatchUp_InstallsThePartsOfTheWalletLab(t *testing.T) {
 	require.NoError(t, err)
 	parts := walletParts(c)
 	for _, e := range parts {
-		fixture.Write(t, l.root, mainFile(e, e.LearnerDir()), "package mine\n")
+		fixture.Write(t, l.root, e.MainFile(e.LearnerDir()), "package mine\n")
 	}
 	installed := func() []bool { return []bool{hasSolution(parts[0]), hasSolution(parts[1]), hasSolution(parts[2])} }
 

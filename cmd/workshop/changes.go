@@ -67,7 +67,7 @@ func (rn *runner) changeNotice(e *course.Exercise, indent string) string {
 	if len(why) == 0 {
 		return ""
 	}
-	lines := []string{rn.term.wrap("The tests of "+title(e)+" have changed since your solution passed:", indent)}
+	lines := []string{rn.term.wrap("The tests of "+e.Title+" have changed since your solution passed:", indent)}
 	for _, reason := range why {
 		lines = append(lines, rn.term.wrap(reason, indent+"  "))
 	}

@@ -87,7 +87,7 @@ func luckNotice(r *suite.Result) string {
 		return ""
 	}
 	return fmt.Sprintf("%s failed %q earlier, and your code hasn't changed. The failure still counts as a bug. "+
-		"It may need a certain seed, a race, or a select that has several ready cases.", title(r.Exercise), words(r.Earlier.Name))
+		"It may need a certain seed, a race, or a select that has several ready cases.", r.Exercise.Title, words(r.Earlier.Name))
 }
 
 // printLuckNotices ends every command, so it doesn't matter which one ran the tests.
@@ -96,6 +96,9 @@ func (rn *runner) printLuckNotices() {
 		printLuckNotice(rn.term, r)
 	}
 }
+
+// dropLuckNotices discards the notices of the runs so far, for a command that has shown them itself.
+func (rn *runner) dropLuckNotices() { rn.lucky = nil }
 
 func printLuckNotice(term *terminal, r *suite.Result) {
 	if r.Earlier == nil {

@@ -124,7 +124,7 @@ func TestLuckNotice_EndsEveryCommand(t *testing.T) {
 	}
 	w := &watcher{app: l.app()}
 	for range 2 {
-		text, err := w.term.capture(func() error { w.runCommand(t.Context(), "replay 1 one"); return nil })
+		text, err := w.term.capture(func() error { w.runLine(t.Context(), "replay 1 one"); return nil })
 		require.NoError(t, err)
 		assert.Equal(t, 1, strings.Count(text, "One failed"), "a key of watch:\n%s", text)
 	}

@@ -80,7 +80,7 @@ func (a *app) explain(ctx context.Context, c command, args []string) error {
 		return nil
 	}
 	if u, ok := errors.AsType[*usageError](err); ok { // the command has no flags; show its usage message
-		a.term.println(a.term.wrap(u.text, "  "))
+		a.term.println(a.term.wrap(u.Error(), "  "))
 		return nil
 	}
 	return err

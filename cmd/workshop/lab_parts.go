@@ -82,14 +82,14 @@ func parsePartsOptions(args []string) (partsOptions, error) {
 
 	for _, name := range names {
 		if !slices.Contains(wholelab.Parts, wholelab.Part(name)) {
-			return o, &usageError{fmt.Sprintf("unknown part %q; use %s", name, series(wholelab.Parts, "or"))}
+			return o, usagef("unknown part %q; use %s", name, series(wholelab.Parts, "or"))
 		}
 	}
 	unnamed := func(p wholelab.Part) bool { return len(names) > 0 && !slices.Contains(names, string(p)) }
 	o.lines = slices.DeleteFunc(slices.Clone(wholelab.Parts), unnamed)
 
 	if o.without != "" && !slices.Contains(o.lines, o.without) {
-		return o, &usageError{fmt.Sprintf("-without %s changes only that part's own line; run %q", o.without, o.command(o.without))}
+		return o, usagef("-without %s changes only that part's own line; run %q", o.without, o.command(o.without))
 	}
 	return o, nil
 }

@@ -116,7 +116,7 @@ func (s partsScreen) printPlayers() {
 	for _, part := range wholelab.Parts {
 		playsElsewhere := len(s.lines) > 1 || s.lines[0] != part
 		if s.own[part] != s.elsewhere[part] && playsElsewhere {
-			replaced = append(replaced, title(s.exercises[part]))
+			replaced = append(replaced, s.exercises[part].Title)
 		}
 	}
 	if slices.ContainsFunc(s.lines, func(p wholelab.Part) bool { return s.own[p] == wholelab.StandIn && p != s.without }) {
@@ -181,7 +181,7 @@ func (s partsScreen) explanation(part wholelab.Part, line wholelab.Line) string 
 	case s.own[part] == wholelab.StandIn:
 		return story
 	case line.Place != "" && !isInOwnCode:
-		return line.Detail + " That is not your code, so check what your " + title(s.exercises[part]) + " returns and passes on."
+		return line.Detail + " That is not your code, so check what your " + s.exercises[part].Title + " returns and passes on."
 	}
 	return strings.TrimSpace(story + " " + line.Detail)
 }

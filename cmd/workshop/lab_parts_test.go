@@ -30,7 +30,7 @@ func (l *learner) begin(part wholelab.Part, isDone bool) {
 	a := l.app()
 	e, err := a.course.Exercise(string(part))
 	require.NoError(l.t, err)
-	file := mainFile(e, e.LearnerDir())
+	file := e.MainFile(e.LearnerDir())
 	fixture.Write(l.t, l.root, file, fixture.Read(l.t, l.root, file)+"\nvar begun int\n")
 
 	if isDone {

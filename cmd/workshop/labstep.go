@@ -2,21 +2,10 @@ package main
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
-
-// lastWithLab returns the last of exercises that leads to a lab, or nil.
-func lastWithLab(exercises []*course.Exercise) *course.Exercise {
-	for _, e := range slices.Backward(exercises) {
-		if e.Lab != nil {
-			return e
-		}
-	}
-	return nil
-}
 
 // ranLab notes that the learner has run the lab with the given [course.LabStep] command, so that the
 // exercises that have passed no longer lead to it. A failure to save is only a warning.
@@ -52,17 +41,14 @@ func printLabStep(term *terminal, e *course.Exercise) {
 	if e.LeadsToLab() {
 		lab = "the " + e.Lab.Command + " lab"
 	}
-	term.println(term.paint(bold, "The tests of "+title(e)+" pass. Next, run "+lab+"."))
+	term.println(term.paint(bold, "The tests of "+e.Title+" pass. Next, run "+lab+"."))
 	term.println(term.wrap(e.Lab.Why, ""))
 	term.printf("  read   %s\n  run    go tool workshop lab %s\n", e.Lab.Page, e.Lab.Command)
 }
 
-// hasUntrackedLab reports whether e is a lab without a [course.LabStep]. Its tests pass as soon as the exercises before it do.
-func hasUntrackedLab(e *course.Exercise) bool { return e.Level == course.Lab && e.Lab == nil }
-
 // printRestOfLab says that there is more to do, if e has an untracked lab.
 func printRestOfLab(term *terminal, e *course.Exercise) {
-	if hasUntrackedLab(e) {
-		term.printf("\nThe tests are only the start of %s. Run the lab as described in:\n  %s/README.md\n", title(e), e.TextDir())
+	if e.HasUntrackedLab() {
+		term.printf("\nThe tests are only the start of %s. Run the lab as described in:\n  %s/README.md\n", e.Title, e.TextDir())
 	}
 }

@@ -22,8 +22,8 @@ func list(_ context.Context, a *app, args []string) error {
 	}
 	only := a.course.Chapter(strings.Join(names, " "))
 	if len(names) > 0 && only == nil {
-		return &usageError{fmt.Sprintf("unknown chapter %q; use a chapter number, such as %s",
-			strings.Join(names, " "), a.course.Chapters[0].ID)}
+		return usagef("unknown chapter %q; use a chapter number, such as %s",
+			strings.Join(names, " "), a.course.Chapters[0].ID)
 	}
 	at, err := a.tracker.position()
 	if err != nil {
@@ -31,7 +31,7 @@ func list(_ context.Context, a *app, args []string) error {
 	}
 	whole, planned := at.all, at.route
 	if only != nil {
-		whole, planned = inChapter(only, whole), inChapter(only, planned)
+		whole, planned = only.Filter(whole), only.Filter(planned)
 	}
 	if all || at.Agenda.IsZero() || len(planned) == 0 {
 		a.printRows(at, whole)

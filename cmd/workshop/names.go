@@ -10,22 +10,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// nameOf returns the name of the exercise with the given ID, or the ID if c has no such exercise.
-func nameOf(c *course.Course, id string) string {
-	if e, err := c.Exercise(id); err == nil {
-		return e.Name()
-	}
-	return id
-}
-
-// titleOf is like nameOf, but returns the title.
-func titleOf(c *course.Course, id string) string {
-	if e, err := c.Exercise(id); err == nil {
-		return e.Title
-	}
-	return id
-}
-
 // joinTitles joins the arguments that spell a title of several words, so that it needs no quotes.
 func joinTitles(c *course.Course, args []string) []string {
 	var names []string
@@ -54,12 +38,12 @@ func nameCommands(c *course.Course, r *suite.Result) {
 	for _, t := range r.Tests {
 		for i, line := range t.Output {
 			if m := numberedNeed.FindStringSubmatch(line); m != nil {
-				line = strings.Replace(line, m[0], "needs "+titleOf(c, m[1]), 1)
+				line = strings.Replace(line, m[0], "needs "+c.TitleOf(m[1]), 1)
 				t.Output[i] = line
 			}
 			if m := numberedCommand.FindStringSubmatch(line); m != nil {
 				id := m[1]
-				t.Output[i] = line[:len(line)-len(id)] + nameOf(c, id)
+				t.Output[i] = line[:len(line)-len(id)] + c.NameOf(id)
 			}
 		}
 	}
@@ -69,7 +53,7 @@ func nameCommands(c *course.Course, r *suite.Result) {
 func (a *app) mentionNamesakes(name string, chosen *course.Exercise) {
 	for _, other := range a.course.Matches(name) {
 		if other.Chapter() != chosen.Chapter() && !other.Draft {
-			fmt.Fprintf(a.term.stderr, "%q means %s. For %s, use %s.\n", name, chosen.Title, title(other), other.Name())
+			fmt.Fprintf(a.term.stderr, "%q means %s. For %s, use %s.\n", name, chosen.Title, other.Title, other.Name())
 		}
 	}
 }

@@ -35,5 +35,5 @@ func printOpening(term *terminal) {
 
 // opensChapter reports whether e is the route's first exercise in its chapter.
 func opensChapter(e *course.Exercise, route []*course.Exercise) bool {
-	return slices.Index(inChapter(e.Chapter(), route), e) == 0
+	return slices.Index(e.Chapter().Filter(route), e) == 0
 }

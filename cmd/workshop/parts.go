@@ -23,9 +23,8 @@ func (rn *runner) checkRequiredParts(ctx context.Context, r *suite.Result) error
 		}
 	}
 	if len(unknown) > 0 {
-		note := fmt.Sprintf("Testing the exercises that %s runs…", title(r.Exercise))
-		separate := *rn // so that rn.raceSkipReason still describes r
-		if _, err := separate.grade(ctx, unknown, note); err != nil {
+		note := fmt.Sprintf("Testing the exercises that %s runs…", r.Exercise.Title)
+		if _, err := rn.grade(ctx, unknown, note); err != nil {
 			return err
 		}
 	}
@@ -41,6 +40,6 @@ func (tr *tracker) notPassed(exercises []*course.Exercise) []*course.Exercise {
 // printUnsolved lists exercises with the commands that test them.
 func printUnsolved(term *terminal, unsolved []*course.Exercise) {
 	for _, e := range unsolved {
-		term.printf("  %-18s go tool workshop test %s\n", title(e), e.Name())
+		term.printf("  %-18s go tool workshop test %s\n", e.Title, e.Name())
 	}
 }

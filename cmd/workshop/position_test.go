@@ -44,7 +44,7 @@ func (l *learner) pass(id string) output {
 	require.NoError(l.t, err)
 	e, err := c.Exercise(id)
 	require.NoError(l.t, err)
-	fixture.Write(l.t, l.root, mainFile(e, e.LearnerDir()), fixture.Read(l.t, l.root, mainFile(e, e.SolutionDir())))
+	fixture.Write(l.t, l.root, e.MainFile(e.LearnerDir()), fixture.Read(l.t, l.root, e.MainFile(e.SolutionDir())))
 	return l.run(0, "", "test", id)
 }
 

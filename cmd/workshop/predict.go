@@ -26,7 +26,7 @@ func predict(ctx context.Context, a *app, args []string) error {
 	if err := needsTests(e); err != nil {
 		return err
 	}
-	a.term.printf("%s\n%s\n\n", a.term.paint(bold, title(e)), a.term.wrap("How likely is each test to pass with your "+
+	a.term.printf("%s\n%s\n\n", a.term.paint(bold, e.Title), a.term.wrap("How likely is each test to pass with your "+
 		"current code? Enter a percentage from 0 to 100 (default 50).", ""))
 	sure := make([]float64, len(e.Tests))
 	for i, name := range e.Tests {

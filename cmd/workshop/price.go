@@ -34,14 +34,14 @@ func showPrice(ctx context.Context, a *app, args []string) error {
 	}
 	if !e.HasCostMetrics() {
 		a.term.printf("%s has no cost metrics.\nThese exercises do: %s.\n",
-			title(e), strings.Join(pricedNames(a.course), ", "))
+			e.Title, strings.Join(a.course.PricedNames(), ", "))
 		return nil
 	}
 	if s, err := a.tracker.loadState(e); err != nil {
 		return err
 	} else if s != passed {
 		a.term.printf("%s must pass its tests before its cost can be measured.\nRun: go tool workshop test %s\n",
-			title(e), e.Name())
+			e.Title, e.Name())
 		return errFailed
 	}
 	yours, err := a.runner.price(ctx, e, new(variant.Plan))
@@ -60,23 +60,13 @@ func showPrice(ctx context.Context, a *app, args []string) error {
 	return nil
 }
 
-// pricedNames returns the names of the exercises that have cost metrics.
-func pricedNames(c *course.Course) (names []string) {
-	for _, e := range c.Exercises() {
-		if e.HasCostMetrics() {
-			names = append(names, e.Name())
-		}
-	}
-	return names
-}
-
 // price measures the cost metrics of the code that plan selects for e.
 func (rn *runner) price(ctx context.Context, e *course.Exercise, plan *variant.Plan) (*suite.Price, error) {
 	overlay, err := plan.Write(rn.course.Root)
 	if err != nil {
 		return nil, err
 	}
-	rn.term.note("Measuring the cost of " + title(e) + "…")
+	rn.term.note("Measuring the cost of " + e.Title + "…")
 	o := suite.Options{Price: true, Run: suite.OnlyPrice, Overlay: overlay}
 	results, err := suite.Run(ctx, rn.course.Root, []*course.Exercise{e}, o)
 	rn.term.erase()
@@ -99,7 +89,7 @@ func (rn *runner) price(ctx context.Context, e *course.Exercise, plan *variant.P
 
 // printCosts prints both sets of metrics as a table, followed by explanations.
 func printCosts(term *terminal, e *course.Exercise, yours, ours *suite.Price) {
-	term.printf("%s\n%s\n\n", term.paint(bold, title(e)+": cost metrics"), term.wrap(yours.Scenario, ""))
+	term.printf("%s\n%s\n\n", term.paint(bold, e.Title+": cost metrics"), term.wrap(yours.Scenario, ""))
 	rows := [][]string{{"", "yours", "solution", "minimum"}}
 	for i, c := range yours.Costs {
 		rows = append(rows, []string{c.What, amount(c, c.Is), amount(c, ours.Costs[i].Is), amount(c, c.Least)})

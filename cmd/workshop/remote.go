@@ -27,6 +27,19 @@ type source struct {
 	ref    string // "HEAD", or a branch such as "refs/heads/main"
 }
 
+// defaultBranchOf returns the default branch of a repository, which is given as a URL or the name of a remote.
+func defaultBranchOf(remote string) source { return source{remote: remote, ref: "HEAD"} }
+
+// usualSource returns where an update comes from if the learner names no repository.
+func (c clone) usualSource(ctx context.Context) source {
+	return c.orDefaultBranch(ctx, c.courseSource(ctx))
+}
+
+// isCourse reports whether s is in the repository where the course is published.
+func (c clone) isCourse(ctx context.Context, s source) bool {
+	return courseAddress.MatchString(c.address(ctx, s.remote))
+}
+
 // A setup is what Git records about the remotes of a clone.
 type setup struct {
 	followed  source // the current branch's upstream, or else clonedRef at origin

@@ -33,7 +33,8 @@ type graded struct {
 	Runs          int          `json:"runs"`
 	ActiveMinutes int          `json:"activeMinutes"`
 
-	exercise *course.Exercise
+	exercise       *course.Exercise `json:"-"`
+	RaceSkipReason string           `json:"-"` // see [suite.Result]
 }
 
 type gradedTest struct {
@@ -41,9 +42,9 @@ type gradedTest struct {
 	Outcome string `json:"outcome"` // pass, fail, skip, unfinished; "" if it did not run
 }
 
-// report runs the tests of all or the named exercises and prints the results as a table
+// showReport runs the tests of all or the named exercises and prints the results as a table
 // or as versioned JSON.
-func report(ctx context.Context, a *app, args []string) error {
+func showReport(ctx context.Context, a *app, args []string) error {
 	var asJSON bool
 	names, err := flags("report", args, func(f *flag.FlagSet) { f.BoolVar(&asJSON, "json", false, "print the report as JSON") })
 	if err != nil {
@@ -66,7 +67,7 @@ func report(ctx context.Context, a *app, args []string) error {
 			Exercises []graded  `json:"exercises"`
 		}{1, time.Now().UTC().Truncate(time.Second), all})
 	}
-	printGrades(a.term, all, a.runner.raceSkipReason)
+	printGrades(a.term, all)
 	return nil
 }
 
@@ -142,7 +143,7 @@ func (rn *runner) recordGrade(r *suite.Result, solved bool, tested fingerprints)
 	rn.tracker.update(r.Exercise, func(record *progress.Record) {
 		record.Tests = tested.tests
 		if solved {
-			recordPass(record, r.Exercise, tested.code, rn.raceSkipReason != "")
+			recordPass(record, r.Exercise, tested.code, r.RaceSkipReason != "")
 			record.Inputs = tested.inputs
 		} else {
 			recordFailure(record, r)
@@ -153,7 +154,7 @@ func (rn *runner) recordGrade(r *suite.Result, solved bool, tested fingerprints)
 func grade(r *suite.Result, record progress.Record) (graded, error) {
 	e := r.Exercise
 	g := graded{exercise: e, ID: e.ID, Title: e.Title, Level: string(e.Level), Passed: r.Count(),
-		Hints: record.Hints, Runs: record.Runs, ActiveMinutes: int(record.Active.Minutes())}
+		Hints: record.Hints, Runs: record.Runs, ActiveMinutes: int(record.Active.Minutes()), RaceSkipReason: r.RaceSkipReason}
 	var err error
 	if g.Tampered, err = checksum.Changes(e); err != nil {
 		return g, err
@@ -174,7 +175,7 @@ func grade(r *suite.Result, record progress.Record) (graded, error) {
 	} else if v := diagnose.Of(r); v != nil {
 		g.Problem = v.Message
 	} else if len(r.Unsolved) > 0 {
-		g.Problem = fmt.Sprintf("It runs %s, which has not passed.", title(r.Unsolved[0]))
+		g.Problem = fmt.Sprintf("It runs %s, which has not passed.", r.Unsolved[0].Title)
 	}
 	b, err := misconception.Match(r)
 	if b != nil {
@@ -183,10 +184,11 @@ func grade(r *suite.Result, record progress.Record) (graded, error) {
 	return g, err
 }
 
-func printGrades(term *terminal, all []graded, raceSkipReason string) {
-	solved := 0
+func printGrades(term *terminal, all []graded) {
+	solved, raceSkipReason := 0, ""
 	term.printf("%-15s %-8s %-7s %5s %5s  %s\n", "exercise", "state", "tests", "hints", "min", "note")
 	for _, g := range all {
+		raceSkipReason = cmp.Or(raceSkipReason, g.RaceSkipReason)
 		state, remark := "failing", g.Misconception
 		if g.Solved {
 			state = "solved"

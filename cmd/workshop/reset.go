@@ -32,7 +32,7 @@ func reset(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	what := title(e)
+	what := e.Title
 	if e.SharesCode() && e.HasCode() {
 		what = e.LearnerDir() + " (the project of all stages)"
 	}

@@ -39,11 +39,11 @@ func openRoom(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	if len(rest) > 0 {
-		return &usageError{fmt.Sprintf("room takes no arguments, got %q; learners join with \"go tool workshop join\"", rest[0])}
+		return usagef("room takes no arguments, got %q; learners join with \"go tool workshop join\"", rest[0])
 	}
 	if !strings.HasPrefix(address, ":") {
 		if address, err = room.Address(address); err != nil {
-			return &usageError{"-http: " + err.Error()}
+			return usagef("-http: %v", err)
 		}
 	}
 	if rehearse != 0 {
@@ -115,8 +115,8 @@ func join(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	if len(rest) != 2 {
-		return &usageError{"join needs the code and address shown by the instructor, for example: go tool workshop " +
-			"join cedar47 192.168.1.5"}
+		return usagef("join needs the code and address shown by the instructor, for example: go tool workshop " +
+			"join cedar47 192.168.1.5")
 	}
 	word, at := rest[0], rest[1]
 	if strings.ContainsAny(word, ".:") && !strings.ContainsAny(at, ".:") {
@@ -124,12 +124,12 @@ func join(ctx context.Context, a *app, args []string) error {
 	}
 	address, err := room.Address(at)
 	if err != nil {
-		return &usageError{err.Error()}
+		return usagef("%v", err)
 	}
 	sign := ""
 	if seat != 0 {
 		if seat < 1 || seat > room.MaxSeat {
-			return &usageError{fmt.Sprintf("-seat must be from 1 to %d", room.MaxSeat)}
+			return usagef("-seat must be from 1 to %d", room.MaxSeat)
 		}
 		sign = room.Seat(seat)
 	}
@@ -210,7 +210,7 @@ func leave(ctx context.Context, a *app, _ []string) error {
 // hand raises or lowers the learner's hand.
 func hand(ctx context.Context, a *app, args []string) error {
 	if len(args) > 1 || len(args) == 1 && args[0] != "down" {
-		return &usageError{"use \"hand\" to raise your hand or \"hand down\" to lower it"}
+		return usagef("use \"hand\" to raise your hand or \"hand down\" to lower it")
 	}
 	j, err := room.Load(a.course.Root)
 	if err != nil {

@@ -2,8 +2,6 @@ package main
 
 import (
 	"fmt"
-	"os"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -36,7 +34,7 @@ func roundStatusOf(r *suite.Result) roundStatus {
 	if s.current = s.failing; !at.finished() && !isUnwritten(r) {
 		s.current = max(s.failing, at.furthest)
 	}
-	all := headings(r.Exercise)
+	all := r.Exercise.Headings()
 	if i := slices.IndexFunc(all, opensRound(s.current)); i >= 0 {
 		s.heading = all[i]
 	}
@@ -102,7 +100,7 @@ func (s roundStatus) printNews(term *terminal) {
 // printNewsWithoutReport prints any news of r under the title of its exercise, for a command that doesn't explain r's failure.
 func printNewsWithoutReport(term *terminal, r *suite.Result) {
 	if news := roundStatusOf(r).news(); news != nil {
-		term.printf("\n%s\n%s\n", term.paint(bold, title(r.Exercise)+":"), term.paint(green, news.String()))
+		term.printf("\n%s\n%s\n", term.paint(bold, r.Exercise.Title+":"), term.paint(green, news.String()))
 	}
 }
 
@@ -119,24 +117,4 @@ func (s roundStatus) printNotice(term *terminal, e *course.Exercise) {
 	if s.isBroken() {
 		term.printf("\n%s\nReread %s#%s\n", term.wrap(s.notice(), ""), e.Page(), course.Anchor(s.heading))
 	}
-}
-
-// realRunAnchor returns the anchor of the section in which the learner runs their solution to e outside the tests, or "".
-func realRunAnchor(e *course.Exercise) string {
-	const heading = "Run it for real"
-	if !slices.Contains(headings(e), heading) {
-		return ""
-	}
-	return course.Anchor(heading)
-}
-
-var headingLine = regexp.MustCompile(`(?m)^##+ (.*\S)`)
-
-// headings returns the headings of the sections in e's lesson.
-func headings(e *course.Exercise) (all []string) {
-	text, _ := os.ReadFile(e.Path(e.Page())) // a missing lesson has no headings
-	for _, m := range headingLine.FindAllStringSubmatch(string(text), -1) {
-		all = append(all, m[1])
-	}
-	return all
 }

@@ -110,5 +110,5 @@ func TestPass_LeadsToTheRealRun(t *testing.T) {
 	assert.Contains(t, out.String(), "Now run it for real:\n  read   "+e.Page()+"#run-it-for-real\n  run    go tool workshop lab whole\n")
 	require.NoError(t, quietRunner(t, l).writeVerdict(passingResult(e), true))
 	assert.Equal(t, "run-it-for-real", savedVerdict(l.root, e.ID).RealRun)
-	assert.Empty(t, realRunAnchor(e.Chapter().Exercises[0]))
+	assert.Empty(t, e.Chapter().Exercises[0].RealRunAnchor())
 }

@@ -127,7 +127,7 @@ func (b *scoreboard) print(results []wallet.Result) {
 		b.term.println("\nNow take one repair away, and predict which lines turn red:")
 		b.term.printf("  run      %s -without version\n  read     %s\n", b.options.Command, walletPage)
 		if e, err := b.course.Exercise(scratch.Exercise); err == nil {
-			b.term.printf("\nOr write the wallet's member yourself, in the optional %s:\n  read     %s\n", title(e), e.Page())
+			b.term.printf("\nOr write the wallet's member yourself, in the optional %s:\n  read     %s\n", e.Title, e.Page())
 		}
 	}
 }
@@ -165,7 +165,7 @@ func (b *scoreboard) explain(r wallet.Result) {
 	}
 	for _, id := range slices.Sorted(maps.Keys(roundsToRepair(r))) {
 		if e, err := b.course.Exercise(id); err == nil && b.options.Without == "" {
-			b.term.field("repair", mainFile(e, e.LearnerDir()))
+			b.term.field("repair", e.MainFile(e.LearnerDir()))
 		}
 	}
 	if !b.options.trace {
@@ -224,7 +224,7 @@ func (b *scoreboard) repairText(rounds map[string][]string) string {
 	ids := slices.Sorted(maps.Keys(rounds))
 	var names []string
 	for _, id := range ids {
-		names = append(names, nameOf(b.course, id))
+		names = append(names, b.course.NameOf(id))
 	}
 	switch first := slices.Sorted(slices.Values(rounds[ids[0]])); {
 	case len(ids) > 1 || len(first) == 0:

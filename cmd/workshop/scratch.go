@@ -43,7 +43,7 @@ func labScratch(ctx context.Context, a *app, args []string) error {
 	}
 	switch {
 	case !counts || r.Lab == nil:
-		err = printResult(a.term, r, roundStatus{}, "")
+		err = printResult(a.term, r, roundStatus{})
 	case r.Solved():
 		err = a.printPassedStages(r)
 	default:
@@ -118,7 +118,7 @@ func parseScratchOptions(o *scratch.Options, args []string) (showTrace bool, err
 	}
 	for _, name := range o.Scenarios {
 		if scratch.StageOf(name) == 0 {
-			return false, &usageError{fmt.Sprintf("unknown scenario %q; use %s", name, series(names, "or"))}
+			return false, usagef("unknown scenario %q; use %s", name, series(names, "or"))
 		}
 	}
 	if o.Program != "" {
@@ -152,8 +152,8 @@ func executable(path string) (string, error) {
 // needsTests returns a usage error if e has a lab instead of tests.
 func needsTests(e *course.Exercise) error {
 	if e.Judged {
-		return &usageError{fmt.Sprintf("%s has scenarios instead of tests; to play one and open its trace, run: %s -trace kill",
-			title(e), scratchCommand)}
+		return usagef("%s has scenarios instead of tests; to play one and open its trace, run: %s -trace kill",
+			e.Title, scratchCommand)
 	}
 	return nil
 }

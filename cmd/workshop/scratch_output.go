@@ -33,7 +33,7 @@ func printStages(term *terminal, r *suite.Result) {
 	if r.Solved() {
 		summary = term.paint(green, summary)
 	}
-	term.printf("%s %s\n", term.paint(bold, title(r.Exercise)+":"), summary)
+	term.printf("%s %s\n", term.paint(bold, r.Exercise.Title+":"), summary)
 	printConsul(term, run.Server, run.Options.Consul, run.Options.Images)
 	term.println()
 	featured := run.Featured()

@@ -24,7 +24,7 @@ func (a *app) printPassedStages(r *suite.Result) error {
 }
 
 func passLine(term *terminal, r *suite.Result) string {
-	return term.paint(bold, title(r.Exercise)+":") + " " + term.paint(green, stagesSummary(r))
+	return term.paint(bold, r.Exercise.Title+":") + " " + term.paint(green, stagesSummary(r))
 }
 
 func rowsOf(text string, columns int) int {
@@ -63,7 +63,7 @@ func fitStages(term *terminal, r *suite.Result, rows int, postscript string) str
 func printBriefly(term *terminal, r *suite.Result, rows int) {
 	const minTimeline = 11 // rows before the member's output gets any
 	failure := r.Lab.Featured()
-	term.printf("%s %s\n", term.paint(bold, title(r.Exercise)+":"), stagesSummary(r))
+	term.printf("%s %s\n", term.paint(bold, r.Exercise.Title+":"), stagesSummary(r))
 	term.printf("  %s  %s\n", outcomeMark(term, failure.Outcome), stageHeading(failure.Scenario.Stage))
 	explainScenario(term, r.Lab)
 	outputRows := max(0, (rows-minTimeline)/2, rows-len(failure.Timeline))

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"regexp"
-	"slices"
 	"strings"
 )
 
@@ -66,14 +65,12 @@ func (k keyWriter) Write(text []byte) (int, error) {
 	return len(text), err
 }
 
-// runCommand runs a command line of this program, and offers keys in its output. It prints any error, so that watch continues.
-func (w *watcher) runCommand(ctx context.Context, line string) {
+// runLine runs a command line of this program, and offers keys in its output. It prints any error, so that watch continues.
+func (w *watcher) runLine(ctx context.Context, line string) {
 	defer w.term.redirect(keyWriter{w, w.term.out})()
-	w.runner.lucky = nil // each report has had its notice
+	w.runner.dropLuckNotices() // each report has had its notice
 	defer w.runner.printLuckNotices()
-	args, all := strings.Fields(line), commands()
-	c := all[slices.IndexFunc(all, func(c command) bool { return c.name == args[0] })]
-	if err := c.run(ctx, w.app, args[1:]); err != nil && !errors.Is(err, errFailed) && ctx.Err() == nil {
+	if err := w.runCommand(ctx, strings.Fields(line)); err != nil && !errors.Is(err, errFailed) && ctx.Err() == nil {
 		w.term.println(w.term.wrap("workshop: "+err.Error(), ""))
 	}
 }

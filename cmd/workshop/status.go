@@ -76,6 +76,9 @@ func (t *terminal) showElapsed(ctx context.Context) (stop func()) {
 	}
 }
 
+// showsElapsed reports whether [terminal.showElapsed] is running.
+func (t *terminal) showsElapsed() bool { return t.status.timed.Load() }
+
 func (t *terminal) repeatStatus(elapsed time.Duration) {
 	t.status.mu.Lock()
 	defer t.status.mu.Unlock()

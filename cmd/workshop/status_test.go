@@ -75,13 +75,13 @@ func TestShowElapsed_CoversLongRuns(t *testing.T) {
 		timed := false
 		a.term.screen, a.term.out = true, writerFunc(func(p []byte) {
 			if strings.HasPrefix(string(p), "\r\x1b[2KCompiling") {
-				timed = a.term.status.timed.Load()
+				timed = a.term.showsElapsed()
 				cancel() // so that nothing is compiled
 			}
 		})
 		work(ctx)
 		cancel()
 		assert.True(t, timed, "%s must show the elapsed time", name)
-		assert.False(t, a.term.status.timed.Load(), "%s must free the clock for the next run", name)
+		assert.False(t, a.term.showsElapsed(), "%s must free the clock for the next run", name)
 	}
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"flag"
-	"fmt"
 	"os"
 	"regexp"
 	"slices"
@@ -27,7 +26,7 @@ func test(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	if o.Seeds < 0 {
-		return &usageError{"-seeds must not be negative; 0 means each test's default"}
+		return usagef("-seeds must not be negative; 0 means each test's default")
 	}
 	if c := a.course.Chapter(strings.Join(names, " ")); c != nil {
 		return a.testChapter(ctx, c, o)
@@ -48,7 +47,7 @@ func test(ctx context.Context, a *app, args []string) error {
 	a.notifyRoom(ctx, r)
 	if o.Run != "" && r.Ended == suite.Passed && !r.Solved() && len(r.Unsolved) == 0 {
 		showPrinted(a.term, r, nil)
-		a.term.printf("%s %s\n", a.term.paint(bold, title(e)+":"), countSummary(r))
+		a.term.printf("%s %s\n", a.term.paint(bold, e.Title+":"), countSummary(r))
 		a.term.printf("To finish the exercise, run them all: go tool workshop test %s\n", e.Name())
 		return nil
 	}
@@ -65,7 +64,7 @@ func test(ctx context.Context, a *app, args []string) error {
 	if !r.Solved() {
 		return errFailed
 	}
-	if err := a.runner.recheckStages(ctx, e); err != nil {
+	if err := a.recheckStages(ctx, e); err != nil {
 		return err
 	}
 	return a.solved(e)
@@ -77,7 +76,7 @@ func (rn *runner) printFullReport(r *suite.Result) error {
 	report, err := rn.term.capture(func() error { return rn.printReportInRound(r, round) })
 	rn.term.printf("%s", fitReplay(report, rn.term.width))
 	if round.rounds > 0 && !isUnwritten(r) {
-		rn.term.printf("\n%s %s\n", rn.term.paint(bold, title(r.Exercise)+":"), round.prefix()+countSummary(r))
+		rn.term.printf("\n%s %s\n", rn.term.paint(bold, r.Exercise.Title+":"), round.prefix()+countSummary(r))
 	}
 	return err
 }
@@ -95,7 +94,7 @@ func testPattern(e *course.Exercise, value string) (string, error) {
 	top, _, _ := strings.Cut(value, "/") // the rest selects subtests
 	pattern, err := regexp.Compile(top)
 	if err != nil {
-		return "", &usageError{fmt.Sprintf("-run: %v", err)}
+		return "", usagef("-run: %v", err)
 	}
 	if slices.ContainsFunc(e.Tests, pattern.MatchString) {
 		return value, nil
@@ -108,7 +107,7 @@ func testPattern(e *course.Exercise, value string) (string, error) {
 		}
 	}
 	if len(named) == 0 {
-		return "", &usageError{fmt.Sprintf("no test in %s matches %q; the tests are %s", title(e), value, strings.Join(e.Tests, ", "))}
+		return "", usagef("no test in %s matches %q; the tests are %s", e.Title, value, strings.Join(e.Tests, ", "))
 	}
 	return "^(" + strings.Join(named, "|") + ")$", nil
 }
@@ -137,7 +136,7 @@ func printAfterword(term *terminal, e *course.Exercise) {
 	printDebriefs(term, e)
 	if e.HasCode() {
 		term.printf("\nCompare with the reference solution: go tool workshop diff %s\n", e.Name())
-		term.printf("Read the reference solution: %s\n", mainFile(e, e.ReferenceDir()))
+		term.printf("Read the reference solution: %s\n", e.MainFile(e.ReferenceDir()))
 	}
 	if e.HasCostMetrics() {
 		term.printf("See your solution's cost metrics: go tool workshop price %s\n", e.Name())
@@ -146,7 +145,7 @@ func printAfterword(term *terminal, e *course.Exercise) {
 
 // printRealRun points to the section in which the learner runs their solution to e outside the tests, if there is one.
 func printRealRun(term *terminal, e *course.Exercise) {
-	if anchor := realRunAnchor(e); anchor != "" {
+	if anchor := e.RealRunAnchor(); anchor != "" {
 		term.printf("\n%s\n  read   %s#%s\n", term.paint(bold, "Now run it for real:"), e.Page(), anchor)
 		if e.ID == wholeClusterID {
 			term.printf("  run    %s\n", wholeClusterLab)
@@ -158,7 +157,7 @@ func printRealRun(term *terminal, e *course.Exercise) {
 func printDebriefs(term *terminal, solved ...*course.Exercise) {
 	solved = slices.DeleteFunc(slices.Clone(solved), func(e *course.Exercise) bool {
 		text, err := os.ReadFile(e.Path(e.TextDir(), "README.md"))
-		return err != nil || section(string(text), "## Debrief") == ""
+		return err != nil || course.SectionText(string(text), "## Debrief") == ""
 	})
 	if len(solved) == 0 {
 		return
@@ -184,11 +183,11 @@ func replay(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	if len(rest) == 0 {
-		return &usageError{"replay needs a seed from a test failure and, optionally, an exercise: go tool workshop replay 42 failover"}
+		return usagef("replay needs a seed from a test failure and, optionally, an exercise: go tool workshop replay 42 failover")
 	}
 	if o.Seed, err = strconv.ParseUint(rest[0], 10, 32); err != nil || o.Seed == 0 {
-		return &usageError{fmt.Sprintf("invalid seed %q; the seed is a positive integer and comes first: go tool "+
-			"workshop replay 1 kinds", rest[0])}
+		return usagef("invalid seed %q; the seed is a positive integer and comes first: go tool "+
+			"workshop replay 1 kinds", rest[0])
 	}
 	e, err := a.one("replay", rest[1:])
 	if err != nil {
@@ -219,7 +218,7 @@ func replay(ctx context.Context, a *app, args []string) error {
 		}
 	}
 	if told == 0 {
-		if err := printResult(a.term, r, roundStatusOf(r), a.runner.raceSkipReason); err != nil {
+		if err := printResult(a.term, r, roundStatusOf(r)); err != nil {
 			return err
 		}
 	}

@@ -57,9 +57,9 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 	}
 	switch {
 	case t == nil && r.Ended == suite.Passed:
-		return fmt.Errorf("no test of %s failed; to see a passing test that has a timeline, name it with -run", title(e))
+		return fmt.Errorf("no test of %s failed; to see a passing test that has a timeline, name it with -run", e.Title)
 	case t == nil:
-		return errors.Join(printResult(a.term, r, roundStatusOf(r), a.runner.raceSkipReason),
+		return errors.Join(printResult(a.term, r, roundStatusOf(r)),
 			errors.New("there is no trace, because the tests stopped before they recorded a step"))
 	}
 	if compare && e.HasCode() && (!e.Puzzle || wasGiven(parsed, "compare")) {

@@ -73,9 +73,9 @@ func (w *watcher) press(ctx context.Context, key string) error {
 	case "h":
 		w.showHint(ctx, e)
 	case "t":
-		w.runCommand(ctx, cmp.Or(w.screen.offered[key], "trace "+e.ID)) // a lab has its own
+		w.runLine(ctx, cmp.Or(w.screen.offered[key], "trace "+e.ID)) // a lab has its own
 	case "p":
-		w.runCommand(ctx, "price "+e.ID)
+		w.runLine(ctx, "price "+e.ID)
 	case "f":
 		return w.showFullReport()
 	case "l":
@@ -88,7 +88,7 @@ func (w *watcher) press(ctx context.Context, key string) error {
 		}
 	default:
 		if command := w.screen.offered[key]; command != "" {
-			w.runCommand(ctx, command)
+			w.runLine(ctx, command)
 		} else {
 			w.term.printf("Unknown key %q.\n%s\n", key, allKeys)
 		}
@@ -114,12 +114,11 @@ func (w *watcher) edit(ctx context.Context, e *course.Exercise) error {
 // showHint prints the next hint. If a run has erased the last one from the screen, it repeats that first.
 func (w *watcher) showHint(ctx context.Context, e *course.Exercise) {
 	level := 0
-	if topic, err := newHintTopic(e, 0); err == nil && w.term.screen && !w.screen.hinted {
-		p, _ := w.tracker.progress() // hint reports any error
-		level = topic.shown(p.Exercises[e.ID])
+	if w.term.screen && !w.screen.hinted {
+		level = w.shownHintLevel(e)
 	}
 	w.screen.hinted = true
-	w.runCommand(ctx, fmt.Sprintf("hint -level %d %s", level, e.ID))
+	w.runLine(ctx, fmt.Sprintf("hint -level %d %s", level, e.ID))
 }
 
 // showFullReport prints the report on the screen again, without shortening it.

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"flag"
-	"fmt"
 	"path/filepath"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
@@ -55,7 +54,7 @@ func parseWholeOptions(args []string) (wholeOptions, error) {
 		consulFlag(f, &o.Consul)
 	})
 	if err == nil && len(rest) > 0 {
-		err = &usageError{fmt.Sprintf("lab whole always plays all its scenes; omit %q", rest[0])}
+		err = usagef("lab whole always plays all its scenes; omit %q", rest[0])
 	}
 	return o, err
 }

@@ -30,6 +30,8 @@ type Result struct {
 
 	StandIns []*course.Exercise // the parts for which the reference solution stood in
 	Unsolved []*course.Exercise // the required parts that have not passed; [Run] leaves it to the caller
+
+	RaceSkipReason string // why passing code was not checked for data races, or ""; [Run] leaves it to the caller
 }
 
 // Test is the result of one test function, including its subtests.
