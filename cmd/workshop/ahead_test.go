@@ -14,6 +14,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/internal/quick"
 )
 
@@ -41,7 +42,7 @@ func TestPrecompiler_ResumesWhereItWasStopped(t *testing.T) {
 }
 
 func TestUpcoming_PassesOverTracks(t *testing.T) {
-	tr := &tracker{course: newWalker(t).course, store: progress.Open(t.TempDir())}
+	tr := &tracker{course: tooltest.Course(t), store: progress.Open(t.TempDir())}
 	bank, err := tr.course.Exercise("bank")
 	require.NoError(t, err)
 	assert.Equal(t, []string{"Bank", "Remote greeter", "Remote ask"}, course.Titles(tr.upcoming(bank)))
@@ -49,8 +50,8 @@ func TestUpcoming_PassesOverTracks(t *testing.T) {
 
 func TestWatch_CompilesOnlyWhileIdle(t *testing.T) {
 	quick.Skip(t, "runs the go command")
-	l := workshop(t)
-	fixture.Write(t, l.root, one, "not Go\n") // fails before anything is compiled
+	root := tooltest.Workshop(t)
+	fixture.Write(t, root, tooltest.One, "not Go\n") // fails before anything is compiled
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	input, keyboard := io.Pipe()

@@ -2,7 +2,6 @@ package main
 
 import (
 	"encoding/json"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,30 +14,24 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/room"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/internal/verdict"
 )
 
-// app returns the parts of a command that has no input and discards its output.
-func (l *learner) app() *app {
-	l.t.Helper()
-	a, err := newApp(l.t.Context(), newTerminal(strings.NewReader(""), io.Discard, io.Discard))
-	require.NoError(l.t, err)
-	return a
-}
-
 // verdict returns the saved verdict of 9.1.
-func (l *learner) verdict() (v verdict.Verdict) {
+func (l *student) verdict() (v verdict.Verdict) {
 	l.t.Helper()
 	require.NoError(l.t, json.Unmarshal([]byte(fixture.Read(l.t, l.root, ".workshop/verdicts/9.1.json")), &v))
 	return v
 }
 
 func TestBook_TranslatesArguments(t *testing.T) {
-	l := workshop(t)
+	tooltest.Workshop(t)
 	t.Chdir("chapters")
-	a := l.app()
+	a := testApp(t)
 	for args, want := range map[string][]string{
 		"":                               {"-page", "chapters/chapter9/README.md"},
 		"two -no-open -addr 127.0.0.1:0": {"-addr", "127.0.0.1:0", "-open=false", "-page", "chapters/chapter9/02_two/README.md"},
@@ -49,32 +42,35 @@ func TestBook_TranslatesArguments(t *testing.T) {
 		require.NoError(t, err)
 		assert.Equal(t, append([]string{"-root", a.course.Root}, want...), got)
 	}
-	l.run(2, "", "book", "three").has("unknown exercise").excludes("Building")
+}
+
+func TestBook_RejectsAnUnknownExerciseBeforeItBuilds(t *testing.T) {
+	workshop(t).run(2, "", "book", "three").Has("unknown exercise").Excludes("Building")
 }
 
 func TestVerdict_FollowsTheLatestRun(t *testing.T) {
-	l := workshop(t)
-	a := l.app()
-	fixture.Write(t, l.root, "trace.html", "the trace")
+	root := tooltest.Workshop(t)
+	rn := quietRunner(t)
+	fixture.Write(t, root, "trace.html", "the trace")
 	test := &suite.Test{Name: "TestDo_RejectsNegative", Ended: suite.Failed, TraceFile: "trace.html",
 		Output: []string{"\x1b[2Jfirst", strings.Repeat("é", maxVerdict), "last"}}
-	r := &suite.Result{Exercise: a.course.Exercises()[0], Ended: suite.Failed, Tests: []*suite.Test{test}}
+	r := &suite.Result{Exercise: rn.course.Exercises()[0], Ended: suite.Failed, Tests: []*suite.Test{test}}
 	r.Causes = []string{"a cause"}
-	require.NoError(t, a.runner.writeVerdict(r, true))
-	v := l.verdict()
+	require.NoError(t, rn.writeVerdict(r, true))
+	v := savedVerdict(root, "9.1")
 	assert.Contains(t, v.Notes, "In your code: a cause")
 	assert.False(t, v.Passed)
 	assert.Equal(t, "0 of 1 tests pass", v.Summary)
 	assert.Regexp(t, `(?s)\nfirst\n.*\nlast\n`, v.Output)
 	assert.NotContains(t, v.Output, string(utf8.RuneError))
 	assert.LessOrEqual(t, len(v.Output), maxVerdict)
-	assert.Equal(t, "the trace", fixture.Read(t, l.root, ".workshop/verdicts/9.1.html"))
+	assert.Equal(t, "the trace", fixture.Read(t, root, ".workshop/verdicts/9.1.html"))
 
 	r.Ended = suite.Passed
 	test.Ended = suite.Passed
 	for _, intact := range []bool{false, true} {
-		require.NoError(t, a.runner.writeVerdict(r, intact))
-		assert.Equal(t, intact, l.verdict().Passed)
+		require.NoError(t, rn.writeVerdict(r, intact))
+		assert.Equal(t, intact, savedVerdict(root, "9.1").Passed)
 		assert.NoFileExists(t, ".workshop/verdicts/9.1.html")
 	}
 }
@@ -90,7 +86,7 @@ func TestVerdict_HoldsThePartsOfTheFailure(t *testing.T) {
 	v := l.verdict()
 	assert.False(t, v.Untouched)
 	require.NotNil(t, v.Report)
-	out.has("got:  "+v.Report.Got+"\n", "want: "+v.Report.Want+"\n", "README.md#"+v.Report.Section+"\n")
+	out.Has("got:  "+v.Report.Got+"\n", "want: "+v.Report.Want+"\n", "README.md#"+v.Report.Section+"\n")
 	assert.Contains(t, v.Printed, "mine")
 	assert.Equal(t, []string{"Do(1)", "Do(-1)"}, v.Steps)
 	assert.Equal(t, []verdict.Test{{Name: "Do: rejects negative", State: verdict.Failing}}, v.Tests)
@@ -109,7 +105,8 @@ func TestVerdict_HoldsThePartsOfTheFailure(t *testing.T) {
 }
 
 func TestMarkRunning_LastsUntilDone(t *testing.T) {
-	rn := workshop(t).app().runner
+	tooltest.Workshop(t)
+	rn := quietRunner(t)
 	synctest.Test(t, func(t *testing.T) {
 		done := rn.markRunning(t.Context(), "9.1")
 		synctest.Wait()
@@ -125,10 +122,11 @@ func TestMarkRunning_LastsUntilDone(t *testing.T) {
 func TestAttempt_IsMarkedAsRunning(t *testing.T) {
 	quick.Skip(t, "runs the go command")
 	const marker = ".workshop/verdicts/9.1.running"
-	l := workshop(t)
-	fixture.Write(t, l.root, one, "not Go\n") // fails before anything is compiled
-	a := l.app()
-	_, err := a.runner.attempt(t.Context(), a.course.Exercises()[0], suite.Options{}, true, func(*suite.Result) bool {
+	root := tooltest.Workshop(t)
+	fixture.Write(t, root, tooltest.One, "not Go\n") // fails before anything is compiled
+	rn := quietRunner(t)
+	rn.room = room.NewReporter(root, room.NewClient(nil))
+	_, err := rn.attempt(t.Context(), rn.course.Exercises()[0], suite.Options{}, true, func(*suite.Result) bool {
 		return assert.EventuallyWithT(t, func(t *assert.CollectT) { assert.FileExists(t, marker) }, 10*time.Second, time.Millisecond)
 	})
 	require.NoError(t, err)
@@ -140,7 +138,7 @@ func TestBook_NamesTheFixForAFailedBuild(t *testing.T) {
 	t.Setenv("GOPROXY", "off")
 	fixture.Write(t, l.root, "slides/go.mod", "module slides\n")
 	fixture.Write(t, l.root, "slides/cmd/book/main.go", "package main\n\nimport _ \"example.com/missing\"\n")
-	l.run(1, "", "book").has("example.com/missing", "go -C slides mod download")
+	l.run(1, "", "book").Has("example.com/missing", "go -C slides mod download")
 }
 
 func TestNestedModulesBuildInAWorkspace(t *testing.T) {
@@ -149,7 +147,15 @@ func TestNestedModulesBuildInAWorkspace(t *testing.T) {
 	fixture.Write(t, l.root, "go.work", "go 1.26\n\nuse .\n")
 	fixture.Write(t, l.root, "slides/go.mod", "module slides\n")
 	fixture.Write(t, l.root, "slides/cmd/book/main.go", "package main\n\nfunc main() { println(`served`) }\n")
-	l.run(0, "", "book").has("served")
+	l.run(0, "", "book").Has("served")
+}
+
+func TestRunQuietly_IgnoresAWorkspace(t *testing.T) {
+	root := tooltest.Workshop(t)
+	t.Setenv("GOWORK", "")
+	fixture.Write(t, root, "go.work", "go 1.26\n\nuse .\n")
+	fixture.Write(t, root, "slides/go.mod", "module slides\n")
+	fixture.Write(t, root, "slides/cmd/book/main.go", "package main\n")
 	failure, err := runQuietly(t.Context(), "slides", "go", "list", "./cmd/book")
 	require.NoError(t, err)
 	assert.Empty(t, failure)

@@ -16,7 +16,7 @@ import (
 
 func TestCatchUp_InstallsThePartsOfTheWalletLab(t *testing.T) {
 	quick.Skip(t, "copies the exercises, which a learner may have changed")
-	l := &learner{t: t, root: fixture.Workshop(t, nil, nil)}
+	l := &student{t: t, root: fixture.Workshop(t, nil, nil)}
 	for _, dir := range []string{"chapters", "solutions", "exercises_test", "exercises_test/testdata/stubs"} {
 		require.NoError(t, os.CopyFS(filepath.Join(l.root, dir, "chapter4"), os.DirFS(filepath.Join("../..", dir, "chapter4"))))
 	}
@@ -24,14 +24,19 @@ func TestCatchUp_InstallsThePartsOfTheWalletLab(t *testing.T) {
 	t.Chdir(l.root)
 	c, err := course.Load(l.root)
 	require.NoError(t, err)
-	parts := walletParts(c)
+	var parts []*course.Exercise
+	for _, name := range []string{"lease", "wallet", "balance"} {
+		e, err := c.Exercise(name)
+		require.NoError(t, err)
+		parts = append(parts, e)
+	}
 	for _, e := range parts {
 		fixture.Write(t, l.root, e.MainFile(e.LearnerDir()), "package mine\n")
 	}
 	installed := func() []bool { return []bool{hasSolution(parts[0]), hasSolution(parts[1]), hasSolution(parts[2])} }
 
-	l.run(2, "", "catchup", "lease").has("name wallet, balance, wallet-lab")
-	l.run(0, "n\n", "catchup", "balance").has("Replace your code for Lease and Wallet")
+	l.run(2, "", "catchup", "lease").Has("name wallet, balance, wallet-lab")
+	l.run(0, "n\n", "catchup", "balance").Has("Replace your code for Lease and Wallet")
 	assert.Equal(t, []bool{false, false, false}, installed())
 
 	var pass progress.Record
@@ -41,13 +46,13 @@ func TestCatchUp_InstallsThePartsOfTheWalletLab(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, progress.Open(l.root).Update(parts[0].ID, func(r *progress.Record) { *r = pass }))
 	fixture.Write(t, l.root, ".workshop/verdicts/4.16.json", "{}")
-	l.run(0, "y\n", "catchup", "balance").has("Installed the solution to Wallet.", "watch balance")
+	l.run(0, "y\n", "catchup", "balance").Has("Installed the solution to Wallet.", "watch balance")
 	assert.NoFileExists(t, ".workshop/verdicts/4.16.json")
 	assert.Equal(t, []bool{false, true, false}, installed())
-	l.run(0, "", "next").isOn("4.17")
+	l.run(0, "", "next").IsOn("4.17")
 
-	l.run(0, "", "catchup", "-yes", "wallet-lab").has("Installed the solution to Balance.", "lab wallet")
-	l.run(0, "", "catchup", "wallet-lab").has("nothing to install")
+	l.run(0, "", "catchup", "-yes", "wallet-lab").Has("Installed the solution to Balance.", "lab wallet")
+	l.run(0, "", "catchup", "wallet-lab").Has("nothing to install")
 	assert.Equal(t, []bool{false, true, true}, installed())
 	copies, err := filepath.Glob(progress.Dir + "/copies/4.16-*/wallet.go.txt")
 	require.NoError(t, err)

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -18,9 +17,9 @@ const (
 )
 
 // replace replaces the first occurrence of old in a file.
-func (l *learner) replace(file, old, with string) {
+func (l *student) replace(file, old, with string) {
 	l.t.Helper()
-	fixture.Write(l.t, l.root, file, strings.Replace(fixture.Read(l.t, l.root, file), old, with, 1))
+	fixture.Replace(l.t, l.root, file, old, with)
 }
 
 // Records written by earlier releases have no revision, and a stage forgets its pass when it fails.
@@ -36,18 +35,18 @@ func TestChanges_ExplainFailureUntilItPasses(t *testing.T) {
 			}
 			wrong := fixture.Read(t, l.root, "exercises_test/testdata/wrong/chapter9/01_one/example-misconception/one.go")
 			fixture.Write(t, l.root, one, wrong)
-			l.run(1, "", "test", "9.1").excludes(testsChanged) // it never passed
+			l.run(1, "", "test", "9.1").Excludes(testsChanged) // it never passed
 
 			fixture.Write(t, l.root, progress.Dir+"/progress.json", `{"exercises": {"9.1": {"passed": "old"}}}`)
-			l.run(0, "", "next").has(updated, "One no longer passes", testsChanged, why)
-			l.run(0, "", "list").has(testsChanged, why).excludes(updated)
-			l.run(1, "", "test", "9.1").has(testsChanged, why)
-			l.run(1, "", "test", "9").has(testsChanged, why)
+			l.run(0, "", "next").Has(updated, "One no longer passes", testsChanged, why)
+			l.run(0, "", "list").Has(testsChanged, why).Excludes(updated)
+			l.run(1, "", "test", "9.1").Has(testsChanged, why)
+			l.run(1, "", "test", "9").Has(testsChanged, why)
 
 			l.solve()
-			l.run(0, "", "test", "9.1").excludes(testsChanged)
+			l.run(0, "", "test", "9.1").Excludes(testsChanged)
 			fixture.Write(t, l.root, one, wrong)
-			l.run(1, "", "test", "9.1").excludes(testsChanged) // this time the code changed
+			l.run(1, "", "test", "9.1").Excludes(testsChanged) // this time the code changed
 		})
 	}
 }
@@ -65,15 +64,15 @@ func TestAuthor_MustExplainEditedTests(t *testing.T) {
 	const unexplained = "9.1: the tests were edited"
 	l := workshop(t)
 	fixture.Write(t, l.root, oneTests, fixture.Read(t, l.root, oneTests)+"\nvar stricter int\n")
-	l.run(1, "", "author", "stubs", "9.1").has(unexplained, "-compatible 9.1")
-	l.run(1, "", "verify", "-texts", "9.1").has(unexplained)
+	l.run(1, "", "author", "stubs", "9.1").Has(unexplained, "-compatible 9.1")
+	l.run(1, "", "verify", "-texts", "9.1").Has(unexplained)
 	l.run(0, "", "author", "stubs", "-compatible", "9.1")
 
 	fixture.Write(t, l.root, "exercises_test/chapter9/internal/shared/shared.go", "package shared\n")
-	l.run(1, "", "author", "stubs", "9.1").has(unexplained)
+	l.run(1, "", "author", "stubs", "9.1").Has(unexplained)
 	l.replace(manifest, `"id": "9.1",`, `"id": "9.1", "changes": [{"why": "More is checked."}],`)
 	l.run(0, "", "author", "stubs", "9.1")
 
 	l.replace(manifest, `{"why": "More is checked."}`, "")
-	l.run(1, "", "author", "stubs", "9.1").has("an entry was removed")
+	l.run(1, "", "author", "stubs", "9.1").Has("an entry was removed")
 }

@@ -9,8 +9,10 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/internal/verdict"
 )
 
@@ -25,7 +27,8 @@ func runOfChapter4(t *testing.T, a *app, ids ...string) *chapterRun {
 
 func TestConcludeChapter_LeadsOnlyToALabOnTheRoute(t *testing.T) {
 	const adversary, lease, wallet = "4.14", "4.15", "4.16"
-	a := atCopyOfCourse(t, "exercises_test/chapter4").app()
+	tooltest.CopyOfCourse(t, "exercises_test/chapter4")
+	a := testApp(t)
 	e, err := a.course.Exercise(adversary)
 	require.NoError(t, err)
 	fingerprint, err := progress.Fingerprint(e)
@@ -44,39 +47,40 @@ func TestConcludeChapter_LeadsOnlyToALabOnTheRoute(t *testing.T) {
 }
 
 func TestConcludeChapter_LeadsToThePartsLabBeforeTheDockerLab(t *testing.T) {
-	a := atCopyOfCourse(t, "exercises_test/chapter4").app()
+	tooltest.CopyOfCourse(t, "exercises_test/chapter4")
+	a := testApp(t)
 	run := runOfChapter4(t, a, "4.7", "4.11")
 	for _, e := range run.route {
 		fingerprint, err := progress.Fingerprint(e)
 		require.NoError(t, err)
 		a.tracker.update(e, func(r *progress.Record) { r.Passed = fingerprint })
 	}
-	conclude := func(solved ...*course.Exercise) output {
+	conclude := func(solved ...*course.Exercise) tooltest.Output {
 		run.solved = solved
 		screen, err := a.term.capture(func() error { return a.concludeChapter(t.Context(), run) })
 		require.NoError(t, err)
-		return output{t, "workshop test 4", screen}
+		return tooltest.NewOutput(t, "workshop test 4", screen)
 	}
 
-	conclude(run.route...).has("Next, run the parts lab.").excludes("lab up", "11_lab/README.md#debrief")
-	conclude(run.route[1]).has("lab up -code mine").excludes("debrief", "Without Docker")
+	conclude(run.route...).Has("Next, run the parts lab.").Excludes("lab up", "11_lab/README.md#debrief")
+	conclude(run.route[1]).Has("lab up -code mine").Excludes("debrief", "Without Docker")
 
 	a.tracker.ranLab("parts")
-	conclude(run.route[1]).has("lab up -code mine", "Without Docker, you've finished")
+	conclude(run.route[1]).Has("lab up -code mine", "Without Docker, you've finished")
 }
 
 func TestConcludeChapter_AnnouncesARoundOnce(t *testing.T) {
 	const kinds = "4.1"
-	l := atCopyOfCourse(t, "exercises_test/chapter4", "solutions/chapter4/19_whole")
-	a := l.app()
+	root := tooltest.CopyOfCourse(t, "exercises_test/chapter4", "solutions/chapter4/19_whole")
+	a := testApp(t)
 	e, err := a.course.Exercise(wholeClusterID)
 	require.NoError(t, err)
-	l.replace(e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
+	fixture.Replace(t, root, e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
 
-	r := resultInRound(e, 5)
+	r := tooltest.ResultInRound(e, 5)
 	require.NoError(t, a.runner.writeVerdict(r, true))
 	news := &verdict.News{Text: "Round 4 passes. Now see a zombie:", Command: wholeClusterLab}
-	assert.Equal(t, news, savedVerdict(l.root, e.ID).News)
+	assert.Equal(t, news, savedVerdict(root, e.ID).News)
 
 	for _, tt := range []struct {
 		name, required string
@@ -101,16 +105,16 @@ func TestConcludeChapter_AnnouncesARoundOnce(t *testing.T) {
 }
 
 func TestConcludeChapter_FollowsTheRounds(t *testing.T) {
-	l := atCopyOfCourse(t, "exercises_test/chapter4", "solutions/chapter4/19_whole")
-	a := l.app()
+	root := tooltest.CopyOfCourse(t, "exercises_test/chapter4", "solutions/chapter4/19_whole")
+	a := testApp(t)
 	e, err := a.course.Exercise(wholeClusterID)
 	require.NoError(t, err)
-	l.replace(e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
-	require.NoError(t, a.runner.writeVerdict(resultInRound(e, 6), true))
+	fixture.Replace(t, root, e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
+	require.NoError(t, a.runner.writeVerdict(tooltest.ResultInRound(e, 6), true))
 	run := runOfChapter4(t, a, e.ID)
 	conclude := func() error { return a.concludeChapter(t.Context(), run) }
 
-	run.failures = []*suite.Result{resultInRound(e, 4)}
+	run.failures = []*suite.Result{tooltest.ResultInRound(e, 4)}
 	screen, err := a.term.capture(conclude)
 	require.ErrorIs(t, err, errFailed)
 	assert.Contains(t, screen, "Round 4 passed before")
@@ -119,4 +123,23 @@ func TestConcludeChapter_FollowsTheRounds(t *testing.T) {
 	screen, err = a.term.capture(conclude)
 	require.NoError(t, err)
 	assert.Contains(t, screen, wholeClusterLab)
+}
+
+func TestChapterFailed_AnnouncesTheRoundBeforeTheFailure(t *testing.T) {
+	root, e := tooltest.WholeCluster(t)
+	fixture.Replace(t, root, e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
+	failRound(t, e, 1)
+	for i, news := range []string{
+		"Round 3 passes.",
+		"Round 4 passes. Now see a zombie: go tool workshop lab whole",
+		"Round 5 passes. See your lease stop the zombie: go tool workshop lab whole",
+	} {
+		a, r := testApp(t), tooltest.ResultInRound(e, 4+i)
+		require.NoError(t, a.runner.writeVerdict(r, true))
+		screen, err := a.term.capture(func() error {
+			return a.chapterFailed(&chapterRun{at: &position{}, failures: []*suite.Result{r}}, r)
+		})
+		require.ErrorIs(t, err, errFailed)
+		assert.Contains(t, screen, news+"\n\nThe first failure")
+	}
 }

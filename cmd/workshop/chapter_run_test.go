@@ -10,11 +10,11 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
 func TestChapterRun_ChoosesTheFailureToExplain(t *testing.T) {
-	c, err := course.Load("../..")
-	require.NoError(t, err)
+	c := tooltest.Course(t)
 	lookupAndFailover := agenda.Agenda{Name: "short", IDs: []string{"4.4", "4.6"}} // the whole course requires Kinds, but not Members
 
 	type failures map[string]attention

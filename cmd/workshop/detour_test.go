@@ -30,7 +30,7 @@ func TestDetour_ReturnsToTheFirstOpenRequiredExercise(t *testing.T) {
 					w.pass(e.ID, true)
 				}
 				at, printed := w.next()
-				printed.has("You are on " + open.Title + ".")
+				printed.Has("You are on " + open.Title + ".")
 				assert.Same(t, open, at.nextRequired(last), "the exercise to skip to")
 				next := at.way.Next(at.way.At(last.Page()))
 				require.NotNil(t, next)
@@ -72,7 +72,7 @@ func TestDetour_FromScratchAfterTheWalletLab(t *testing.T) {
 		w.progress.MoveTo(lesson.Exercise.ID)
 		w.pass(lesson.Exercise.ID, false)
 		_, printed := w.next()
-		printed.has("You are on Failover.")
+		printed.Has("You are on Failover.")
 	}
 }
 

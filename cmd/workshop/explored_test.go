@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/internal/trace"
 )
 
@@ -48,7 +49,8 @@ func TestCondense(t *testing.T) {
 	}
 	failed := &suite.Test{Name: "TestDo_RejectsNegative", Ended: suite.Failed, Output: slices.Concat(log, report), TraceFile: file}
 	failed.Report.Happened = "Credit is missing."
-	e := workshop(t).app().course.Exercises()[0]
+	tooltest.Workshop(t)
+	e := tooltest.Course(t).Exercises()[0]
 	v := explanation(&suite.Result{Exercise: e, Ended: suite.Failed, Tests: []*suite.Test{failed}})
 	for _, want := range []string{"A goroutine leaked.", "kill@saved", "A member was killed.", "receives Refund", "only 2 of 5"} {
 		assert.Contains(t, strings.Join(v.Notes, "\n"), want, "the book explains less than the terminal")

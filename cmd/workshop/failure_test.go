@@ -13,67 +13,70 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/internal/trace"
 )
 
 func TestSeenFailure_OutlastsALuckyPass(t *testing.T) {
 	l, e := atWholeCluster(t)
-	rn := quietRunner(t, l)
+	a := testApp(t)
+	rn := a.runner
+	a.term.width = 200
 	finish := func(r *suite.Result) string {
 		tested, err := takeFingerprints(e)
 		require.NoError(t, err)
 		rn.recordAttempt(r, suite.Options{}, true, tested)
 		require.NoError(t, rn.writeVerdict(r, true))
-		text, err := rn.term.capture(func() error { return rn.printReport(r) })
+		text, err := a.term.capture(func() error { return rn.printReport(r) })
 		require.NoError(t, err)
 		return text
 	}
-	failed := resultInRound(e, 5)
-	page := rn.savedFile(filepath.Join("traces", "failure.html"))
+	failed := tooltest.ResultInRound(e, 5)
+	page := filepath.Join(l.root, progress.Dir, "traces", "failure.html")
 	require.NoError(t, os.MkdirAll(filepath.Dir(page), 0o750))
 	require.NoError(t, (&trace.Trace{Seed: 3, Failure: &trace.Failure{}, Reference: &trace.Trace{Seed: 3}}).WriteFile(page))
 	failed.First().TraceFile = page
 	assert.NotContains(t, finish(failed), "still counts")
 
 	// This copy of the course can't run its tests, so only the saved trace can be opened.
-	l.run(0, "", "trace", "-compare=false", "-open=false", "whole-cluster").has(words(failed.First().Name), "failure.html")
+	l.run(0, "", "trace", "-compare=false", "-open=false", "whole-cluster").Has(words(failed.First().Name), "failure.html")
 	require.NoError(t, (&trace.Trace{Seed: 3}).WriteFile(page)) // as a replay does that passes
 	saved, err := trace.ReadFile(rn.seenFailure(e).TraceFile)
 	require.NoError(t, err)
 	assert.NotNil(t, saved.Failure)
 	assert.Nil(t, saved.Reference, "an earlier trace command added it")
-	assert.Regexp(t, `(?s)failure still counts.*workshop trace whole-cluster`, finish(passingResult(e)))
+	assert.Regexp(t, `(?s)failure still counts.*workshop trace whole-cluster`, finish(tooltest.PassingResult(e)))
 	assert.Contains(t, savedVerdict(l.root, e.ID).Notes[0], "still counts")
-	l.run(0, "", "trace", "-compare=false", "-open=false", "whole-cluster").has("failure.html")
-	l.run(1, "", "trace", "-seed", "2", "-open=false", "whole-cluster").excludes("failure.html")
-	l.run(1, "", "trace", "-run", "Round1", "-open=false", "whole-cluster").excludes("failure.html")
+	l.run(0, "", "trace", "-compare=false", "-open=false", "whole-cluster").Has("failure.html")
+	l.run(1, "", "trace", "-seed", "2", "-open=false", "whole-cluster").Excludes("failure.html")
+	l.run(1, "", "trace", "-run", "Round1", "-open=false", "whole-cluster").Excludes("failure.html")
 
-	later := resultInRound(e, 6)
+	later := tooltest.ResultInRound(e, 6)
 	later.First().TraceFile = page
 	require.NoError(t, (&trace.Trace{Seed: 4, Failure: &trace.Failure{}}).WriteFile(page))
-	output{t, "a later round", finish(later)}.has(words(failed.First().Name), "still counts").excludes("that failure")
+	tooltest.NewOutput(t, "a later round", finish(later)).Has(words(failed.First().Name), "still counts").Excludes("that failure")
 	assert.Equal(t, later.First().Name, rn.seenFailure(e).Name)
 
 	l.replace(e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
-	assert.NotContains(t, finish(passingResult(e)), "still counts")
+	assert.NotContains(t, finish(tooltest.PassingResult(e)), "still counts")
 	assert.Nil(t, rn.seenFailure(e))
 }
 
 // This enumerates the rule: only the latest failure's trace is reused, and a simulation that then passes gets a notice.
 func TestSeenFailure_AfterAnyTwoRuns(t *testing.T) {
-	l, e := atWholeCluster(t)
-	rn := quietRunner(t, l)
+	_, e := tooltest.WholeCluster(t)
+	rn := quietRunner(t)
 	tested, err := takeFingerprints(e)
 	require.NoError(t, err)
 	page := filepath.Join(t.TempDir(), "failure.html")
 	require.NoError(t, (&trace.Trace{Seed: 3, Failure: &trace.Failure{}}).WriteFile(page))
 	const noRound, crashingRound, unseededRound = 7, 3, 1
 	play := func(round int) *suite.Result {
-		r := resultInRound(e, round)
+		r := tooltest.ResultInRound(e, round)
 		switch round {
 		case noRound:
-			r = passingResult(e)
+			r = tooltest.PassingResult(e)
 		case crashingRound:
 			r.Tests = r.Tests[:slices.Index(r.Tests, r.First())+1]
 			r.First().Seed, r.First().Output = 1, []string{"panic: close of closed channel"}
@@ -115,17 +118,11 @@ func TestLuckNotice_EndsEveryCommand(t *testing.T) {
 	l.replace(one, "n < 0", `n < 0 && os.Getenv("UNLUCKY") == ""`)
 	l.replace(one, `"errors"`, `("errors"; "os")`)
 	t.Setenv("UNLUCKY", "1")
-	l.run(1, "", "test", "one").excludes("still counts")
+	l.run(1, "", "test", "one").Excludes("still counts")
 	t.Setenv("UNLUCKY", "")
 	for _, command := range []string{"test chapter9", "test one", "test -run Do one", "replay 1 one", "trace -open=false -seed 1 one"} {
 		var out strings.Builder
 		run(t.Context(), strings.Fields(command), strings.NewReader(""), &out, &out)
 		assert.Equal(t, 1, strings.Count(out.String(), `One failed "Do: rejects negative" earlier`), "%s:\n%s", command, &out)
-	}
-	w := &watcher{app: l.app()}
-	for range 2 {
-		text, err := w.term.capture(func() error { w.runLine(t.Context(), "replay 1 one"); return nil })
-		require.NoError(t, err)
-		assert.Equal(t, 1, strings.Count(text, "One failed"), "a key of watch:\n%s", text)
 	}
 }

@@ -46,10 +46,10 @@ const (
 )
 
 // withService returns a workshop in which exercise 9.1 has a .proto file.
-func withService(t *testing.T) *learner {
+func withService(t *testing.T) *student {
 	t.Helper()
 	l := workshop(t)
-	l.run(2, "", "generate", "9.1").has("has no .proto file")
+	l.run(2, "", "generate", "9.1").Has("has no .proto file")
 	fixture.Write(t, l.root, "tools/protoplugins/go.mod", "module example.com/plugin\n\ngo 1.26\n\ntool example.com/plugin\n")
 	fixture.Write(t, l.root, "tools/protoplugins/main.go", "package main\n\nfunc main() {}\n")
 	fixture.Write(t, l.root, "tools/protogen/main.go", generator)
@@ -65,30 +65,30 @@ func TestGenerate_FollowsProtoChanges(t *testing.T) {
 	quick.Skip(t, "compiles and runs exercises")
 	l := withService(t)
 	require.Equal(t, "// Your service.\n", fixture.Read(t, l.root, service))
-	l.run(1, "", "test", "9.1").has("Not implemented yet") // nothing has been generated yet
+	l.run(1, "", "test", "9.1").Has("Not implemented yet") // nothing has been generated yet
 	require.NoFileExists(t, "chapters/chapter9/01_one/one.pb.go")
 
 	fixture.Write(t, l.root, service, "! 0\n")
-	l.run(1, "", "test", "9.1").has("one.proto does not compile. See line 1", "syntax error")
-	l.run(1, "", "generate", "9.1").has("one.proto:1:1: syntax error")
+	l.run(1, "", "test", "9.1").Has("one.proto does not compile. See line 1", "syntax error")
+	l.run(1, "", "generate", "9.1").Has("one.proto:1:1: syntax error")
 
 	fixture.Write(t, l.root, service, "0\n")
 	fixture.Write(t, l.root, one, user)
-	l.run(0, "", "test", "9.1").has("all 1 tests pass")
-	l.run(0, "", "list").has("done     One")
+	l.run(0, "", "test", "9.1").Has("all 1 tests pass")
+	l.run(0, "", "list").Has("done     One")
 
 	fixture.Write(t, l.root, service, "! 0\n")
-	l.run(0, "", "report", "9.1").has("0 of 1 solved", "one.proto does not compile")
-	l.run(0, "", "list").excludes("done     One")
+	l.run(0, "", "report", "9.1").Has("0 of 1 solved", "one.proto does not compile")
+	l.run(0, "", "list").Excludes("done     One")
 
 	fixture.Write(t, l.root, service, "2\n")
 	later := time.Now().Add(time.Second) // allows for coarse file system timestamps
 	require.NoError(t, os.Chtimes(service, later, later))
-	l.run(0, "", "list").has("changed  One")
-	l.run(1, "", "test", "9.1").has("Do rejected 1")
-	l.run(0, "", "diff", "-yes", "9.1").has("-2", "+0")
+	l.run(0, "", "list").Has("changed  One")
+	l.run(1, "", "test", "9.1").Has("Do rejected 1")
+	l.run(0, "", "diff", "-yes", "9.1").Has("-2", "+0")
 
-	l.run(0, "", "reset", "-yes", "9.1").has("one.proto.txt")
+	l.run(0, "", "reset", "-yes", "9.1").Has("one.proto.txt")
 	require.Equal(t, "// Your service.\n", fixture.Read(t, l.root, service))
 	require.NoFileExists(t, "chapters/chapter9/01_one/one.pb.go")
 }
@@ -98,8 +98,8 @@ func TestGenerate_SaveDuringGeneration(t *testing.T) {
 	l := withService(t)
 	fixture.Write(t, l.root, one, user)
 	fixture.Write(t, l.root, service, "3\n")
-	l.run(1, "", "test", "9.1").has("Do rejected 1")
-	l.run(0, "", "test", "9.1").has("all 1 tests pass")
+	l.run(1, "", "test", "9.1").Has("Do rejected 1")
+	l.run(0, "", "test", "9.1").Has("all 1 tests pass")
 }
 
 // A restored file keeps its old modification time.
@@ -108,15 +108,15 @@ func TestGenerate_RestoredOlderProto(t *testing.T) {
 	l := withService(t)
 	fixture.Write(t, l.root, one, user)
 	fixture.Write(t, l.root, service, "0\n")
-	l.run(0, "", "test", "9.1").has("all 1 tests pass")
+	l.run(0, "", "test", "9.1").Has("all 1 tests pass")
 	fixture.Write(t, l.root, service, "2\n")
 	later := time.Now().Add(time.Second)
 	require.NoError(t, os.Chtimes(service, later, later))
-	l.run(1, "", "test", "9.1").has("Do rejected 1")
+	l.run(1, "", "test", "9.1").Has("Do rejected 1")
 	fixture.Write(t, l.root, service, "0\n")
 	before := time.Now().Add(-time.Hour)
 	require.NoError(t, os.Chtimes(service, before, before))
-	l.run(0, "", "test", "9.1").has("all 1 tests pass")
+	l.run(0, "", "test", "9.1").Has("all 1 tests pass")
 }
 
 func TestGenerate_ProtoRevertedToStub(t *testing.T) {
@@ -125,9 +125,9 @@ func TestGenerate_ProtoRevertedToStub(t *testing.T) {
 	fixture.Write(t, l.root, one, user)
 	stub := fixture.Read(t, l.root, service)
 	fixture.Write(t, l.root, service, "0\n")
-	l.run(0, "", "test", "9.1").has("all 1 tests pass")
+	l.run(0, "", "test", "9.1").Has("all 1 tests pass")
 	fixture.Write(t, l.root, service, stub)
-	l.run(1, "", "test", "9.1").has("undefined: least")
+	l.run(1, "", "test", "9.1").Has("undefined: least")
 }
 
 // The generator may be unavailable offline. Generated code that was committed is usable
@@ -142,13 +142,13 @@ func TestGenerate_OfflineUsesCommittedCode(t *testing.T) {
 	fixture.Write(t, l.root, made, "package one\n\nconst least = 0\n")
 	later := time.Now().Add(time.Second)
 	require.NoError(t, os.Chtimes(made, later, later))
-	l.run(0, "", "test", "9.1").has("failed to build the code generator", "using it as is", "all 1 tests pass")
-	l.run(0, "", "report", "9.1").has("1 of 1 solved")
+	l.run(0, "", "test", "9.1").Has("failed to build the code generator", "using it as is", "all 1 tests pass")
+	l.run(0, "", "report", "9.1").Has("1 of 1 solved")
 
 	fixture.Write(t, l.root, service, "2\n")
 	later = later.Add(time.Second)
 	require.NoError(t, os.Chtimes(service, later, later))
-	l.run(1, "", "test", "9.1").has("failed to build the code generator").excludes("pass")
-	l.run(0, "", "report", "9.1").has("0 of 1 solved", "Failed to generate")
-	l.run(0, "", "list").excludes("done     One")
+	l.run(1, "", "test", "9.1").Has("failed to build the code generator").Excludes("pass")
+	l.run(0, "", "report", "9.1").Has("0 of 1 solved", "Failed to generate")
+	l.run(0, "", "list").Excludes("done     One")
 }

@@ -27,9 +27,9 @@ func TestPlace_KeepsWholeObjective(t *testing.T) {
 }
 
 func TestHelp_LabScratchHasItsOwnHeading(t *testing.T) {
-	workshop(t).run(0, "", "lab", "scratch", "-h").has("go tool workshop lab scratch [SCENARIO...]", "-program").excludes("wallet|")
+	workshop(t).run(0, "", "lab", "scratch", "-h").Has("go tool workshop lab scratch [SCENARIO...]", "-program").Excludes("wallet|")
 }
 
 func TestHelp_LabWholeHasItsOwnHeading(t *testing.T) {
-	workshop(t).run(0, "", "lab", "whole", "-h").has("go tool workshop lab whole\n", "-consul").excludes("wallet|")
+	workshop(t).run(0, "", "lab", "whole", "-h").Has("go tool workshop lab whole\n", "-consul").Excludes("wallet|")
 }

@@ -11,48 +11,48 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 )
 
-// atParts returns a learner whose six parts are stubs.
-func atParts(t *testing.T) *learner {
+// atParts changes to a copy of the course in which the six parts are stubs.
+func atParts(t *testing.T) {
 	t.Helper()
-	l := atCopyOfCourse(t, "exercises_test/chapter4")
+	tooltest.CopyOfCourse(t, "exercises_test/chapter4")
 	for _, part := range wholelab.Parts {
-		l.run(0, "", "reset", "-yes", string(part))
+		require.NoError(t, reset(t.Context(), testApp(t), []string{"-yes", string(part)}))
 	}
-	return l
 }
 
 // begin changes the code of a part, and records that it passes if isDone.
-func (l *learner) begin(part wholelab.Part, isDone bool) {
-	l.t.Helper()
-	a := l.app()
+func begin(t *testing.T, part wholelab.Part, isDone bool) {
+	t.Helper()
+	a := testApp(t)
 	e, err := a.course.Exercise(string(part))
-	require.NoError(l.t, err)
+	require.NoError(t, err)
 	file := e.MainFile(e.LearnerDir())
-	fixture.Write(l.t, l.root, file, fixture.Read(l.t, l.root, file)+"\nvar begun int\n")
+	fixture.Write(t, a.course.Root, file, fixture.Read(t, a.course.Root, file)+"\nvar begun int\n")
 
 	if isDone {
 		mark, err := progress.Fingerprint(e)
-		require.NoError(l.t, err)
+		require.NoError(t, err)
 		tests, err := progress.TestsFingerprint(e)
-		require.NoError(l.t, err)
+		require.NoError(t, err)
 		a.tracker.update(e, func(r *progress.Record) { r.Passed, r.Tests = mark, tests })
 	}
 }
 
-func (l *learner) castParts(args ...string) *partsRun {
-	l.t.Helper()
+func castFor(t *testing.T, args ...string) *partsRun {
+	t.Helper()
 	o, err := parsePartsOptions(args)
-	require.NoError(l.t, err)
-	run, err := l.app().castParts(l.t.Context(), o)
-	require.NoError(l.t, err)
+	require.NoError(t, err)
+	run, err := testApp(t).castParts(t.Context(), o)
+	require.NoError(t, err)
 	return run
 }
 
 // showParts prints a run in which every scene ends with record, and checks that it fits on the screen.
-func showParts(t *testing.T, run *partsRun, record wholelab.Record) (output, error) {
+func showParts(t *testing.T, run *partsRun, record wholelab.Record) (tooltest.Output, error) {
 	t.Helper()
 	var out strings.Builder
 	screen := partsScreen{partsRun: run, term: newTerminal(strings.NewReader(""), &out, &out)}
@@ -61,43 +61,43 @@ func showParts(t *testing.T, run *partsRun, record wholelab.Record) (output, err
 	err := screen.follow(t.Context(), func(context.Context) (wholelab.Record, error) { return record, nil })
 
 	assert.Less(t, height(strings.Split(out.String(), "\n"), 80), 24, out.String())
-	return output{t, "lab parts", strings.Join(strings.Fields(out.String()), " ")}, err
+	return tooltest.NewOutput(t, "lab parts", strings.Join(strings.Fields(out.String()), " ")), err
 }
 
 func TestLabParts_AnUnfinishedPartPlaysOnlyItsOwnScene(t *testing.T) {
 	const yours, standIn, reference = wholelab.Yours, wholelab.StandIn, wholelab.Reference
-	l := atParts(t)
-	l.begin(wholelab.Kinds, true)
-	l.begin(wholelab.Placement, false)
+	atParts(t)
+	begin(t, wholelab.Kinds, true)
+	begin(t, wholelab.Placement, false)
 	firstThree := func(run *partsRun, scene wholelab.Part) []wholelab.Player {
 		cast := run.cast(scene)
 		return []wholelab.Player{cast[wholelab.Kinds], cast[wholelab.Placement], cast[wholelab.Lookup]}
 	}
 
-	run := l.castParts()
+	run := castFor(t)
 	assert.Equal(t, []wholelab.Player{yours, reference, reference}, firstThree(run, wholelab.Kinds))
 	assert.Equal(t, []wholelab.Player{yours, yours, reference}, firstThree(run, wholelab.Placement))
 	assert.Equal(t, []wholelab.Player{yours, reference, standIn}, firstThree(run, wholelab.Lookup))
 	assert.False(t, run.runsTogether())
 
-	run = l.castParts("-without", "kinds")
+	run = castFor(t, "-without", "kinds")
 	assert.Equal(t, []wholelab.Player{standIn, reference, reference}, firstThree(run, wholelab.Kinds))
 	assert.Equal(t, []wholelab.Player{reference, yours, reference}, firstThree(run, wholelab.Placement))
 
-	run = l.castParts("-code", "solutions")
+	run = castFor(t, "-code", "solutions")
 	assert.Equal(t, []wholelab.Player{reference, reference, reference}, firstThree(run, wholelab.Placement))
 
 	for _, part := range wholelab.Parts[1:] {
-		l.begin(part, true)
+		begin(t, part, true)
 	}
-	assert.True(t, l.castParts().runsTogether())
-	assert.False(t, l.castParts("-without", "lease").runsTogether())
+	assert.True(t, castFor(t).runsTogether())
+	assert.False(t, castFor(t, "-without", "lease").runsTogether())
 }
 
 func TestLabParts_NamesThePartThatFailed(t *testing.T) {
-	l := atParts(t)
-	l.begin(wholelab.Kinds, true)
-	l.begin(wholelab.Lookup, false)
+	atParts(t)
+	begin(t, wholelab.Kinds, true)
+	begin(t, wholelab.Lookup, false)
 	crashAt := func(file string) wholelab.Record {
 		return wholelab.Record{Crash: "n1 crashed at " + file + ".", Place: "chapters/chapter4/" + file}
 	}
@@ -108,27 +108,31 @@ func TestLabParts_NamesThePartThatFailed(t *testing.T) {
 		"06_failover/failover.go:1": {"not your code", "workshop test lookup"},
 		"parts/member.go:1":         {"not your code", "workshop test lookup"},
 	} {
-		out, err := showParts(t, l.castParts("lookup"), crashAt(file))
+		out, err := showParts(t, castFor(t, "lookup"), crashAt(file))
 		require.ErrorIs(t, err, errFailed)
-		out.has(file, "reference solution played Placement, Lease, Failover and Eviction").has(want...)
+		out.Has(file, "reference solution played Placement, Lease, Failover and Eviction").Has(want...)
 	}
 
-	run := l.castParts()
+	run := castFor(t)
 	run.uncompiled = map[wholelab.Part]string{wholelab.Lookup: "# package\n" + strings.Repeat("lookup.go:1: undefined: oops\n", 10)}
 	out, err := showParts(t, run, wholelab.Record{})
 	require.ErrorIs(t, err, errFailed)
-	out.has("FAIL lookup yours your code does not compile", "undefined: oops", "workshop test lookup")
+	out.Has("FAIL lookup yours your code does not compile", "undefined: oops", "workshop test lookup")
 }
 
 func TestLabParts_AdviceKeepsTheFlags(t *testing.T) {
-	l := atParts(t)
-	run := l.castParts("lease", "-code", "solutions", "-consul", "fake", "-without", "lease")
+	atParts(t)
+	run := castFor(t, "lease", "-code", "solutions", "-consul", "fake", "-without", "lease")
 
 	out, err := showParts(t, run, wholelab.Record{Trouble: "Stuck."})
 	require.ErrorIs(t, err, errFailed)
-	out.has("not judged", "again go tool workshop lab parts lease -code solutions -consul fake -without lease")
+	out.Has("not judged", "again go tool workshop lab parts lease -code solutions -consul fake -without lease")
 
-	l.run(2, "", "lab", "parts", "kinds", "-without", "lease", "-consul", "fake").has("lab parts lease -consul fake -without lease")
-	l.run(2, "", "lab", "parts", "wallet").has(`unknown part "wallet"`, "failover or eviction")
-	l.run(0, "", "lab", "parts", "-h").has("lab parts [PART...]", "-without")
+}
+
+func TestLabParts_Usage(t *testing.T) {
+	l := workshop(t)
+	l.run(2, "", "lab", "parts", "kinds", "-without", "lease", "-consul", "fake").Has("lab parts lease -consul fake -without lease")
+	l.run(2, "", "lab", "parts", "wallet").Has(`unknown part "wallet"`, "failover or eviction")
+	l.run(0, "", "lab", "parts", "-h").Has("lab parts [PART...]", "-without")
 }

@@ -23,7 +23,7 @@ func TestLab_SaysThatContainersRunOlderCode(t *testing.T) {
 
 	for _, args := range [][]string{{"status"}, {"restart"}, {"restart", "member-2"}} {
 		l.run(0, "", append([]string{"lab", "-project", "other"}, args...)...).
-			has("run older code", "go tool workshop lab up -code mine -port 8090 -project other\n")
+			Has("run older code", "go tool workshop lab up -code mine -port 8090 -project other\n")
 	}
-	l.run(0, "", "lab", "-project", "other", "kill", "member-2").excludes("older code")
+	l.run(0, "", "lab", "-project", "other", "kill", "member-2").Excludes("older code")
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
 // upToEviction returns a walker that has passed the exercises of cluster-day before the Docker lab.
@@ -27,29 +28,29 @@ func TestNext_CountsTheDockerLabOnceItHasRun(t *testing.T) {
 	w := upToEviction(t, true)
 	w.pass("4.11", false)
 	_, printed := w.next()
-	printed.has("8 of 9 required steps done", "lab up -code mine")
+	printed.Has("8 of 9 required steps done", "lab up -code mine")
 
 	w.progress.Tested = "4.16"
 	_, printed = w.next()
-	printed.has("8 of 8 required steps done", "without")
+	printed.Has("8 of 8 required steps done", "without")
 
 	w.pass("4.11", true)
 	_, printed = w.next()
-	printed.has("9 of 9 required steps done", "You've finished the agenda cluster-day!").excludes("without the Docker lab")
+	printed.Has("9 of 9 required steps done", "You've finished the agenda cluster-day!").Excludes("without the Docker lab")
 }
 
 func TestNext_ClusterDayEndsWithoutDocker(t *testing.T) {
 	const finished = "Apart from the Docker lab, you've finished the agenda cluster-day!"
 	_, printed := upToEviction(t, false).next()
-	printed.has("Next, run the parts lab.", "run    go tool workshop lab parts\n").excludes("finished")
+	printed.Has("Next, run the parts lab.", "run    go tool workshop lab parts\n").Excludes("finished")
 
 	w := upToEviction(t, true)
 	_, printed = w.next()
-	printed.has(finished, "You built", "watch whole-cluster", "You are on Docker lab.")
+	printed.Has(finished, "You built", "watch whole-cluster", "You are on Docker lab.")
 
 	w.pass("4.11", false)
 	_, printed = w.next()
-	printed.has(finished, "You built", "watch whole-cluster")
+	printed.Has(finished, "You built", "watch whole-cluster")
 }
 
 func TestNext_ThePartsLabDoesNotReopenAnAgenda(t *testing.T) {
@@ -58,13 +59,13 @@ func TestNext_ThePartsLabDoesNotReopenAnAgenda(t *testing.T) {
 	for _, id := range w.progress.Agenda.IDs {
 		w.progress.Tested = id
 		_, printed := w.next()
-		printed.has("9 of 9 required steps done", "You've finished the agenda cluster-day!", "go tool workshop lab parts\n")
+		printed.Has("9 of 9 required steps done", "You've finished the agenda cluster-day!", "go tool workshop lab parts\n")
 	}
 }
 
 func TestPass_OffersTheSceneOfEachPart(t *testing.T) {
 	var offered []string
-	for _, e := range newWalker(t).course.Exercises() {
+	for _, e := range tooltest.Course(t).Exercises() {
 		var out strings.Builder
 		printAfterword(&terminal{out: &out}, e)
 		if strings.Contains(out.String(), "lab parts") {

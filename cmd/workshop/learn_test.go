@@ -7,13 +7,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
-	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
 func TestEnding_LeadsOnFromTheAfternoon(t *testing.T) {
-	c, err := course.Load("../..")
-	require.NoError(t, err)
+	c := tooltest.Course(t)
 	e, err := c.Exercise(wholeClusterID)
 	require.NoError(t, err)
 	at := newPosition(c, progress.Progress{
@@ -24,9 +23,9 @@ func TestEnding_LeadsOnFromTheAfternoon(t *testing.T) {
 	var out strings.Builder
 	a := &app{course: c, term: &terminal{out: &out}}
 	(&watcher{app: a}).printAfterPass(at, e)
-	output{t, "watch", out.String()}.has("You've finished the agenda short! For what comes next")
+	tooltest.NewOutput(t, "watch", out.String()).Has("You've finished the agenda short! For what comes next")
 
 	out.Reset()
 	a.proceed(at)
-	output{t, "next", out.String()}.has("You built a cluster", "go tool workshop watch wallet", "start -agenda all")
+	tooltest.NewOutput(t, "next", out.String()).Has("You built a cluster", "go tool workshop watch wallet", "start -agenda all")
 }

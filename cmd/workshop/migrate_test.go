@@ -23,11 +23,17 @@ import (
 )
 
 const (
-	renamed      = "Renamed state.Edition2026.Durable to state.Durable in your code."
-	kinds        = "chapters/chapter9/01_one/kinds.go" // a file that the learner has added
+	renamed   = "Renamed state.Edition2026.Durable to state.Durable in your code."
+	kinds     = "chapters/chapter9/01_one/kinds.go" // a file that the learner has added
+	kindsHead = "package one\n\nimport \"github.com/protocluster/workshop/pkg/protocluster/state\"\n\n"
+	oldKinds  = kindsHead + "var _ = state.Edition2026.Durable()\n"
+	newKinds  = kindsHead + "var _ = state.Durable()\n"
+)
+
+const (
 	importsState = "package one\n\nimport \"" + statePackage + "\"\n\n"
-	oldKinds     = importsState + "var _ = state.Edition2026.Durable()\n"
-	newKinds     = importsState + "var _ = state.Durable()\n"
+	oldCode      = importsState + "var _ = state.Edition2026.Durable()\n"
+	newCode      = importsState + "var _ = state.Durable()\n"
 )
 
 func TestWithoutEdition(t *testing.T) {
@@ -43,7 +49,7 @@ func TestWithoutEdition(t *testing.T) {
 		{"a line directive", importsState + "//line other.go:90\nvar a = state.«Edition2026.»Durable()\n"},
 		{"a comment and a string", importsState + "// state.Edition2026.Durable\nvar a = \"state.Edition2026.Durable\"\n"},
 		{"another package", "package one\nimport \"example.com/state\"\nvar a = state.Edition2026.Durable()\n"},
-		{"a syntax error", oldKinds + "func unfinished("},
+		{"a syntax error", oldCode + "func unfinished("},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -57,9 +63,9 @@ func TestWithoutEdition(t *testing.T) {
 func TestMigratedFiles_SkipsWhatIsNotTheLearnersCode(t *testing.T) {
 	want := []string{"box/added/more.go", "box/box.go", "box/box_test.go"}
 	skipped := []string{"box/.#box.go", "box/_old/box.go", "box/box.go.txt", "box/box.pb.go", "box/testdata/box.go", "own/go.mod", "own/main.go"}
-	dir := fstest.MapFS{"box/new.go": {Data: []byte(newKinds)}, "box/link.go": {Data: []byte("box.go"), Mode: fs.ModeSymlink}}
+	dir := fstest.MapFS{"box/new.go": {Data: []byte(newCode)}, "box/link.go": {Data: []byte("box.go"), Mode: fs.ModeSymlink}}
 	for _, name := range slices.Concat(want, skipped) {
-		dir[name] = &fstest.MapFile{Data: []byte(oldKinds)}
+		dir[name] = &fstest.MapFile{Data: []byte(oldCode)}
 	}
 	assert.Equal(t, want, slices.Sorted(maps.Keys(migratedFiles(dir))))
 }
@@ -70,8 +76,8 @@ func TestMigrate_RenamesOnceWithABackup(t *testing.T) {
 	fixture.Write(t, l.root, kinds, oldKinds)
 	fixture.Write(t, l.root, elsewhere, oldKinds)
 
-	l.run(0, "", "list").has(renamed, "The original files are in .workshop/copies/update-")
-	l.run(0, "", "list").excludes(renamed)
+	l.run(0, "", "list").Has(renamed, "The original files are in .workshop/copies/update-")
+	l.run(0, "", "list").Excludes(renamed)
 	assert.Equal(t, newKinds, fixture.Read(t, l.root, kinds))
 	assert.Equal(t, oldKinds, fixture.Read(t, l.root, elsewhere))
 
@@ -81,7 +87,7 @@ func TestMigrate_RenamesOnceWithABackup(t *testing.T) {
 	require.Equal(t, oldKinds, fixture.Read(t, l.root, copies[0]))
 
 	fixture.Write(t, l.root, kinds, oldKinds) // restores the backup
-	l.run(0, "", "leave").has(renamed)
+	l.run(0, "", "leave").Has(renamed)
 	assert.Equal(t, newKinds, fixture.Read(t, l.root, kinds))
 }
 
@@ -90,7 +96,7 @@ func TestMigrate_ChangesNothingWithoutABackup(t *testing.T) {
 	fixture.Write(t, l.root, kinds, oldKinds)
 	fixture.Write(t, l.root, progress.Dir+"/copies", "not a directory")
 
-	l.run(1, "", "list").has("could not be renamed", kinds)
+	l.run(1, "", "list").Has("could not be renamed", kinds)
 	assert.Equal(t, oldKinds, fixture.Read(t, l.root, kinds))
 }
 
@@ -100,14 +106,14 @@ func TestMigrate_KeepsAPass(t *testing.T) {
 	l.solve()
 	fixture.Write(t, l.root, "pkg/protocluster/state/state.go", "package state\n\nfunc Durable() int { return 0 }\n")
 	fixture.Write(t, l.root, kinds, oldKinds)
-	a := l.app()
+	a := testApp(t)
 	e := a.course.Exercises()[0]
 	before, err := takeFingerprints(e)
 	require.NoError(t, err)
 	a.tracker.update(e, func(r *progress.Record) { r.Passed, r.Tests = before.code, before.tests })
 
-	l.run(0, "", "list").has(renamed, updated, "done     One")
-	l.run(0, "", "list").has("done     One").excludes(renamed, updated)
+	l.run(0, "", "list").Has(renamed, updated, "done     One")
+	l.run(0, "", "list").Has("done     One").Excludes(renamed, updated)
 }
 
 // A stage loses its pass if it is tested before the rename, by an old watch or while the file doesn't parse.
@@ -117,14 +123,14 @@ func TestMigrate_RestoresAPassThatAFailedBuildHasCost(t *testing.T) {
 	l.solve()
 	fixture.Write(t, l.root, "pkg/protocluster/state/state.go", "package state\n\nfunc Durable() int { return 0 }\n")
 	fixture.Write(t, l.root, kinds, oldKinds)
-	a := l.app()
+	a := testApp(t)
 	e := a.course.Exercises()[0]
 	before, err := takeFingerprints(e)
 	require.NoError(t, err)
 	a.tracker.update(e, func(r *progress.Record) { r.Revision, r.Runs, r.Tests = 1, 2, before.tests })
 
-	l.run(0, "", "list").has(renamed, updated, "done     One")
-	l.run(0, "", "list").has("done     One").excludes(renamed, updated)
+	l.run(0, "", "list").Has(renamed, updated, "done     One")
+	l.run(0, "", "list").Has("done     One").Excludes(renamed, updated)
 }
 
 func TestMigrate_WatchRenamesOnceTheFileParses(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
 func TestOpening_RetellsRecording(t *testing.T) {
@@ -21,7 +22,7 @@ func TestOpening_RetellsRecording(t *testing.T) {
 			Kind, Lane, To, Text string
 		}
 	}
-	require.NoError(t, json.Unmarshal([]byte(fixture.Read(t, "../..", "slides/traces/failover.json")), &recording))
+	require.NoError(t, json.Unmarshal([]byte(fixture.Read(t, fixture.Origin(t), "slides/traces/failover.json")), &recording))
 	var got, want []string
 	for _, e := range recording.Events {
 		switch at := fmt.Sprintf("%.1fs", e.At.Seconds()); {
@@ -46,8 +47,7 @@ func TestOpening_RetellsRecording(t *testing.T) {
 }
 
 func TestChapters_NameTheirPiece(t *testing.T) {
-	c, err := course.Load("../..")
-	require.NoError(t, err)
+	c := tooltest.Course(t)
 	for _, chapter := range c.Chapters {
 		text := strings.Join(strings.Fields(fixture.Read(t, c.Root, "chapters/"+chapter.Dir+"/README.md")), " ")
 		text = strings.ReplaceAll(text, "[the opening run](../../docs/failover.svg)", "the opening run")
@@ -58,12 +58,12 @@ func TestChapters_NameTheirPiece(t *testing.T) {
 }
 
 func TestNext_IntroducesChapter(t *testing.T) {
-	l := class(t)
+	l := classroom(t)
 	const manifest, piece = "chapters/chapter9/" + course.Contents, "You build the wallet."
 	fixture.Write(t, l.root, manifest, strings.Replace(fixture.Read(t, l.root, manifest), "{", `{"piece": "`+piece+`",`, 1))
-	l.run(0, "", "next").has(piece, "about  chapters/chapter9/README.md")
-	started := l.run(0, "", "start", "-agenda=short").has(piece).excludes("about  ")
-	if killed := strings.Index(started.text, "is killed"); killed < 0 || killed > strings.Index(started.text, "Compiling") {
-		t.Errorf("start does not show the run before it compiles:\n%s", started.text)
+	l.run(0, "", "next").Has(piece, "about  chapters/chapter9/README.md")
+	started := l.run(0, "", "start", "-agenda=short").Has(piece).Excludes("about  ")
+	if killed := strings.Index(started.Text, "is killed"); killed < 0 || killed > strings.Index(started.Text, "Compiling") {
+		t.Errorf("start does not show the run before it compiles:\n%s", started.Text)
 	}
 }

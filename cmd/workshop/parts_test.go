@@ -16,14 +16,14 @@ func TestParts_ReferenceStandsInUntilPartPasses(t *testing.T) {
 	})
 	fixture.Write(t, l.root, two, "package two\n\nimport one \"github.com/protocluster/workshop/chapters/chapter9/01_one\"\n\nvar Do = one.Do\n")
 	fixture.Write(t, l.root, one, "package one\n\nunfinished")
-	l.run(0, "", "test", "9.2").has("One:               the reference solution stands in")
-	l.run(0, "", "report").has("1 of 2 solved")
+	l.run(0, "", "test", "9.2").Has("One:               the reference solution stands in")
+	l.run(0, "", "report").Has("1 of 2 solved")
 
 	l.solve()
 	fixture.Write(t, l.root, one, fixture.Read(t, l.root, one)+"\nconst Mine = true\n")
 	l.replace(two, "var Do", "var _ = one.Mine\n\nvar Do")
 	l.run(0, "", "test", "9.1")
-	l.run(0, "", "test", "9.2").has("One:               your solution").excludes("stands in")
+	l.run(0, "", "test", "9.2").Has("One:               your solution").Excludes("stands in")
 }
 
 func TestParts_RequiredPartMustPass(t *testing.T) {
@@ -33,13 +33,13 @@ func TestParts_RequiredPartMustPass(t *testing.T) {
 	fixture.Write(t, l.root, two, fixture.Read(t, l.root, "solutions/chapter9/02_two/two.go"))
 	l.solve()
 	l.replace(one, "n < 0", "n < -5")
-	l.run(1, "", "test", "9.2").has("has not passed its own tests", "go tool workshop test one")
+	l.run(1, "", "test", "9.2").Has("has not passed its own tests", "go tool workshop test one")
 	l.run(1, "", "test", "9.2", "-run", "Do")
-	l.run(0, "", "report").has("It runs One, which has not passed", "0 of 2 solved")
+	l.run(0, "", "report").Has("It runs One, which has not passed", "0 of 2 solved")
 
 	l.solve() // correct, but never tested
 	l.run(0, "", "test", "9.2")
-	l.run(0, "", "next").has("1 of 1 required steps done, plus 1 optional")
+	l.run(0, "", "next").Has("1 of 1 required steps done, plus 1 optional")
 }
 
 func TestLabUp_WarnsOfCodeThatHasNotPassed(t *testing.T) {
@@ -52,6 +52,6 @@ func TestLabUp_WarnsOfCodeThatHasNotPassed(t *testing.T) {
 	l.replace("chapters/chapter9/exercises.json", `"id": "9",`, `"id": "4",`)
 	l.replace("chapters/chapter9/exercises.json", `"id": "4.11",`, `"id": "4.11", "runs": ["4.1"],`)
 	t.Setenv("PATH", "") // without Docker, the lab doesn't start
-	l.run(1, "", "lab", "up", "-code", "mine").has("Warning:", "go tool workshop test one\n")
-	l.run(1, "", "lab", "up", "-code", "solutions").excludes("Warning:")
+	l.run(1, "", "lab", "up", "-code", "mine").Has("Warning:", "go tool workshop test one\n")
+	l.run(1, "", "lab", "up", "-code", "solutions").Excludes("Warning:")
 }

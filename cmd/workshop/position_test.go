@@ -12,11 +12,12 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/internal/quick"
 )
 
-// class creates a workshop with the exercises 9.1 to 9.5, and the agenda "short" with 9.1, 9.3 and 9.5.
-func class(t *testing.T) *learner {
+// classroom creates a workshop with the exercises 9.1 to 9.5, and the agenda "short" with 9.1, 9.3 and 9.5.
+func classroom(t *testing.T) *student {
 	t.Helper()
 	l := workshop(t)
 	var exercises []fixture.Exercise
@@ -38,7 +39,7 @@ func class(t *testing.T) *learner {
 }
 
 // pass solves and tests an exercise.
-func (l *learner) pass(id string) output {
+func (l *student) pass(id string) tooltest.Output {
 	l.t.Helper()
 	c, err := course.Load(l.root)
 	require.NoError(l.t, err)
@@ -50,46 +51,45 @@ func (l *learner) pass(id string) output {
 
 func TestPosition_FollowsAgenda(t *testing.T) {
 	variation(t)
-	l := class(t)
-	l.run(2, "", "start", "-agenda=long").has("the agendas are short, all")
-	l.run(0, "", "start", "-agenda=short").has("Your agenda is short: one, three, five.", "0 of 3 required steps done (agenda short)").isOn("9.1")
+	l := classroom(t)
+	l.run(2, "", "start", "-agenda=long").Has("the agendas are short, all")
+	l.run(0, "", "start", "-agenda=short").Has("Your agenda is short: one, three, five.", "0 of 3 required steps done (agenda short)").IsOn("9.1")
 	l.run(1, "", "test")
 	l.run(1, "", "test", "9.3") // the class moves on
-	l.run(0, "", "hint").has("three, hint 1")
-	l.pass("9.3").isOn("9.5")
+	l.run(0, "", "hint").Has("three, hint 1")
+	l.pass("9.3").IsOn("9.5")
 	l.run(1, "", "test", "9.2") // an extra
-	l.run(0, "", "next").isOn("9.2")
-	l.pass("9.2").isOn("9.5")
-	l.pass("9.5").isOn("9.1")
-	l.pass("9.1").has("finished the agenda").excludes("You are on")
-	l.run(0, "", "test", "9").has("not started (not on your agenda)", "on the agenda short pass", "finished the agenda short").excludes("All required")
-	l.run(0, "", "start", "-agenda=all").has("4 of 5 required steps").isOn("9.4")
+	l.run(0, "", "next").IsOn("9.2")
+	l.pass("9.2").IsOn("9.5")
+	l.pass("9.5").IsOn("9.1")
+	l.pass("9.1").Has("finished the agenda").Excludes("You are on")
+	l.run(0, "", "test", "9").Has("not started (not on your agenda)", "on the agenda short pass", "finished the agenda short").Excludes("All required")
+	l.run(0, "", "start", "-agenda=all").Has("4 of 5 required steps").IsOn("9.4")
 }
 
 func TestPosition_ContinuesFromLastPass(t *testing.T) {
 	quick.Skip(t, "compiles and runs exercises")
-	l := class(t)
-	l.pass("9.3").isOn("9.4").has("workshop test four")
+	l := classroom(t)
+	l.pass("9.3").IsOn("9.4").Has("workshop test four")
 	t.Chdir(filepath.Dir(two))
-	l.run(0, "", "hint").has("two, hint 1")
-	l.run(1, "", "test").has("two: 0 of 1")
+	l.run(0, "", "hint").Has("two, hint 1")
+	l.run(1, "", "test").Has("two: 0 of 1")
 }
 
 func TestJoin_ReceivesAgenda(t *testing.T) {
-	l := class(t)
+	l := classroom(t)
 	fixture.Write(t, l.root, progress.Dir+"/progress.json", `{"exercises": {"9.4": {"hints": 2}}}`) // as released
 	i := instruct(t, l.root)
 	i.room.SetAgenda(agenda.Agenda{Name: "own", IDs: []string{"9.4", "9.2", "9.9"}})
-	l.run(0, "", "join", i.word, i.address()).has("Your agenda is own: four, two.", `"exercise":"9.4"`)
-	l.run(0, "", "hint").has("four, hint 3")
+	l.run(0, "", "join", i.word, i.address()).Has("Your agenda is own: four, two.", `"exercise":"9.4"`)
+	l.run(0, "", "hint").Has("four, hint 3")
 	i.room.SetAgenda(agenda.Agenda{})
 	l.run(0, "", "join", i.word, i.address())
-	l.run(0, "", "next").has("Your agenda is own")
+	l.run(0, "", "next").Has("Your agenda is own")
 }
 
 func TestPosition_AgendaRequiresOptionalExercise(t *testing.T) {
-	c, err := course.Load("../..")
-	require.NoError(t, err)
+	c := tooltest.Course(t)
 	day, err := agenda.Load(c, "one-day")
 	require.NoError(t, err)
 	planned, all := day.Exercises(c), states{}
@@ -107,26 +107,26 @@ func TestPosition_AgendaRequiresOptionalExercise(t *testing.T) {
 
 func TestList_ShowsTheAgendaAndTheParts(t *testing.T) {
 	variation(t)
-	l := class(t)
+	l := classroom(t)
 	const manifest = "chapters/chapter9/exercises.json"
 	l.replace(manifest, `"id": "9",`, `"id": "9", "sections": [{"first": "9.1", "title": "Early"}, {"first": "9.2", "title": "Late"}],`)
 	fixture.Write(t, l.root, manifest, strings.ReplaceAll(fixture.Read(t, l.root, manifest), `"core"`, `"stretch"`))
-	l.run(0, "", "list").has("Part 1: Early", "Part 2: Late", "two  ", "optional")
-	l.run(0, "", "test", "chapter9").has("Part 1: Early", "Part 2: Late")
-	l.run(0, "", "start", "-agenda=short").has("Part 1: Early")
-	l.run(0, "", "list").has("Your agenda is short", "Part 2: Late", "three  ", "list -all").excludes("two  ", "optional")
-	l.run(0, "", "list", "-all").has("two  ", "optional")
+	l.run(0, "", "list").Has("Part 1: Early", "Part 2: Late", "two  ", "optional")
+	l.run(0, "", "test", "chapter9").Has("Part 1: Early", "Part 2: Late")
+	l.run(0, "", "start", "-agenda=short").Has("Part 1: Early")
+	l.run(0, "", "list").Has("Your agenda is short", "Part 2: Late", "three  ", "list -all").Excludes("two  ", "optional")
+	l.run(0, "", "list", "-all").Has("two  ", "optional")
 }
 
 func TestPosition_AFinishedChapterStaysFinished(t *testing.T) {
 	variation(t)
 	l := workshop(t)
 	l.replace("chapters/chapter9/exercises.json", `"id": "9.1",`, `"id": "9.1", "waivedBy": "9.2",`)
-	l.pass("9.2").isOn("9.1").excludes("optional")
+	l.pass("9.2").IsOn("9.1").Excludes("optional")
 	l.run(1, "", "test", "chapter9")
 
 	require.NoError(t, progress.Open(l.root).Update("9.2", func(r *progress.Record) { r.Recent = false })) // as v0.7.0 wrote it
 	l.run(0, "", "test", "9.2")
-	l.run(0, "", "next").has("You've finished the workshop")
-	l.run(0, "", "test", "chapter9").has("All required exercises pass")
+	l.run(0, "", "next").Has("You've finished the workshop")
+	l.run(0, "", "test", "chapter9").Has("All required exercises pass")
 }

@@ -30,15 +30,15 @@ func TestPrice(t *testing.T) {
 func TestPrice_RequiresPassingCode(t *testing.T) {
 	quick.Skip(t, "compiles and runs exercises")
 	l := workshop(t)
-	l.run(1, "", "price").has("first solve an exercise that has cost metrics")
+	l.run(1, "", "price").Has("first solve an exercise that has cost metrics")
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/price_test.go", tag)
-	l.run(1, "", "price", "9.1").has("One must pass its tests", "go tool workshop test one")
-	l.run(0, "", "price", "9.2").has("Two has no cost metrics", "These exercises do: one.")
+	l.run(1, "", "price", "9.1").Has("One must pass its tests", "go tool workshop test one")
+	l.run(0, "", "price", "9.2").Has("Two has no cost metrics", "These exercises do: one.")
 	l.solve()
-	l.run(0, "", "test").has("all 1 tests pass", "See your solution's cost metrics: go tool workshop price one").excludes("git checkout")
-	l.run(0, "", "price").has("One: cost metrics", "The test calls Do.",
+	l.run(0, "", "test").Has("all 1 tests pass", "See your solution's cost metrics: go tool workshop price one").Excludes("git checkout")
+	l.run(0, "", "price").Has("One: cost metrics", "The test calls Do.",
 		"yours  solution  minimum\n  calls  12,345    12,345        1\n", "minimum   one is enough.", "both      the others are for safety.")
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/price_test.go", tag+"\nvar broken int = \"\"\n")
-	l.run(0, "", "list").has("done     One") // cost metrics do not affect progress
-	l.run(1, "", "price", "9.1").has("cannot measure costs", "price_test.go:19")
+	l.run(0, "", "list").Has("done     One") // cost metrics do not affect progress
+	l.run(1, "", "price", "9.1").Has("cannot measure costs", "price_test.go:19")
 }

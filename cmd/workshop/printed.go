@@ -34,7 +34,7 @@ func showPrinted(term *terminal, r *suite.Result, about *suite.Test) {
 	}
 	term.println(term.paint(bold, printedHeading))
 	for _, line := range lines {
-		term.println(term.paint(faint, printedMargin) + terminalControl.ReplaceAllString(line, ""))
+		term.println(term.paint(faint, printedMargin) + withoutControls(line))
 	}
 	term.println()
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
 func TestLearner_SeesWhatTheyPrint(t *testing.T) {
@@ -16,21 +17,21 @@ func TestLearner_SeesWhatTheyPrint(t *testing.T) {
 	l := workshop(t)
 	t.Chdir("chapters/chapter9/02_two")
 	solution := fixture.Read(t, l.root, "solutions/chapter9/01_one/one.go")
-	test := func(status int, then string) output {
+	test := func(status int, then string) tooltest.Output {
 		fixture.Write(t, l.root, one, strings.Replace(solution, ") error {", `) error { println("--- mine\n    indented"); `+then, 1))
 		return l.run(status, "", "test", "one")
 	}
 	const shown = "  | --- mine\n  |     indented\n\nOne: "
-	test(0, "").has(shown + "all 1 tests pass")
-	for _, out := range []output{test(1, "panic(1)").has(shown + "panic"), test(1, "return nil").has(shown + "0 of 1")} {
-		_, report, _ := strings.Cut(out.text, shown)
+	test(0, "").Has(shown + "all 1 tests pass")
+	for _, out := range []tooltest.Output{test(1, "panic(1)").Has(shown + "panic"), test(1, "return nil").Has(shown + "0 of 1")} {
+		_, report, _ := strings.Cut(out.Text, shown)
 		assert.NotContains(t, report, "--- mine")
 
-		_, command, _ := strings.Cut(out.text, "replay:  go tool workshop ")
+		_, command, _ := strings.Cut(out.Text, "replay:  go tool workshop ")
 		command, _, _ = strings.Cut(command, "\n")
-		l.run(1, "", strings.Fields(command)...).has("--- mine")
+		l.run(1, "", strings.Fields(command)...).Has("--- mine")
 	}
-	l.run(1, "", "test", "9").has("  | --- mine\n")
+	l.run(1, "", "test", "9").Has("  | --- mine\n")
 }
 
 func TestShowPrinted_IsBoundedPlainText(t *testing.T) {

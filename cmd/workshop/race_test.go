@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/internal/quick"
 )
 
@@ -37,8 +38,8 @@ func TestPrepareRaces_BuildsOnlyBesideALongRun(t *testing.T) {
 
 func TestPrepareRaces_LearnsWhetherTestsStarted(t *testing.T) {
 	quick.Skip(t, "compiles and runs exercises")
-	l := workshop(t)
-	c := l.app().course
+	root := tooltest.Workshop(t)
+	c := tooltest.Course(t)
 	starts := func() bool {
 		started := make(chan struct{}, 1)
 		_, err := suite.Run(t.Context(), c.Root, c.Exercises()[:1], suite.Options{Started: started})
@@ -46,7 +47,7 @@ func TestPrepareRaces_LearnsWhetherTestsStarted(t *testing.T) {
 		return len(started) > 0
 	}
 	assert.True(t, starts())
-	fixture.Write(t, l.root, one, "package one\n")
+	fixture.Write(t, root, tooltest.One, "package one\n")
 	assert.False(t, starts(), "the build fails")
 }
 
@@ -75,9 +76,9 @@ func TestDo_RejectsNegative(*testing.T) {
 `)
 	l.run(0, "", "author", "stubs", "-compatible", "9.1") // updates the test checksums
 	fixture.Write(t, l.root, one, "package one\n\nvar calls int\n\nfunc Do(int) error {\n\tcalls++\n\treturn nil\n}\n")
-	l.run(1, "", "test").has("One: data race", "Two goroutines accessed the same memory", "one.go:6 in Do")
-	l.run(0, "", "report").has("0 of 2 solved", "Two goroutines accessed the same memory")
-	l.run(0, "", "list").excludes("done")
+	l.run(1, "", "test").Has("One: data race", "Two goroutines accessed the same memory", "one.go:6 in Do")
+	l.run(0, "", "report").Has("0 of 2 solved", "Two goroutines accessed the same memory")
+	l.run(0, "", "list").Excludes("done")
 }
 
 // A learner-written test runs in a subprocess, and its data races must be reported too.
@@ -121,8 +122,8 @@ func TestIt(*testing.T) {
 	callers.Wait()
 }
 `)
-	l.run(1, "", "test").has("One: data race", "Two goroutines accessed the same memory", "one.go:12 in TestIt.func1")
-	l.run(0, "", "list").excludes("done")
+	l.run(1, "", "test").Has("One: data race", "Two goroutines accessed the same memory", "one.go:12 in TestIt.func1")
+	l.run(0, "", "list").Excludes("done")
 }
 
 // A crash of the race detector itself is retried, and is never reported as the learner's failure.
@@ -138,7 +139,7 @@ func TestRace_DetectorCrashIsRetried(t *testing.T) {
 			"func init() {\n\tif "+condition+" {\n\t\tprintln(`"+message+"`)\n\t\tos.Exit(66)\n\t}\n}\n")
 	}
 	crashWhen(`os.Mkdir("crashed", 0o700) == nil`, "ThreadSanitizer: CHECK failed: tsan_rtl.cpp:346")
-	l.run(0, "", "test", "-race", "9.1").has("all 1 tests pass").excludes("Not checked")
+	l.run(0, "", "test", "-race", "9.1").Has("all 1 tests pass").Excludes("Not checked")
 	crashWhen("true", "SIGSEGV: segmentation violation\n\ngoroutine 0 gp=0x1 m=4 mp=0x2 [idle]:")
-	l.run(0, "", "test", "9.1").has("all 1 tests pass", "Not checked for data races: the race detector crashed")
+	l.run(0, "", "test", "9.1").Has("all 1 tests pass", "Not checked for data races: the race detector crashed")
 }

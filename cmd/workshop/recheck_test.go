@@ -21,8 +21,8 @@ func TestRecheck_KeepsProgressFromEarlierRelease(t *testing.T) {
 	fixture.Write(t, l.root, progress.Dir+"/progress.json",
 		`{"exercises": {"9.1": {"passed": "old", "hints": 2, "runs": 7}, "9.2": {"passed": "old"}}}`)
 
-	l.run(0, "", "list").has(updated, "done     One", "> changed  Two") // 9.2 no longer passes
-	l.run(0, "", "list").has("done     One", "> changed  Two").excludes(updated)
+	l.run(0, "", "list").Has(updated, "done     One", "> changed  Two") // 9.2 no longer passes
+	l.run(0, "", "list").Has("done     One", "> changed  Two").Excludes(updated)
 
 	p, err := progress.Open(l.root).Load()
 	require.NoError(t, err)
@@ -38,12 +38,12 @@ func TestRecheck_RunsOnlyAfterUpdate(t *testing.T) {
 	l.run(0, "", "test")
 
 	fixture.Write(t, l.root, one, fixture.Read(t, l.root, one)+"\nvar more int\n")
-	l.run(0, "", "list").has("changed  One").excludes(updated)
+	l.run(0, "", "list").Has("changed  One").Excludes(updated)
 	fixture.Write(t, l.root, tests, fixture.Read(t, l.root, tests)+"\n// Edited.\n")
-	l.run(0, "", "list").has("changed  One").excludes(updated)
+	l.run(0, "", "list").Has("changed  One").Excludes(updated)
 
 	mine := fixture.Read(t, l.root, one)
 	l.run(0, "", "author", "stubs", "9.1") // updates the checksums, as a release would
 	fixture.Write(t, l.root, one, mine)
-	l.run(0, "", "list").has(updated, "done     One")
+	l.run(0, "", "list").Has(updated, "done     One")
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/cmd/workshop/route"
 	"github.com/protocluster/workshop/internal/quick"
 )
@@ -27,8 +28,7 @@ type walker struct {
 
 func newWalker(t *testing.T) *walker {
 	t.Helper()
-	c, err := course.Load("../..")
-	require.NoError(t, err)
+	c := tooltest.Course(t)
 	return &walker{t: t, course: c, progress: progress.Progress{Exercises: map[string]progress.Record{}}}
 }
 
@@ -38,7 +38,7 @@ func (w *walker) pass(id string, ranLab bool) {
 }
 
 // next returns the walker's position, and what the next command prints there.
-func (w *walker) next() (*position, output) {
+func (w *walker) next() (*position, tooltest.Output) {
 	all := states{}
 	for _, e := range w.course.Exercises() {
 		if all[e] = untouched; w.progress.Exercises[e.ID].Passed != "" {
@@ -48,18 +48,18 @@ func (w *walker) next() (*position, output) {
 	at := newPosition(w.course, w.progress, all)
 	var out bytes.Buffer
 	a := &app{course: w.course, term: newTerminal(strings.NewReader(""), &out, io.Discard)}
-	a.tracker = &tracker{course: w.course, store: progress.Open(w.t.TempDir())}
-	a.runner = &runner{course: w.course, tracker: a.tracker, term: a.term}
+	a.tracker = newTracker(w.course, progress.Open(w.t.TempDir()), io.Discard, nil)
+	a.runner = newRunner(w.course, a.tracker, a.term, nil, nil)
 	a.printProgress(at)
 	a.proceed(at)
-	return at, output{w.t, "workshop next", out.String()}
+	return at, tooltest.NewOutput(w.t, "workshop next", out.String())
 }
 
 // TestRoute_BookAndDecksAgree in the slides module holds the book and the decks to the same stops.
 func TestNext_FollowsEveryRoute(t *testing.T) {
 	toRead := regexp.MustCompile(`(?m)^  (?:about|read) +(\S+)`)
 	names := map[string]bool{agenda.All: true}
-	for _, day := range route.ParseAgendas(newWalker(t).course, fixture.Read(t, "../..", route.Guide)) {
+	for _, day := range route.ParseAgendas(tooltest.Course(t), fixture.Read(t, fixture.Origin(t), route.Guide)) {
 		names[day.Agenda] = true
 	}
 	for name := range names {
@@ -74,12 +74,12 @@ func TestNext_FollowsEveryRoute(t *testing.T) {
 					continue
 				}
 				at, printed := w.next()
-				steps, _, _ := strings.Cut(printed.text, "\nOptional")
+				steps, _, _ := strings.Cut(printed.Text, "\nOptional")
 				var got []string
 				for _, m := range toRead.FindAllStringSubmatch(steps, -1) {
 					got = append(got, m[1])
 				}
-				require.Equal(t, want, got, printed.text)
+				require.Equal(t, want, got, printed.Text)
 				assert.Equal(t, want[0], at.page())
 				if at.tested != nil {
 					assert.Equal(t, want[0], at.way.Resume().Page)
@@ -88,7 +88,7 @@ func TestNext_FollowsEveryRoute(t *testing.T) {
 				want = nil
 			}
 			_, printed := w.next()
-			printed.has("You've finished")
+			printed.Has("You've finished")
 		})
 	}
 }
@@ -121,13 +121,13 @@ func TestNext_TracksAndMilestones(t *testing.T) {
 				w.pass(id, true)
 			}
 			_, printed := w.next()
-			printed.has("You are on "+tt.current+".", tt.want)
+			printed.Has("You are on "+tt.current+".", tt.want)
 		})
 	}
 }
 
 func TestSelectExercises_AcceptsTitlesWithoutQuotes(t *testing.T) {
-	got, err := selectExercises(newWalker(t).course, strings.Fields("Remote ask ask first cluster 4.15 PID cache"))
+	got, err := selectExercises(tooltest.Course(t), strings.Fields("Remote ask ask first cluster 4.15 PID cache"))
 	require.NoError(t, err)
 	assert.Equal(t, []string{"Remote ask", "Ask", "First cluster", "Lease", "PID cache"}, course.Titles(got))
 }
@@ -135,7 +135,7 @@ func TestSelectExercises_AcceptsTitlesWithoutQuotes(t *testing.T) {
 func TestStart_NamesTheBadRowOfAnAgenda(t *testing.T) {
 	l := workshop(t)
 	fixture.Write(t, l.root, agenda.Guide, "\ufeff# Bad\n| 0:00 | 1 | Exercise One |\n| 0:01 | 1 | Exercise Tow |\n")
-	l.run(2, "", "start", "-agenda=bad").has(`slides/INSTRUCTOR.md:3: row "Exercise Tow": unknown exercise`)
+	l.run(2, "", "start", "-agenda=bad").Has(`slides/INSTRUCTOR.md:3: row "Exercise Tow": unknown exercise`)
 }
 
 func TestStart_RejectsAMisspelledExerciseRow(t *testing.T) {
@@ -143,14 +143,14 @@ func TestStart_RejectsAMisspelledExerciseRow(t *testing.T) {
 	for _, activity := range []string{"Exercise: Two", "Exercises Two", "Excersize Two"} {
 		fixture.Write(t, l.root, agenda.Guide, "# Bad\n| 0:00 | 1 | Exercise One |\n| 0:01 | 1 | "+activity+" |\n"+
 			"| 0:02 | 1 | Explain Two |\n| 0:03 | 1 | Exercises of your choice |\n")
-		l.run(2, "", "start", "-agenda=bad").has(`:3: row "`+activity, `"Exercise Two"`).excludes("Explain", "choice")
+		l.run(2, "", "start", "-agenda=bad").Has(`:3: row "`+activity, `"Exercise Two"`).Excludes("Explain", "choice")
 	}
 }
 
 func TestWatch_NamesTheIntroductionUntilTheLearnerBegins(t *testing.T) {
 	quick.Skip(t, "compiles and runs exercises")
 	l := workshop(t)
-	l.run(0, "q\n", "watch", "one").has("Read first: chapters/chapter9/README.md")
+	l.run(0, "q\n", "watch", "one").Has("Read first: chapters/chapter9/README.md")
 	fixture.Write(t, l.root, one, "not Go\n")
-	l.run(0, "q\n", "watch", "one").excludes("Read first")
+	l.run(0, "q\n", "watch", "one").Excludes("Read first")
 }

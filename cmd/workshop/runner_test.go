@@ -1,6 +1,7 @@
 package main
 
 import (
+	"io"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
 func TestRunner_RecordsNothingWithoutVerdict(t *testing.T) {
@@ -21,10 +23,18 @@ func TestRunner_RecordsNothingWithoutVerdict(t *testing.T) {
 	l.run(0, "", "author", "stubs", "-compatible", "9.1")
 	fixture.Write(t, l.root, progress.Dir+"/progress.json", before)
 
-	l.run(1, "", "test", "9.1").has(noVerdict).excludes("FAIL", "no longer passes")
-	l.run(0, "", "report", "9.1").has("unjudged", noVerdict)
-	l.run(0, "q\n", "watch", "9.1").has(noVerdict, "pressing Enter")
+	l.run(1, "", "test", "9.1").Has(noVerdict).Excludes("FAIL", "no longer passes")
+	l.run(0, "", "report", "9.1").Has("unjudged", noVerdict)
+	l.run(0, "q\n", "watch", "9.1").Has(noVerdict, "pressing Enter")
 	p, err := progress.Open(l.root).Load()
 	require.NoError(t, err)
 	assert.Equal(t, progress.Record{Passed: "old"}, p.Exercises["9.1"])
+}
+
+// quietRunner returns a runner for the working directory's workshop that discards its output and has no race detector.
+func quietRunner(t *testing.T) *runner {
+	t.Helper()
+	c, detector := tooltest.Course(t), func() bool { return false }
+	tr := newTracker(c, progress.Open(c.Root), t.Output(), detector)
+	return newRunner(c, tr, &terminal{out: io.Discard, stderr: io.Discard, width: 200}, nil, detector)
 }

@@ -9,13 +9,14 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 )
 
 func TestSaveScore_KeepsOnlyTheLearnersOwnFullRun(t *testing.T) {
-	l := workshop(t)
-	a := l.app()
-	fixture.Write(t, l.root, "trace.html", "the trace")
+	root := tooltest.Workshop(t)
+	a := testApp(t)
+	fixture.Write(t, root, "trace.html", "the trace")
 	const file = ".workshop/verdicts/wallet-lab.json"
 	for _, args := range []string{"-code solutions", "-without version", "kill", ""} {
 		assert.NoFileExists(t, file)
@@ -26,8 +27,8 @@ func TestSaveScore_KeepsOnlyTheLearnersOwnFullRun(t *testing.T) {
 			{Scenario: "pause", Success: "$111"},
 		})
 	}
-	assert.Regexp(t, `"passed":false.*"1 of 2 scenarios pass".*"kill","state":"failing","summary":"\$1 lost"`, fixture.Read(t, l.root, file))
-	assert.Equal(t, "the trace", fixture.Read(t, l.root, ".workshop/verdicts/wallet-lab-kill.html"))
+	assert.Regexp(t, `"passed":false.*"1 of 2 scenarios pass".*"kill","state":"failing","summary":"\$1 lost"`, fixture.Read(t, root, file))
+	assert.Equal(t, "the trace", fixture.Read(t, root, ".workshop/verdicts/wallet-lab-kill.html"))
 }
 
 func TestScore_AwaitsOnlyUnsolvedRepairs(t *testing.T) {

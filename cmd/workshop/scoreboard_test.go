@@ -11,14 +11,14 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 )
 
 // showScoreboard returns what a learner at a terminal sees for the given input, arguments and results.
 func showScoreboard(t *testing.T, input, args string, results ...wallet.Result) string {
 	t.Helper()
-	c, err := course.Load("../..")
-	require.NoError(t, err)
+	c := tooltest.Course(t)
 	o, err := parseWalletOptions(strings.Fields(args))
 	require.NoError(t, err)
 	var out strings.Builder
@@ -66,8 +66,7 @@ func TestScoreboard_OffersFromScratchAfterFiveGreenLines(t *testing.T) {
 }
 
 func TestScoreboard_SendsUnsolvedCodeToItsTests(t *testing.T) {
-	c, err := course.Load("../..")
-	require.NoError(t, err)
+	c := tooltest.Course(t)
 	e, err := c.Exercise(wallet.WalletExercise)
 	require.NoError(t, err)
 	allGreen := slices.Repeat([]wallet.Result{greenLine}, len(wallet.Scenarios))
@@ -93,9 +92,9 @@ func TestScoreboard_OffersRealConsulUnlessTheFakeWasChosen(t *testing.T) {
 
 func TestWalletOptions_Usage(t *testing.T) {
 	l := workshop(t)
-	l.run(2, "", "lab", "-keep", "wallet").has(`go after "lab wallet"`)
-	l.run(2, "", "lab", "-code", "mine", "wallet").has(`go after "lab wallet"`)
-	l.run(0, "", "lab", "wallet", "-h").has("lab wallet [SCENARIO...]", "-keep")
+	l.run(2, "", "lab", "-keep", "wallet").Has(`go after "lab wallet"`)
+	l.run(2, "", "lab", "-code", "mine", "wallet").Has(`go after "lab wallet"`)
+	l.run(0, "", "lab", "wallet", "-h").Has("lab wallet [SCENARIO...]", "-keep")
 }
 
 func TestWalletOptions_NameTheValidValues(t *testing.T) {

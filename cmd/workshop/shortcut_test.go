@@ -1,11 +1,15 @@
 package main
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/internal/quick"
 )
 
@@ -41,16 +45,34 @@ func TestShortcuts_ReplaceOnlyTheCommandsForTheExerciseOnTheScreen(t *testing.T)
 func TestShortcuts_RunTheirCommandUntilTheScreenIsCleared(t *testing.T) {
 	w := watcherAtTerminal(t)
 	w.withKeys("replay:  go tool workshop replay 0 one")
-	pressKey(t, w, "a").has(`invalid seed "0"`)
+	pressKey(t, w, "a").Has(`invalid seed "0"`)
 	w.takeScreen()
-	pressKey(t, w, "a").has("Unknown key")
+	pressKey(t, w, "a").Has("Unknown key")
 }
 
 func TestShortcuts_OfferKeysInTheirOwnOutput(t *testing.T) {
 	quick.Skip(t, "runs the go command")
 	w := watcherAtTerminal(t)
-	fixture.Write(t, w.course.Root, one, "package one\n\nfunc Do(int) error { panic(1) }\n")
-	pressKey(t, w, "t").has("Compiling and testing", "replay:  press a").excludes("go tool workshop")
+	fixture.Write(t, w.course.Root, tooltest.One, "package one\n\nfunc Do(int) error { panic(1) }\n")
+	pressKey(t, w, "t").Has("Compiling and testing", "replay:  press a").Excludes("go tool workshop")
 	assert.Equal(t, "replay -run TestDo_RejectsNegative 1 one", w.screen.offered["a"])
 	assert.Contains(t, savedVerdict(w.course.Root, "9.1").Output, "go tool workshop replay", "the book has no keys")
+}
+
+func TestShortcuts_EndWithOneLuckNotice(t *testing.T) {
+	quick.Skip(t, "compiles and runs exercises")
+	w := watcherAtTerminal(t)
+	e := w.work.shown
+	tooltest.Solve(t, w.course.Root)
+	solved, err := takeFingerprints(e)
+	require.NoError(t, err)
+	w.tracker.update(e, func(r *progress.Record) {
+		r.Seen = progress.Failure{Code: solved.code, Inputs: solved.inputs, Test: e.Tests[0]}
+	})
+
+	for range 2 {
+		text, err := w.term.capture(func() error { w.runLine(t.Context(), "replay 1 one"); return nil })
+		require.NoError(t, err)
+		assert.Equal(t, 1, strings.Count(text, "One failed"), text)
+	}
 }

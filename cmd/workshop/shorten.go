@@ -23,8 +23,7 @@ const (
 const lateSteps = 4
 
 var (
-	escapeSequence = regexp.MustCompile("\x1b\\[[0-9;]*m")
-	listedLine     = regexp.MustCompile(`^  (ok|FAIL|skip|-|…)  |^    (trace|replay|hint):  |^Other exercises |` +
+	listedLine = regexp.MustCompile(`^  (ok|FAIL|skip|-|…)  |^    (trace|replay|hint):  |^Other exercises |` +
 		`^Step through a simulation |^  (go tool workshop trace -run |(press|enter) s$)`)
 	pointerLine = regexp.MustCompile(`^    read:  |^Step through `)
 	tableHeader = regexp.MustCompile(`^ {6,}(step|time)  `)
@@ -57,7 +56,7 @@ func rank(lines []string) []importance {
 	var steps, printed []int
 	inValues, inCrash := false, false // whether the paragraph has got and want, or the steps before a crash
 	for i, line := range lines {
-		line = escapeSequence.ReplaceAllString(line, "")
+		line = withoutColor(line)
 		inValues = inValues || valueLine.MatchString(line)
 		inTable := strings.HasPrefix(line, reportIndent+"  ") && !inValues
 		switch {
@@ -92,8 +91,13 @@ func rank(lines []string) []importance {
 // height returns the number of rows that lines take on a terminal, which wraps the long ones.
 func height(lines []string, columns int) (rows int) {
 	for _, line := range lines {
-		letters := utf8.RuneCountInString(escapeSequence.ReplaceAllString(line, ""))
+		letters := utf8.RuneCountInString(withoutColor(line))
 		rows += max(1, (letters+columns-1)/columns)
 	}
 	return rows
 }
+
+var escapeSequence = regexp.MustCompile("\x1b\\[[0-9;]*m")
+
+// withoutColor undoes [terminal.paint].
+func withoutColor(text string) string { return escapeSequence.ReplaceAllString(text, "") }

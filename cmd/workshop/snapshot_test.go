@@ -8,15 +8,16 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
 func TestSnapshot_SharedCodeChangesEveryExercise(t *testing.T) {
-	l := workshop(t)
-	exercises := l.app().course.Exercises()
+	root := tooltest.Workshop(t)
+	exercises := tooltest.Course(t).Exercises()
 	for _, dir := range []string{"exercises_test/internal", "exercises_test/chapter9/internal"} {
 		before, err := takeSnapshot(exercises)
 		require.NoError(t, err)
-		fixture.Write(t, l.root, dir+"/shared/shared.go", "package shared\n")
+		fixture.Write(t, root, dir+"/shared/shared.go", "package shared\n")
 		now, err := takeSnapshot(exercises)
 		require.NoError(t, err)
 		for _, e := range exercises {

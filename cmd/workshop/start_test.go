@@ -2,6 +2,7 @@ package main
 
 import (
 	"net"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -11,27 +12,28 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/internal/quick"
 )
 
 // startInTerminal runs the start command for a learner who types input.
-func (l *learner) startInTerminal(input string) output {
+func (l *student) startInTerminal(input string) tooltest.Output {
 	l.t.Helper()
 	var out strings.Builder
 	term := newTerminal(strings.NewReader(input), &out, &out)
 	term.typed = true
 	require.NoError(l.t, dispatch(l.t.Context(), []string{"start"}, term))
-	return output{l.t, "workshop start", out.String()}
+	return tooltest.NewOutput(l.t, "workshop start", out.String())
 }
 
 func TestStart_EndsWithOneCommand(t *testing.T) {
 	l := workshop(t)
-	for _, out := range []output{
-		l.run(0, "y\n", "start").excludes("[Y/n]"),
-		l.startInTerminal("n\n").has("[Y/n]").excludes("Building the book"),
-		l.startInTerminal("\n").has("begin without the book"),
+	for _, out := range []tooltest.Output{
+		l.run(0, "y\n", "start").Excludes("[Y/n]"),
+		l.startInTerminal("n\n").Has("[Y/n]").Excludes("Building the book"),
+		l.startInTerminal("\n").Has("begin without the book"),
 	} {
-		_, commands, _ := strings.Cut(out.text, "go tool workshop ")
+		_, commands, _ := strings.Cut(out.Text, "go tool workshop ")
 		assert.Equal(t, "watch one\n", commands)
 	}
 }
@@ -47,8 +49,8 @@ func main() {
 	println("http://" + l.Addr().String() + "/index.html")
 	l.Accept()
 }`)
-	out := l.startInTerminal("\nq\n").has("0 of 1 tests pass", "The book is at http://127.0.0.1:")
-	address := strings.Trim(strings.TrimPrefix(bookAddress.FindString(out.text), "http:"), "/")
+	out := l.startInTerminal("\nq\n").Has("0 of 1 tests pass", "The book is at http://127.0.0.1:")
+	address := regexp.MustCompile(`http://([^/\s]+)/`).FindStringSubmatch(out.Text)[1]
 	_, err := new(net.Dialer).DialContext(t.Context(), "tcp", address)
 	assert.Error(t, err, "the book is still running")
 }
@@ -60,29 +62,29 @@ func TestStart_AllNamesWhatFailed(t *testing.T) {
 	fixture.Write(t, l.root, "chapters/chapter9/02_two/two.proto", "")
 	l.replace("chapters/chapter9/exercises.json", `"id": "9.2",`, `"id": "9.2", "lab": {"command": "wallet", "page": "lab.md", "why": "w"},`)
 	l.replace("chapters/chapter9/exercises.json", `"id": "9.2",`, `"id": "9.2", "scene": "parts two",`)
-	l.run(0, "", "start", "-all").has("the code generator, Two, the wallet lab and", "the parts lab").excludes("work offline")
+	l.run(0, "", "start", "-all").Has("the code generator, Two, the wallet lab and", "the parts lab").Excludes("work offline")
 
 	l.writePrograms()
 	fixture.Write(t, l.root, "tools/protogen/main.go", "not Go\n")
 	plan(t, l.root, "5 | Exercise One")
-	l.run(0, "", "start", "-all", "-agenda=short").has("Everything for the agenda short is downloaded").excludes("Failed")
+	l.run(0, "", "start", "-all", "-agenda=short").Has("Everything for the agenda short is downloaded").Excludes("Failed")
 }
 
 func TestStart_OffersShortRoutesOnlyToANewcomer(t *testing.T) {
 	const offer = "start -agenda whole-cluster"
 	l := workshop(t)
 	fixture.Write(t, l.root, agenda.Guide, "# Cluster day\n| 0:00 | 1 | Exercise One |\n# Whole cluster\n| 0:00 | 1 | Exercise Two |\n")
-	l.run(0, "", "start").has(offer, "start -agenda cluster-day", "You are on One.")
-	l.run(0, "", "start", "-agenda=whole-cluster").has("You are on Two.").excludes(offer)
+	l.run(0, "", "start").Has(offer, "start -agenda cluster-day", "You are on One.")
+	l.run(0, "", "start", "-agenda=whole-cluster").Has("You are on Two.").Excludes(offer)
 
 	fixture.Write(t, l.root, progress.Dir+"/progress.json", `{"exercises": {}, "tested": "9.1"}`)
-	l.run(0, "", "start").excludes(offer)
+	l.run(0, "", "start").Excludes(offer)
 }
 
 func TestStart_ChecksDockerOnlyOnTheWayToItsLab(t *testing.T) {
 	l := workshop(t)
 	l.replace("chapters/chapter9/exercises.json", `"id": "9.2",`, `"id": "9.2", "lab": {"command": "up", "page": "lab.md", "why": "w"},`)
-	l.run(0, "", "start").has("Docker lab").excludes("you can run")
+	l.run(0, "", "start").Has("Docker lab").Excludes("you can run")
 	plan(t, l.root, "5 | Exercise One")
-	l.run(0, "", "start", "-agenda=short").excludes("Docker")
+	l.run(0, "", "start", "-agenda=short").Excludes("Docker")
 }

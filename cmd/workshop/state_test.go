@@ -19,15 +19,15 @@ func TestLearner_WithoutRaceDetector(t *testing.T) {
 	l := workshop(t)
 	there := detects(t.Context())
 	t.Setenv("CGO_ENABLED", "0")
-	l.run(0, "", "start").has("No C compiler was found")
+	l.run(0, "", "start").Has("No C compiler was found")
 	l.solve()
-	l.run(0, "", "test").has("all 1 tests pass", "Not checked for data races", "Install gcc")
-	l.run(0, "", "list").has("done     One")
+	l.run(0, "", "test").Has("all 1 tests pass", "Not checked for data races", "Install gcc")
+	l.run(0, "", "list").Has("done     One")
 	if there {
 		t.Setenv("CGO_ENABLED", "1")
-		l.run(0, "", "list").has("> changed  One")
-		l.run(0, "", "test", "9.1").has("all 1 tests pass").excludes("Not checked")
-		l.run(0, "", "list").has("done     One")
+		l.run(0, "", "list").Has("> changed  One")
+		l.run(0, "", "test", "9.1").Has("all 1 tests pass").Excludes("Not checked")
+		l.run(0, "", "list").Has("done     One")
 	}
 }
 
@@ -38,11 +38,11 @@ func TestCurrent_SkipsOptionalExercise(t *testing.T) {
 		{ID: "9.2", Dir: "02_two", Title: "Two", Objective: "The second.", Minutes: 20, Level: "core", Tests: []string{"TestDo_RejectsNegative"}},
 	}
 	fixture.Manifest(t, l.root, exercises)
-	l.run(0, "", "next").has("You are on Two", "Optional, now or later:", "go tool workshop watch one")
+	l.run(0, "", "next").Has("You are on Two", "Optional, now or later:", "go tool workshop watch one")
 	l.solve()
-	l.run(0, "", "next").has("You are on One", "go tool workshop watch two (the next required step)")
+	l.run(0, "", "next").Has("You are on One", "go tool workshop watch two (the next required step)")
 	fixture.Write(t, l.root, two, fixture.Read(t, l.root, two)+"\nvar begun int\n")
-	l.run(0, "", "next").has("You are on Two").excludes("skip  ", "Optional")
+	l.run(0, "", "next").Has("You are on Two").Excludes("skip  ", "Optional")
 }
 
 // A lab's status depends only on the exercises that it imports, not on its whole chapter.
@@ -61,7 +61,7 @@ func TestCurrent_LabDependsOnImports(t *testing.T) {
 	fixture.Write(t, l.root, "chapters/chapter9/01_one/uses/uses.go",
 		"package uses\n\nimport _ \"github.com/protocluster/workshop/chapters/chapter9/03_piece\"\n")
 	l.solve()
-	l.run(0, "", "test", "9.1").has("all 1 tests pass")
+	l.run(0, "", "test", "9.1").Has("all 1 tests pass")
 	a, err := newApp(t.Context(), newTerminal(strings.NewReader(""), io.Discard, io.Discard))
 	require.NoError(t, err)
 	lab, other := a.course.Exercises()[0], a.course.Exercises()[1]
@@ -69,13 +69,13 @@ func TestCurrent_LabDependsOnImports(t *testing.T) {
 	require.NoError(t, err)
 
 	fixture.Write(t, l.root, two, fixture.Read(t, l.root, two)+"\nvar begun int\n")
-	l.run(0, "", "next").isOn("9.2")
+	l.run(0, "", "next").IsOn("9.2")
 	now, err := takeSnapshot(a.course.Exercises())
 	require.NoError(t, err)
 	assert.Equal(t, []*course.Exercise{other}, now.changedSince(before, a.course.Exercises()))
 
 	fixture.Write(t, l.root, piece, "package piece\n\nvar more int\n")
-	l.run(0, "", "list").has("changed  One")
+	l.run(0, "", "list").Has("changed  One")
 	later, err := takeSnapshot(a.course.Exercises())
 	require.NoError(t, err)
 	assert.Contains(t, later.changedSince(now, a.course.Exercises()), lab)
@@ -88,8 +88,8 @@ func TestCourse_IsCompleteWithoutOptionalExercise(t *testing.T) {
 		{ID: "9.1", Dir: "01_one", Title: "One", Objective: "The first.", Minutes: 10, Level: "core", Tests: []string{"TestDo_RejectsNegative"}},
 		{ID: "9.2", Dir: "02_two", Title: "Two", Objective: "The second.", Minutes: 20, Level: "stretch", Tests: []string{"TestDo_RejectsNegative"}},
 	})
-	l.run(0, "", "next").isOn("9.1").excludes("finished")
+	l.run(0, "", "next").IsOn("9.1").Excludes("finished")
 	l.solve()
-	l.run(0, "", "test", "9.1").has("You've finished the workshop!", "What remains is optional.").isOn("9.2")
-	l.run(0, "", "next").has("You've finished the workshop!").isOn("9.2")
+	l.run(0, "", "test", "9.1").Has("You've finished the workshop!", "What remains is optional.").IsOn("9.2")
+	l.run(0, "", "next").Has("You've finished the workshop!").IsOn("9.2")
 }

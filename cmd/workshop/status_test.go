@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
 func TestShowElapsed_RepeatsTheCurrentStatus(t *testing.T) {
@@ -47,7 +48,8 @@ func TestShowElapsed_RepeatsTheCurrentStatus(t *testing.T) {
 
 func TestStatus_ShowsTheLabsProgressInOneRow(t *testing.T) {
 	var out strings.Builder
-	a := atFromScratch(t).app()
+	tooltest.FromScratch(t)
+	a := testApp(t)
 	a.term.out, a.term.screen, a.term.width = &out, true, 13
 	a.runner.labOptions().Progress("Waiting for a member")
 	assert.Equal(t, "\r\x1b[2KWaiting for…", out.String())
@@ -63,11 +65,11 @@ func (f writerFunc) Write(p []byte) (int, error) {
 func TestShowElapsed_CoversLongRuns(t *testing.T) {
 	l := workshop(t)
 	fixture.Write(t, l.root, progress.Dir+"/progress.json", `{"exercises": {"9.1": {"passed": "old"}}}`)
-	a := l.app()
+	a := testApp(t)
 	lab := *a.course.Exercises()[0]
 	lab.Judged = true
 	for name, work := range map[string]func(context.Context){
-		"chapter": func(ctx context.Context) { _ = a.testChapter(ctx, a.course.Chapters[0], suite.Options{}) },
+		"chapter": func(ctx context.Context) { _ = test(ctx, a, []string{"chapter9"}) },
 		"recheck": func(ctx context.Context) { _ = a.runner.recheck(ctx) },
 		"lab":     func(ctx context.Context) { _, _ = a.runner.run(ctx, &lab, suite.Options{}) },
 	} {

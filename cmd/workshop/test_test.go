@@ -8,6 +8,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
 func TestTestPattern_AcceptsANameFromTheScreen(t *testing.T) {
@@ -27,7 +28,7 @@ func TestTestPattern_AcceptsANameFromTheScreen(t *testing.T) {
 }
 
 func TestCountSummary_LeavesOutTheLearnersOwnTests(t *testing.T) {
-	r := passingResult(&course.Exercise{Tests: []string{"TestA", "TestB"}})
+	r := tooltest.PassingResult(&course.Exercise{Tests: []string{"TestA", "TestB"}})
 	r.Tests[0].Ended = suite.Failed
 	r.Tests = append(r.Tests, &suite.Test{Name: "TestMine", Ended: suite.Passed})
 	assert.Equal(t, "1 of 2 tests pass", countSummary(r))

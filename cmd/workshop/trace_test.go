@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/internal/trace"
 )
@@ -20,8 +21,8 @@ func TestTrace_ComparesWithReference(t *testing.T) {
 	l := workshop(t)
 	t.Setenv("BROWSER", filepath.Join(l.root, "no-such-browser"))
 	name := filepath.Join(".workshop", "traces", "9.1-TestDo_RejectsNegative.html")
-	l.run(1, "", "test").excludes("trace")
-	l.run(0, "", "trace").has(name, "Open this file in a browser.")
+	l.run(1, "", "test").Excludes("trace")
+	l.run(0, "", "trace").Has(name, "Open this file in a browser.")
 	page, err := trace.ReadFile(name)
 	require.NoError(t, err)
 	assert.Equal(t, "Do(1): not implemented yet", page.Events[0].Text)
@@ -42,15 +43,16 @@ func TestTrace_ComparesWithReference(t *testing.T) {
 
 	l.solve()
 	l.replace(one, "n < 0", "n < -5")
-	l.run(1, "", "test").has("trace:   "+name, "go tool workshop trace one")
+	l.run(1, "", "test").Has("trace:   "+name, "go tool workshop trace one")
 
 	l.solve()
-	l.run(1, "", "trace", "9.1").has("no test of One failed", "-run")
-	l.run(0, "", "trace", "-run", "rejects negative", "-compare=false", "9.1").has(name)
+	l.run(1, "", "trace", "9.1").Has("no test of One failed", "-run")
+	l.run(0, "", "trace", "-run", "rejects negative", "-compare=false", "9.1").Has(name)
 }
 
 func TestPrintSimulation(t *testing.T) {
-	r := &suite.Result{Exercise: workshop(t).app().course.Exercises()[0]}
+	tooltest.Workshop(t)
+	r := &suite.Result{Exercise: tooltest.Course(t).Exercises()[0]}
 	r.Exercise.Tests = nil
 	add := func(name string, run trace.Trace) *suite.Test {
 		test := &suite.Test{Name: name, TraceFile: filepath.Join(t.TempDir(), "trace.html")}

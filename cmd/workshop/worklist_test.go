@@ -15,6 +15,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/cmd/workshop/route"
 	"github.com/protocluster/workshop/internal/verdict"
 )
@@ -255,7 +256,7 @@ func (s *session) saveProject(r *rand.Rand, stage int) (next int) {
 }
 
 func TestWorklist_RandomWalks(t *testing.T) {
-	c := newWalker(t).course
+	c := tooltest.Course(t)
 	class, err := agenda.Load(c, "one-day")
 	require.NoError(t, err)
 	ordinary := slices.DeleteFunc(c.Exercises(), func(e *course.Exercise) bool { return !e.HasCode() || e.SharesCode() })
@@ -305,7 +306,7 @@ func TestWorklist_RandomWalks(t *testing.T) {
 // In the steps, +, - and ! save code for a stage that is right, is wrong or doesn't build, and ~ saves code that breaks the first stage.
 // A semicolon finishes one run, and a period finishes all.
 func TestWorklist_Stages(t *testing.T) {
-	c := newWalker(t).course
+	c := tooltest.Course(t)
 	for _, tt := range []struct{ name, steps, shown string }{
 		{"a pass stays on the screen", "+start .", "start"},
 		{"a compile error on the way changes nothing", "!start . +start .", "start"},
@@ -352,7 +353,7 @@ func TestWorklist_Stages(t *testing.T) {
 }
 
 func TestWorklist_RechecksEveryStageThatHasPassed(t *testing.T) {
-	c := newWalker(t).course
+	c := tooltest.Course(t)
 	stages, err := selectExercises(c, []string{"start", "restarts", "holds"})
 	require.NoError(t, err)
 	start, holds := stages[0], stages[2]
@@ -373,7 +374,7 @@ func TestWorklist_RechecksEveryStageThatHasPassed(t *testing.T) {
 
 // A pass isn't recorded if the learner has edited the tests, so every other stage stays unchecked.
 func TestWorklist_EndsIfNoPassIsRecorded(t *testing.T) {
-	c := newWalker(t).course
+	c := tooltest.Course(t)
 	s := newSession(t, c, c.Exercises()[0])
 	for _, first := range s.stages {
 		w, runs := worklist{}.show(first), 0
@@ -387,7 +388,7 @@ func TestWorklist_EndsIfNoPassIsRecorded(t *testing.T) {
 }
 
 func TestWorklist_KeepsThePlace(t *testing.T) {
-	c := newWalker(t).course
+	c := tooltest.Course(t)
 	exercises, err := selectExercises(c, []string{"counter", "mailbox", "adversary", "start"})
 	require.NoError(t, err)
 	counter, mailbox, adversary, start := exercises[0], exercises[1], exercises[2], exercises[3]
@@ -415,7 +416,7 @@ func TestWorklist_KeepsThePlace(t *testing.T) {
 }
 
 func TestWorklist_ReturnsFromAnEarlyEdit(t *testing.T) {
-	c := newWalker(t).course
+	c := tooltest.Course(t)
 	exercises, err := selectExercises(c, []string{"kinds", "placement", "adversary"})
 	require.NoError(t, err)
 	kinds, placement, adversary := exercises[0], exercises[1], exercises[2]
@@ -435,7 +436,7 @@ func TestWorklist_ReturnsFromAnEarlyEdit(t *testing.T) {
 
 // For every three required exercises: the learner fails the last and perhaps the middle one, and then passes the first at once.
 func TestWorklist_SkipsNoBegunExercise(t *testing.T) {
-	c := newWalker(t).course
+	c := tooltest.Course(t)
 	all, err := selectExercises(c, []string{"counter", "mailbox", "bank", "kinds", "placement", "adversary", "probe"})
 	require.NoError(t, err)
 	for i, first := range all {
@@ -462,7 +463,7 @@ func TestWorklist_SkipsNoBegunExercise(t *testing.T) {
 }
 
 func TestWorklist_ALeftoverKeepsThePlace(t *testing.T) {
-	c := newWalker(t).course
+	c := tooltest.Course(t)
 	for leftover, agenda := range map[string][]string{"counter": nil, "members": nil, "kinds": {"4.1", "4.3", "4.4"}} {
 		exercises, err := selectExercises(c, []string{leftover, "lookup"})
 		require.NoError(t, err)
@@ -477,7 +478,7 @@ func TestWorklist_ALeftoverKeepsThePlace(t *testing.T) {
 }
 
 func TestWorklist_LabKeepsTheScreenOnlyForARepair(t *testing.T) {
-	c := newWalker(t).course
+	c := tooltest.Course(t)
 	exercises, err := selectExercises(c, []string{"lookup", "drain", "docker-lab"})
 	require.NoError(t, err)
 	lookup, drain, lab := exercises[0], exercises[1], exercises[2]
