@@ -19,11 +19,11 @@ func (a *app) refreshAgenda(c *course.Course) {
 	case latest.Table == p.Agenda.Table:
 		return
 	case err != nil:
-		fmt.Fprintf(a.term.stderr, "Your agenda stays as it was, because its table can't be used. Tell your instructor:\n%v\n\n", err)
+		fmt.Fprintf(a.term.Stderr, "Your agenda stays as it was, because its table can't be used. Tell your instructor:\n%v\n\n", err)
 	case !slices.Equal(latest.IDs, p.Agenda.IDs):
-		fmt.Fprint(a.term.stderr, "The exercises of your agenda have changed. To see them, run: go tool workshop list\n\n")
+		fmt.Fprint(a.term.Stderr, "The exercises of your agenda have changed. To see them, run: go tool workshop list\n\n")
 	}
 	if err := a.tracker.store.Change(func(p *progress.Progress) { p.EditAgenda(latest) }); err != nil {
-		fmt.Fprintln(a.term.stderr, err)
+		fmt.Fprintln(a.term.Stderr, err)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/internal/quick"
 )
@@ -56,7 +57,7 @@ func TestWatch_CompilesOnlyWhileIdle(t *testing.T) {
 	defer cancel()
 	input, keyboard := io.Pipe()
 	defer keyboard.Close()
-	a, err := newApp(ctx, newTerminal(input, io.Discard, io.Discard))
+	a, err := newApp(ctx, terminal.New(input, io.Discard, io.Discard))
 	require.NoError(t, err)
 	var events []string
 	key := "r\n"

@@ -56,8 +56,8 @@ func authorNew(a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	a.term.printf("Created %s %s:\n  %s\n", e.ID, e.Title, strings.Join(files, "\n  "))
-	a.term.printf("Fill in these files, remove \"draft\" from %s, then run \"go tool workshop author check %s\".\nSee "+
+	a.term.Printf("Created %s %s:\n  %s\n", e.ID, e.Title, strings.Join(files, "\n  "))
+	a.term.Printf("Fill in these files, remove \"draft\" from %s, then run \"go tool workshop author check %s\".\nSee "+
 		"chapters/AUTHORING.md for details.\n",
 		course.Contents, e.ID)
 	return nil
@@ -90,7 +90,7 @@ func authorStubs(a *app, args []string) ([]string, error) {
 		if err := checksum.Write(e); err != nil {
 			return nil, err
 		}
-		a.term.printf("%s %s: recorded stubs and %s\n", e.ID, e.Title, checksum.Name)
+		a.term.Printf("%s %s: recorded stubs and %s\n", e.ID, e.Title, checksum.Name)
 		if err := changelog.Write(e, compatible); err != nil {
 			unexplained = append(unexplained, fmt.Errorf("%s: %w", e.ID, err))
 		}
@@ -130,10 +130,10 @@ func convertIncorrect(a *app, command string, args []string, convert func(*cours
 		}
 	}
 	if len(written) == 0 {
-		a.term.println("Nothing to convert.")
+		a.term.Println("Nothing to convert.")
 		return nil
 	}
-	a.term.printf("Wrote:\n  %s\n", strings.Join(written, "\n  "))
+	a.term.Printf("Wrote:\n  %s\n", strings.Join(written, "\n  "))
 	return nil
 }
 

@@ -42,13 +42,13 @@ func (a *app) replaceCode(e *course.Exercise, files map[string][]byte) error {
 	if windowsShell() {
 		cp, rm = "copy", "del" // both cmd.exe and PowerShell have these
 	}
-	a.term.printf("Your code was saved in %s.\nTo restore it, run:\n", backup)
+	a.term.Printf("Your code was saved in %s.\nTo restore it, run:\n", backup)
 	for _, name := range names {
-		a.term.printf("  %s %s %s\n", cp, a.shellPath(e.Path(backup, name+".txt")), a.shellPath(e.Path(e.LearnerDir(), name)))
+		a.term.Printf("  %s %s %s\n", cp, a.shellPath(e.Path(backup, name+".txt")), a.shellPath(e.Path(e.LearnerDir(), name)))
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		if !slices.Contains(names, name) {
-			a.term.printf("  %s %s\n", rm, a.shellPath(e.Path(e.LearnerDir(), name)))
+			a.term.Printf("  %s %s\n", rm, a.shellPath(e.Path(e.LearnerDir(), name)))
 		}
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 )
@@ -53,10 +54,10 @@ func walletParts(c *course.Course) []*course.Exercise {
 // is nil, with the wallet lab.
 func (a *app) catchUpParts(ctx context.Context, parts []*course.Exercise, next *course.Exercise, yes bool) error {
 	missing := slices.DeleteFunc(a.tracker.notPassed(parts), hasSolution)
-	titles := series(course.Titles(missing), "and")
+	titles := terminal.Series(course.Titles(missing), "and")
 	if len(missing) > 0 && !yes {
 		question := fmt.Sprintf("Replace your code for %s with the solution?\nYour files will be backed up first.", titles)
-		if yes, err := a.term.ask(ctx, question); err != nil || !yes {
+		if yes, err := a.term.Ask(ctx, question); err != nil || !yes {
 			return err
 		}
 	}
@@ -78,7 +79,7 @@ func (a *app) catchUpParts(ctx context.Context, parts []*course.Exercise, next *
 		a.tracker.moveTo(next)
 		command = "watch " + next.Name()
 	}
-	a.term.printf("%s. Continue with:\n  go tool workshop %s\n", outcome, command)
+	a.term.Printf("%s. Continue with:\n  go tool workshop %s\n", outcome, command)
 	return nil
 }
 
@@ -92,7 +93,7 @@ func (a *app) catchUpStage(ctx context.Context, e *course.Exercise, yes bool) er
 		if !yes {
 			question := fmt.Sprintf("Replace %s with the solution to %s?\nYour files will be backed up first.",
 				previous.LearnerDir(), previous.Title)
-			if yes, err = a.term.ask(ctx, question); err != nil || !yes {
+			if yes, err = a.term.Ask(ctx, question); err != nil || !yes {
 				return err
 			}
 		}
@@ -107,7 +108,7 @@ func (a *app) catchUpStage(ctx context.Context, e *course.Exercise, yes bool) er
 		}
 	}
 	a.tracker.moveTo(e)
-	a.term.printf("%s has the solution to %s. Continue with:\n  go tool workshop watch %s\n",
+	a.term.Printf("%s has the solution to %s. Continue with:\n  go tool workshop watch %s\n",
 		previous.LearnerDir(), previous.Title, e.Name())
 	return nil
 }

@@ -67,9 +67,9 @@ func (rn *runner) changeNotice(e *course.Exercise, indent string) string {
 	if len(why) == 0 {
 		return ""
 	}
-	lines := []string{rn.term.wrap("The tests of "+e.Title+" have changed since your solution passed:", indent)}
+	lines := []string{rn.term.Wrap("The tests of "+e.Title+" have changed since your solution passed:", indent)}
 	for _, reason := range why {
-		lines = append(lines, rn.term.wrap(reason, indent+"  "))
+		lines = append(lines, rn.term.Wrap(reason, indent+"  "))
 	}
 	return strings.Join(lines, "\n") + "\n"
 }
@@ -77,6 +77,6 @@ func (rn *runner) changeNotice(e *course.Exercise, indent string) string {
 // printChanges follows the report of a failed run with the exercise's change notice, if it has one.
 func (rn *runner) printChanges(r *suite.Result) {
 	if notice := rn.changeNotice(r.Exercise, ""); notice != "" && hasFailure(r) {
-		rn.term.printf("\n%s", notice)
+		rn.term.Printf("\n%s", notice)
 	}
 }

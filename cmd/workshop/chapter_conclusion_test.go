@@ -40,7 +40,7 @@ func TestConcludeChapter_LeadsOnlyToALabOnTheRoute(t *testing.T) {
 		run.solved = []*course.Exercise{e}
 		run.failures = []*suite.Result{{Exercise: run.route[1], Ended: suite.Broken}}
 
-		screen, err := a.term.capture(func() error { return a.concludeChapter(t.Context(), run) })
+		screen, err := a.term.Capture(func() error { return a.concludeChapter(t.Context(), run) })
 		require.ErrorIs(t, err, errFailed)
 		assert.Equal(t, wantsLab, strings.Contains(screen, "Next, run the wallet lab"), screen)
 	}
@@ -57,7 +57,7 @@ func TestConcludeChapter_LeadsToThePartsLabBeforeTheDockerLab(t *testing.T) {
 	}
 	conclude := func(solved ...*course.Exercise) tooltest.Output {
 		run.solved = solved
-		screen, err := a.term.capture(func() error { return a.concludeChapter(t.Context(), run) })
+		screen, err := a.term.Capture(func() error { return a.concludeChapter(t.Context(), run) })
 		require.NoError(t, err)
 		return tooltest.NewOutput(t, "workshop test 4", screen)
 	}
@@ -98,7 +98,7 @@ func TestConcludeChapter_AnnouncesARoundOnce(t *testing.T) {
 		}
 		run.failures = append(run.failures, r)
 
-		screen, err := a.term.capture(func() error { return a.concludeChapter(t.Context(), run) })
+		screen, err := a.term.Capture(func() error { return a.concludeChapter(t.Context(), run) })
 		require.ErrorIs(t, err, tt.want, tt.name)
 		assert.Equal(t, 1, strings.Count(screen, news.String()), "%s:\n%s", tt.name, screen)
 	}
@@ -115,12 +115,12 @@ func TestConcludeChapter_FollowsTheRounds(t *testing.T) {
 	conclude := func() error { return a.concludeChapter(t.Context(), run) }
 
 	run.failures = []*suite.Result{tooltest.ResultInRound(e, 4)}
-	screen, err := a.term.capture(conclude)
+	screen, err := a.term.Capture(conclude)
 	require.ErrorIs(t, err, errFailed)
 	assert.Contains(t, screen, "Round 4 passed before")
 
 	run.failures, run.solved = nil, []*course.Exercise{e}
-	screen, err = a.term.capture(conclude)
+	screen, err = a.term.Capture(conclude)
 	require.NoError(t, err)
 	assert.Contains(t, screen, wholeClusterLab)
 }
@@ -136,7 +136,7 @@ func TestChapterFailed_AnnouncesTheRoundBeforeTheFailure(t *testing.T) {
 	} {
 		a, r := testApp(t), tooltest.ResultInRound(e, 4+i)
 		require.NoError(t, a.runner.writeVerdict(r, true))
-		screen, err := a.term.capture(func() error {
+		screen, err := a.term.Capture(func() error {
 			return a.chapterFailed(&chapterRun{at: &position{}, failures: []*suite.Result{r}}, r)
 		})
 		require.ErrorIs(t, err, errFailed)

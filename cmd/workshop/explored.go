@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/internal/trace"
 )
 
@@ -44,9 +45,9 @@ func exploredIn(output []string, file string) *explored {
 
 // unreported returns the mistakes that Explore found and the test doesn't look for.
 func (x *explored) unreported() (mistakes []string) {
-	said := singleSpaced(strings.Join(x.report, " "))
+	said := terminal.SingleSpaced(strings.Join(x.report, " "))
 	for line := range strings.Lines(x.run.Failure.Happened) {
-		if !strings.Contains(said, singleSpaced(phase.ReplaceAllString(line, ""))) {
+		if !strings.Contains(said, terminal.SingleSpaced(phase.ReplaceAllString(line, ""))) {
 			mistakes = append(mistakes, strings.TrimSpace(line))
 		}
 	}
@@ -75,17 +76,15 @@ func (x *explored) remarks() (remarks []string) {
 
 // steps returns the steps around the faults, without their alignment.
 func (x *explored) steps() (steps []string) {
-	for _, row := range nearFaults(&terminal{}, x.log) {
-		steps = append(steps, singleSpaced(row))
+	for _, row := range nearFaults(&terminal.Terminal{}, x.log) {
+		steps = append(steps, terminal.SingleSpaced(row))
 	}
 	return steps
 }
 
-func singleSpaced(text string) string { return strings.Join(strings.Fields(text), " ") }
-
 // condense shortens the output of a test that has an [explored] failure. The log's faults move into the test's report, and
 // the rest of the log is left to the trace in file. Any other output is returned unchanged.
-func condense(term *terminal, output []string, file string) []string {
+func condense(term *terminal.Terminal, output []string, file string) []string {
 	x := exploredIn(output, file)
 	if x == nil {
 		return output
@@ -93,7 +92,7 @@ func condense(term *terminal, output []string, file string) []string {
 	lines := slices.Concat(x.before, x.report[:x.lesson])
 	add := func(indent string, paragraphs ...string) {
 		for _, text := range paragraphs {
-			lines = append(lines, strings.Split(term.wrap(text, indent), "\n")...)
+			lines = append(lines, strings.Split(term.Wrap(text, indent), "\n")...)
 		}
 	}
 	add(reportIndent, x.unreported()...)
@@ -131,7 +130,7 @@ func cutExploreLog(output []string) (before, log, after []string) {
 }
 
 // nearFaults returns the rows of the log's table that are around a fault, or the last rows if there is none.
-func nearFaults(term *terminal, log []string) (lines []string) {
+func nearFaults(term *terminal.Terminal, log []string) (lines []string) {
 	rows := slices.DeleteFunc(slices.Clone(log), func(line string) bool { return !stepRow.MatchString(line) })
 	var faults []int
 	for i, row := range rows {
@@ -144,8 +143,8 @@ func nearFaults(term *terminal, log []string) (lines []string) {
 		faults = []int{len(rows) - 1 - reach}
 	}
 	width := rowWidth
-	if term.width > 0 {
-		width = min(width, max(term.width-1, minWidth))
+	if term.Width > 0 {
+		width = min(width, max(term.Width-1, terminal.MinWidth))
 	}
 	last := -1
 	for i, row := range rows {

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/internal/trace"
 )
@@ -27,7 +28,7 @@ func TestCondense(t *testing.T) {
 		"        The replay differed: the schedule failed again in only 2 of 5 replays.",
 	})
 	report := []string{"    Credit is refunded.", "    Credit is", "    missing.", "    ", "    Which step was lost?", "    read:    README.md"}
-	file, term := filepath.Join(t.TempDir(), "trace.html"), &terminal{width: 80}
+	file, term := filepath.Join(t.TempDir(), "trace.html"), &terminal.Terminal{Width: 80}
 	run := trace.Trace{Schedule: "kill@saved:Wallet/ann#3", Failure: &trace.Failure{
 		Happened: "Check: Credit is missing.\nA goroutine leaked.", Lesson: "A member was killed.", Missing: []string{"Wallet/ann receives Refund"},
 	}}
@@ -36,8 +37,8 @@ func TestCondense(t *testing.T) {
 	}
 	lines := condense(term, slices.Concat(log, report), file)
 	text := strings.Join(lines, "\n")
-	if len(lines) > 25 || slices.ContainsFunc(lines, func(line string) bool { return len([]rune(line)) >= term.width }) {
-		t.Errorf("the report doesn't fit in 25 lines of %d columns:\n%s", term.width, text)
+	if len(lines) > 25 || slices.ContainsFunc(lines, func(line string) bool { return len([]rune(line)) >= term.Width }) {
+		t.Errorf("the report doesn't fit in 25 lines of %d columns:\n%s", term.Width, text)
 	}
 	for _, want := range []string{
 		"Credit is refunded.", "missing.", "A goroutine leaked.", "kill@saved", "A member was killed.", "FAULT", "restarted",

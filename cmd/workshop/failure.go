@@ -10,6 +10,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/internal/trace"
 )
 
@@ -100,12 +101,12 @@ func (rn *runner) printLuckNotices() {
 // dropLuckNotices discards the notices of the runs so far, for a command that has shown them itself.
 func (rn *runner) dropLuckNotices() { rn.lucky = nil }
 
-func printLuckNotice(term *terminal, r *suite.Result) {
+func printLuckNotice(term *terminal.Terminal, r *suite.Result) {
 	if r.Earlier == nil {
 		return
 	}
-	term.printf("\n%s\n", term.wrap(luckNotice(r), ""))
+	term.Printf("\n%s\n", term.Wrap(luckNotice(r), ""))
 	if r.Earlier.TraceFile != "" && r.Ended == suite.Passed { // otherwise the command opens the new failure
-		term.printf("Step through that failure: go tool workshop trace %s\n", r.Exercise.Name())
+		term.Printf("Step through that failure: go tool workshop trace %s\n", r.Exercise.Name())
 	}
 }

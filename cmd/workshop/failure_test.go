@@ -22,13 +22,13 @@ func TestSeenFailure_OutlastsALuckyPass(t *testing.T) {
 	l, e := atWholeCluster(t)
 	a := testApp(t)
 	rn := a.runner
-	a.term.width = 200
+	a.term.Width = 200
 	finish := func(r *suite.Result) string {
 		tested, err := takeFingerprints(e)
 		require.NoError(t, err)
 		rn.recordAttempt(r, suite.Options{}, true, tested)
 		require.NoError(t, rn.writeVerdict(r, true))
-		text, err := a.term.capture(func() error { return rn.printReport(r) })
+		text, err := a.term.Capture(func() error { return rn.printReport(r) })
 		require.NoError(t, err)
 		return text
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 )
@@ -20,23 +21,23 @@ func (e *helpError) Error() string { return "help requested for " + e.flags.Name
 func asksForHelp(arg string) bool { return slices.Contains([]string{"-h", "-help", "--help"}, arg) }
 
 // help prints the commands in groups.
-func help(term *terminal) {
+func help(term *terminal.Terminal) {
 	headings := map[string]string{ // keyed by the first command of each group
 		"start": "Exercises",
 		"demo":  "Running a cluster",
 		"join":  "In a class with an instructor",
 		"room":  "For instructors and authors",
 	}
-	term.println(term.wrap("go tool workshop guides you through the exercises. Run it without a command to see what to do next.", ""))
+	term.Println(term.Wrap("go tool workshop guides you through the exercises. Run it without a command to see what to do next.", ""))
 	for _, c := range commands() {
 		if heading := headings[c.name]; heading != "" {
-			term.printf("\n%s:\n", heading)
+			term.Printf("\n%s:\n", heading)
 		}
 		const indent = "                             "
 		what := fmt.Sprintf("  %-*s", len(indent)-2, strings.TrimSpace(c.name+" "+c.args))
-		term.println(what + strings.TrimPrefix(term.wrap(c.brief, indent), indent))
+		term.Println(what + strings.TrimPrefix(term.Wrap(c.brief, indent), indent))
 	}
-	term.println("\n" + term.wrap("Name an exercise by its title, as in first-actor. Its file, directory or number works too. "+
+	term.Println("\n" + term.Wrap("Name an exercise by its title, as in first-actor. Its file, directory or number works too. "+
 		"The default is the exercise whose directory you are in, or else your current one. Run a command with -h to list its flags.", ""))
 }
 
@@ -45,7 +46,7 @@ func (a *app) explain(ctx context.Context, c command, args []string) error {
 	if c.name == "lab" && slices.Index(args, "wallet") == 0 {
 		c.args = "wallet [SCENARIO...]"
 		c.brief = "score your lease, wallet and balance on Consul; the scenarios are " +
-			series(wallet.Scenarios, "and") + ", and all run by default"
+			terminal.Series(wallet.Scenarios, "and") + ", and all run by default"
 	}
 	if c.name == "lab" && slices.Index(args, "scratch") == 0 {
 		c.args = "scratch [SCENARIO...]"
@@ -54,18 +55,18 @@ func (a *app) explain(ctx context.Context, c command, args []string) error {
 	if c.name == "lab" && slices.Index(args, "parts") == 0 {
 		c.args = "parts [PART...]"
 		c.brief = "run a cluster that is made of your six parts, and show the harm that each prevents; the parts are " +
-			series(wholelab.Parts, "and") + ", and all run by default"
+			terminal.Series(wholelab.Parts, "and") + ", and all run by default"
 	}
 	if c.name == "lab" && slices.Index(args, "whole") == 0 {
 		c.args = "whole"
 		c.brief = "run your member of Whole cluster as three processes, and kill, restart and pause the host of user/123"
 	}
-	a.term.printf("%s\n%s\n", strings.TrimSpace("go tool workshop "+c.name+" "+c.args), a.term.wrap(c.brief, "  "))
+	a.term.Printf("%s\n%s\n", strings.TrimSpace("go tool workshop "+c.name+" "+c.args), a.term.Wrap(c.brief, "  "))
 	if c.args == "" {
 		return nil
 	}
 	if c.name == "lab" && len(args) == 1 {
-		a.term.println()
+		a.term.Println()
 		return c.run(ctx, a, nil) // lists the lab's subcommands
 	}
 	err := c.run(ctx, a, args)
@@ -75,12 +76,12 @@ func (a *app) explain(ctx context.Context, c command, args []string) error {
 			if !slices.Contains([]string{"", "0", "false"}, f.DefValue) {
 				text += " (default " + f.DefValue + ")"
 			}
-			a.term.printf("\n  %s\n%s\n", strings.TrimSpace("-"+f.Name+" "+value), a.term.wrap(text, "      "))
+			a.term.Printf("\n  %s\n%s\n", strings.TrimSpace("-"+f.Name+" "+value), a.term.Wrap(text, "      "))
 		})
 		return nil
 	}
 	if u, ok := errors.AsType[*usageError](err); ok { // the command has no flags; show its usage message
-		a.term.println(a.term.wrap(u.Error(), "  "))
+		a.term.Println(a.term.Wrap(u.Error(), "  "))
 		return nil
 	}
 	return err

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
 func TestPlace_KeepsWholeObjective(t *testing.T) {
@@ -21,7 +23,7 @@ func TestPlace_KeepsWholeObjective(t *testing.T) {
 		{64, "", title + objective + "\n"},
 		{40, "", title + "One thing at a time,\n" + title + "in order.\n"},
 	} {
-		beside, below := placeObjective(&terminal{width: row.width}, objective)
+		beside, below := placeObjective(&terminal.Terminal{Width: row.width}, objective)
 		assert.Equal(t, [2]string{row.beside, row.below}, [2]string{beside, below}, "with %d columns", row.width)
 	}
 }

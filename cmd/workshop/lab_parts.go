@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 )
@@ -51,9 +52,9 @@ func labParts(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 
-	a.term.note("Starting Consul…")
+	a.term.ShowStatus("Starting Consul…")
 	running, err := director.Start(ctx, run.Options)
-	a.term.erase()
+	a.term.EraseStatus()
 	if err != nil {
 		return err
 	}
@@ -74,7 +75,7 @@ func parsePartsOptions(args []string) (partsOptions, error) {
 	names, err := flags("lab parts", args, func(f *flag.FlagSet) {
 		codeFlag(f, &o.code)
 		consulFlag(f, &o.Consul)
-		f.Func("without", "let the naive stand-in play one `part`: "+series(wholelab.Parts, "or"), oneOf(&o.without, wholelab.Parts))
+		f.Func("without", "let the naive stand-in play one `part`: "+terminal.Series(wholelab.Parts, "or"), oneOf(&o.without, wholelab.Parts))
 	})
 	if err != nil {
 		return o, err
@@ -82,7 +83,7 @@ func parsePartsOptions(args []string) (partsOptions, error) {
 
 	for _, name := range names {
 		if !slices.Contains(wholelab.Parts, wholelab.Part(name)) {
-			return o, usagef("unknown part %q; use %s", name, series(wholelab.Parts, "or"))
+			return o, usagef("unknown part %q; use %s", name, terminal.Series(wholelab.Parts, "or"))
 		}
 	}
 	unnamed := func(p wholelab.Part) bool { return len(names) > 0 && !slices.Contains(names, string(p)) }
@@ -142,7 +143,7 @@ func (a *app) castParts(ctx context.Context, o partsOptions) (*partsRun, error) 
 	// The parts run together only once all have passed, so test any that the learner may just have finished.
 	untested := a.tracker.notPassed(written)
 	if o.playsAll() && len(written) == len(wholelab.Parts) && len(untested) > 0 {
-		if _, err := a.runner.grade(ctx, untested, "Testing "+series(course.Titles(untested), "and")+"…"); err != nil {
+		if _, err := a.runner.grade(ctx, untested, "Testing "+terminal.Series(course.Titles(untested), "and")+"…"); err != nil {
 			return nil, err
 		}
 	}
@@ -185,8 +186,8 @@ func (r *partsRun) runsTogether() bool { return maps.Equal(r.own, r.elsewhere) }
 // buildParts compiles the director, and a member for each scene. It adds the scenes that compile to run.Plays,
 // and the others to run.uncompiled.
 func (a *app) buildParts(ctx context.Context, run *partsRun) (director wholelab.Programs, err error) {
-	a.term.note("Compiling the lab, which can take a minute the first time…")
-	defer a.term.erase()
+	a.term.ShowStatus("Compiling the lab, which can take a minute the first time…")
+	defer a.term.EraseStatus()
 	root := a.course.Root
 	director = wholelab.Programs(filepath.Join(root, variant.Cache, "parts"))
 	if err := director.BuildDirector(ctx, root); err != nil {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 	"github.com/protocluster/workshop/internal/wholewire"
 )
@@ -15,7 +16,7 @@ import (
 type partsScreen struct {
 	*partsRun
 
-	term *terminal
+	term *terminal.Terminal
 }
 
 // partStories says what happens in each scene.
@@ -35,10 +36,10 @@ func (s partsScreen) printSetup(server labproc.Server) {
 	if len(s.lines) == 1 {
 		printStory(s.term, string(s.lines[0]), partStories[s.lines[0]])
 	} else {
-		s.term.println(s.term.paint(bold, "Three members that are made of the six parts play a scene for each part."))
+		s.term.Println(s.term.Paint(terminal.Bold, "Three members that are made of the six parts play a scene for each part."))
 	}
 	printConsul(s.term, server, s.Consul, s.Images)
-	s.term.println()
+	s.term.Println()
 }
 
 // follow prints a line for each record that next reports, and then explains them. It returns errFailed unless all are green.
@@ -47,8 +48,8 @@ func (s partsScreen) follow(ctx context.Context, next func(context.Context) (who
 		if _, failed := s.uncompiled[scene]; failed {
 			return wholelab.Record{}, wholelab.Line{Color: wholelab.Red, Text: "your code does not compile"}, nil
 		}
-		s.term.note("Playing, which takes about 15 seconds…")
-		defer s.term.erase()
+		s.term.ShowStatus("Playing, which takes about 15 seconds…")
+		defer s.term.EraseStatus()
 		record, err := next(ctx)
 		if err != nil {
 			return record, wholelab.Line{}, err
@@ -82,7 +83,7 @@ func (s partsScreen) follow(ctx context.Context, next func(context.Context) (who
 	}
 	if line.Color != wholelab.Green {
 		s.explain("The lab could not follow a request: " + line.Text + ". " + line.Detail)
-		s.term.field("again", s.command(""))
+		s.term.PrintField("again", s.command(""))
 		return errFailed
 	}
 	s.printPath(wholelab.Path(record))
@@ -91,8 +92,8 @@ func (s partsScreen) follow(ctx context.Context, next func(context.Context) (who
 }
 
 func (s partsScreen) printLine(part wholelab.Part, line wholelab.Line) {
-	color := map[wholelab.Color]string{wholelab.Green: green, wholelab.Red: red, wholelab.Gray: bold}[line.Color]
-	s.term.printf("  %s  %-9s  %-9s  %s\n", s.term.paint(color, fmt.Sprintf("%-4s", line.Color)), part, s.own[part], line.Text)
+	color := map[wholelab.Color]string{wholelab.Green: terminal.Green, wholelab.Red: terminal.Red, wholelab.Gray: terminal.Bold}[line.Color]
+	s.term.Printf("  %s  %-9s  %-9s  %s\n", s.term.Paint(color, fmt.Sprintf("%-4s", line.Color)), part, s.own[part], line.Text)
 }
 
 // featured returns the line to explain, or "" if all are green. The learner's own bug comes before a stand-in's.
@@ -128,11 +129,11 @@ func (s partsScreen) printPlayers() {
 	case s.runsTogether():
 		sentences = append(sentences, "All six parts are yours, and they ran together.")
 	case len(s.lines) == 1 && len(replaced) > 0:
-		sentences = append(sentences, "The reference solution played "+series(replaced, "and")+", which you haven't finished.")
+		sentences = append(sentences, "The reference solution played "+terminal.Series(replaced, "and")+", which you haven't finished.")
 	case len(replaced) == len(wholelab.Parts):
 		sentences = append(sentences, "In each scene, the reference solution played the other five parts.")
 	case len(replaced) > 0:
-		sentences = append(sentences, "In the other parts' scenes, the reference solution played "+series(replaced, "and")+".")
+		sentences = append(sentences, "In the other parts' scenes, the reference solution played "+terminal.Series(replaced, "and")+".")
 	}
 	if len(sentences) > 0 {
 		s.explain(strings.Join(sentences, " "))
@@ -140,27 +141,27 @@ func (s partsScreen) printPlayers() {
 }
 
 func (s partsScreen) printFailure(part wholelab.Part, line wholelab.Line) {
-	s.term.println()
+	s.term.Println()
 	if text := s.explanation(part, line); text != "" {
 		printStory(s.term, string(part), text)
 	}
 	s.printCompilerOutput(s.uncompiled[part])
 	if line.Color == wholelab.Gray {
-		s.term.field("again", s.command(part))
+		s.term.PrintField("again", s.command(part))
 		return
 	}
 
 	if s.own[part] == wholelab.StandIn {
-		s.term.field("stand-in", part.StandInDir())
+		s.term.PrintField("stand-in", part.StandInDir())
 	}
 	if part == s.without {
 		restored := s.partsOptions
 		restored.without = ""
-		s.term.field("restore", restored.command(part))
+		s.term.PrintField("restore", restored.command(part))
 	} else if s.code == labproc.Mine {
 		e := s.exercises[s.culprit(part, line)]
-		s.term.field("read", e.Page())
-		s.term.field("test", "go tool workshop test "+e.Name())
+		s.term.PrintField("read", e.Page())
+		s.term.PrintField("test", "go tool workshop test "+e.Name())
 	}
 }
 
@@ -200,7 +201,7 @@ func (s partsScreen) printCompilerOutput(output string) {
 	isNoise := func(line string) bool { return line == "" || strings.HasPrefix(line, "#") }
 	lines := slices.DeleteFunc(strings.Split(output, "\n"), isNoise)
 	for _, line := range lines[:min(len(lines), compilerLines)] {
-		s.term.println("  " + line)
+		s.term.Println("  " + line)
 	}
 }
 
@@ -209,7 +210,7 @@ func (s partsScreen) printPath(steps []wholelab.Step) {
 	if s.code == labproc.Solutions {
 		whose = "The six reference solutions ran together."
 	}
-	s.term.println("\n" + s.term.paint(bold, whose+" A first call to "+wholewire.Watched+":"))
+	s.term.Println("\n" + s.term.Paint(terminal.Bold, whose+" A first call to "+wholewire.Watched+":"))
 
 	previous := ""
 	for _, step := range steps {
@@ -218,7 +219,7 @@ func (s partsScreen) printPath(steps []wholelab.Step) {
 			member = ""
 		}
 		previous = step.Member
-		s.term.printf("  %-2s  %-17s %s\n", member, step.Function, step.Action)
+		s.term.Printf("  %-2s  %-17s %s\n", member, step.Function, step.Action)
 	}
 }
 
@@ -226,10 +227,10 @@ func (s partsScreen) printNext() {
 	switch {
 	case s.code == labproc.Solutions:
 	case s.runsTogether() && !s.playsAll():
-		s.term.field("next", s.command("")+" (all six lines, and the path of a request)")
+		s.term.PrintField("next", s.command("")+" (all six lines, and the path of a request)")
 	default:
-		s.term.field("next", "go tool workshop")
+		s.term.PrintField("next", "go tool workshop")
 	}
 }
 
-func (s partsScreen) explain(text string) { s.term.println("\n" + s.term.wrap(text, "")) }
+func (s partsScreen) explain(text string) { s.term.Println("\n" + s.term.Wrap(text, "")) }

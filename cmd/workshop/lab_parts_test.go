@@ -11,6 +11,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 )
@@ -55,12 +56,12 @@ func castFor(t *testing.T, args ...string) *partsRun {
 func showParts(t *testing.T, run *partsRun, record wholelab.Record) (tooltest.Output, error) {
 	t.Helper()
 	var out strings.Builder
-	screen := partsScreen{partsRun: run, term: newTerminal(strings.NewReader(""), &out, &out)}
-	screen.term.width = 80
+	screen := partsScreen{partsRun: run, term: terminal.New(strings.NewReader(""), &out, &out)}
+	screen.term.Width = 80
 	screen.printSetup(labproc.Server{Source: labproc.Installed, Name: "consul"})
 	err := screen.follow(t.Context(), func(context.Context) (wholelab.Record, error) { return record, nil })
 
-	assert.Less(t, height(strings.Split(out.String(), "\n"), 80), 24, out.String())
+	assert.Less(t, terminal.RowsOfLines(strings.Split(out.String(), "\n"), 80), 24, out.String())
 	return tooltest.NewOutput(t, "lab parts", strings.Join(strings.Fields(out.String()), " ")), err
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
 // ranLab notes that the learner has run the lab with the given [course.LabStep] command, so that the
@@ -24,9 +25,9 @@ func (tr *tracker) ranLab(command string) {
 }
 
 // printScene offers the scene that shows e's code in a cluster, if there is one.
-func printScene(term *terminal, e *course.Exercise) {
+func printScene(term *terminal.Terminal, e *course.Exercise) {
 	if e.Scene != "" {
-		term.printf("\n%s go tool workshop lab %s\n", term.paint(bold, "Watch it work in a cluster:"), e.Scene)
+		term.Printf("\n%s go tool workshop lab %s\n", term.Paint(terminal.Bold, "Watch it work in a cluster:"), e.Scene)
 	}
 }
 
@@ -36,19 +37,19 @@ func (at *position) lacksOwnLab(e *course.Exercise) bool {
 }
 
 // printLabStep introduces the lab that follows e.
-func printLabStep(term *terminal, e *course.Exercise) {
+func printLabStep(term *terminal.Terminal, e *course.Exercise) {
 	lab := "the lab"
 	if e.LeadsToLab() {
 		lab = "the " + e.Lab.Command + " lab"
 	}
-	term.println(term.paint(bold, "The tests of "+e.Title+" pass. Next, run "+lab+"."))
-	term.println(term.wrap(e.Lab.Why, ""))
-	term.printf("  read   %s\n  run    go tool workshop lab %s\n", e.Lab.Page, e.Lab.Command)
+	term.Println(term.Paint(terminal.Bold, "The tests of "+e.Title+" pass. Next, run "+lab+"."))
+	term.Println(term.Wrap(e.Lab.Why, ""))
+	term.Printf("  read   %s\n  run    go tool workshop lab %s\n", e.Lab.Page, e.Lab.Command)
 }
 
 // printRestOfLab says that there is more to do, if e has an untracked lab.
-func printRestOfLab(term *terminal, e *course.Exercise) {
+func printRestOfLab(term *terminal.Terminal, e *course.Exercise) {
 	if e.HasUntrackedLab() {
-		term.printf("\nThe tests are only the start of %s. Run the lab as described in:\n  %s/README.md\n", e.Title, e.TextDir())
+		term.Printf("\nThe tests are only the start of %s. Run the lab as described in:\n  %s/README.md\n", e.Title, e.TextDir())
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
@@ -67,7 +68,7 @@ func TestPass_OffersTheSceneOfEachPart(t *testing.T) {
 	var offered []string
 	for _, e := range tooltest.Course(t).Exercises() {
 		var out strings.Builder
-		printAfterword(&terminal{out: &out}, e)
+		printAfterword(&terminal.Terminal{Out: &out}, e)
 		if strings.Contains(out.String(), "lab parts") {
 			assert.Contains(t, out.String(), "go tool workshop lab parts "+e.Name()+"\n")
 			offered = append(offered, e.Name())

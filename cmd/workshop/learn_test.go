@@ -8,6 +8,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
@@ -21,7 +22,7 @@ func TestEnding_LeadsOnFromTheAfternoon(t *testing.T) {
 	}, states{e: passed})
 
 	var out strings.Builder
-	a := &app{course: c, term: &terminal{out: &out}}
+	a := &app{course: c, term: &terminal.Terminal{Out: &out}}
 	(&watcher{app: a}).printAfterPass(at, e)
 	tooltest.NewOutput(t, "watch", out.String()).Has("You've finished the agenda short! For what comes next")
 

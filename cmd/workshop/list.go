@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/route"
 )
 
@@ -37,10 +38,10 @@ func list(_ context.Context, a *app, args []string) error {
 		a.printRows(at, whole)
 		return nil
 	}
-	a.term.printf("Your agenda is %v.\n\n", at.Agenda)
+	a.term.Printf("Your agenda is %v.\n\n", at.Agenda)
 	a.printRows(at, planned)
 	if len(planned) < len(whole) {
-		a.term.println("\nTo see the other exercises too, run: go tool workshop list -all")
+		a.term.Println("\nTo see the other exercises too, run: go tool workshop list -all")
 	}
 	return nil
 }
@@ -51,11 +52,11 @@ func (a *app) printRows(at *position, exercises []*course.Exercise) {
 	for i, e := range exercises {
 		introductions, _ := at.way.Approach(e)
 		if i == 0 || exercises[i-1].Chapter() != e.Chapter() {
-			a.term.println(e.Chapter().Heading())
+			a.term.Println(e.Chapter().Heading())
 			a.printReading(introductions, nil)
 		}
 		if part := at.opensSection(e, exercises); part != nil {
-			a.term.println("  " + a.term.paint(bold, part.Caption()))
+			a.term.Println("  " + a.term.Paint(terminal.Bold, part.Caption()))
 			a.printReading(introductions, part)
 		}
 		a.printRow(at, e, e == here)
@@ -71,18 +72,18 @@ func (a *app) printReading(introductions []*route.Stop, section *course.Section)
 		if s.Section == section {
 			beside, below := placeObjective(a.term, s.Page)
 			line := fmt.Sprintf(listRow, "Introduction", readingMinutes(a.course, s), "reading", beside)
-			a.term.printf("%11s%s\n%s", "", strings.TrimRight(line, " "), below)
+			a.term.Printf("%11s%s\n%s", "", strings.TrimRight(line, " "), below)
 		}
 	}
 }
 
 func (a *app) printRow(at *position, e *course.Exercise, here bool) {
 	s := at.states[e]
-	mark, color := map[state]string{passed: "done", changed: "changed", started: "started"}[s], faint
+	mark, color := map[state]string{passed: "done", changed: "changed", started: "started"}[s], terminal.Faint
 	if at.lacksOwnLab(e) {
 		mark = "not run"
 	} else if s == passed {
-		color = green
+		color = terminal.Green
 	}
 	arrow := "  "
 	if here {
@@ -95,27 +96,27 @@ func (a *app) printRow(at *position, e *course.Exercise, here bool) {
 	case e.Level == course.Lab:
 		level = "lab"
 	}
-	mark = a.term.paint(color, fmt.Sprintf("%-7s", mark))
+	mark = a.term.Paint(color, fmt.Sprintf("%-7s", mark))
 	beside, below := placeObjective(a.term, e.Objective)
 	line := fmt.Sprintf(listRow, e.Title, at.Agenda.MinutesOf(e), level, beside)
-	a.term.printf("%s%s  %s\n%s", arrow, mark, strings.TrimRight(line, " "), below)
+	a.term.Printf("%s%s  %s\n%s", arrow, mark, strings.TrimRight(line, " "), below)
 	if s != passed {
-		a.term.printf("%s", a.runner.changeNotice(e, "           "))
+		a.term.Printf("%s", a.runner.changeNotice(e, "           "))
 	}
 }
 
 // placeObjective lays out an objective for list. It returns the text for the last column and any
 // continuation lines. If that column is too narrow, the whole objective goes below the
 // title.
-func placeObjective(term *terminal, objective string) (beside, below string) {
+func placeObjective(term *terminal.Terminal, objective string) (beside, below string) {
 	const title, last, minimum = 17, 45, 20 // start of the title and last columns, and the last column's minimum width
 	switch {
-	case term.width == 0 || utf8.RuneCountInString(objective) < term.width-last:
+	case term.Width == 0 || utf8.RuneCountInString(objective) < term.Width-last:
 		return objective, ""
-	case term.width-last < minimum:
-		return "", term.wrap(objective, strings.Repeat(" ", title)) + "\n"
+	case term.Width-last < minimum:
+		return "", term.Wrap(objective, strings.Repeat(" ", title)) + "\n"
 	}
-	first, rest, _ := strings.Cut(wrap(objective, strings.Repeat(" ", last), term.width-1), "\n")
+	first, rest, _ := strings.Cut(terminal.WrapAt(objective, strings.Repeat(" ", last), term.Width-1), "\n")
 	if rest != "" {
 		rest += "\n"
 	}

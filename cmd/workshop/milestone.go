@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 )
@@ -32,18 +31,4 @@ func (at *position) milestone() (goal string, minutes int) {
 		}
 	}
 	return goal, minutes
-}
-
-// hoursAndMinutes formats a positive number of minutes, as in "2 hours 25 minutes".
-func hoursAndMinutes(minutes int) string {
-	count := func(n int, unit string) string {
-		switch n {
-		case 0:
-			return ""
-		case 1:
-			return "1 " + unit
-		}
-		return fmt.Sprintf("%d %ss", n, unit)
-	}
-	return strings.TrimSpace(count(minutes/60, "hour") + " " + count(minutes%60, "minute"))
 }

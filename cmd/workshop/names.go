@@ -53,7 +53,7 @@ func nameCommands(c *course.Course, r *suite.Result) {
 func (a *app) mentionNamesakes(name string, chosen *course.Exercise) {
 	for _, other := range a.course.Matches(name) {
 		if other.Chapter() != chosen.Chapter() && !other.Draft {
-			fmt.Fprintf(a.term.stderr, "%q means %s. For %s, use %s.\n", name, chosen.Title, other.Title, other.Name())
+			fmt.Fprintf(a.term.Stderr, "%q means %s. For %s, use %s.\n", name, chosen.Title, other.Title, other.Name())
 		}
 	}
 }

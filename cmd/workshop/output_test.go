@@ -9,6 +9,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
 func TestPrintTests_FoldsWhatDoesNotFit(t *testing.T) {
@@ -30,7 +31,7 @@ func TestPrintTests_FoldsWhatDoesNotFit(t *testing.T) {
 		{-9, 4, "…     3 more failed, 3 passed, 1 skipped, 2 not run"},
 	} {
 		var out strings.Builder
-		printTests(&terminal{out: &out}, r, r.Test("TestCase7"), test.room)
+		printTests(&terminal.Terminal{Out: &out}, r, r.Test("TestCase7"), test.room)
 		if got := out.String(); strings.Count(got, "\n") != test.lines || !strings.HasSuffix(got, test.last+"\n") ||
 			!strings.Contains(got, "FAIL  case7") {
 			t.Errorf("with room for %d lines, got\n%swant %d lines that include case7 and end with %q", test.room, got, test.lines, test.last)
@@ -39,6 +40,6 @@ func TestPrintTests_FoldsWhatDoesNotFit(t *testing.T) {
 }
 
 func TestBar_MovesWithTheFirstStep(t *testing.T) {
-	assert.Equal(t, "[....................]", bar(0, 1000))
-	assert.Equal(t, "[#...................]", bar(1, 1000))
+	assert.Equal(t, "[....................]", terminal.ProgressBar(0, 1000))
+	assert.Equal(t, "[#...................]", terminal.ProgressBar(1, 1000))
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
 // checkRequiredParts sets r.Unsolved. It first tests the required parts that are started but have not passed, since
@@ -38,8 +39,8 @@ func (tr *tracker) notPassed(exercises []*course.Exercise) []*course.Exercise {
 }
 
 // printUnsolved lists exercises with the commands that test them.
-func printUnsolved(term *terminal, unsolved []*course.Exercise) {
+func printUnsolved(term *terminal.Terminal, unsolved []*course.Exercise) {
 	for _, e := range unsolved {
-		term.printf("  %-18s go tool workshop test %s\n", e.Title, e.Name())
+		term.Printf("  %-18s go tool workshop test %s\n", e.Title, e.Name())
 	}
 }

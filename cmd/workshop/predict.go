@@ -7,6 +7,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
 // predict asks the learner how likely each test is to pass, runs the tests, and scores
@@ -26,15 +27,15 @@ func predict(ctx context.Context, a *app, args []string) error {
 	if err := needsTests(e); err != nil {
 		return err
 	}
-	a.term.printf("%s\n%s\n\n", a.term.paint(bold, e.Title), a.term.wrap("How likely is each test to pass with your "+
+	a.term.Printf("%s\n%s\n\n", a.term.Paint(terminal.Bold, e.Title), a.term.Wrap("How likely is each test to pass with your "+
 		"current code? Enter a percentage from 0 to 100 (default 50).", ""))
 	sure := make([]float64, len(e.Tests))
 	for i, name := range e.Tests {
-		if sure[i], err = a.term.percent(ctx, words(name)); err != nil {
+		if sure[i], err = a.term.AskPercent(ctx, words(name)); err != nil {
 			return err
 		}
 	}
-	a.term.println()
+	a.term.Println()
 	a.tracker.moveTo(e)
 	r, err := a.runner.try(ctx, e, suite.Options{})
 	if err != nil {
@@ -51,15 +52,15 @@ func predict(ctx context.Context, a *app, args []string) error {
 		}
 		off := sure[i] - actual
 		score += off * off / float64(len(e.Tests))
-		a.term.printf("  %-4s you said %3.0f%%  %s\n", outcome, 100*sure[i], words(name))
+		a.term.Printf("  %-4s you said %3.0f%%  %s\n", outcome, 100*sure[i], words(name))
 	}
-	a.term.printf("\nYour score: %.2f (0 is perfect; always answering 50 scores 0.25).\n", score)
+	a.term.Printf("\nYour score: %.2f (0 is perfect; always answering 50 scores 0.25).\n", score)
 	p, err := a.tracker.progress()
 	if err != nil {
 		return err
 	}
 	if before := p.Exercises[e.ID].Predictions; len(before) > 0 {
-		a.term.printf("Your previous score was %.2f.\n", before[len(before)-1].Score)
+		a.term.Printf("Your previous score was %.2f.\n", before[len(before)-1].Score)
 	}
 	a.tracker.update(e, func(record *progress.Record) {
 		record.Predictions = append(record.Predictions, progress.Prediction{At: time.Now().UTC(), Tests: len(e.Tests), Score: score})

@@ -13,6 +13,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
@@ -33,14 +34,14 @@ func showPrice(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	if !e.HasCostMetrics() {
-		a.term.printf("%s has no cost metrics.\nThese exercises do: %s.\n",
+		a.term.Printf("%s has no cost metrics.\nThese exercises do: %s.\n",
 			e.Title, strings.Join(a.course.PricedNames(), ", "))
 		return nil
 	}
 	if s, err := a.tracker.loadState(e); err != nil {
 		return err
 	} else if s != passed {
-		a.term.printf("%s must pass its tests before its cost can be measured.\nRun: go tool workshop test %s\n",
+		a.term.Printf("%s must pass its tests before its cost can be measured.\nRun: go tool workshop test %s\n",
 			e.Title, e.Name())
 		return errFailed
 	}
@@ -66,10 +67,10 @@ func (rn *runner) price(ctx context.Context, e *course.Exercise, plan *variant.P
 	if err != nil {
 		return nil, err
 	}
-	rn.term.note("Measuring the cost of " + e.Title + "…")
+	rn.term.ShowStatus("Measuring the cost of " + e.Title + "…")
 	o := suite.Options{Price: true, Run: suite.OnlyPrice, Overlay: overlay}
 	results, err := suite.Run(ctx, rn.course.Root, []*course.Exercise{e}, o)
-	rn.term.erase()
+	rn.term.EraseStatus()
 	if err != nil {
 		return nil, err
 	}
@@ -88,34 +89,34 @@ func (rn *runner) price(ctx context.Context, e *course.Exercise, plan *variant.P
 }
 
 // printCosts prints both sets of metrics as a table, followed by explanations.
-func printCosts(term *terminal, e *course.Exercise, yours, ours *suite.Price) {
-	term.printf("%s\n%s\n\n", term.paint(bold, e.Title+": cost metrics"), term.wrap(yours.Scenario, ""))
+func printCosts(term *terminal.Terminal, e *course.Exercise, yours, ours *suite.Price) {
+	term.Printf("%s\n%s\n\n", term.Paint(terminal.Bold, e.Title+": cost metrics"), term.Wrap(yours.Scenario, ""))
 	rows := [][]string{{"", "yours", "solution", "minimum"}}
 	for i, c := range yours.Costs {
 		rows = append(rows, []string{c.What, amount(c, c.Is), amount(c, ours.Costs[i].Is), amount(c, c.Least)})
 	}
 	for i, line := range columnsOf(rows) {
 		if i == 0 {
-			line = term.paint(faint, line)
+			line = term.Paint(terminal.Faint, line)
 		}
-		term.println(line)
+		term.Println(line)
 	}
 	names := "" // consecutive metrics that share the same notes
 	for i, c := range yours.Costs {
-		names += "\n" + term.paint(bold, c.What)
+		names += "\n" + term.Paint(terminal.Bold, c.What)
 		notes := costNotes(term, c, ours.Costs[i])
 		if i+1 == len(yours.Costs) || notes != costNotes(term, yours.Costs[i+1], ours.Costs[i+1]) {
-			term.printf("%s\n%s", names, notes)
+			term.Printf("%s\n%s", names, notes)
 			names = ""
 		}
 	}
 	if yours.Nondeterministic {
-		term.println("\n" + term.wrap("Your code's cost varies between runs. These numbers are from a single run.", ""))
+		term.Println("\n" + term.Wrap("Your code's cost varies between runs. These numbers are from a single run.", ""))
 	}
 }
 
 // costNotes explains a metric's minimum and the cause of any cost above it.
-func costNotes(term *terminal, yours, ours suite.Cost) string {
+func costNotes(term *terminal.Terminal, yours, ours suite.Cost) string {
 	minimum := labeledParagraph(term, "minimum", yours.Why)
 	if yours.Source == ours.Source {
 		return minimum + labeledParagraph(term, "both", ours.Source)
@@ -156,10 +157,10 @@ func columnsOf(rows [][]string) (lines []string) {
 }
 
 // labeledParagraph formats text as a paragraph labeled with word. It returns "" if text is empty.
-func labeledParagraph(term *terminal, word, text string) string {
+func labeledParagraph(term *terminal.Terminal, word, text string) string {
 	const indent = "            "
 	if text == "" {
 		return ""
 	}
-	return fmt.Sprintf("  %-*s", len(indent)-2, word) + strings.TrimPrefix(term.wrap(text, indent), indent) + "\n"
+	return fmt.Sprintf("  %-*s", len(indent)-2, word) + strings.TrimPrefix(term.Wrap(text, indent), indent) + "\n"
 }

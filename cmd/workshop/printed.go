@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
 const (
@@ -27,14 +28,14 @@ func printedLines(r *suite.Result, about *suite.Test) []string {
 }
 
 // showPrinted prints [printedLines], if there are any. They belong before a verdict, which they could otherwise push off the screen.
-func showPrinted(term *terminal, r *suite.Result, about *suite.Test) {
+func showPrinted(term *terminal.Terminal, r *suite.Result, about *suite.Test) {
 	lines := printedLines(r, about)
 	if len(lines) == 0 {
 		return
 	}
-	term.println(term.paint(bold, printedHeading))
+	term.Println(term.Paint(terminal.Bold, printedHeading))
 	for _, line := range lines {
-		term.println(term.paint(faint, printedMargin) + withoutControls(line))
+		term.Println(term.Paint(terminal.Faint, printedMargin) + terminal.WithoutControls(line))
 	}
-	term.println()
+	term.Println()
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
@@ -37,7 +38,7 @@ func TestLearner_SeesWhatTheyPrint(t *testing.T) {
 func TestShowPrinted_IsBoundedPlainText(t *testing.T) {
 	var out strings.Builder
 	r := &suite.Result{Output: append(slices.Repeat([]string{"early"}, 1000), "\x1b[2Jlast")}
-	showPrinted(newTerminal(strings.NewReader(""), &out, &out), r, nil)
+	showPrinted(terminal.New(strings.NewReader(""), &out, &out), r, nil)
 	assert.Contains(t, out.String(), "lines omitted: 701")
 	assert.Contains(t, out.String(), printedMargin+"last\n")
 }

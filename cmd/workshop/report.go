@@ -15,6 +15,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
 // graded is the report entry for one exercise.
@@ -59,7 +60,7 @@ func showReport(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	if asJSON {
-		encoder := json.NewEncoder(a.term.out)
+		encoder := json.NewEncoder(a.term.Out)
 		encoder.SetIndent("", "  ")
 		return encoder.Encode(struct {
 			Version   int       `json:"version"`
@@ -79,7 +80,7 @@ func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise, note 
 	for _, e := range exercises {
 		var err error
 		if broken[e], err = rn.regenerate(ctx, e); err != nil {
-			fmt.Fprintln(rn.term.stderr, err)
+			fmt.Fprintln(rn.term.Stderr, err)
 			unknown[e] = true
 		}
 		if before[e], err = takeFingerprints(e); err != nil {
@@ -87,11 +88,11 @@ func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise, note 
 		}
 	}
 	if slices.ContainsFunc(exercises, func(e *course.Exercise) bool { return e.Judged }) {
-		defer rn.term.showElapsed(ctx)()
+		defer rn.term.ShowElapsed(ctx)()
 	}
-	rn.term.note(note)
+	rn.term.ShowStatus(note)
 	results, err := suite.Run(ctx, rn.course.Root, exercises, suite.Options{Passed: rn.tracker, Lab: rn.labOptions()})
-	rn.term.erase()
+	rn.term.EraseStatus()
 	for i, r := range results {
 		results[i] = cmp.Or(broken[r.Exercise], r) // r ran against stale generated code
 	}
@@ -184,9 +185,9 @@ func grade(r *suite.Result, record progress.Record) (graded, error) {
 	return g, err
 }
 
-func printGrades(term *terminal, all []graded) {
+func printGrades(term *terminal.Terminal, all []graded) {
 	solved, raceSkipReason := 0, ""
-	term.printf("%-15s %-8s %-7s %5s %5s  %s\n", "exercise", "state", "tests", "hints", "min", "note")
+	term.Printf("%-15s %-8s %-7s %5s %5s  %s\n", "exercise", "state", "tests", "hints", "min", "note")
 	for _, g := range all {
 		raceSkipReason = cmp.Or(raceSkipReason, g.RaceSkipReason)
 		state, remark := "failing", g.Misconception
@@ -202,11 +203,11 @@ func printGrades(term *terminal, all []graded) {
 		if len(g.Tampered) > 0 {
 			remark = "tests were modified"
 		}
-		term.printf("%-15s %-8s %3d/%-3d %5d %5d  %s\n",
+		term.Printf("%-15s %-8s %3d/%-3d %5d %5d  %s\n",
 			g.Title, state, g.Passed, len(g.Tests), g.Hints, g.ActiveMinutes, remark)
 	}
-	term.printf("%d of %d solved.\n", solved, len(all))
+	term.Printf("%d of %d solved.\n", solved, len(all))
 	if raceSkipReason != "" {
-		term.println(term.wrap("Not checked for data races: "+raceSkipReason, ""))
+		term.Println(term.Wrap("Not checked for data races: "+raceSkipReason, ""))
 	}
 }

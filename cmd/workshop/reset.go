@@ -38,12 +38,12 @@ func reset(ctx context.Context, a *app, args []string) error {
 	}
 	if same {
 		a.runner.removeVerdict(e)
-		a.term.printf("%s is in its original state.\n", what)
+		a.term.Printf("%s is in its original state.\n", what)
 		return nil
 	}
 	if !yes {
 		question := fmt.Sprintf("Reset %s? Your files will be backed up first.", what)
-		if yes, err = a.term.ask(ctx, question); err != nil || !yes {
+		if yes, err = a.term.Ask(ctx, question); err != nil || !yes {
 			return err
 		}
 	}
@@ -57,7 +57,7 @@ func reset(ctx context.Context, a *app, args []string) error {
 	for _, one := range dependents(e) {
 		a.forgetVerdict(one)
 	}
-	a.term.printf("%s is in its original state.\n", what)
+	a.term.Printf("%s is in its original state.\n", what)
 	return nil
 }
 
@@ -90,9 +90,9 @@ func (a *app) restoreTexts(ctx context.Context, e *course.Exercise) {
 			continue
 		}
 		if err := clone(a.course.Root).undelete(ctx, file); err != nil {
-			fmt.Fprintf(a.term.stderr, "%s is missing and could not be restored. Copy it from a new clone.\n%v\n", file, err)
+			fmt.Fprintf(a.term.Stderr, "%s is missing and could not be restored. Copy it from a new clone.\n%v\n", file, err)
 		} else {
-			a.term.printf("Restored %s.\n", file)
+			a.term.Printf("Restored %s.\n", file)
 		}
 	}
 }

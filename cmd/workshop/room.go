@@ -16,6 +16,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
 // openRoom serves the instructor's page until ctx is done.
@@ -65,14 +66,14 @@ func openRoom(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	a.term.printf("The room is open. Show this page to the class:\n\n  %s\n\nIt displays the command that learners "+
+	a.term.Printf("The room is open. Show this page to the class:\n\n  %s\n\nIt displays the command that learners "+
 		"run to join:\n\n  %s\n\n",
-		r.Page(l), a.term.paint(bold, r.Line()))
+		r.Page(l), a.term.Paint(terminal.Bold, r.Line()))
 	if others := room.Addresses(); len(others) > 1 && strings.HasPrefix(address, ":") {
-		a.term.println(a.term.wrap("This machine has several addresses. If learners can't reach this one, try: go tool "+
+		a.term.Println(a.term.Wrap("This machine has several addresses. If learners can't reach this one, try: go tool "+
 			"workshop room -http "+others[1], "") + "\n")
 	}
-	a.term.println("Press Ctrl-C to close the room. If you reopen it within 12 hours, its state is restored.")
+	a.term.Println("Press Ctrl-C to close the room. If you reopen it within 12 hours, its state is restored.")
 	return r.Serve(ctx, l)
 }
 
@@ -90,8 +91,8 @@ func (a *app) rehearse(ctx context.Context, address string, many int) error {
 	if err != nil {
 		return err
 	}
-	a.term.printf("Previewing a room at %s\n", r.Page(l))
-	a.term.println("The learners are simulated, and an hour passes in two minutes. Press Ctrl-C to stop.")
+	a.term.Printf("Previewing a room at %s\n", r.Page(l))
+	a.term.Println("The learners are simulated, and an hour passes in two minutes. Press Ctrl-C to stop.")
 	ctx, cancel := context.WithCancel(ctx)
 	var play sync.WaitGroup
 	var fault error
@@ -150,9 +151,9 @@ func join(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	a.term.printf("You joined the room anonymously as %s.\n\n", a.term.paint(bold, j.Sign))
-	a.term.printf("After each test run, only this record is sent to the instructor's machine:\n\n  %s\n\n", text)
-	fmt.Fprint(a.term.out, "  ask for help  go tool workshop hand\n  leave         go tool workshop leave (automatic after 12 hours)\n")
+	a.term.Printf("You joined the room anonymously as %s.\n\n", a.term.Paint(terminal.Bold, j.Sign))
+	a.term.Printf("After each test run, only this record is sent to the instructor's machine:\n\n  %s\n\n", text)
+	fmt.Fprint(a.term.Out, "  ask for help  go tool workshop hand\n  leave         go tool workshop leave (automatic after 12 hours)\n")
 	return nil
 }
 
@@ -195,13 +196,13 @@ func leave(ctx context.Context, a *app, _ []string) error {
 	j, err := room.NewClient(nil).Leave(ctx, a.course.Root)
 	switch {
 	case j == nil && err == nil:
-		a.term.println("You are not in a room.")
+		a.term.Println("You are not in a room.")
 	case j == nil:
 		return err
 	default:
-		a.term.println("You left the room. Nothing more will be sent.")
+		a.term.Println("You left the room. Nothing more will be sent.")
 		if err != nil {
-			a.term.println("The room could not be notified, so it will show you as inactive for a while.")
+			a.term.Println("The room could not be notified, so it will show you as inactive for a while.")
 		}
 	}
 	return nil
@@ -227,12 +228,12 @@ func hand(ctx context.Context, a *app, args []string) error {
 	case err != nil:
 		return fmt.Errorf("could not notify the room (%w); raise your real hand instead", rootCause(err))
 	case !up:
-		a.term.println("Your hand is down.")
+		a.term.Println("Your hand is down.")
 	case ahead == 0:
-		a.term.printf("Your hand is raised, %s, and you're next. To lower it: go tool workshop hand down\n", a.term.paint(bold, j.Sign))
+		a.term.Printf("Your hand is raised, %s, and you're next. To lower it: go tool workshop hand down\n", a.term.Paint(terminal.Bold, j.Sign))
 	default:
-		a.term.printf("Your hand is raised, %s, with %d ahead of you. "+
-			"To lower it: go tool workshop hand down\n", a.term.paint(bold, j.Sign), ahead)
+		a.term.Printf("Your hand is raised, %s, with %d ahead of you. "+
+			"To lower it: go tool workshop hand down\n", a.term.Paint(terminal.Bold, j.Sign), ahead)
 	}
 	return nil
 }
@@ -275,7 +276,7 @@ func (a *app) notifyRoom(ctx context.Context, r *suite.Result) {
 // closeReporter prints a one-line notice if the last update did not reach the room.
 func (a *app) closeReporter() {
 	if err := a.room.Close(); err != nil {
-		fmt.Fprintf(a.term.stderr, "(Could not update the room: %s. You can ignore this, or run \"go tool workshop leave\".)\n",
+		fmt.Fprintf(a.term.Stderr, "(Could not update the room: %s. You can ignore this, or run \"go tool workshop leave\".)\n",
 			rootCause(err))
 	}
 }

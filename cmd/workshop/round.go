@@ -7,6 +7,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/internal/verdict"
 )
 
@@ -91,16 +92,16 @@ func (s roundStatus) news() *verdict.News {
 }
 
 // printNews prints the news, if there is any. It belongs before the next round's failure.
-func (s roundStatus) printNews(term *terminal) {
+func (s roundStatus) printNews(term *terminal.Terminal) {
 	if s.isNew {
-		term.printf("%s\n\n", term.paint(green, s.news().String()))
+		term.Printf("%s\n\n", term.Paint(terminal.Green, s.news().String()))
 	}
 }
 
 // printNewsWithoutReport prints any news of r under the title of its exercise, for a command that doesn't explain r's failure.
-func printNewsWithoutReport(term *terminal, r *suite.Result) {
+func printNewsWithoutReport(term *terminal.Terminal, r *suite.Result) {
 	if news := roundStatusOf(r).news(); news != nil {
-		term.printf("\n%s\n%s\n", term.paint(bold, r.Exercise.Title+":"), term.paint(green, news.String()))
+		term.Printf("\n%s\n%s\n", term.Paint(terminal.Bold, r.Exercise.Title+":"), term.Paint(terminal.Green, news.String()))
 	}
 }
 
@@ -113,8 +114,8 @@ func (s roundStatus) notice() string {
 }
 
 // printNotice prints the notice, if there is one, and the address of the current round in e's lesson.
-func (s roundStatus) printNotice(term *terminal, e *course.Exercise) {
+func (s roundStatus) printNotice(term *terminal.Terminal, e *course.Exercise) {
 	if s.isBroken() {
-		term.printf("\n%s\nReread %s#%s\n", term.wrap(s.notice(), ""), e.Page(), course.Anchor(s.heading))
+		term.Printf("\n%s\nReread %s#%s\n", term.Wrap(s.notice(), ""), e.Page(), course.Anchor(s.heading))
 	}
 }

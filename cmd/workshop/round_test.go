@@ -9,6 +9,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
@@ -43,7 +44,7 @@ func TestWatch_NamesTheRound(t *testing.T) {
 	fixture.Replace(t, root, e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
 	failRound(t, e, 4)
 	w := &watcher{app: testApp(t)}
-	w.term.width = 100
+	w.term.Width = 100
 	r := tooltest.ResultInRound(e, 1)
 	r.Earlier = &suite.Test{Name: e.Tests[1]}
 	report, err := w.fitReport(r, 100)
@@ -85,7 +86,7 @@ func TestFullReport_FitsASmallScreen(t *testing.T) {
 	for width, want := range map[int]string{80: "    replay:\n" + replay, 100: "    replay:  " + replay, 0: "    replay:  " + replay} {
 		var out strings.Builder
 		rn := quietRunner(t)
-		rn.term = &terminal{out: &out, width: width}
+		rn.term = &terminal.Terminal{Out: &out, Width: width}
 		require.NoError(t, rn.printFullReport(r))
 		assert.Contains(t, out.String(), want+"\n")
 		assert.Regexp(t, `\nWhole cluster: round 3 of 6, \d+ of \d+ tests pass\n$`, out.String())
@@ -95,7 +96,7 @@ func TestFullReport_FitsASmallScreen(t *testing.T) {
 func TestPass_LeadsToTheRealRun(t *testing.T) {
 	root, e := tooltest.WholeCluster(t)
 	var out strings.Builder
-	printAfterword(&terminal{out: &out}, e)
+	printAfterword(&terminal.Terminal{Out: &out}, e)
 	assert.Contains(t, out.String(), "Now run it for real:\n  read   "+e.Page()+"#run-it-for-real\n  run    go tool workshop lab whole\n")
 	require.NoError(t, testApp(t).runner.writeVerdict(tooltest.PassingResult(e), true))
 	assert.Equal(t, "run-it-for-real", savedVerdict(root, e.ID).RealRun)

@@ -14,6 +14,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/cmd/workshop/route"
 	"github.com/protocluster/workshop/internal/quick"
@@ -47,7 +48,7 @@ func (w *walker) next() (*position, tooltest.Output) {
 	}
 	at := newPosition(w.course, w.progress, all)
 	var out bytes.Buffer
-	a := &app{course: w.course, term: newTerminal(strings.NewReader(""), &out, io.Discard)}
+	a := &app{course: w.course, term: terminal.New(strings.NewReader(""), &out, io.Discard)}
 	a.tracker = newTracker(w.course, progress.Open(w.t.TempDir()), io.Discard, nil)
 	a.runner = newRunner(w.course, a.tracker, a.term, nil, nil)
 	a.printProgress(at)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
@@ -36,5 +37,5 @@ func quietRunner(t *testing.T) *runner {
 	t.Helper()
 	c, detector := tooltest.Course(t), func() bool { return false }
 	tr := newTracker(c, progress.Open(c.Root), t.Output(), detector)
-	return newRunner(c, tr, &terminal{out: io.Discard, stderr: io.Discard, width: 200}, nil, detector)
+	return newRunner(c, tr, &terminal.Terminal{Out: io.Discard, Stderr: io.Discard, Width: 200}, nil, detector)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/internal/verdict"
 )
 
@@ -13,7 +14,7 @@ import (
 // It ignores errors, because saving the verdict reports the same ones.
 func (rn *runner) markRunning(ctx context.Context, id string) (done func()) {
 	file := rn.savedFile(verdict.RunningFile(id))
-	return background(ctx, func(ctx context.Context) {
+	return terminal.Background(ctx, func(ctx context.Context) {
 		defer os.Remove(file)
 		for ctx.Err() == nil {
 			_ = atomicfile.Write(file, nil)

@@ -11,6 +11,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 )
 
@@ -18,7 +19,7 @@ const walletPage = "chapters/chapter4/walletlab/THIRD.md"
 
 // A scoreboard prints a run of the wallet lab.
 type scoreboard struct {
-	term      *terminal
+	term      *terminal.Terminal
 	course    *course.Course
 	options   walletOptions
 	standIn   bool               // the learner's placement has not passed
@@ -28,19 +29,19 @@ type scoreboard struct {
 
 // askPrediction asks a learner at a terminal what taking a repair away will break.
 func (b *scoreboard) askPrediction(ctx context.Context) error {
-	if b.options.Without == "" || !b.term.screen || len(b.options.Scenarios) == 1 {
+	if b.options.Without == "" || !b.term.IsScreen || len(b.options.Scenarios) == 1 {
 		return nil
 	}
-	b.say("In this run, %s. Which of %s will fail?", b.options.Without.Removal(), series(b.options.Scenarios, "and"))
+	b.say("In this run, %s. Which of %s will fail?", b.options.Without.Removal(), terminal.Series(b.options.Scenarios, "and"))
 	for {
-		b.term.printf("Type their names, or press Enter to skip: ")
-		answer, _ := b.term.readLine(ctx) // the end of the input skips the question too
+		b.term.Printf("Type their names, or press Enter to skip: ")
+		answer, _ := b.term.ReadLine(ctx) // the end of the input skips the question too
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 		var err error
 		if b.predicted, err = walletScenarios(strings.Fields(strings.NewReplacer(",", " ", " and ", " ").Replace(answer))); err == nil {
-			b.term.println()
+			b.term.Println()
 			return nil
 		}
 		b.say("%v", err)
@@ -49,45 +50,45 @@ func (b *scoreboard) askPrediction(ctx context.Context) error {
 
 // printSetup says whose code runs, and on which Consul.
 func (b *scoreboard) printSetup(server labproc.Server) {
-	b.term.println(b.term.paint(bold, "Ada deposits $1, $10 and $100 while her wallet's owner fails."))
+	b.term.Println(b.term.Paint(terminal.Bold, "Ada deposits $1, $10 and $100 while her wallet's owner fails."))
 	switch {
 	case b.options.code == labproc.Solutions:
-		b.term.field("code", "the reference solutions, as three processes")
+		b.term.PrintField("code", "the reference solutions, as three processes")
 	case b.standIn:
-		b.term.field("code", "your lease, wallet and member, as three processes; the reference placement stands in until yours passes")
+		b.term.PrintField("code", "your lease, wallet and member, as three processes; the reference placement stands in until yours passes")
 	default:
-		b.term.field("code", "your placement, lease, wallet and member, as three processes")
+		b.term.PrintField("code", "your placement, lease, wallet and member, as three processes")
 	}
 	if b.options.Without != "" {
-		b.term.field("except", b.options.Without.Removal())
+		b.term.PrintField("except", b.options.Without.Removal())
 	}
 	printConsul(b.term, server, b.options.Consul, b.options.Images)
 	if b.options.Expire {
-		b.term.field("expiry", "Consul ends the owner's session after 20 s of silence")
+		b.term.PrintField("expiry", "Consul ends the owner's session after 20 s of silence")
 	} else {
-		b.term.field("expiry", "the lab ends the owner's session; -expire waits 20 s for Consul")
+		b.term.PrintField("expiry", "the lab ends the owner's session; -expire waits 20 s for Consul")
 	}
-	b.term.println()
+	b.term.Println()
 }
 
 // printConsul says which Consul a lab runs on. The learner has asked for the given source, which may be "".
-func printConsul(term *terminal, server labproc.Server, asked labproc.Source, images []string) {
+func printConsul(term *terminal.Terminal, server labproc.Server, asked labproc.Source, images []string) {
 	switch {
 	case server.Source == labproc.Installed:
-		term.field("consul", "the real one, from "+server.Name)
+		term.PrintField("consul", "the real one, from "+server.Name)
 	case server.Source == labproc.Docker:
-		term.field("consul", "the real one, from the Docker image "+server.Name)
+		term.PrintField("consul", "the real one, from the Docker image "+server.Name)
 	case asked == labproc.Fake:
-		term.field("consul", "a fake")
+		term.PrintField("consul", "a fake")
 	default:
-		term.field("consul", "a fake; for the real one, run \"docker pull "+images[0]+"\" or see "+labproc.InstallPage)
+		term.PrintField("consul", "a fake; for the real one, run \"docker pull "+images[0]+"\" or see "+labproc.InstallPage)
 	}
 }
 
 // printStory prints the name of a scenario, and what happens in it.
-func printStory(term *terminal, name, story string) {
+func printStory(term *terminal.Terminal, name, story string) {
 	name += ":"
-	term.println(strings.Replace(term.wrap(name+" "+story, ""), name, term.paint(bold, name), 1))
+	term.Println(strings.Replace(term.Wrap(name+" "+story, ""), name, term.Paint(terminal.Bold, name), 1))
 }
 
 // print prints a line for each result, and explains the first one that didn't pass.
@@ -103,97 +104,91 @@ func (b *scoreboard) print(results []wallet.Result) {
 		}
 	}
 	if len(results) > 1 {
-		b.term.printf("\n%d of %d scenarios pass.", passed, len(results))
+		b.term.Printf("\n%d of %d scenarios pass.", passed, len(results))
 		if passed == len(results) && len(b.unsolved) == 0 {
-			b.term.printf(" %s", b.term.paint(green, "Every dollar is there, exactly once."))
+			b.term.Printf(" %s", b.term.Paint(terminal.Green, "Every dollar is there, exactly once."))
 		}
-		b.term.println()
+		b.term.Println()
 	}
 	switch allJudged := passed+len(failed) == len(results); {
 	case len(b.predicted) == 0 || !allJudged:
 	case slices.Equal(b.predicted, failed):
-		b.term.println(b.term.paint(green, "That is just what you predicted."))
+		b.term.Println(b.term.Paint(terminal.Green, "That is just what you predicted."))
 	default:
-		b.say("That differs from your prediction, which was %s.", series(b.predicted, "and"))
+		b.say("That differs from your prediction, which was %s.", terminal.Series(b.predicted, "and"))
 	}
 
 	if r := featured(results); !r.Passed() {
 		b.explain(r)
 	} else if len(b.unsolved) > 0 {
-		b.term.println()
+		b.term.Println()
 		b.say("Each scenario is only one order of events, and the tests try many more. Next, pass these:")
 		printUnsolved(b.term, b.unsolved)
 	} else if passed == len(wallet.Scenarios) && b.options.Without == "" {
-		b.term.println("\nNow take one repair away, and predict which lines turn red:")
-		b.term.printf("  run      %s -without version\n  read     %s\n", b.options.Command, walletPage)
+		b.term.Println("\nNow take one repair away, and predict which lines turn red:")
+		b.term.Printf("  run      %s -without version\n  read     %s\n", b.options.Command, walletPage)
 		if e, err := b.course.Exercise(scratch.Exercise); err == nil {
-			b.term.printf("\nOr write the wallet's member yourself, in the optional %s:\n  read     %s\n", e.Title, e.Page())
+			b.term.Printf("\nOr write the wallet's member yourself, in the optional %s:\n  read     %s\n", e.Title, e.Page())
 		}
 	}
 }
 
 func (b *scoreboard) printLine(r wallet.Result) {
-	mark, outcome := b.term.paint(green, "ok  "), r.Success
+	mark, outcome := b.term.Paint(terminal.Green, "ok  "), r.Success
 	switch {
 	case r.Failed():
 		var harms []string
 		for _, f := range r.Findings {
 			harms = append(harms, f.Summary)
 		}
-		mark = b.term.paint(red, "FAIL")
+		mark = b.term.Paint(terminal.Red, "FAIL")
 		outcome = strings.Join(harms, ", ")
 		if rounds := roundsToRepair(r); len(rounds) > 0 {
-			outcome = fmt.Sprintf("%-24s  %s", outcome, b.term.paint(faint, "see "+b.repairText(rounds)))
+			outcome = fmt.Sprintf("%-24s  %s", outcome, b.term.Paint(terminal.Faint, "see "+b.repairText(rounds)))
 		}
 	case !r.Passed():
-		mark = b.term.paint(bold, "?   ")
+		mark = b.term.Paint(terminal.Bold, "?   ")
 		outcome = "not judged"
 	}
-	b.term.printf("  %s  %-11s  %s\n", mark, r.Scenario, outcome)
+	b.term.Printf("  %s  %-11s  %s\n", mark, r.Scenario, outcome)
 }
 
 // explain describes a result that didn't pass, and what to do about it.
 func (b *scoreboard) explain(r wallet.Result) {
-	b.term.println()
+	b.term.Println()
 	if !r.Failed() {
 		b.say("%s was not judged: %s. That says nothing about your code. Run the lab again.", r.Scenario, r.Unjudged)
 		return
 	}
 	printStory(b.term, string(r.Scenario), r.Scenario.Story())
 	for _, f := range r.Findings {
-		b.term.field(string(f.Harm), f.Detail)
+		b.term.PrintField(string(f.Harm), f.Detail)
 	}
 	for _, id := range slices.Sorted(maps.Keys(roundsToRepair(r))) {
 		if e, err := b.course.Exercise(id); err == nil && b.options.Without == "" {
-			b.term.field("repair", e.MainFile(e.LearnerDir()))
+			b.term.PrintField("repair", e.MainFile(e.LearnerDir()))
 		}
 	}
 	if !b.options.trace {
-		b.term.printf("  watch    %s\n", b.options.Replay(r.Scenario))
+		b.term.Printf("  watch    %s\n", b.options.Replay(r.Scenario))
 	}
 }
 
 // printAddresses shows where to look at a Consul that is kept running.
 func (b *scoreboard) printAddresses(server labproc.Server) {
-	b.term.println("\nConsul and the surviving members keep running until you press Ctrl-C.")
+	b.term.Println("\nConsul and the surviving members keep running until you press Ctrl-C.")
 	base := "http://" + server.Address
 	if server.Source != labproc.Fake {
-		b.term.field("browse", base+"/ui/dc1/kv/wallet-lab/")
+		b.term.PrintField("browse", base+"/ui/dc1/kv/wallet-lab/")
 	}
-	b.term.field("sessions", base+"/v1/session/list")
-	b.term.field("keys", base+"/v1/kv/wallet-lab/?recurse")
-	b.term.field("wallet", base+"/v1/kv/wallet-lab/"+string(b.options.Scenarios[0])+"/wallets/ada?raw")
-	b.term.field("", "(not found until your wallet saves)")
+	b.term.PrintField("sessions", base+"/v1/session/list")
+	b.term.PrintField("keys", base+"/v1/kv/wallet-lab/?recurse")
+	b.term.PrintField("wallet", base+"/v1/kv/wallet-lab/"+string(b.options.Scenarios[0])+"/wallets/ada?raw")
+	b.term.PrintField("", "(not found until your wallet saves)")
 }
 
 func (b *scoreboard) say(format string, args ...any) {
-	b.term.println(b.term.wrap(fmt.Sprintf(format, args...), ""))
-}
-
-// field prints text beside a label.
-func (t *terminal) field(label, text string) {
-	const indent = "           "
-	t.printf("  %-8s %s\n", label, strings.TrimPrefix(t.wrap(text, indent), indent))
+	b.term.Println(b.term.Wrap(fmt.Sprintf(format, args...), ""))
 }
 
 // featured returns the first result that failed, or else the first that wasn't judged, or else the first.
@@ -228,10 +223,10 @@ func (b *scoreboard) repairText(rounds map[string][]string) string {
 	}
 	switch first := slices.Sorted(slices.Values(rounds[ids[0]])); {
 	case len(ids) > 1 || len(first) == 0:
-		return series(names, "and")
+		return terminal.Series(names, "and")
 	case len(first) == 1:
 		return names[0] + ", round " + first[0]
 	default:
-		return names[0] + ", rounds " + series(first, "and")
+		return names[0] + ", rounds " + terminal.Series(first, "and")
 	}
 }

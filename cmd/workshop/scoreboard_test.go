@@ -11,6 +11,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 )
@@ -22,8 +23,8 @@ func showScoreboard(t *testing.T, input, args string, results ...wallet.Result) 
 	o, err := parseWalletOptions(strings.Fields(args))
 	require.NoError(t, err)
 	var out strings.Builder
-	b := &scoreboard{term: newTerminal(strings.NewReader(input), &out, io.Discard), course: c, options: o}
-	b.term.screen = true
+	b := &scoreboard{term: terminal.New(strings.NewReader(input), &out, io.Discard), course: c, options: o}
+	b.term.IsScreen = true
 	require.NoError(t, b.askPrediction(t.Context()))
 	b.print(results)
 	return out.String()
@@ -71,7 +72,7 @@ func TestScoreboard_SendsUnsolvedCodeToItsTests(t *testing.T) {
 	require.NoError(t, err)
 	allGreen := slices.Repeat([]wallet.Result{greenLine}, len(wallet.Scenarios))
 	var out strings.Builder
-	b := &scoreboard{term: newTerminal(strings.NewReader(""), &out, io.Discard), unsolved: []*course.Exercise{e}}
+	b := &scoreboard{term: terminal.New(strings.NewReader(""), &out, io.Discard), unsolved: []*course.Exercise{e}}
 	b.print(allGreen)
 	assert.Contains(t, out.String(), "go tool workshop test wallet")
 	for _, finished := range []string{"Every dollar", "-without"} {
@@ -83,7 +84,7 @@ func TestScoreboard_SendsUnsolvedCodeToItsTests(t *testing.T) {
 func TestScoreboard_OffersRealConsulUnlessTheFakeWasChosen(t *testing.T) {
 	for chosen, want := range map[labproc.Source]bool{"": true, labproc.Fake: false} {
 		var out strings.Builder
-		b := &scoreboard{term: newTerminal(strings.NewReader(""), &out, io.Discard)}
+		b := &scoreboard{term: terminal.New(strings.NewReader(""), &out, io.Discard)}
 		b.options.Options = wallet.Options{Consul: chosen, Images: []string{"consul"}}
 		b.printSetup(labproc.Server{Source: labproc.Fake})
 		assert.Equal(t, want, strings.Contains(out.String(), "docker pull"), out.String())

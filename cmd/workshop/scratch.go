@@ -14,6 +14,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/internal/verdict"
 )
 
@@ -66,7 +67,7 @@ func labScratch(ctx context.Context, a *app, args []string) error {
 
 // labOptions returns the default options for judging an exercise.
 func (rn *runner) labOptions() *scratch.Options {
-	o := &scratch.Options{Images: labproc.ConsulImages(), Command: scratchCommand, Progress: rn.term.note}
+	o := &scratch.Options{Images: labproc.ConsulImages(), Command: scratchCommand, Progress: rn.term.ShowStatus}
 	o.Previous, o.Best = earlierRuns(rn.course.Root)
 	return o
 }
@@ -111,14 +112,14 @@ func parseScratchOptions(o *scratch.Options, args []string) (showTrace bool, err
 			return err
 		})
 		consulFlag(f, &o.Consul)
-		f.BoolVar(&showTrace, "trace", false, "open the trace of the first failure, or of the scenario that you name: "+series(names, "or"))
+		f.BoolVar(&showTrace, "trace", false, "open the trace of the first failure, or of the scenario that you name: "+terminal.Series(names, "or"))
 	})
 	if err != nil {
 		return false, err
 	}
 	for _, name := range o.Scenarios {
 		if scratch.StageOf(name) == 0 {
-			return false, usagef("unknown scenario %q; use %s", name, series(names, "or"))
+			return false, usagef("unknown scenario %q; use %s", name, terminal.Series(names, "or"))
 		}
 	}
 	if o.Program != "" {
@@ -133,7 +134,7 @@ func parseScratchOptions(o *scratch.Options, args []string) (showTrace bool, err
 
 // consulFlag defines the flag that chooses a lab's Consul.
 func consulFlag(f *flag.FlagSet, source *labproc.Source) {
-	f.Func("consul", "use this `source` of Consul: "+series(labproc.Sources, "or")+"; the default is the first that is available",
+	f.Func("consul", "use this `source` of Consul: "+terminal.Series(labproc.Sources, "or")+"; the default is the first that is available",
 		oneOf(source, labproc.Sources))
 }
 

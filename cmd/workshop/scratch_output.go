@@ -7,6 +7,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/internal/verdict"
 )
 
@@ -28,33 +29,33 @@ func countPasses(results []scratch.Result) int {
 
 // printStages prints the scoreboard of From scratch, and explains its first failure. Until all stages pass, it lists the
 // scenarios of only one.
-func printStages(term *terminal, r *suite.Result) {
+func printStages(term *terminal.Terminal, r *suite.Result) {
 	run, summary := r.Lab, stagesSummary(r)
 	if r.Solved() {
-		summary = term.paint(green, summary)
+		summary = term.Paint(terminal.Green, summary)
 	}
-	term.printf("%s %s\n", term.paint(bold, r.Exercise.Title+":"), summary)
+	term.Printf("%s %s\n", term.Paint(terminal.Bold, r.Exercise.Title+":"), summary)
 	printConsul(term, run.Server, run.Options.Consul, run.Options.Images)
-	term.println()
+	term.Println()
 	featured := run.Featured()
 	for i := range scratch.Stages {
 		results := run.Stage(i + 1)
 		if len(results) == 0 {
 			continue
 		}
-		term.printf("  %s  %s\n", outcomeMark(term, scratch.Worst(results).Outcome), stageHeading(i+1))
+		term.Printf("  %s  %s\n", outcomeMark(term, scratch.Worst(results).Outcome), stageHeading(i+1))
 		for _, s := range results {
 			if isListed(r, s) {
-				term.printf("        %s  %-11s  %s\n", outcomeMark(term, s.Outcome), s.Scenario.Name, s.Summary)
+				term.Printf("        %s  %-11s  %s\n", outcomeMark(term, s.Outcome), s.Scenario.Name, s.Summary)
 			}
 		}
 	}
 	if featured.Outcome == scratch.Failed {
-		term.println()
+		term.Println()
 		explainScenario(term, run)
 		printDetails(term, featured)
 	} else if r.Solved() && !r.Partial {
-		term.printf("\n%s\n", term.paint(green, "Every dollar is there, exactly once."))
+		term.Printf("\n%s\n", term.Paint(terminal.Green, "Every dollar is there, exactly once."))
 	}
 }
 
@@ -85,16 +86,16 @@ func stageHeading(stage int) string {
 	return fmt.Sprintf("Stage %d: %s", stage, scratch.Stages[stage-1])
 }
 
-func outcomeMark(term *terminal, o scratch.Outcome) string {
+func outcomeMark(term *terminal.Terminal, o scratch.Outcome) string {
 	switch {
 	case o.Passes():
-		return term.paint(green, "ok  ")
+		return term.Paint(terminal.Green, "ok  ")
 	case o == scratch.Failed:
-		return term.paint(red, "FAIL")
+		return term.Paint(terminal.Red, "FAIL")
 	case o == scratch.Unjudged:
-		return term.paint(bold, "?   ")
+		return term.Paint(terminal.Bold, "?   ")
 	}
-	return term.paint(faint, "-   ")
+	return term.Paint(terminal.Faint, "-   ")
 }
 
 // setback returns a sentence if work on a later stage has broken the one that fails, and otherwise "". After a whole pass, a stricter
@@ -108,24 +109,24 @@ func setback(run *scratch.Run) string {
 }
 
 // explainScenario prints what happened in the first scenario that has failed.
-func explainScenario(term *terminal, run *scratch.Run) {
+func explainScenario(term *terminal.Terminal, run *scratch.Run) {
 	s := run.Featured()
 	if text := setback(run); text != "" {
-		term.println(term.wrap(text, ""))
+		term.Println(term.Wrap(text, ""))
 	}
 	printStory(term, s.Scenario.Name, s.Scenario.Story)
-	term.field("result", s.Detail)
-	term.field("ask", s.Question)
-	term.printf("  watch    %s\n", run.Options.Replay(s.Trial))
+	term.PrintField("result", s.Detail)
+	term.PrintField("ask", s.Question)
+	term.Printf("  watch    %s\n", run.Options.Replay(s.Trial))
 }
 
-func printDetails(term *terminal, s scratch.Result) {
+func printDetails(term *terminal.Terminal, s scratch.Result) {
 	for _, part := range []struct {
 		heading string
 		lines   []string
 	}{{"What led to it:", s.Timeline.Lines()}, {s.Member + " printed:", s.Output}} {
 		if len(part.lines) > 0 {
-			term.printf("\n%s\n  %s\n", part.heading, strings.Join(part.lines, "\n  "))
+			term.Printf("\n%s\n  %s\n", part.heading, strings.Join(part.lines, "\n  "))
 		}
 	}
 }

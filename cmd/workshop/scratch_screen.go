@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
 // promptRows is the room that the shell's prompt takes after a command.
@@ -12,44 +13,40 @@ const promptRows = 2
 // printPassedStages prints a pass of From scratch, and what follows it. If the verdict scrolls off the screen, it is repeated at the end.
 func (a *app) printPassedStages(r *suite.Result) error {
 	term := a.term
-	text, err := term.capture(func() error {
+	text, err := term.Capture(func() error {
 		printStages(term, r)
 		return a.solved(r.Exercise)
 	})
-	term.printf("%s", text)
-	if term.width > 0 && term.height > 0 && rowsOf(text, term.width) > term.height-promptRows {
-		term.printf("\n%s\n", passLine(term, r))
+	term.Printf("%s", text)
+	if term.Width > 0 && term.Height > 0 && terminal.RowsOf(text, term.Width) > term.Height-promptRows {
+		term.Printf("\n%s\n", passLine(term, r))
 	}
 	return err
 }
 
-func passLine(term *terminal, r *suite.Result) string {
-	return term.paint(bold, r.Exercise.Title+":") + " " + term.paint(green, stagesSummary(r))
-}
-
-func rowsOf(text string, columns int) int {
-	return height(strings.Split(strings.TrimSuffix(text, "\n"), "\n"), columns)
+func passLine(term *terminal.Terminal, r *suite.Result) string {
+	return term.Paint(terminal.Bold, r.Exercise.Title+":") + " " + term.Paint(terminal.Green, stagesSummary(r))
 }
 
 // printFailedStage prints a failure of From scratch so that the shell's prompt doesn't push its cause off the screen.
 func (rn *runner) printFailedStage(r *suite.Result) {
-	rn.term.printf("%s", fitStages(rn.term, r, rn.term.height-promptRows, rn.changeNotice(r.Exercise, "")))
+	rn.term.Printf("%s", fitStages(rn.term, r, rn.term.Height-promptRows, rn.changeNotice(r.Exercise, "")))
 }
 
 // fitStages returns the report of a run of From scratch, shortened if it needs more than the given number of rows. It keeps the stage,
 // the result and the question of a failure, and as much of its timeline as fits. The postscript follows in any case.
-func fitStages(term *terminal, r *suite.Result, rows int, postscript string) string {
+func fitStages(term *terminal.Terminal, r *suite.Result, rows int, postscript string) string {
 	render := func(write func()) (text string, spare int) {
-		text, _ = term.capture(func() error {
+		text, _ = term.Capture(func() error {
 			write()
-			term.printf("%s", postscript)
+			term.Printf("%s", postscript)
 			return nil
 		})
-		return text, rows - rowsOf(text, max(term.width, 1))
+		return text, rows - terminal.RowsOf(text, max(term.Width, 1))
 	}
 	report, spare := render(func() { printStages(term, r) })
 	switch {
-	case spare >= 0, term.height == 0, term.width == 0:
+	case spare >= 0, term.Height == 0, term.Width == 0:
 		return report
 	case r.Solved():
 		return passLine(term, r) + "\n"
@@ -60,19 +57,19 @@ func fitStages(term *terminal, r *suite.Result, rows int, postscript string) str
 }
 
 // printBriefly explains the failure of r without the scoreboard, and with the given number of rows for its details.
-func printBriefly(term *terminal, r *suite.Result, rows int) {
+func printBriefly(term *terminal.Terminal, r *suite.Result, rows int) {
 	const minTimeline = 11 // rows before the member's output gets any
 	failure := r.Lab.Featured()
-	term.printf("%s %s\n", term.paint(bold, r.Exercise.Title+":"), stagesSummary(r))
-	term.printf("  %s  %s\n", outcomeMark(term, failure.Outcome), stageHeading(failure.Scenario.Stage))
+	term.Printf("%s %s\n", term.Paint(terminal.Bold, r.Exercise.Title+":"), stagesSummary(r))
+	term.Printf("  %s  %s\n", outcomeMark(term, failure.Outcome), stageHeading(failure.Scenario.Stage))
 	explainScenario(term, r.Lab)
 	outputRows := max(0, (rows-minTimeline)/2, rows-len(failure.Timeline))
 	printed := failure.Output[max(0, len(failure.Output)-outputRows):]
 	for _, line := range failure.Timeline.Shorten(rows - len(printed)).Lines() {
-		term.println(elide(line, term.width))
+		term.Println(elide(line, term.Width))
 	}
 	for _, line := range printed {
-		term.println(term.clip(failure.Member + " printed: " + line))
+		term.Println(term.Clip(failure.Member + " printed: " + line))
 	}
 }
 

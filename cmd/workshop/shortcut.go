@@ -29,7 +29,7 @@ var shortcuts = []shortcut{
 
 // withKeys replaces the commands in text with their keys, if a learner is at the terminal. It notes each command in w.screen.
 func (w *watcher) withKeys(text string) string {
-	if !w.term.typed {
+	if !w.term.IsInteractive {
 		return text
 	}
 	name := regexp.QuoteMeta(w.work.shown.Name())
@@ -67,10 +67,10 @@ func (k keyWriter) Write(text []byte) (int, error) {
 
 // runLine runs a command line of this program, and offers keys in its output. It prints any error, so that watch continues.
 func (w *watcher) runLine(ctx context.Context, line string) {
-	defer w.term.redirect(keyWriter{w, w.term.out})()
+	defer w.term.Redirect(keyWriter{w, w.term.Out})()
 	w.runner.dropLuckNotices() // each report has had its notice
 	defer w.runner.printLuckNotices()
 	if err := w.runCommand(ctx, strings.Fields(line)); err != nil && !errors.Is(err, errFailed) && ctx.Err() == nil {
-		w.term.println(w.term.wrap("workshop: "+err.Error(), ""))
+		w.term.Println(w.term.Wrap("workshop: "+err.Error(), ""))
 	}
 }

@@ -38,7 +38,7 @@ func TestShortcuts_ReplaceOnlyTheCommandsForTheExerciseOnTheScreen(t *testing.T)
 		assert.Equal(t, c.label+"press "+c.key+"\n", w.withKeys(text))
 		assert.Equal(t, c.command, w.screen.offered[c.key])
 	}
-	w.term.typed = false
+	w.term.IsInteractive = false
 	assert.Equal(t, "go tool workshop diff one", w.withKeys("go tool workshop diff one"), "a pipe gets the command")
 }
 
@@ -71,7 +71,7 @@ func TestShortcuts_EndWithOneLuckNotice(t *testing.T) {
 	})
 
 	for range 2 {
-		text, err := w.term.capture(func() error { w.runLine(t.Context(), "replay 1 one"); return nil })
+		text, err := w.term.Capture(func() error { w.runLine(t.Context(), "replay 1 one"); return nil })
 		require.NoError(t, err)
 		assert.Equal(t, 1, strings.Count(text, "One failed"), text)
 	}

@@ -4,7 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
 // importance ranks the lines of a report. The lowest rank is the first to be left out.
@@ -34,14 +35,14 @@ var (
 // leaves out the least important lines, from the top, and appends notice. It keeps all essential lines.
 func shorten(report string, columns, rows int, notice string) string {
 	lines := strings.Split(strings.TrimSuffix(report, "\n"), "\n")
-	if columns <= 0 || rows <= 0 || height(lines, columns) <= rows {
+	if columns <= 0 || rows <= 0 || terminal.RowsOfLines(lines, columns) <= rows {
 		return report
 	}
 	ranks := rank(lines)
 	lines, ranks = append(lines, notice), append(ranks, essential)
 	for {
 		least := slices.Min(ranks)
-		fits := height(lines, columns) <= rows && least != listedTest // part of a list would mislead
+		fits := terminal.RowsOfLines(lines, columns) <= rows && least != listedTest // part of a list would mislead
 		if fits || least == essential {
 			return strings.Join(lines, "\n") + "\n"
 		}
@@ -56,7 +57,7 @@ func rank(lines []string) []importance {
 	var steps, printed []int
 	inValues, inCrash := false, false // whether the paragraph has got and want, or the steps before a crash
 	for i, line := range lines {
-		line = withoutColor(line)
+		line = terminal.WithoutColor(line)
 		inValues = inValues || valueLine.MatchString(line)
 		inTable := strings.HasPrefix(line, reportIndent+"  ") && !inValues
 		switch {
@@ -87,17 +88,3 @@ func rank(lines []string) []importance {
 	}
 	return ranks
 }
-
-// height returns the number of rows that lines take on a terminal, which wraps the long ones.
-func height(lines []string, columns int) (rows int) {
-	for _, line := range lines {
-		letters := utf8.RuneCountInString(withoutColor(line))
-		rows += max(1, (letters+columns-1)/columns)
-	}
-	return rows
-}
-
-var escapeSequence = regexp.MustCompile("\x1b\\[[0-9;]*m")
-
-// withoutColor undoes [terminal.paint].
-func withoutColor(text string) string { return escapeSequence.ReplaceAllString(text, "") }

@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/internal/quick"
 )
@@ -20,8 +21,8 @@ import (
 func (l *student) startInTerminal(input string) tooltest.Output {
 	l.t.Helper()
 	var out strings.Builder
-	term := newTerminal(strings.NewReader(input), &out, &out)
-	term.typed = true
+	term := terminal.New(strings.NewReader(input), &out, &out)
+	term.IsInteractive = true
 	require.NoError(l.t, dispatch(l.t.Context(), []string{"start"}, term))
 	return tooltest.NewOutput(l.t, "workshop start", out.String())
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/internal/quick"
 )
 
@@ -62,7 +63,7 @@ func TestCurrent_LabDependsOnImports(t *testing.T) {
 		"package uses\n\nimport _ \"github.com/protocluster/workshop/chapters/chapter9/03_piece\"\n")
 	l.solve()
 	l.run(0, "", "test", "9.1").Has("all 1 tests pass")
-	a, err := newApp(t.Context(), newTerminal(strings.NewReader(""), io.Discard, io.Discard))
+	a, err := newApp(t.Context(), terminal.New(strings.NewReader(""), io.Discard, io.Discard))
 	require.NoError(t, err)
 	lab, other := a.course.Exercises()[0], a.course.Exercises()[1]
 	before, err := takeSnapshot(a.course.Exercises())

@@ -4,8 +4,6 @@ import (
 	"context"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 
@@ -15,42 +13,11 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
-func TestShowElapsed_RepeatsTheCurrentStatus(t *testing.T) {
-	for _, row := range []struct {
-		name        string
-		screen      bool
-		out, stderr string // | stands for erasing the line
-	}{
-		{name: "pipe", stderr: "[3 s] Testing\n[6 s] Checking\n"},
-		{name: "terminal", screen: true, out: "|Testing|[3 s] Testing|[3 s] Checking|[6 s] Checking||Next"},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			var out, stderr strings.Builder
-			term := &terminal{out: &out, stderr: &stderr, screen: row.screen}
-			wait := func() { <-time.After(statusInterval + time.Millisecond) }
-			stop := term.showElapsed(t.Context())
-			stopNested := term.showElapsed(t.Context())
-			term.note("Testing")
-			wait()
-			stopNested()
-			term.note("Checking")
-			wait()
-			term.erase()
-			wait()
-			stop()
-			term.note("Next")
-			wait()
-			assert.Equal(t, row.out, strings.ReplaceAll(out.String(), "\r\x1b[2K", "|"), row.name)
-			assert.Equal(t, row.stderr, stderr.String(), row.name)
-		})
-	}
-}
-
 func TestStatus_ShowsTheLabsProgressInOneRow(t *testing.T) {
 	var out strings.Builder
 	tooltest.FromScratch(t)
 	a := testApp(t)
-	a.term.out, a.term.screen, a.term.width = &out, true, 13
+	a.term.Out, a.term.IsScreen, a.term.Width = &out, true, 13
 	a.runner.labOptions().Progress("Waiting for a member")
 	assert.Equal(t, "\r\x1b[2KWaiting for…", out.String())
 }
@@ -75,15 +42,15 @@ func TestShowElapsed_CoversLongRuns(t *testing.T) {
 	} {
 		ctx, cancel := context.WithCancel(t.Context())
 		timed := false
-		a.term.screen, a.term.out = true, writerFunc(func(p []byte) {
+		a.term.IsScreen, a.term.Out = true, writerFunc(func(p []byte) {
 			if strings.HasPrefix(string(p), "\r\x1b[2KCompiling") {
-				timed = a.term.showsElapsed()
+				timed = a.term.ShowsElapsed()
 				cancel() // so that nothing is compiled
 			}
 		})
 		work(ctx)
 		cancel()
 		assert.True(t, timed, "%s must show the elapsed time", name)
-		assert.False(t, a.term.showsElapsed(), "%s must free the clock for the next run", name)
+		assert.False(t, a.term.ShowsElapsed(), "%s must free the clock for the next run", name)
 	}
 }

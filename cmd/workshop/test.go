@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
 // test runs the tests of an exercise or a chapter once.
@@ -47,8 +48,8 @@ func test(ctx context.Context, a *app, args []string) error {
 	a.notifyRoom(ctx, r)
 	if o.Run != "" && r.Ended == suite.Passed && !r.Solved() && len(r.Unsolved) == 0 {
 		showPrinted(a.term, r, nil)
-		a.term.printf("%s %s\n", a.term.paint(bold, e.Title+":"), countSummary(r))
-		a.term.printf("To finish the exercise, run them all: go tool workshop test %s\n", e.Name())
+		a.term.Printf("%s %s\n", a.term.Paint(terminal.Bold, e.Title+":"), countSummary(r))
+		a.term.Printf("To finish the exercise, run them all: go tool workshop test %s\n", e.Name())
 		return nil
 	}
 	if r.Lab != nil {
@@ -73,10 +74,10 @@ func test(ctx context.Context, a *app, args []string) error {
 // printFullReport prints the report of r, which may be longer than the screen. It therefore repeats the round at the end.
 func (rn *runner) printFullReport(r *suite.Result) error {
 	round := roundStatusOf(r)
-	report, err := rn.term.capture(func() error { return rn.printReportInRound(r, round) })
-	rn.term.printf("%s", fitReplay(report, rn.term.width))
+	report, err := rn.term.Capture(func() error { return rn.printReportInRound(r, round) })
+	rn.term.Printf("%s", fitReplay(report, rn.term.Width))
 	if round.rounds > 0 && !isUnwritten(r) {
-		rn.term.printf("\n%s %s\n", rn.term.paint(bold, r.Exercise.Title+":"), round.prefix()+countSummary(r))
+		rn.term.Printf("\n%s %s\n", rn.term.Paint(terminal.Bold, r.Exercise.Title+":"), round.prefix()+countSummary(r))
 	}
 	return err
 }
@@ -124,37 +125,37 @@ func (a *app) solved(e *course.Exercise) error {
 	if at.open(e) { // a pass doesn't count if the tests were modified
 		return nil
 	}
-	a.term.println()
+	a.term.Println()
 	a.proceed(at)
 	return nil
 }
 
 // printAfterword points to the rest of a solved exercise's lesson, and to the commands for comparing solutions.
-func printAfterword(term *terminal, e *course.Exercise) {
+func printAfterword(term *terminal.Terminal, e *course.Exercise) {
 	printRealRun(term, e)
 	printScene(term, e)
 	printDebriefs(term, e)
 	if e.HasCode() {
-		term.printf("\nCompare with the reference solution: go tool workshop diff %s\n", e.Name())
-		term.printf("Read the reference solution: %s\n", e.MainFile(e.ReferenceDir()))
+		term.Printf("\nCompare with the reference solution: go tool workshop diff %s\n", e.Name())
+		term.Printf("Read the reference solution: %s\n", e.MainFile(e.ReferenceDir()))
 	}
 	if e.HasCostMetrics() {
-		term.printf("See your solution's cost metrics: go tool workshop price %s\n", e.Name())
+		term.Printf("See your solution's cost metrics: go tool workshop price %s\n", e.Name())
 	}
 }
 
 // printRealRun points to the section in which the learner runs their solution to e outside the tests, if there is one.
-func printRealRun(term *terminal, e *course.Exercise) {
+func printRealRun(term *terminal.Terminal, e *course.Exercise) {
 	if anchor := e.RealRunAnchor(); anchor != "" {
-		term.printf("\n%s\n  read   %s#%s\n", term.paint(bold, "Now run it for real:"), e.Page(), anchor)
+		term.Printf("\n%s\n  read   %s#%s\n", term.Paint(terminal.Bold, "Now run it for real:"), e.Page(), anchor)
 		if e.ID == wholeClusterID {
-			term.printf("  run    %s\n", wholeClusterLab)
+			term.Printf("  run    %s\n", wholeClusterLab)
 		}
 	}
 }
 
 // printDebriefs points to the debriefs of the solved exercises that have one.
-func printDebriefs(term *terminal, solved ...*course.Exercise) {
+func printDebriefs(term *terminal.Terminal, solved ...*course.Exercise) {
 	solved = slices.DeleteFunc(slices.Clone(solved), func(e *course.Exercise) bool {
 		text, err := os.ReadFile(e.Path(e.TextDir(), "README.md"))
 		return err != nil || course.SectionText(string(text), "## Debrief") == ""
@@ -163,11 +164,11 @@ func printDebriefs(term *terminal, solved ...*course.Exercise) {
 		return
 	}
 	if len(solved) > 1 {
-		term.println("\nEach lesson ends with a debrief, which explains what you built and why it works.")
+		term.Println("\nEach lesson ends with a debrief, which explains what you built and why it works.")
 		return
 	}
-	term.println("\nThe debrief explains what you built and why it works:")
-	term.printf("  read   %s#debrief\n  or     go tool workshop book %s\n", solved[0].Page(), solved[0].Name())
+	term.Println("\nThe debrief explains what you built and why it works:")
+	term.Printf("  read   %s#debrief\n  or     go tool workshop book %s\n", solved[0].Page(), solved[0].Name())
 }
 
 // replay runs one seed and prints the full traces of the tests that -run selects or, by
@@ -213,7 +214,7 @@ func replay(ctx context.Context, a *app, args []string) error {
 			if told == 0 {
 				printParts(a.term, r)
 			}
-			a.term.printf("%s\n%s\n\n", a.term.paint(bold, words(t.Name)), strings.Join(t.Output, "\n"))
+			a.term.Printf("%s\n%s\n\n", a.term.Paint(terminal.Bold, words(t.Name)), strings.Join(t.Output, "\n"))
 			told++
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 	"github.com/protocluster/workshop/internal/trace"
 )
@@ -64,14 +65,14 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 	}
 	if compare && e.HasCode() && (!e.Puzzle || wasGiven(parsed, "compare")) {
 		if err := a.runner.addReference(ctx, e, t); err != nil {
-			fmt.Fprintf(a.term.stderr, "The trace omits the reference solution: %v\n", err)
+			fmt.Fprintf(a.term.Stderr, "The trace omits the reference solution: %v\n", err)
 		}
 	}
 	roundStatusOf(r).printNews(a.term)
 	printParts(a.term, r)
-	a.term.printf("%s\n%s\n", a.term.paint(bold, words(t.Name)), t.TraceFile)
+	a.term.Printf("%s\n%s\n", a.term.Paint(terminal.Bold, words(t.Name)), t.TraceFile)
 	if !open || browse(ctx, t.TraceFile) != nil {
-		a.term.println("Open this file in a browser.")
+		a.term.Println("Open this file in a browser.")
 	}
 	printSimulation(a.term, r, t)
 	return ctx.Err()
@@ -85,14 +86,14 @@ func wasGiven(flags *flag.FlagSet, name string) (given bool) {
 
 // printSimulation points to the trace of a failed simulation, unless shown is one. A test of a single
 // function names a mistake best, but only a simulation shows what the mistake does to a whole system.
-func printSimulation(term *terminal, r *suite.Result, shown *suite.Test) {
+func printSimulation(term *terminal.Terminal, r *suite.Result, shown *suite.Test) {
 	if failedSimulation(shown) {
 		return
 	}
 	for _, name := range slices.Backward(r.Exercise.Tests) { // later tests cover more
 		// A TestLimitation demonstrates what even a correct solution can't prevent.
 		if !strings.HasPrefix(name, "TestLimitation") && failedSimulation(r.Test(name)) {
-			term.printf("Step through a simulation that fails too:\n  go tool workshop trace -run %s %s\n", name, r.Exercise.Name())
+			term.Printf("Step through a simulation that fails too:\n  go tool workshop trace -run %s %s\n", name, r.Exercise.Name())
 			return
 		}
 	}
@@ -146,8 +147,8 @@ func (rn *runner) addReference(ctx context.Context, e *course.Exercise, t *suite
 	if err := errors.Join(err, writeErr, dirErr); err != nil {
 		return err
 	}
-	rn.term.note("Running the reference solution…")
-	defer rn.term.erase()
+	rn.term.ShowStatus("Running the reference solution…")
+	defer rn.term.EraseStatus()
 	o := suite.Options{
 		Overlay: overlay, Run: "^" + t.Name + "$", Seed: own.Seed, Schedule: own.Schedule, Trace: true, TraceDir: dir, Fresh: true,
 	}

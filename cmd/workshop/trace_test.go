@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/internal/trace"
@@ -62,7 +63,7 @@ func TestPrintSimulation(t *testing.T) {
 	}
 	printed := func(shown *suite.Test) string {
 		var out strings.Builder
-		printSimulation(&terminal{out: &out}, r, shown)
+		printSimulation(&terminal.Terminal{Out: &out}, r, shown)
 		return out.String()
 	}
 	failed := trace.Trace{Seed: 2, Failure: &trace.Failure{}}

@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/selfcheck"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
 // verify checks the workshop's own exercises, running the checks selected by flags or, by
 // default, all but the slow ones. It is meant for authors and CI, and ignores the
 // learner's code.
 func verify(ctx context.Context, a *app, args []string) error {
-	p := &selfcheck.Checker{Course: a.course, Logf: func(format string, args ...any) { a.term.printf("      "+format+"\n", args...) }}
+	p := &selfcheck.Checker{Course: a.course, Logf: func(format string, args ...any) { a.term.Printf("      "+format+"\n", args...) }}
 	chosen := map[string]*bool{}
 	names, err := flags("verify", args, func(f *flag.FlagSet) {
 		for _, one := range p.All() {
@@ -60,7 +61,7 @@ func verify(ctx context.Context, a *app, args []string) error {
 }
 
 // runCheck runs one check, prints its result, and reports whether it passed.
-func runCheck(ctx context.Context, term *terminal, one selfcheck.Check) (ok bool, err error) {
+func runCheck(ctx context.Context, term *terminal.Terminal, one selfcheck.Check) (ok bool, err error) {
 	began := time.Now()
 	found, err := one.Run(ctx)
 	if err != nil {
@@ -68,12 +69,12 @@ func runCheck(ctx context.Context, term *terminal, one selfcheck.Check) (ok bool
 	}
 	took := time.Since(began).Round(100 * time.Millisecond)
 	if len(found.Problems) == 0 {
-		term.printf("ok    %-10s %s (%v)\n", one.Name, found.Summary, took)
+		term.Printf("ok    %-10s %s (%v)\n", one.Name, found.Summary, took)
 		return true, nil
 	}
-	term.printf("FAIL  %-10s expected: %s (%v)\n", one.Name, one.Property, took)
+	term.Printf("FAIL  %-10s expected: %s (%v)\n", one.Name, one.Property, took)
 	for _, fault := range found.Problems {
-		term.printf("      %s\n", strings.ReplaceAll(fault, "\n", "\n      "))
+		term.Printf("      %s\n", strings.ReplaceAll(fault, "\n", "\n      "))
 	}
 	return false, nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
 const (
@@ -20,7 +21,7 @@ const (
 )
 
 // useKeyboard makes w take single keys from d, until stop is called. The quitKey calls quit at once, even during a run.
-func (w *watcher) useKeyboard(d device, quit func()) (stop func()) {
+func (w *watcher) useKeyboard(d terminal.Device, quit func()) (stop func()) {
 	keys := make(chan string, 1)
 	w.keys = keys
 	w.keyboard = &keyboard{device: d, pressed: func(key string) {
@@ -40,10 +41,10 @@ func (w *watcher) useKeyboard(d device, quit func()) (stop func()) {
 // press handles a key. Keys that only print something leave their output on the screen.
 func (w *watcher) press(ctx context.Context, key string) error {
 	if w.keyboard != nil {
-		w.term.println(key) // the terminal doesn't echo it
+		w.term.Println(key) // the terminal doesn't echo it
 	}
 	if w.screen.asking {
-		if w.screen.asking = false; !w.term.confirms(key) {
+		if w.screen.asking = false; !w.term.Confirms(key) {
 			return nil
 		}
 		return diff(ctx, w.app, []string{"-yes", w.work.shown.ID})
@@ -66,7 +67,7 @@ func (w *watcher) press(ctx context.Context, key string) error {
 		w.work = w.work.show(e)
 	case "e":
 		if err := w.edit(ctx, e); err != nil {
-			w.term.println(w.term.wrap(fmt.Sprintf("Could not edit the file: %v.", err), "")) // keep watching
+			w.term.Println(w.term.Wrap(fmt.Sprintf("Could not edit the file: %v.", err), "")) // keep watching
 		}
 	case diffKey:
 		return w.showSolution(ctx, e)
@@ -82,15 +83,15 @@ func (w *watcher) press(ctx context.Context, key string) error {
 		return list(ctx, w.app, []string{e.Chapter().ID}) // the full list would not fit on one screen
 	case "?":
 		if joined, err := room.Load(w.course.Root); err == nil && joined == nil {
-			w.term.println(allKeys)
+			w.term.Println(allKeys)
 		} else if err := hand(ctx, w.app, nil); err != nil {
-			w.term.println(err) // keep watching
+			w.term.Println(err) // keep watching
 		}
 	default:
 		if command := w.screen.offered[key]; command != "" {
 			w.runLine(ctx, command)
 		} else {
-			w.term.printf("Unknown key %q.\n%s\n", key, allKeys)
+			w.term.Printf("Unknown key %q.\n%s\n", key, allKeys)
 		}
 	}
 	return nil
@@ -99,7 +100,7 @@ func (w *watcher) press(ctx context.Context, key string) error {
 // edit opens e in the learner's editor, which gets the terminal as the shell left it.
 func (w *watcher) edit(ctx context.Context, e *course.Exercise) error {
 	file := fileToEdit(e)
-	w.term.printf("Opening %s…\n", file)
+	w.term.Printf("Opening %s…\n", file)
 	ed, err := findEditor()
 	if err != nil {
 		return err
@@ -108,13 +109,13 @@ func (w *watcher) edit(ctx context.Context, e *course.Exercise) error {
 		w.keyboard.stop()
 		defer w.keyboard.start()
 	}
-	return w.term.edit(ctx, ed, e.Path(file))
+	return openInEditor(ctx, w.term, ed, e.Path(file))
 }
 
 // showHint prints the next hint. If a run has erased the last one from the screen, it repeats that first.
 func (w *watcher) showHint(ctx context.Context, e *course.Exercise) {
 	level := 0
-	if w.term.screen && !w.screen.hinted {
+	if w.term.IsScreen && !w.screen.hinted {
 		level = w.shownHintLevel(e)
 	}
 	w.screen.hinted = true
@@ -124,11 +125,11 @@ func (w *watcher) showHint(ctx context.Context, e *course.Exercise) {
 // showFullReport prints the report on the screen again, without shortening it.
 func (w *watcher) showFullReport() error {
 	if w.screen.result == nil {
-		w.term.println("There is no report.")
+		w.term.Println("There is no report.")
 		return nil
 	}
-	text, err := w.term.capture(func() error { return w.runner.printReport(w.screen.result) })
-	w.term.printf("%s", w.withKeys(text))
+	text, err := w.term.Capture(func() error { return w.runner.printReport(w.screen.result) })
+	w.term.Printf("%s", w.withKeys(text))
 	return err
 }
 
@@ -139,8 +140,8 @@ func (w *watcher) showSolution(ctx context.Context, e *course.Exercise) error {
 		return err
 	}
 	if w.screen.asking = question != ""; w.screen.asking {
-		w.term.pose(question)
-		w.term.println() // a run's status line would erase a line that hasn't ended
+		w.term.Pose(question)
+		w.term.Println() // a run's status line would erase a line that hasn't ended
 		return nil
 	}
 	return diff(ctx, w.app, []string{"-yes", e.ID})

@@ -33,9 +33,9 @@ func labWhole(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 
-	a.term.note("Starting Consul…")
+	a.term.ShowStatus("Starting Consul…")
 	running, err := programs.Start(ctx, o.Options)
-	a.term.erase()
+	a.term.EraseStatus()
 	if err != nil {
 		return err
 	}
@@ -71,8 +71,8 @@ func (a *app) buildWhole(ctx context.Context, e *course.Exercise, code labproc.C
 		return "", err
 	}
 
-	a.term.note("Compiling the lab, which can take a minute the first time…")
-	defer a.term.erase()
+	a.term.ShowStatus("Compiling the lab, which can take a minute the first time…")
+	defer a.term.EraseStatus()
 	programs := wholelab.Programs(filepath.Join(a.course.Root, variant.Cache, "whole-"+string(code)))
 	return programs, programs.Build(ctx, a.course.Root, overlay)
 }

@@ -7,13 +7,14 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 	"github.com/protocluster/workshop/internal/wholewire"
 )
 
 // A wholeScreen prints a run of "lab whole". All of it fits in 80 columns and 24 rows.
 type wholeScreen struct {
-	term    *terminal
+	term    *terminal.Terminal
 	lesson  string // the path of the exercise's page
 	options wholeOptions
 }
@@ -31,19 +32,19 @@ func (s wholeScreen) printSetup(server labproc.Server) {
 	if s.options.code == labproc.Solutions {
 		whose = "the reference solution"
 	}
-	s.term.println(s.term.paint(bold, "Three members call user/123 once a second, while its host fails."))
-	s.term.field("code", whose+", as the processes "+series(wholelab.Members, "and"))
+	s.term.Println(s.term.Paint(terminal.Bold, "Three members call user/123 once a second, while its host fails."))
+	s.term.PrintField("code", whose+", as the processes "+terminal.Series(wholelab.Members, "and"))
 	printConsul(s.term, server, s.options.Consul, s.options.Images)
-	s.term.println()
+	s.term.Println()
 }
 
 // follow prints the scenes that next reports, and then the evidence. It returns errFailed unless all of them pass.
 func (s wholeScreen) follow(ctx context.Context, next func(context.Context) (wholelab.Record, error)) (err error) {
 	var record wholelab.Record
 	for _, scene := range wholelab.Scenes {
-		s.term.note(sceneWords[scene].status)
+		s.term.ShowStatus(sceneWords[scene].status)
 		record, err = next(ctx)
-		s.term.erase()
+		s.term.EraseStatus()
 		if err != nil {
 			return err
 		}
@@ -61,7 +62,7 @@ func (s wholeScreen) follow(ctx context.Context, next func(context.Context) (who
 	pause, _ := record.Current()
 	s.explain("No zombie: " + pause.Target + " woke up with its old view, but didn't answer in its successor's place. " +
 		"Each new activation counted from 1, because nothing is saved.")
-	s.term.field("next", "go tool workshop")
+	s.term.PrintField("next", "go tool workshop")
 	return nil
 }
 
@@ -72,20 +73,20 @@ func (s wholeScreen) printScene(r wholelab.Record, outcome wholelab.Outcome) {
 		story += fmt.Sprintf(", and %s answers %.1f s later", firsts[0].Member, firsts[0].At.Sub(act.Began).Seconds())
 	}
 
-	color := bold
+	color := terminal.Bold
 	switch outcome {
 	case wholelab.Once:
-		color = green
+		color = terminal.Green
 	case wholelab.Twice, wholelab.Crashed:
-		color = red
+		color = terminal.Red
 	case wholelab.Unwritten, wholelab.Unjudged:
 	}
-	s.term.printf("  %-8s %s  %s\n", act.Scene, s.term.paint(color, fmt.Sprintf("%-12s", outcome)), story)
+	s.term.Printf("  %-8s %s  %s\n", act.Scene, s.term.Paint(color, fmt.Sprintf("%-12s", outcome)), story)
 }
 
 func (s wholeScreen) printChart(r wholelab.Record) {
 	if lines := wholelab.Chart(r); lines != nil {
-		s.term.println("\n  " + strings.Join(lines, "\n  "))
+		s.term.Println("\n  " + strings.Join(lines, "\n  "))
 	}
 }
 
@@ -98,16 +99,16 @@ func (s wholeScreen) printFailure(v wholelab.Verdict, began time.Time) {
 	switch {
 	case v.IsZombie:
 		s.explain(v.Why + " It needs a lease that expires before another member takes over.")
-		s.term.field("read", s.lesson+"#round-5-survive")
+		s.term.PrintField("read", s.lesson+"#round-5-survive")
 	case v.Outcome == wholelab.Unjudged:
 		s.explain(v.Why + " If round 4 passes, run the lab again.")
-		s.term.field("test", test)
+		s.term.PrintField("test", test)
 	case v.Outcome == wholelab.Unwritten:
 		s.explain(v.Why + " To watch ours, add -code solutions.")
-		s.term.field("test", test)
+		s.term.PrintField("test", test)
 	default:
 		s.explain(v.Why)
-		s.term.field("test", test)
+		s.term.PrintField("test", test)
 	}
 }
 
@@ -117,11 +118,11 @@ func (s wholeScreen) printReplies(v wholelab.Verdict, began time.Time) {
 		return fmt.Sprintf("%4.1f s  user/123 on %s: visit %d", e.At.Sub(began).Seconds(), e.Member, e.Count)
 	}
 
-	s.term.println()
+	s.term.Println()
 	for back := min(2, len(v.Old), len(v.Young)); back > 0; back-- {
 		row := fmt.Sprintf("%-34s |  %s", cell(v.Old[len(v.Old)-back]), cell(v.Young[len(v.Young)-back]))
-		s.term.println("  " + s.term.paint(red, row))
+		s.term.Println("  " + s.term.Paint(terminal.Red, row))
 	}
 }
 
-func (s wholeScreen) explain(text string) { s.term.println("\n" + s.term.wrap(text, "")) }
+func (s wholeScreen) explain(text string) { s.term.Println("\n" + s.term.Wrap(text, "")) }

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 	"github.com/protocluster/workshop/internal/wholewire"
 )
@@ -55,8 +56,8 @@ func wholeRecords(hasLease bool) (records []wholelab.Record) {
 func showWhole(t *testing.T, records []wholelab.Record, color bool) (string, error) {
 	t.Helper()
 	var out strings.Builder
-	term := newTerminal(strings.NewReader(""), &out, io.Discard)
-	term.color = color
+	term := terminal.New(strings.NewReader(""), &out, io.Discard)
+	term.HasColor = color
 	options, err := parseWholeOptions(nil)
 	require.NoError(t, err)
 
@@ -91,11 +92,11 @@ func TestWholeScreen_ShowsAZombieOnOneScreen(t *testing.T) {
 
 func TestWholeScreen_ALeaseTurnsTheLineGreen(t *testing.T) {
 	out, _ := showWhole(t, wholeRecords(false), true)
-	assert.Contains(t, out, "pause    \x1b["+red+"mactive twice")
+	assert.Contains(t, out, "pause    \x1b["+terminal.Red+"mactive twice")
 
 	out, err := showWhole(t, wholeRecords(true), true)
 	require.NoError(t, err)
-	assert.Contains(t, out, "pause    \x1b["+green+"mactive once")
+	assert.Contains(t, out, "pause    \x1b["+terminal.Green+"mactive once")
 }
 
 func TestWholeScreen_ExplainsARunThatEndsEarly(t *testing.T) {

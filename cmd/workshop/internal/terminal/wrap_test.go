@@ -1,4 +1,4 @@
-package main
+package terminal
 
 import "testing"
 
@@ -15,12 +15,12 @@ func TestWrap(t *testing.T) {
 		{"bold", "**Round\n1.** Use `**T`.", "  Round 1. Use `**T`."},
 		{"nothing", "", ""},
 	} {
-		if got := wrap(row.text, "  ", textWidth); got != row.want {
+		if got := WrapAt(row.text, "  ", textWidth); got != row.want {
 			t.Errorf("%s: wrap = \n%s\nwant\n%s", row.name, got, row.want)
 		}
 	}
-	narrow := &terminal{width: 24}
-	if got, want := narrow.wrap("One two three four five six.", "  "), "  One two three four\n  five six."; got != want {
+	narrow := &Terminal{Width: 24}
+	if got, want := narrow.Wrap("One two three four five six.", "  "), "  One two three four\n  five six."; got != want {
 		t.Errorf("wrap for a narrow terminal =\n%s\nwant\n%s", got, want)
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package terminal
 
 import (
 	"context"
@@ -10,54 +10,54 @@ import (
 
 // A statusLine describes the work that the learner is waiting for.
 type statusLine struct {
-	timed atomic.Bool // showElapsed is running
+	timed atomic.Bool // ShowElapsed is running
 
 	mu      sync.Mutex // also held while the line is written
 	text    string     // "" between two steps of the work
 	elapsed string     // precedes text; "" unless the work is timed
 }
 
-// note shows a one-line status message on a terminal until erase is called.
-func (t *terminal) note(text string) {
+// ShowStatus shows a one-line status message on a terminal until erase is called.
+func (t *Terminal) ShowStatus(text string) {
 	t.status.mu.Lock()
 	defer t.status.mu.Unlock()
 	t.status.text = text
 	t.drawStatus(t.status.elapsed + text)
 }
 
-// erase clears the message shown by note.
-func (t *terminal) erase() {
+// EraseStatus clears the message shown by note.
+func (t *Terminal) EraseStatus() {
 	t.status.mu.Lock()
 	defer t.status.mu.Unlock()
 	t.status.text = ""
 	t.drawStatus("")
 }
 
-func (t *terminal) drawStatus(text string) {
-	if t.screen {
-		fmt.Fprint(t.out, "\r\x1b[2K"+t.paint(faint, t.clip(text)))
+func (t *Terminal) drawStatus(text string) {
+	if t.IsScreen {
+		fmt.Fprint(t.Out, "\r\x1b[2K"+t.Paint(Faint, t.Clip(text)))
 	}
 }
 
-// clip cuts off the end of text if it doesn't fit in one row.
-func (t *terminal) clip(text string) string {
-	if letters := []rune(text); t.width > 1 && len(letters) >= t.width {
-		return string(letters[:t.width-2]) + "…"
+// Clip cuts off the end of text if it doesn't fit in one row.
+func (t *Terminal) Clip(text string) string {
+	if letters := []rune(text); t.Width > 1 && len(letters) >= t.Width {
+		return string(letters[:t.Width-2]) + "…"
 	}
 	return text
 }
 
-// statusInterval is how often showElapsed repeats the status message.
+// statusInterval is how often ShowElapsed repeats the status message.
 const statusInterval = 3 * time.Second
 
-// showElapsed repeats the status message with the elapsed time until stop is called.
+// ShowElapsed repeats the status message with the elapsed time until stop is called.
 // Without a terminal, it writes those lines to stderr. A nested call has no effect.
-func (t *terminal) showElapsed(ctx context.Context) (stop func()) {
+func (t *Terminal) ShowElapsed(ctx context.Context) (stop func()) {
 	if t.status.timed.Swap(true) {
 		return func() {}
 	}
 	began := time.Now()
-	stopClock := background(ctx, func(ctx context.Context) {
+	stopClock := Background(ctx, func(ctx context.Context) {
 		for {
 			select {
 			case <-ctx.Done():
@@ -76,19 +76,19 @@ func (t *terminal) showElapsed(ctx context.Context) (stop func()) {
 	}
 }
 
-// showsElapsed reports whether [terminal.showElapsed] is running.
-func (t *terminal) showsElapsed() bool { return t.status.timed.Load() }
+// ShowsElapsed reports whether [Terminal.ShowElapsed] is running.
+func (t *Terminal) ShowsElapsed() bool { return t.status.timed.Load() }
 
-func (t *terminal) repeatStatus(elapsed time.Duration) {
+func (t *Terminal) repeatStatus(elapsed time.Duration) {
 	t.status.mu.Lock()
 	defer t.status.mu.Unlock()
 	if t.status.text == "" {
 		return // the caller may be printing
 	}
 	t.status.elapsed = fmt.Sprintf("[%.0f s] ", elapsed.Seconds())
-	if line := t.status.elapsed + t.status.text; t.screen {
+	if line := t.status.elapsed + t.status.text; t.IsScreen {
 		t.drawStatus(line)
 	} else {
-		fmt.Fprintln(t.stderr, line)
+		fmt.Fprintln(t.Stderr, line)
 	}
 }

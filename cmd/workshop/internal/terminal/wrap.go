@@ -1,4 +1,4 @@
-package main
+package terminal
 
 import (
 	"regexp"
@@ -9,8 +9,8 @@ import (
 // textWidth is the maximum width of wrapped text. It fits an 80-column terminal.
 const textWidth = 78
 
-// minWidth is the minimum width of wrapped text, however narrow the terminal is.
-const minWidth = 20
+// MinWidth is the minimum width of wrapped text, however narrow the terminal is.
+const MinWidth = 20
 
 var (
 	item   = regexp.MustCompile(`^ *(?:-|\d+\.) `)
@@ -27,10 +27,10 @@ func unmark(line string) string {
 	})
 }
 
-// wrap rewraps Markdown text to the given width and indents each line. It drops code
+// WrapAt rewraps Markdown text to the given width and indents each line. It drops code
 // fences and link targets, and keeps the line breaks in code and tables. Any other line
 // exceeds width only if a single word does.
-func wrap(text, indent string, width int) string {
+func WrapAt(text, indent string, width int) string {
 	var out, words []string
 	hang := ""
 	flush := func() {
