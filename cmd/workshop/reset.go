@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -11,6 +10,7 @@ import (
 	"path"
 	"slices"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/clone"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
@@ -89,19 +89,10 @@ func (a *app) restoreTexts(ctx context.Context, e *course.Exercise) {
 		if _, err := os.Stat(e.Path(file)); !errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
-		if err := clone(a.course.Root).undelete(ctx, file); err != nil {
+		if err := clone.Clone(a.course.Root).Undelete(ctx, file); err != nil {
 			fmt.Fprintf(a.term.Stderr, "%s is missing and could not be restored. Copy it from a new clone.\n%v\n", file, err)
 		} else {
 			a.term.Printf("Restored %s.\n", file)
 		}
 	}
-}
-
-// undelete restores the last committed version of file, even if its deletion was committed too.
-func (c clone) undelete(ctx context.Context, file string) error {
-	commit, err := c.git(ctx, "log", "-1", "--format=%H", "--diff-filter=AM", "--", file)
-	if err == nil {
-		_, err = c.git(ctx, "restore", "--source="+cmp.Or(commit, "HEAD"), "--", file)
-	}
-	return err
 }

@@ -1,4 +1,4 @@
-package main
+package clone
 
 import (
 	"cmp"
@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// courseURL is where the course is published.
-const courseURL = "https://github.com/protocluster/workshop"
+// CourseURL is where the course is published.
+const CourseURL = "https://github.com/protocluster/workshop"
 
 // courseRemote is the name that marks a remote as the source of updates.
 const courseRemote = "course"
@@ -21,48 +21,48 @@ var (
 	userInURL         = regexp.MustCompile(`^(\w+://)?[^/]*@`)
 )
 
-// A source is where an update comes from.
-type source struct {
+// A Source is where an update comes from.
+type Source struct {
 	remote string // the name of a remote, or a URL
 	ref    string // "HEAD", or a branch such as "refs/heads/main"
 }
 
-// defaultBranchOf returns the default branch of a repository, which is given as a URL or the name of a remote.
-func defaultBranchOf(remote string) source { return source{remote: remote, ref: "HEAD"} }
+// DefaultBranchOf returns the default branch of a repository, which is given as a URL or the name of a remote.
+func DefaultBranchOf(remote string) Source { return Source{remote: remote, ref: "HEAD"} }
 
-// usualSource returns where an update comes from if the learner names no repository.
-func (c clone) usualSource(ctx context.Context) source {
+// UsualSource returns where an update comes from if the learner names no repository.
+func (c Clone) UsualSource(ctx context.Context) Source {
 	return c.orDefaultBranch(ctx, c.courseSource(ctx))
 }
 
-// isCourse reports whether s is in the repository where the course is published.
-func (c clone) isCourse(ctx context.Context, s source) bool {
+// IsCourse reports whether s is in the repository where the course is published.
+func (c Clone) IsCourse(ctx context.Context, s Source) bool {
 	return courseAddress.MatchString(c.address(ctx, s.remote))
 }
 
 // A setup is what Git records about the remotes of a clone.
 type setup struct {
-	followed  source // the current branch's upstream, or else clonedRef at origin
+	followed  Source // the current branch's upstream, or else clonedRef at origin
 	own       bool   // the learner has pushed to followed, or it doesn't exist
 	hasCourse bool   // there is a remote named course
-	original  string // see [clone.original]
-	clonedRef string // see [clone.clonedRef]
+	original  string // see [Clone.original]
+	clonedRef string // see [Clone.clonedRef]
 }
 
 // source returns what the learner follows, or else what they cloned. Git can't always tell a class's repository
 // from the learner's own copy, so the learner can decide by naming a remote course.
-func (s setup) source() source {
+func (s setup) source() Source {
 	switch {
 	case s.hasCourse && (s.own || s.followed.remote != courseRemote):
-		return source{courseRemote, s.clonedRef}
+		return Source{courseRemote, s.clonedRef}
 	case s.own:
-		return source{s.original, s.clonedRef}
+		return Source{s.original, s.clonedRef}
 	}
 	return s.followed
 }
 
-// courseSource returns the source of updates. Its branch may not exist; see [clone.orDefaultBranch].
-func (c clone) courseSource(ctx context.Context) source {
+// courseSource returns the source of updates. Its branch may not exist; see [Clone.orDefaultBranch].
+func (c Clone) courseSource(ctx context.Context) Source {
 	list, _ := c.git(ctx, "remote")
 	remotes := strings.Fields(list)
 	s := setup{clonedRef: c.clonedRef(ctx), hasCourse: slices.Contains(remotes, courseRemote), original: c.original(ctx, remotes)}
@@ -72,7 +72,7 @@ func (c clone) courseSource(ctx context.Context) source {
 		s.followed.remote, _ = c.git(ctx, "config", "branch."+branch+".remote")
 		s.followed.ref, _ = c.git(ctx, "config", "branch."+branch+".merge")
 	} else {
-		s.followed = source{"origin", s.clonedRef}
+		s.followed = Source{"origin", s.clonedRef}
 		refs, _ = c.git(ctx, "for-each-ref", "--format=%(refname)", "refs/remotes/origin")
 	}
 	log, _ := c.git(ctx, append([]string{"log", "--walk-reflogs", "--format=%gs"}, strings.Fields(refs)...)...)
@@ -81,7 +81,7 @@ func (c clone) courseSource(ctx context.Context) source {
 }
 
 // orDefaultBranch returns s, or its repository's default branch if the repository lacks the branch of s.
-func (c clone) orDefaultBranch(ctx context.Context, s source) source {
+func (c Clone) orDefaultBranch(ctx context.Context, s Source) Source {
 	if found, err := c.git(ctx, "ls-remote", "--", s.remote, s.ref); err == nil && found == "" {
 		s.ref = "HEAD"
 	}
@@ -89,11 +89,11 @@ func (c clone) orDefaultBranch(ctx context.Context, s source) source {
 }
 
 // original returns the remote that has the published course, or else the remote or URL that c was cloned from.
-func (c clone) original(ctx context.Context, remotes []string) string {
+func (c Clone) original(ctx context.Context, remotes []string) string {
 	cloned := c.clonedFrom(ctx)
 	found := cmp.Or(cloned, "origin")
 	if courseAddress.MatchString(cloned) {
-		found = courseURL // Git's record of an SSH address lacks the user name
+		found = CourseURL // Git's record of an SSH address lacks the user name
 	}
 	for _, remote := range remotes {
 		switch address := c.address(ctx, remote); {
@@ -107,7 +107,7 @@ func (c clone) original(ctx context.Context, remotes []string) string {
 }
 
 // clonedFrom returns the address that c was cloned from, or "" if Git no longer has that record.
-func (c clone) clonedFrom(ctx context.Context) string {
+func (c Clone) clonedFrom(ctx context.Context) string {
 	const prefix = "clone: from "
 	entry, _ := c.git(ctx, "log", "--walk-reflogs", "-1", "--format=%gs", "--grep-reflog=^"+prefix, "HEAD", "--")
 	return strings.TrimPrefix(entry, prefix)
@@ -115,7 +115,7 @@ func (c clone) clonedFrom(ctx context.Context) string {
 
 // clonedRef returns the remote branch that the current one was created from, or else the branch that c was cloned with.
 // It returns "HEAD" if that is the usual one, rather than that of a class, or is unknown.
-func (c clone) clonedRef(ctx context.Context) string {
+func (c Clone) clonedRef(ctx context.Context) string {
 	entry, _ := c.git(ctx, "log", "--walk-reflogs", "-1", "--format=%gd", "--grep-reflog=^clone: from ", "--branches", "--")
 	branch, _, _ := strings.Cut(entry, "@{")
 	history, _ := c.git(ctx, "log", "--walk-reflogs", "--format=%gs", "@{0}", "--")
@@ -129,7 +129,7 @@ func (c clone) clonedRef(ctx context.Context) string {
 }
 
 // address returns the URL of a remote without any user name or password, as Git records it for a clone.
-func (c clone) address(ctx context.Context, remote string) string {
+func (c Clone) address(ctx context.Context, remote string) string {
 	url, err := c.git(ctx, "config", "remote."+remote+".url")
 	if err != nil {
 		url = remote
@@ -137,8 +137,8 @@ func (c clone) address(ctx context.Context, remote string) string {
 	return userInURL.ReplaceAllString(url, "$1")
 }
 
-// describe names s for the learner.
-func (c clone) describe(ctx context.Context, s source) string {
+// Describe names s for the learner.
+func (c Clone) Describe(ctx context.Context, s Source) string {
 	text := c.address(ctx, s.remote)
 	if !strings.ContainsAny(s.remote, ":@") && text != s.remote {
 		text = fmt.Sprintf("%s (%s)", s.remote, text)
