@@ -10,7 +10,7 @@ import (
 
 // refreshAgenda brings the saved agenda, which the book reads too, up to date with its table in c. Any failure is only a warning.
 func (a *app) refreshAgenda(c *course.Course) {
-	p, err := a.tracker.progress()
+	p, err := a.tracker.Progress()
 	if err != nil {
 		return // the command itself reports an unreadable file
 	}
@@ -23,7 +23,7 @@ func (a *app) refreshAgenda(c *course.Course) {
 	case !slices.Equal(latest.IDs, p.Agenda.IDs):
 		fmt.Fprint(a.term.Stderr, "The exercises of your agenda have changed. To see them, run: go tool workshop list\n\n")
 	}
-	if err := a.tracker.store.Change(func(p *progress.Progress) { p.EditAgenda(latest) }); err != nil {
+	if err := a.tracker.Store.Change(func(p *progress.Progress) { p.EditAgenda(latest) }); err != nil {
 		fmt.Fprintln(a.term.Stderr, err)
 	}
 }

@@ -13,7 +13,6 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
-	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/internal/quick"
@@ -40,13 +39,6 @@ func TestPrecompiler_ResumesWhereItWasStopped(t *testing.T) {
 			ended, slow = nil, testBuild{}
 		}
 	})
-}
-
-func TestUpcoming_PassesOverTracks(t *testing.T) {
-	tr := &tracker{course: tooltest.Course(t), store: progress.Open(t.TempDir())}
-	bank, err := tr.course.Exercise("bank")
-	require.NoError(t, err)
-	assert.Equal(t, []string{"Bank", "Remote greeter", "Remote ask"}, course.Titles(tr.upcoming(bank)))
 }
 
 func TestWatch_CompilesOnlyWhileIdle(t *testing.T) {

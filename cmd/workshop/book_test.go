@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
@@ -57,7 +58,7 @@ func TestVerdict_FollowsTheLatestRun(t *testing.T) {
 	r := &suite.Result{Exercise: rn.course.Exercises()[0], Ended: suite.Failed, Tests: []*suite.Test{test}}
 	r.Causes = []string{"a cause"}
 	require.NoError(t, rn.writeVerdict(r, true))
-	v := savedVerdict(root, "9.1")
+	v := learner.SavedVerdict(root, "9.1")
 	assert.Contains(t, v.Notes, "In your code: a cause")
 	assert.False(t, v.Passed)
 	assert.Equal(t, "0 of 1 tests pass", v.Summary)
@@ -70,7 +71,7 @@ func TestVerdict_FollowsTheLatestRun(t *testing.T) {
 	test.Ended = suite.Passed
 	for _, intact := range []bool{false, true} {
 		require.NoError(t, rn.writeVerdict(r, intact))
-		assert.Equal(t, intact, savedVerdict(root, "9.1").Passed)
+		assert.Equal(t, intact, learner.SavedVerdict(root, "9.1").Passed)
 		assert.NoFileExists(t, ".workshop/verdicts/9.1.html")
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
@@ -53,7 +54,7 @@ func walletParts(c *course.Course) []*course.Exercise {
 // catchUpParts installs the solutions to those of parts that have not passed. The learner continues with next or, if that
 // is nil, with the wallet lab.
 func (a *app) catchUpParts(ctx context.Context, parts []*course.Exercise, next *course.Exercise, yes bool) error {
-	missing := slices.DeleteFunc(a.tracker.notPassed(parts), hasSolution)
+	missing := slices.DeleteFunc(a.tracker.NotPassed(parts), learner.HasSolution)
 	titles := terminal.Series(course.Titles(missing), "and")
 	if len(missing) > 0 && !yes {
 		question := fmt.Sprintf("Replace your code for %s with the solution?\nYour files will be backed up first.", titles)
@@ -76,7 +77,7 @@ func (a *app) catchUpParts(ctx context.Context, parts []*course.Exercise, next *
 		outcome = "Installed the solution to " + titles
 	}
 	if next != nil {
-		a.tracker.moveTo(next)
+		a.tracker.MoveTo(next)
 		command = "watch " + next.Name()
 	}
 	a.term.Printf("%s. Continue with:\n  go tool workshop %s\n", outcome, command)
@@ -89,7 +90,7 @@ func (a *app) catchUpStage(ctx context.Context, e *course.Exercise, yes bool) er
 	if err != nil {
 		return err
 	}
-	if !caughtUp(e) {
+	if !learner.CaughtUp(e) {
 		if !yes {
 			question := fmt.Sprintf("Replace %s with the solution to %s?\nYour files will be backed up first.",
 				previous.LearnerDir(), previous.Title)
@@ -107,7 +108,7 @@ func (a *app) catchUpStage(ctx context.Context, e *course.Exercise, yes bool) er
 			}
 		}
 	}
-	a.tracker.moveTo(e)
+	a.tracker.MoveTo(e)
 	a.term.Printf("%s has the solution to %s. Continue with:\n  go tool workshop watch %s\n",
 		previous.LearnerDir(), previous.Title, e.Name())
 	return nil
@@ -122,20 +123,4 @@ func startingPoint(e *course.Exercise) (previous *course.Exercise, files map[str
 	previous = earlier[len(earlier)-1]
 	files, err = variant.Reference(previous)
 	return previous, files, err
-}
-
-// caughtUp reports whether the learner's project is the reference solution to the stages before e.
-func caughtUp(e *course.Exercise) bool {
-	earlier, _ := e.Stages()
-	return len(earlier) > 0 && hasSolution(earlier[len(earlier)-1])
-}
-
-// hasSolution reports whether the learner's code for e is the reference solution.
-func hasSolution(e *course.Exercise) bool {
-	files, err := variant.Reference(e)
-	if err != nil {
-		return false
-	}
-	same, err := hasFiles(e, files, identical)
-	return err == nil && same
 }

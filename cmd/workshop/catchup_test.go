@@ -10,6 +10,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/internal/quick"
 )
@@ -33,7 +34,9 @@ func TestCatchUp_InstallsThePartsOfTheWalletLab(t *testing.T) {
 	for _, e := range parts {
 		fixture.Write(t, l.root, e.MainFile(e.LearnerDir()), "package mine\n")
 	}
-	installed := func() []bool { return []bool{hasSolution(parts[0]), hasSolution(parts[1]), hasSolution(parts[2])} }
+	installed := func() []bool {
+		return []bool{learner.HasSolution(parts[0]), learner.HasSolution(parts[1]), learner.HasSolution(parts[2])}
+	}
 
 	l.run(2, "", "catchup", "lease").Has("name wallet, balance, wallet-lab")
 	l.run(0, "n\n", "catchup", "balance").Has("Replace your code for Lease and Wallet")

@@ -3,8 +3,6 @@ package main
 import (
 	"testing"
 
-	"github.com/stretchr/testify/assert"
-
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
@@ -49,15 +47,6 @@ func TestChanges_ExplainFailureUntilItPasses(t *testing.T) {
 			l.run(1, "", "test", "9.1").Excludes(testsChanged) // this time the code changed
 		})
 	}
-}
-
-func TestReasons_OnlyNewChangesToFailingTests(t *testing.T) {
-	e := &course.Exercise{Changes: []course.Change{
-		{Tests: []string{"TestA"}, Why: "old"}, {Tests: []string{"TestA"}, Why: "a"}, {Tests: []string{"TestB"}, Why: "b"}, {Why: "any"},
-	}}
-	assert.Equal(t, []string{"a", "any"}, reasons(e, progress.Record{Revision: 2, Failing: []string{"TestA"}}))
-	assert.Empty(t, reasons(e, progress.Record{Revision: 2}))
-	assert.Empty(t, reasons(e, progress.Record{Revision: 9, Failing: []string{"TestA"}}), "after a downgrade")
 }
 
 func TestAuthor_MustExplainEditedTests(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
@@ -19,10 +20,10 @@ import (
 // runOfChapter4 returns a run without results, on an agenda of the given exercises.
 func runOfChapter4(t *testing.T, a *app, ids ...string) *chapterRun {
 	t.Helper()
-	require.NoError(t, a.tracker.store.Change(func(p *progress.Progress) { p.Agenda = agenda.Agenda{Name: "short", IDs: ids} }))
-	at, err := a.tracker.position()
+	require.NoError(t, a.tracker.Store.Change(func(p *progress.Progress) { p.Agenda = agenda.Agenda{Name: "short", IDs: ids} }))
+	at, err := a.tracker.Position()
 	require.NoError(t, err)
-	return &chapterRun{at: at, exercises: a.course.Chapter("4").Exercises, route: at.route}
+	return &chapterRun{at: at, exercises: a.course.Chapter("4").Exercises, route: at.Planned}
 }
 
 func TestConcludeChapter_LeadsOnlyToALabOnTheRoute(t *testing.T) {
@@ -33,7 +34,7 @@ func TestConcludeChapter_LeadsOnlyToALabOnTheRoute(t *testing.T) {
 	require.NoError(t, err)
 	fingerprint, err := progress.Fingerprint(e)
 	require.NoError(t, err)
-	a.tracker.update(e, func(r *progress.Record) { r.Passed = fingerprint })
+	a.tracker.Update(e, func(r *progress.Record) { r.Passed = fingerprint })
 
 	for next, wantsLab := range map[string]bool{lease: false, wallet: true} {
 		run := runOfChapter4(t, a, adversary, next)
@@ -53,7 +54,7 @@ func TestConcludeChapter_LeadsToThePartsLabBeforeTheDockerLab(t *testing.T) {
 	for _, e := range run.route {
 		fingerprint, err := progress.Fingerprint(e)
 		require.NoError(t, err)
-		a.tracker.update(e, func(r *progress.Record) { r.Passed = fingerprint })
+		a.tracker.Update(e, func(r *progress.Record) { r.Passed = fingerprint })
 	}
 	conclude := func(solved ...*course.Exercise) tooltest.Output {
 		run.solved = solved
@@ -65,7 +66,7 @@ func TestConcludeChapter_LeadsToThePartsLabBeforeTheDockerLab(t *testing.T) {
 	conclude(run.route...).Has("Next, run the parts lab.").Excludes("lab up", "11_lab/README.md#debrief")
 	conclude(run.route[1]).Has("lab up -code mine").Excludes("debrief", "Without Docker")
 
-	a.tracker.ranLab("parts")
+	a.tracker.RecordLabRun("parts")
 	conclude(run.route[1]).Has("lab up -code mine", "Without Docker, you've finished")
 }
 
@@ -80,7 +81,7 @@ func TestConcludeChapter_AnnouncesARoundOnce(t *testing.T) {
 	r := tooltest.ResultInRound(e, 5)
 	require.NoError(t, a.runner.writeVerdict(r, true))
 	news := &verdict.News{Text: "Round 4 passes. Now see a zombie:", Command: wholeClusterLab}
-	assert.Equal(t, news, savedVerdict(root, e.ID).News)
+	assert.Equal(t, news, learner.SavedVerdict(root, e.ID).News)
 
 	for _, tt := range []struct {
 		name, required string
@@ -93,7 +94,7 @@ func TestConcludeChapter_AnnouncesARoundOnce(t *testing.T) {
 	} {
 		run := runOfChapter4(t, a, tt.required)
 		if tt.anotherFails {
-			run.at.states[run.route[0]] = started
+			run.at.States[run.route[0]] = learner.Started
 			run.failures = []*suite.Result{{Exercise: run.route[0], Ended: suite.Broken}}
 		}
 		run.failures = append(run.failures, r)
@@ -137,7 +138,7 @@ func TestChapterFailed_AnnouncesTheRoundBeforeTheFailure(t *testing.T) {
 		a, r := testApp(t), tooltest.ResultInRound(e, 4+i)
 		require.NoError(t, a.runner.writeVerdict(r, true))
 		screen, err := a.term.Capture(func() error {
-			return a.chapterFailed(&chapterRun{at: &position{}, failures: []*suite.Result{r}}, r)
+			return a.chapterFailed(&chapterRun{at: &learner.Position{}, failures: []*suite.Result{r}}, r)
 		})
 		require.ErrorIs(t, err, errFailed)
 		assert.Contains(t, screen, news+"\n\nThe first failure")

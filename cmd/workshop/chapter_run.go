@@ -4,12 +4,13 @@ import (
 	"slices"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
 // chapterRun holds the results of a chapter's exercises so far.
 type chapterRun struct {
-	at        *position          // before the run
+	at        *learner.Position  // before the run
 	exercises []*course.Exercise // all of the chapter's
 	route     []*course.Exercise // those that are on the learner's route
 
@@ -21,13 +22,13 @@ type chapterRun struct {
 
 // requires reports whether the learner's route is incomplete without e.
 func (cr *chapterRun) requires(e *course.Exercise) bool {
-	isDetour := cr.at.optional(e) && !cr.at.leadsTo(e)
-	return slices.Contains(cr.route, e) && !isDetour && !cr.at.way.Skipped(e, cr.exercises)
+	isDetour := cr.at.IsOptional(e) && !cr.at.LeadsTo(e)
+	return slices.Contains(cr.route, e) && !isDetour && !cr.at.Way.Skipped(e, cr.exercises)
 }
 
 // omits reports whether the whole course requires e, but the learner's agenda leaves it out.
 func (cr *chapterRun) omits(e *course.Exercise) bool {
-	return !cr.at.extra(e) && !slices.Contains(cr.route, e)
+	return !cr.at.IsExtra(e) && !slices.Contains(cr.route, e)
 }
 
 // isNarrowed reports whether the learner's agenda leaves out part of the chapter.
@@ -44,7 +45,7 @@ func (cr *chapterRun) label(e *course.Exercise) string {
 	return " (optional)"
 }
 
-func (cr *chapterRun) isStarted(e *course.Exercise) bool { return cr.at.states[e] != untouched }
+func (cr *chapterRun) isStarted(e *course.Exercise) bool { return cr.at.States[e] != learner.Untouched }
 
 // attention ranks the signs that the learner is working on an exercise.
 type attention int
@@ -60,9 +61,9 @@ func (cr *chapterRun) attentionTo(e *course.Exercise) attention {
 	switch {
 	case !cr.isStarted(e):
 		return notStarted
-	case e.HasCode() && cr.at.unfinished(e) && cr.at.files[e] != cr.at.Exercises[e.ID].Failed:
+	case e.HasCode() && cr.at.IsUnfinished(e) && cr.at.Files[e] != cr.at.Exercises[e.ID].Failed:
 		return editedSinceTest
-	case e == cr.at.tested:
+	case e == cr.at.LastTested:
 		return testedLast
 	}
 	return setAside

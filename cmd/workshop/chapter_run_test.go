@@ -8,6 +8,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
@@ -37,9 +38,9 @@ func TestChapterRun_ChoosesTheFailureToExplain(t *testing.T) {
 		{name: "optional after the agenda", failures: failures{"members": testedLast}, finished: true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			at := newPosition(c, progress.Progress{Agenda: lookupAndFailover}, states{})
-			at.files = snapshot{}
-			run := &chapterRun{at: at, exercises: c.Chapter("4").Exercises, route: at.route}
+			at := learner.NewPosition(c, progress.Progress{Agenda: lookupAndFailover}, learner.States{})
+			at.Files = learner.Snapshot{}
+			run := &chapterRun{at: at, exercises: c.Chapter("4").Exercises, route: at.Planned}
 			for _, e := range run.exercises {
 				if sign, fails := tt.failures[e.Name()]; fails {
 					giveAttention(at, e, sign)
@@ -57,15 +58,15 @@ func TestChapterRun_ChoosesTheFailureToExplain(t *testing.T) {
 	}
 }
 
-func giveAttention(at *position, e *course.Exercise, sign attention) {
-	at.states[e] = started
+func giveAttention(at *learner.Position, e *course.Exercise, sign attention) {
+	at.States[e] = learner.Started
 	switch sign {
 	case notStarted:
-		at.states[e] = untouched
+		at.States[e] = learner.Untouched
 	case testedLast:
-		at.tested = e
+		at.LastTested = e
 	case editedSinceTest:
-		at.files[e] = "edited"
+		at.Files[e] = "edited"
 	case setAside:
 	}
 }

@@ -31,10 +31,10 @@ func TestDetour_ReturnsToTheFirstOpenRequiredExercise(t *testing.T) {
 				}
 				at, printed := w.next()
 				printed.Has("You are on " + open.Title + ".")
-				assert.Same(t, open, at.nextRequired(last), "the exercise to skip to")
-				next := at.way.Next(at.way.At(last.Page()))
+				assert.Same(t, open, at.NextRequired(last), "the exercise to skip to")
+				next := at.Way.Next(at.Way.At(last.Page()))
 				require.NotNil(t, next)
-				assert.Equal(t, at.page(), next.Page, "the book's next page")
+				assert.Equal(t, at.Page(), next.Page, "the book's next page")
 			})
 		}
 	}
@@ -65,9 +65,9 @@ func TestDetour_FromScratchAfterTheWalletLab(t *testing.T) {
 			w.pass(id, true)
 		}
 		at, _ := w.next()
-		lesson := at.way.At("chapters/chapter4/18_scratch/README.md")
-		assert.Equal(t, want, at.way.Next(lesson).Title)
-		assert.Empty(t, at.way.Offers(lesson))
+		lesson := at.Way.At("chapters/chapter4/18_scratch/README.md")
+		assert.Equal(t, want, at.Way.Next(lesson).Title)
+		assert.Empty(t, at.Way.Offers(lesson))
 
 		w.progress.MoveTo(lesson.Exercise.ID)
 		w.pass(lesson.Exercise.ID, false)
@@ -82,8 +82,8 @@ func TestDetour_StaysOnATrackUntilItsEnd(t *testing.T) {
 	i := slices.IndexFunc(all, (*course.Exercise).InTrack)
 	w.pass(all[i].ID, true)
 	at, _ := w.next()
-	assert.Equal(t, all[i+1].ID, at.way.Ahead().ID)
-	assert.Equal(t, all[i+1].Page(), at.way.Next(at.way.At(all[i].Page())).Page)
+	assert.Equal(t, all[i+1].ID, at.Way.Ahead().ID)
+	assert.Equal(t, all[i+1].Page(), at.Way.Next(at.Way.At(all[i].Page())).Page)
 }
 
 func TestDetour_OnAnAgenda_ReturnsToTheClass(t *testing.T) {
@@ -91,5 +91,5 @@ func TestDetour_OnAnAgenda_ReturnsToTheClass(t *testing.T) {
 	w.progress.Agenda.IDs = []string{"4.3", "4.17", "4.6", "5.1"}
 	w.pass("4.17", true)
 	at, _ := w.next()
-	assert.Equal(t, "Failover", at.way.Next(at.way.At("chapters/chapter4/18_scratch/README.md")).Title)
+	assert.Equal(t, "Failover", at.Way.Next(at.Way.At("chapters/chapter4/18_scratch/README.md")).Title)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
@@ -29,13 +30,13 @@ func failedSeededTest(r *suite.Result) *suite.Test {
 }
 
 // recordSimulation remembers the failure that r's report shows, if it is that of a simulation and only the tested code can have caused it.
-func (rn *runner) recordSimulation(record *progress.Record, r *suite.Result, o suite.Options, tested fingerprints) {
+func (rn *runner) recordSimulation(record *progress.Record, r *suite.Result, o suite.Options, tested learner.Fingerprints) {
 	t, hasOtherInputs := failedSeededTest(r), len(r.Exercise.Parts) > 0 || o.Faults != ""
 	if t == nil || hasOtherInputs {
 		record.Seen.Page = "" // the learner has now seen another failure
 		return
 	}
-	record.Seen = progress.Failure{Code: tested.code, Inputs: tested.inputs, Test: t.Name, Page: filepath.Base(t.TraceFile)}
+	record.Seen = progress.Failure{Code: tested.Code, Inputs: tested.Inputs, Test: t.Name, Page: filepath.Base(t.TraceFile)}
 	page, err := os.ReadFile(t.TraceFile)
 	if err != nil || atomicfile.Write(rn.seenTrace(record.Seen), page) != nil {
 		record.Seen.Page = "" // the trace command then runs the tests again
@@ -49,12 +50,12 @@ func (rn *runner) seenTrace(f progress.Failure) string {
 
 // seenFailure returns the test in the latest recorded failure of e, or nil if the code has changed since.
 func (rn *runner) seenFailure(e *course.Exercise) *suite.Test {
-	p, _ := rn.tracker.store.Load() // without progress, nothing has been seen
+	p, _ := rn.tracker.Store.Load() // without progress, nothing has been seen
 	seen := p.Exercises[e.ID].Seen
 	if seen.Test == "" {
 		return nil
 	}
-	now, err := takeFingerprints(e)
+	now, err := learner.TakeFingerprints(e)
 	if err != nil {
 		return nil
 	}
@@ -62,7 +63,7 @@ func (rn *runner) seenFailure(e *course.Exercise) *suite.Test {
 }
 
 // earlierFailure returns the test in seen if it passes in r, which ran the same code, or else nil.
-func (rn *runner) earlierFailure(r *suite.Result, seen progress.Failure, tested fingerprints) *suite.Test {
+func (rn *runner) earlierFailure(r *suite.Result, seen progress.Failure, tested learner.Fingerprints) *suite.Test {
 	if t := r.Test(seen.Test); t == nil || t.Ended != suite.Passed {
 		return nil
 	}
@@ -71,8 +72,8 @@ func (rn *runner) earlierFailure(r *suite.Result, seen progress.Failure, tested 
 
 // failedTest returns the test in f, or nil if it didn't run the code in now. Its TraceFile is
 // empty if it left no trace, or that has been removed.
-func (rn *runner) failedTest(f progress.Failure, now fingerprints) *suite.Test {
-	if now.code != f.Code || now.inputs != f.Inputs {
+func (rn *runner) failedTest(f progress.Failure, now learner.Fingerprints) *suite.Test {
+	if now.Code != f.Code || now.Inputs != f.Inputs {
 		return nil
 	}
 	t := &suite.Test{Name: f.Test, Ended: suite.Failed, TraceFile: rn.seenTrace(f)}

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
@@ -24,7 +25,7 @@ func TestSeenFailure_OutlastsALuckyPass(t *testing.T) {
 	rn := a.runner
 	a.term.Width = 200
 	finish := func(r *suite.Result) string {
-		tested, err := takeFingerprints(e)
+		tested, err := learner.TakeFingerprints(e)
 		require.NoError(t, err)
 		rn.recordAttempt(r, suite.Options{}, true, tested)
 		require.NoError(t, rn.writeVerdict(r, true))
@@ -47,7 +48,7 @@ func TestSeenFailure_OutlastsALuckyPass(t *testing.T) {
 	assert.NotNil(t, saved.Failure)
 	assert.Nil(t, saved.Reference, "an earlier trace command added it")
 	assert.Regexp(t, `(?s)failure still counts.*workshop trace whole-cluster`, finish(tooltest.PassingResult(e)))
-	assert.Contains(t, savedVerdict(l.root, e.ID).Notes[0], "still counts")
+	assert.Contains(t, learner.SavedVerdict(l.root, e.ID).Notes[0], "still counts")
 	l.run(0, "", "trace", "-compare=false", "-open=false", "whole-cluster").Has("failure.html")
 	l.run(1, "", "trace", "-seed", "2", "-open=false", "whole-cluster").Excludes("failure.html")
 	l.run(1, "", "trace", "-run", "Round1", "-open=false", "whole-cluster").Excludes("failure.html")
@@ -67,7 +68,7 @@ func TestSeenFailure_OutlastsALuckyPass(t *testing.T) {
 func TestSeenFailure_AfterAnyTwoRuns(t *testing.T) {
 	_, e := tooltest.WholeCluster(t)
 	rn := quietRunner(t)
-	tested, err := takeFingerprints(e)
+	tested, err := learner.TakeFingerprints(e)
 	require.NoError(t, err)
 	page := filepath.Join(t.TempDir(), "failure.html")
 	require.NoError(t, (&trace.Trace{Seed: 3, Failure: &trace.Failure{}}).WriteFile(page))
@@ -90,7 +91,7 @@ func TestSeenFailure_AfterAnyTwoRuns(t *testing.T) {
 	rounds := []int{unseededRound, 2, crashingRound, 5, noRound}
 	for _, first := range rounds {
 		for _, second := range rounds {
-			rn.tracker.update(e, func(record *progress.Record) { *record = progress.Record{} })
+			rn.tracker.Update(e, func(record *progress.Record) { *record = progress.Record{} })
 			before, after := play(first), play(second)
 			assert.Equal(t, first < second && first != unseededRound, luckNotice(after) != "", "rounds %d and %d", first, second)
 			var want, opens string

@@ -11,6 +11,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
@@ -64,7 +65,7 @@ func labParts(ctx context.Context, a *app, args []string) error {
 	screen.printSetup(running.Server)
 	err = screen.follow(ctx, running.Next)
 	if finished := err == nil || errors.Is(err, errFailed); finished && run.playsAll() && o.code == labproc.Mine && o.without == "" {
-		a.tracker.ranLab("parts")
+		a.tracker.RecordLabRun("parts")
 	}
 	return err
 }
@@ -141,7 +142,7 @@ func (a *app) castParts(ctx context.Context, o partsOptions) (*partsRun, error) 
 	}
 
 	// The parts run together only once all have passed, so test any that the learner may just have finished.
-	untested := a.tracker.notPassed(written)
+	untested := a.tracker.NotPassed(written)
 	if o.playsAll() && len(written) == len(wholelab.Parts) && len(untested) > 0 {
 		if _, err := a.runner.grade(ctx, untested, "Testing "+terminal.Series(course.Titles(untested), "and")+"…"); err != nil {
 			return nil, err
@@ -165,7 +166,7 @@ func (o partsOptions) player(part wholelab.Part, e *course.Exercise) (wholelab.P
 	if o.code == labproc.Solutions {
 		return wholelab.Reference, nil
 	}
-	if stub, err := isStub(e, progress.Unmodified); stub || err != nil {
+	if stub, err := learner.IsStub(e, progress.Unmodified); stub || err != nil {
 		return wholelab.StandIn, err
 	}
 	return wholelab.Yours, nil

@@ -39,7 +39,7 @@ func begin(t *testing.T, part wholelab.Part, isDone bool) {
 		require.NoError(t, err)
 		tests, err := progress.TestsFingerprint(e)
 		require.NoError(t, err)
-		a.tracker.update(e, func(r *progress.Record) { r.Passed, r.Tests = mark, tests })
+		a.tracker.Update(e, func(r *progress.Record) { r.Passed, r.Tests = mark, tests })
 	}
 }
 

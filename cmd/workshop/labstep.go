@@ -1,39 +1,15 @@
 package main
 
 import (
-	"fmt"
-
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
-
-// ranLab notes that the learner has run the lab with the given [course.LabStep] command, so that the
-// exercises that have passed no longer lead to it. A failure to save is only a warning.
-func (tr *tracker) ranLab(command string) {
-	err := tr.store.Change(func(p *progress.Progress) {
-		for _, e := range tr.course.Exercises() {
-			if r := p.Exercises[e.ID]; r.Passed != "" && e.Lab != nil && e.Lab.Command == command {
-				r.RanLab = true
-				p.Exercises[e.ID] = r
-			}
-		}
-	})
-	if err != nil {
-		fmt.Fprintln(tr.stderr, err)
-	}
-}
 
 // printScene offers the scene that shows e's code in a cluster, if there is one.
 func printScene(term *terminal.Terminal, e *course.Exercise) {
 	if e.Scene != "" {
 		term.Printf("\n%s go tool workshop lab %s\n", term.Paint(terminal.Bold, "Watch it work in a cluster:"), e.Scene)
 	}
-}
-
-// lacksOwnLab reports whether e's tests pass, but the learner has yet to run the lab that its own lesson ends in.
-func (at *position) lacksOwnLab(e *course.Exercise) bool {
-	return at.way.AwaitsLab(e) && !e.LeadsToLab()
 }
 
 // printLabStep introduces the lab that follows e.

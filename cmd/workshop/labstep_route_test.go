@@ -79,8 +79,8 @@ func TestPass_OffersTheSceneOfEachPart(t *testing.T) {
 
 func TestStart_PreparesTheWalletLabOnlyOnTheWayToIt(t *testing.T) {
 	at, _ := upToEviction(t, false).next()
-	assert.False(t, at.reachesLab("wallet"))
+	assert.False(t, at.ReachesLab("wallet"))
 
 	at, _ = newWalker(t).next()
-	assert.True(t, at.reachesLab("wallet"))
+	assert.True(t, at.ReachesLab("wallet"))
 }

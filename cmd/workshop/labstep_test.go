@@ -7,6 +7,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
 
@@ -19,14 +20,14 @@ func TestLabStep_FollowsAPassUntilTheLabHasRun(t *testing.T) {
 	}
 	c, err := course.Load(l.root)
 	require.NoError(t, err)
-	tr := newTracker(c, progress.Open(l.root), t.Output(), nil)
+	tr := learner.NewTracker(c, progress.Open(l.root), t.Output(), nil)
 
 	l.run(1, "", "test", "9.1").Excludes(step)
 	l.pass("9.1").Has(step, "See it fail.", "lab.md", "workshop watch two").Excludes("You are on")
 	l.run(0, "q\n", "watch", "9.1").Has(step)
-	tr.ranLab("another")
+	tr.RecordLabRun("another")
 	l.run(0, "", "next").Has(step, "1 of 5 required steps")
-	tr.ranLab("wallet")
+	tr.RecordLabRun("wallet")
 	l.run(0, "", "next").IsOn("9.2").Excludes(step)
 
 	l.pass("9.2").Has(step)
@@ -63,6 +64,6 @@ func TestLabStep_ComesBeforeTheDebriefOfItsOwnLesson(t *testing.T) {
 	l.run(0, "q\n", "watch", "9.1").Has("0 of 5 required steps").Excludes("debrief")
 	l.run(0, "", "list").Has("not run").Excludes("done")
 
-	newTracker(c, progress.Open(l.root), t.Output(), nil).ranLab("up")
+	learner.NewTracker(c, progress.Open(l.root), t.Output(), nil).RecordLabRun("up")
 	l.run(0, "q\n", "watch", "9.1").Has("1 of 5 required steps", "debrief")
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
@@ -16,10 +17,10 @@ func TestEnding_LeadsOnFromTheAfternoon(t *testing.T) {
 	c := tooltest.Course(t)
 	e, err := c.Exercise(wholeClusterID)
 	require.NoError(t, err)
-	at := newPosition(c, progress.Progress{
+	at := learner.NewPosition(c, progress.Progress{
 		Agenda:    agenda.Agenda{Name: "short", IDs: []string{e.ID}},
 		Exercises: map[string]progress.Record{e.ID: {Passed: "x"}},
-	}, states{e: passed})
+	}, learner.States{e: learner.Passed})
 
 	var out strings.Builder
 	a := &app{course: c, term: &terminal.Terminal{Out: &out}}

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/route"
 )
@@ -26,11 +27,11 @@ func list(_ context.Context, a *app, args []string) error {
 		return usagef("unknown chapter %q; use a chapter number, such as %s",
 			strings.Join(names, " "), a.course.Chapters[0].ID)
 	}
-	at, err := a.tracker.position()
+	at, err := a.tracker.Position()
 	if err != nil {
 		return err
 	}
-	whole, planned := at.all, at.route
+	whole, planned := at.All, at.Planned
 	if only != nil {
 		whole, planned = only.Filter(whole), only.Filter(planned)
 	}
@@ -47,15 +48,15 @@ func list(_ context.Context, a *app, args []string) error {
 }
 
 // printRows prints a row for each exercise, below the headings of its chapter and section.
-func (a *app) printRows(at *position, exercises []*course.Exercise) {
-	here := at.current()
+func (a *app) printRows(at *learner.Position, exercises []*course.Exercise) {
+	here := at.Current()
 	for i, e := range exercises {
-		introductions, _ := at.way.Approach(e)
+		introductions, _ := at.Way.Approach(e)
 		if i == 0 || exercises[i-1].Chapter() != e.Chapter() {
 			a.term.Println(e.Chapter().Heading())
 			a.printReading(introductions, nil)
 		}
-		if part := at.opensSection(e, exercises); part != nil {
+		if part := at.OpensSection(e, exercises); part != nil {
 			a.term.Println("  " + a.term.Paint(terminal.Bold, part.Caption()))
 			a.printReading(introductions, part)
 		}
@@ -77,12 +78,12 @@ func (a *app) printReading(introductions []*route.Stop, section *course.Section)
 	}
 }
 
-func (a *app) printRow(at *position, e *course.Exercise, here bool) {
-	s := at.states[e]
-	mark, color := map[state]string{passed: "done", changed: "changed", started: "started"}[s], terminal.Faint
-	if at.lacksOwnLab(e) {
+func (a *app) printRow(at *learner.Position, e *course.Exercise, here bool) {
+	s := at.States[e]
+	mark, color := map[learner.State]string{learner.Passed: "done", learner.Changed: "changed", learner.Started: "started"}[s], terminal.Faint
+	if at.LacksOwnLab(e) {
 		mark = "not run"
-	} else if s == passed {
+	} else if s == learner.Passed {
 		color = terminal.Green
 	}
 	arrow := "  "
@@ -91,7 +92,7 @@ func (a *app) printRow(at *position, e *course.Exercise, here bool) {
 	}
 	var level string
 	switch {
-	case at.optional(e):
+	case at.IsOptional(e):
 		level = "optional"
 	case e.Level == course.Lab:
 		level = "lab"
@@ -100,7 +101,7 @@ func (a *app) printRow(at *position, e *course.Exercise, here bool) {
 	beside, below := placeObjective(a.term, e.Objective)
 	line := fmt.Sprintf(listRow, e.Title, at.Agenda.MinutesOf(e), level, beside)
 	a.term.Printf("%s%s  %s\n%s", arrow, mark, strings.TrimRight(line, " "), below)
-	if s != passed {
+	if s != learner.Passed {
 		a.term.Printf("%s", a.runner.changeNotice(e, "           "))
 	}
 }

@@ -16,7 +16,6 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
 
 const (
@@ -48,7 +47,7 @@ func (a *app) migrateCode() (notice []string, err error) {
 		if err := atomicfile.Write(filepath.Join(root, name), files[name]); err != nil {
 			return nil, fmt.Errorf(failed, path.Join(learnersRoot, name), err)
 		}
-		a.tracker.requestRecheck(path.Join(learnersRoot, name))
+		a.tracker.RequestRecheck(path.Join(learnersRoot, name))
 	}
 	return []string{
 		"Renamed state.Edition2026.Durable to state.Durable in your code.",
@@ -126,22 +125,4 @@ func isEdition(file *ast.File, x ast.Expr) bool {
 func isName(x ast.Expr, name string) bool {
 	id, ok := x.(*ast.Ident)
 	return ok && id.Name == name
-}
-
-// requestRecheck makes the next recheck include the exercises that have lost their pass because the tool edited file, or
-// because file didn't compile before that. Otherwise only an exercise whose tests have changed is rechecked.
-func (tr *tracker) requestRecheck(file string) {
-	p, err := tr.progress()
-	if err != nil {
-		return // the command itself reports unreadable files
-	}
-	for _, e := range tr.course.Exercises() {
-		if !strings.HasPrefix(file, e.LearnerDir()+"/") {
-			continue
-		}
-		record := p.Exercises[e.ID]
-		if s, err := tr.state(e, p); err == nil && s == changed || record.LostToABuild() {
-			tr.update(e, func(r *progress.Record) { r.Tests = "" })
-		}
-	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/internal/quick"
 )
@@ -108,9 +109,9 @@ func TestMigrate_KeepsAPass(t *testing.T) {
 	fixture.Write(t, l.root, kinds, oldKinds)
 	a := testApp(t)
 	e := a.course.Exercises()[0]
-	before, err := takeFingerprints(e)
+	before, err := learner.TakeFingerprints(e)
 	require.NoError(t, err)
-	a.tracker.update(e, func(r *progress.Record) { r.Passed, r.Tests = before.code, before.tests })
+	a.tracker.Update(e, func(r *progress.Record) { r.Passed, r.Tests = before.Code, before.Tests })
 
 	l.run(0, "", "list").Has(renamed, updated, "done     One")
 	l.run(0, "", "list").Has("done     One").Excludes(renamed, updated)
@@ -125,9 +126,9 @@ func TestMigrate_RestoresAPassThatAFailedBuildHasCost(t *testing.T) {
 	fixture.Write(t, l.root, kinds, oldKinds)
 	a := testApp(t)
 	e := a.course.Exercises()[0]
-	before, err := takeFingerprints(e)
+	before, err := learner.TakeFingerprints(e)
 	require.NoError(t, err)
-	a.tracker.update(e, func(r *progress.Record) { r.Revision, r.Runs, r.Tests = 1, 2, before.tests })
+	a.tracker.Update(e, func(r *progress.Record) { r.Revision, r.Runs, r.Tests = 1, 2, before.Tests })
 
 	l.run(0, "", "list").Has(renamed, updated, "done     One")
 	l.run(0, "", "list").Has("done     One").Excludes(renamed, updated)

@@ -3,9 +3,9 @@ package main
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
@@ -15,11 +15,11 @@ import (
 func (rn *runner) checkRequiredParts(ctx context.Context, r *suite.Result) error {
 	var unknown []*course.Exercise
 	for _, part := range r.Exercise.RequiredParts() {
-		s, err := rn.tracker.loadState(part)
+		s, err := rn.tracker.LoadState(part)
 		if err != nil {
 			return err
 		}
-		if s == started || s == changed {
+		if s == learner.Started || s == learner.Changed {
 			unknown = append(unknown, part)
 		}
 	}
@@ -29,13 +29,8 @@ func (rn *runner) checkRequiredParts(ctx context.Context, r *suite.Result) error
 			return err
 		}
 	}
-	r.Unsolved = rn.tracker.notPassed(r.Exercise.RequiredParts())
+	r.Unsolved = rn.tracker.NotPassed(r.Exercise.RequiredParts())
 	return nil
-}
-
-// notPassed returns the exercises whose current code has not passed.
-func (tr *tracker) notPassed(exercises []*course.Exercise) []*course.Exercise {
-	return slices.DeleteFunc(slices.Clone(exercises), tr.HasPassed)
 }
 
 // printUnsolved lists exercises with the commands that test them.

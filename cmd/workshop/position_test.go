@@ -88,23 +88,6 @@ func TestJoin_ReceivesAgenda(t *testing.T) {
 	l.run(0, "", "next").Has("Your agenda is own")
 }
 
-func TestPosition_AgendaRequiresOptionalExercise(t *testing.T) {
-	c := tooltest.Course(t)
-	day, err := agenda.Load(c, "one-day")
-	require.NoError(t, err)
-	planned, all := day.Exercises(c), states{}
-	for _, e := range planned {
-		all[e] = untouched
-	}
-	last, tested := planned[len(planned)-1], planned[len(planned)-2]
-	last.Level = course.Stretch
-	all[planned[0]], all[tested] = started, passed // the class moved on from the first exercise
-	at := newPosition(c, progress.Progress{Agenda: day, Tested: tested.ID, Exercises: map[string]progress.Record{tested.ID: {Passed: "x"}}}, all)
-	if got := at.current(); got != last {
-		t.Errorf("after %s, the current exercise is %s, want %s", at.tested.ID, got.ID, last.ID)
-	}
-}
-
 func TestList_ShowsTheAgendaAndTheParts(t *testing.T) {
 	variation(t)
 	l := classroom(t)

@@ -36,7 +36,7 @@ func predict(ctx context.Context, a *app, args []string) error {
 		}
 	}
 	a.term.Println()
-	a.tracker.moveTo(e)
+	a.tracker.MoveTo(e)
 	r, err := a.runner.try(ctx, e, suite.Options{})
 	if err != nil {
 		return err
@@ -55,14 +55,14 @@ func predict(ctx context.Context, a *app, args []string) error {
 		a.term.Printf("  %-4s you said %3.0f%%  %s\n", outcome, 100*sure[i], words(name))
 	}
 	a.term.Printf("\nYour score: %.2f (0 is perfect; always answering 50 scores 0.25).\n", score)
-	p, err := a.tracker.progress()
+	p, err := a.tracker.Progress()
 	if err != nil {
 		return err
 	}
 	if before := p.Exercises[e.ID].Predictions; len(before) > 0 {
 		a.term.Printf("Your previous score was %.2f.\n", before[len(before)-1].Score)
 	}
-	a.tracker.update(e, func(record *progress.Record) {
+	a.tracker.Update(e, func(record *progress.Record) {
 		record.Predictions = append(record.Predictions, progress.Prediction{At: time.Now().UTC(), Tests: len(e.Tests), Score: score})
 	})
 	return nil

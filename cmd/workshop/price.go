@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
@@ -26,7 +27,7 @@ func showPrice(ctx context.Context, a *app, args []string) error {
 	}
 	var e *course.Exercise
 	if len(names) == 0 {
-		e, err = a.tracker.newestPriced()
+		e, err = a.tracker.NewestPriced()
 	} else {
 		e, err = a.one("price", names)
 	}
@@ -38,9 +39,9 @@ func showPrice(ctx context.Context, a *app, args []string) error {
 			e.Title, strings.Join(a.course.PricedNames(), ", "))
 		return nil
 	}
-	if s, err := a.tracker.loadState(e); err != nil {
+	if s, err := a.tracker.LoadState(e); err != nil {
 		return err
-	} else if s != passed {
+	} else if s != learner.Passed {
 		a.term.Printf("%s must pass its tests before its cost can be measured.\nRun: go tool workshop test %s\n",
 			e.Title, e.Name())
 		return errFailed

@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/checksum"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
@@ -74,7 +75,7 @@ func showReport(ctx context.Context, a *app, args []string) error {
 
 // grade tests exercises together and records the outcomes. It shows note while the tests run.
 func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise, note string) ([]graded, error) {
-	before := map[*course.Exercise]fingerprints{}
+	before := map[*course.Exercise]learner.Fingerprints{}
 	broken := map[*course.Exercise]*suite.Result{}
 	unknown := map[*course.Exercise]bool{} // exercises whose generated code may be stale
 	for _, e := range exercises {
@@ -83,7 +84,7 @@ func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise, note 
 			fmt.Fprintln(rn.term.Stderr, err)
 			unknown[e] = true
 		}
-		if before[e], err = takeFingerprints(e); err != nil {
+		if before[e], err = learner.TakeFingerprints(e); err != nil {
 			return nil, err
 		}
 	}
@@ -102,7 +103,7 @@ func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise, note 
 	if err != nil {
 		return nil, err
 	}
-	p, err := rn.tracker.store.Load()
+	p, err := rn.tracker.Store.Load()
 	if err != nil && len(p.Exercises) > 0 {
 		return nil, err
 	}
@@ -129,25 +130,15 @@ func (rn *runner) grade(ctx context.Context, exercises []*course.Exercise, note 
 	return all, nil
 }
 
-// fingerprints identifies what a run tested.
-type fingerprints struct{ code, tests, inputs string }
-
-func takeFingerprints(e *course.Exercise) (fingerprints, error) {
-	code, codeErr := progress.Fingerprint(e)
-	tests, testsErr := progress.TestsFingerprint(e)
-	inputs, inputsErr := progress.InputsFingerprint(e)
-	return fingerprints{code: code, tests: tests, inputs: inputs}, cmp.Or(codeErr, testsErr, inputsErr)
-}
-
 // recordGrade saves the outcome of r in the learner's progress.
-func (rn *runner) recordGrade(r *suite.Result, solved bool, tested fingerprints) {
-	rn.tracker.update(r.Exercise, func(record *progress.Record) {
-		record.Tests = tested.tests
+func (rn *runner) recordGrade(r *suite.Result, solved bool, tested learner.Fingerprints) {
+	rn.tracker.Update(r.Exercise, func(record *progress.Record) {
+		record.Tests = tested.Tests
 		if solved {
-			recordPass(record, r.Exercise, tested.code, r.RaceSkipReason != "")
-			record.Inputs = tested.inputs
+			learner.RecordPass(record, r.Exercise, tested.Code, r.RaceSkipReason != "")
+			record.Inputs = tested.Inputs
 		} else {
-			recordFailure(record, r)
+			learner.RecordFailure(record, r)
 		}
 	})
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/clone"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
@@ -28,7 +29,7 @@ func reset(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	a.restoreTexts(ctx, e)
-	same, err := isStub(e, identical)
+	same, err := learner.IsStub(e, learner.Identical)
 	if err != nil {
 		return err
 	}
@@ -63,7 +64,7 @@ func reset(ctx context.Context, a *app, args []string) error {
 
 // forgetVerdict removes the result of e's tests, whose code has been replaced.
 func (a *app) forgetVerdict(e *course.Exercise) {
-	a.tracker.update(e, func(r *progress.Record) {
+	a.tracker.Update(e, func(r *progress.Record) {
 		r.Passed = ""
 		r.Failing = nil
 	})

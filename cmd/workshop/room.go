@@ -13,6 +13,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
@@ -159,7 +160,7 @@ func join(ctx context.Context, a *app, args []string) error {
 
 // followRoom makes the learner follow the room's agenda, and reports the resulting position to the room.
 func (a *app) followRoom(ctx context.Context, received agenda.Agenda) (room.Where, error) {
-	if err := a.tracker.follow(received.Adopt(a.course)); err != nil {
+	if err := a.tracker.Follow(received.Adopt(a.course)); err != nil {
 		return room.Where{}, err
 	}
 	printAgenda(a.term, a.course, received)
@@ -240,7 +241,7 @@ func hand(ctx context.Context, a *app, args []string) error {
 
 // where returns the learner's current position, to send when joining.
 func (a *app) where() (room.Where, error) {
-	e, err := a.tracker.current()
+	e, err := a.tracker.Current()
 	if err != nil {
 		return room.Where{}, err
 	}
@@ -248,8 +249,8 @@ func (a *app) where() (room.Where, error) {
 }
 
 func (a *app) at(e *course.Exercise) (room.Where, error) {
-	s, err := a.tracker.loadState(e)
-	if s == passed {
+	s, err := a.tracker.LoadState(e)
+	if s == learner.Passed {
 		return room.Where{Exercise: e.ID, State: room.Solved}, err
 	}
 	return room.Where{Exercise: e.ID, State: room.Working}, err

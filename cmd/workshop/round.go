@@ -6,12 +6,13 @@ import (
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/internal/verdict"
 )
 
-// A roundStatus places a failed run among the rounds of its exercise. It is zero if the exercise has no [standing] in rounds.
+// A roundStatus places a failed run among the rounds of its exercise. It is zero if the exercise has no [learner.Standing] in rounds.
 type roundStatus struct {
 	rounds  int
 	current int // the one that the learner is working on
@@ -27,13 +28,13 @@ func roundStatusOf(r *suite.Result) roundStatus {
 	if first == nil || r.Partial || course.RoundOf(first.Name) == 0 {
 		return roundStatus{}
 	}
-	at, _ := standingIn(r.Exercise) // hint and diff report the error
-	if at.steps == 0 {
+	at, _ := learner.StandingIn(r.Exercise) // hint and diff report the error
+	if at.Steps == 0 {
 		return roundStatus{}
 	}
-	s := roundStatus{rounds: at.steps, failing: course.RoundOf(first.Name)}
-	if s.current = s.failing; !at.finished() && !isUnwritten(r) {
-		s.current = max(s.failing, at.furthest)
+	s := roundStatus{rounds: at.Steps, failing: course.RoundOf(first.Name)}
+	if s.current = s.failing; !at.Finished() && !isUnwritten(r) {
+		s.current = max(s.failing, at.Furthest)
 	}
 	all := r.Exercise.Headings()
 	if i := slices.IndexFunc(all, opensRound(s.current)); i >= 0 {
@@ -46,8 +47,8 @@ func roundStatusOf(r *suite.Result) roundStatus {
 
 // advances reports whether r gets further than the saved verdicts have.
 func advances(r *suite.Result) bool {
-	at, _ := standingIn(r.Exercise) // hint and diff report the error
-	return roundStatusOf(r).failing > at.furthest
+	at, _ := learner.StandingIn(r.Exercise) // hint and diff report the error
+	return roundStatusOf(r).failing > at.Furthest
 }
 
 // Whole cluster leads to its lab after each of its last three rounds.

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
@@ -20,12 +21,12 @@ func TestVerdict_NamesTheRound(t *testing.T) {
 		require.NoError(t, quietRunner(t).writeVerdict(tooltest.ResultInRound(e, round), true))
 	}
 	failRound(4)
-	v := savedVerdict(root, e.ID)
+	v := learner.SavedVerdict(root, e.ID)
 	assert.Contains(t, v.Summary, "round 4 of 6, ")
 	assert.NotContains(t, v.Output, "passed before")
 
 	failRound(1)
-	v = savedVerdict(root, e.ID)
+	v = learner.SavedVerdict(root, e.ID)
 	const notice = "Round 1 passed before. Any changes for round 4 are the likely cause."
 	assert.Contains(t, v.Output, "round 4 of 6, 0 of")
 	assert.Contains(t, v.Output, notice+"\nReread "+e.Page()+"#round-4-move\n")
@@ -34,7 +35,7 @@ func TestVerdict_NamesTheRound(t *testing.T) {
 
 	failRound(7)
 	failRound(2)
-	v = savedVerdict(root, e.ID)
+	v = learner.SavedVerdict(root, e.ID)
 	assert.Contains(t, v.Summary, "round 2 of 6, ", "after the last round, the learner works on whichever fails")
 	assert.NotContains(t, v.Output, "passed before")
 }
@@ -59,7 +60,7 @@ func TestVerdict_AnnouncesEachRoundOnce(t *testing.T) {
 	root, e := tooltest.WholeCluster(t)
 	fixture.Replace(t, root, e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
 	failRound(t, e, 1)
-	assert.NotContains(t, savedVerdict(root, e.ID).Output, "passes.")
+	assert.NotContains(t, learner.SavedVerdict(root, e.ID).Output, "passes.")
 
 	for i, news := range []string{
 		"Round 3 passes.",
@@ -68,13 +69,13 @@ func TestVerdict_AnnouncesEachRoundOnce(t *testing.T) {
 	} {
 		r := tooltest.ResultInRound(e, 4+i)
 		require.NoError(t, testApp(t).runner.writeVerdict(r, true))
-		assert.Contains(t, savedVerdict(root, e.ID).Notes, news)
+		assert.Contains(t, learner.SavedVerdict(root, e.ID).Notes, news)
 		screen, err := (&watcher{app: testApp(t)}).fitReport(r, 100)
 		require.NoError(t, err)
 		assert.Contains(t, screen, news+"\n\nWhole cluster: round")
 
 		failRound(t, e, 4+i)
-		assert.NotContains(t, savedVerdict(root, e.ID).Output, "passes.")
+		assert.NotContains(t, learner.SavedVerdict(root, e.ID).Output, "passes.")
 	}
 }
 
@@ -99,6 +100,6 @@ func TestPass_LeadsToTheRealRun(t *testing.T) {
 	printAfterword(&terminal.Terminal{Out: &out}, e)
 	assert.Contains(t, out.String(), "Now run it for real:\n  read   "+e.Page()+"#run-it-for-real\n  run    go tool workshop lab whole\n")
 	require.NoError(t, testApp(t).runner.writeVerdict(tooltest.PassingResult(e), true))
-	assert.Equal(t, "run-it-for-real", savedVerdict(root, e.ID).RealRun)
+	assert.Equal(t, "run-it-for-real", learner.SavedVerdict(root, e.ID).RealRun)
 	assert.Empty(t, e.Chapter().Exercises[0].RealRunAnchor())
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
@@ -39,17 +40,17 @@ func (w *walker) pass(id string, ranLab bool) {
 }
 
 // next returns the walker's position, and what the next command prints there.
-func (w *walker) next() (*position, tooltest.Output) {
-	all := states{}
+func (w *walker) next() (*learner.Position, tooltest.Output) {
+	all := learner.States{}
 	for _, e := range w.course.Exercises() {
-		if all[e] = untouched; w.progress.Exercises[e.ID].Passed != "" {
-			all[e] = passed
+		if all[e] = learner.Untouched; w.progress.Exercises[e.ID].Passed != "" {
+			all[e] = learner.Passed
 		}
 	}
-	at := newPosition(w.course, w.progress, all)
+	at := learner.NewPosition(w.course, w.progress, all)
 	var out bytes.Buffer
 	a := &app{course: w.course, term: terminal.New(strings.NewReader(""), &out, io.Discard)}
-	a.tracker = newTracker(w.course, progress.Open(w.t.TempDir()), io.Discard, nil)
+	a.tracker = learner.NewTracker(w.course, progress.Open(w.t.TempDir()), io.Discard, nil)
 	a.runner = newRunner(w.course, a.tracker, a.term, nil, nil)
 	a.printProgress(at)
 	a.proceed(at)
@@ -81,9 +82,9 @@ func TestNext_FollowsEveryRoute(t *testing.T) {
 					got = append(got, m[1])
 				}
 				require.Equal(t, want, got, printed.Text)
-				assert.Equal(t, want[0], at.page())
-				if at.tested != nil {
-					assert.Equal(t, want[0], at.way.Resume().Page)
+				assert.Equal(t, want[0], at.Page())
+				if at.LastTested != nil {
+					assert.Equal(t, want[0], at.Way.Resume().Page)
 				}
 				w.pass(s.Exercise.ID, s.Kind == route.Lab || !s.Exercise.LeadsToLab())
 				want = nil

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
@@ -36,6 +37,6 @@ func TestRunner_RecordsNothingWithoutVerdict(t *testing.T) {
 func quietRunner(t *testing.T) *runner {
 	t.Helper()
 	c, detector := tooltest.Course(t), func() bool { return false }
-	tr := newTracker(c, progress.Open(c.Root), t.Output(), detector)
+	tr := learner.NewTracker(c, progress.Open(c.Root), t.Output(), detector)
 	return newRunner(c, tr, &terminal.Terminal{Out: io.Discard, Stderr: io.Discard, Width: 200}, nil, detector)
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -12,10 +11,10 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
-	"github.com/protocluster/workshop/internal/verdict"
 )
 
 const scratchCommand = "go tool workshop lab scratch"
@@ -34,7 +33,7 @@ func labScratch(ctx context.Context, a *app, args []string) error {
 	counts := o.Program == "" && len(o.Scenarios) == 0
 	var r *suite.Result
 	if counts {
-		a.tracker.moveTo(e)
+		a.tracker.MoveTo(e)
 		r, err = a.runner.try(ctx, e, suite.Options{Lab: o})
 	} else {
 		r, err = a.runner.run(ctx, e, suite.Options{Lab: o})
@@ -68,37 +67,8 @@ func labScratch(ctx context.Context, a *app, args []string) error {
 // labOptions returns the default options for judging an exercise.
 func (rn *runner) labOptions() *scratch.Options {
 	o := &scratch.Options{Images: labproc.ConsulImages(), Command: scratchCommand, Progress: rn.term.ShowStatus}
-	o.Previous, o.Best = earlierRuns(rn.course.Root)
+	o.Previous, o.Best = learner.EarlierRuns(rn.course.Root)
 	return o
-}
-
-// earlierRuns returns the scenario or trial that failed in the saved verdict of From scratch, or "", and the most stages that have passed.
-func earlierRuns(root string) (failed string, best int) {
-	v := savedVerdict(root, scratch.Exercise)
-	if v.Passed {
-		return "", len(scratch.Stages)
-	}
-	for _, s := range v.Scenarios {
-		if s.State == verdict.Failing {
-			if s.Trial == "" { // v0.11.0 saved neither that nor BestStages
-				return s.Name, max(scratch.StageOf(s.Name)-1, 0)
-			}
-			return s.Trial, v.BestStages
-		}
-	}
-	return "", v.BestStages
-}
-
-// furthestStage returns the first stage of From scratch that has never passed, or one more than the last.
-func furthestStage(root string) int {
-	_, best := earlierRuns(root)
-	return best + 1
-}
-
-// failingStage returns the stage that fails in the saved verdict of From scratch, or else the furthest one.
-func failingStage(root string) int {
-	failed, best := earlierRuns(root)
-	return cmp.Or(scratch.StageOf(failed), min(best+1, len(scratch.Stages)))
 }
 
 func parseScratchOptions(o *scratch.Options, args []string) (showTrace bool, err error) {

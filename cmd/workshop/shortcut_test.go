@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/internal/quick"
@@ -56,7 +57,7 @@ func TestShortcuts_OfferKeysInTheirOwnOutput(t *testing.T) {
 	fixture.Write(t, w.course.Root, tooltest.One, "package one\n\nfunc Do(int) error { panic(1) }\n")
 	pressKey(t, w, "t").Has("Compiling and testing", "replay:  press a").Excludes("go tool workshop")
 	assert.Equal(t, "replay -run TestDo_RejectsNegative 1 one", w.screen.offered["a"])
-	assert.Contains(t, savedVerdict(w.course.Root, "9.1").Output, "go tool workshop replay", "the book has no keys")
+	assert.Contains(t, learner.SavedVerdict(w.course.Root, "9.1").Output, "go tool workshop replay", "the book has no keys")
 }
 
 func TestShortcuts_EndWithOneLuckNotice(t *testing.T) {
@@ -64,10 +65,10 @@ func TestShortcuts_EndWithOneLuckNotice(t *testing.T) {
 	w := watcherAtTerminal(t)
 	e := w.work.shown
 	tooltest.Solve(t, w.course.Root)
-	solved, err := takeFingerprints(e)
+	solved, err := learner.TakeFingerprints(e)
 	require.NoError(t, err)
-	w.tracker.update(e, func(r *progress.Record) {
-		r.Seen = progress.Failure{Code: solved.code, Inputs: solved.inputs, Test: e.Tests[0]}
+	w.tracker.Update(e, func(r *progress.Record) {
+		r.Seen = progress.Failure{Code: solved.Code, Inputs: solved.Inputs, Test: e.Tests[0]}
 	})
 
 	for range 2 {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/internal/quick"
 )
@@ -66,20 +67,20 @@ func TestCurrent_LabDependsOnImports(t *testing.T) {
 	a, err := newApp(t.Context(), terminal.New(strings.NewReader(""), io.Discard, io.Discard))
 	require.NoError(t, err)
 	lab, other := a.course.Exercises()[0], a.course.Exercises()[1]
-	before, err := takeSnapshot(a.course.Exercises())
+	before, err := learner.TakeSnapshot(a.course.Exercises())
 	require.NoError(t, err)
 
 	fixture.Write(t, l.root, two, fixture.Read(t, l.root, two)+"\nvar begun int\n")
 	l.run(0, "", "next").IsOn("9.2")
-	now, err := takeSnapshot(a.course.Exercises())
+	now, err := learner.TakeSnapshot(a.course.Exercises())
 	require.NoError(t, err)
-	assert.Equal(t, []*course.Exercise{other}, now.changedSince(before, a.course.Exercises()))
+	assert.Equal(t, []*course.Exercise{other}, now.ChangedSince(before, a.course.Exercises()))
 
 	fixture.Write(t, l.root, piece, "package piece\n\nvar more int\n")
 	l.run(0, "", "list").Has("changed  One")
-	later, err := takeSnapshot(a.course.Exercises())
+	later, err := learner.TakeSnapshot(a.course.Exercises())
 	require.NoError(t, err)
-	assert.Contains(t, later.changedSince(now, a.course.Exercises()), lab)
+	assert.Contains(t, later.ChangedSince(now, a.course.Exercises()), lab)
 }
 
 func TestCourse_IsCompleteWithoutOptionalExercise(t *testing.T) {

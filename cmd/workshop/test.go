@@ -40,7 +40,7 @@ func test(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	a.tracker.moveTo(e)
+	a.tracker.MoveTo(e)
 	r, err := a.runner.try(ctx, e, o)
 	if err != nil {
 		return err
@@ -115,14 +115,14 @@ func testPattern(e *course.Exercise, value string) (string, error) {
 
 // solved follows a pass with what there is to read about it, and introduces the next exercise.
 func (a *app) solved(e *course.Exercise) error {
-	at, err := a.tracker.position()
+	at, err := a.tracker.Position()
 	if err != nil {
 		return err
 	}
-	if !at.lacksOwnLab(e) { // the debrief would answer the lab's predictions
+	if !at.LacksOwnLab(e) { // the debrief would answer the lab's predictions
 		printAfterword(a.term, e)
 	}
-	if at.open(e) { // a pass doesn't count if the tests were modified
+	if at.IsOpen(e) { // a pass doesn't count if the tests were modified
 		return nil
 	}
 	a.term.Println()

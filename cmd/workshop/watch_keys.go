@@ -51,11 +51,11 @@ func (w *watcher) press(ctx context.Context, key string) error {
 	}
 	switch e := w.work.shown; key {
 	case "n":
-		at, err := w.tracker.position()
+		at, err := w.tracker.Position()
 		if err != nil {
 			return err
 		}
-		if following := at.current(); at.open(following) {
+		if following := at.Current(); at.IsOpen(following) {
 			if r := w.screen.result; following == e && r != nil && !r.Solved() {
 				w.heading = append(w.heading, "This exercise has to pass before you move on.")
 			}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 )
 
 // A worklist decides what watch tests next. Its methods are pure: each takes a save, a key or a result, and returns a new worklist.
@@ -15,7 +16,7 @@ type worklist struct {
 	queue []*course.Exercise // the exercises that are owed a verdict on their current code, each once
 
 	// visiting is set if only a save has led to shown, out of order. That exercise becomes the learner's place if it fails,
-	// but not if it passes at once, as a pasted answer does. For an exception, see wouldSkipWork.
+	// but not if it passes at once, as a pasted answer does. For an exception, see WouldSkipWork.
 	visiting bool
 
 	// The stages of a project share their code, so a save doesn't tell which stage it is for.
@@ -24,10 +25,10 @@ type worklist struct {
 }
 
 // newWorklist returns a worklist that shows first, and then catches up on the code that was saved while nothing was watching.
-func newWorklist(at *position, now snapshot, first *course.Exercise) worklist {
+func newWorklist(at *learner.Position, now learner.Snapshot, first *course.Exercise) worklist {
 	var w worklist
-	for _, e := range at.all {
-		if at.unfinished(e) && at.Exercises[e.ID].Failed != now[e] && !e.SharesCode() {
+	for _, e := range at.All {
+		if at.IsUnfinished(e) && at.Exercises[e.ID].Failed != now[e] && !e.SharesCode() {
 			w.queue = append(w.queue, e)
 		}
 	}
@@ -56,20 +57,20 @@ func (w worklist) show(e *course.Exercise) worklist {
 }
 
 // saved handles a save that has changed the fingerprints of some exercises, which are in the order of the course.
-func (w worklist) saved(at *position, changed []*course.Exercise) worklist {
+func (w worklist) saved(at *learner.Position, changed []*course.Exercise) worklist {
 	var edited, stages []*course.Exercise
 	for _, e := range changed {
 		if e.SharesCode() {
 			stages = append(stages, e)
 			continue
 		}
-		if at.states[e] != untouched || e == w.shown { // otherwise update or reset has written its stub
+		if at.States[e] != learner.Untouched || e == w.shown { // otherwise update or reset has written its stub
 			if w = w.owe(e); e.HasCode() {
 				edited = append(edited, e)
 			}
 		}
 	}
-	if len(stages) > 0 && (at.states[stages[0]] != untouched || w.shown.SharesCode()) {
+	if len(stages) > 0 && (at.States[stages[0]] != learner.Untouched || w.shown.SharesCode()) {
 		w.stage = w.savedStage(at, stages)
 		if w.owes(w.stage) { // the code that was being tested counts too, even if a key started that run
 			w.saves = max(w.saves, 1)
@@ -78,7 +79,7 @@ func (w worklist) saved(at *position, changed []*course.Exercise) worklist {
 		w = w.withoutStagesAfter(w.stage).owe(w.stage)
 		edited = append(edited, w.stage)
 		for _, e := range stages[:max(0, slices.Index(stages, w.stage))] {
-			if at.open(e) && at.Exercises[e.ID].Failed != "" { // the save may have repaired it
+			if at.IsOpen(e) && at.Exercises[e.ID].Failed != "" { // the save may have repaired it
 				w = w.owe(e)
 			}
 		}
@@ -90,29 +91,21 @@ func (w worklist) saved(at *position, changed []*course.Exercise) worklist {
 		return w
 	}
 	w = w.show(edited[len(edited)-1])
-	w.visiting = !w.shown.SharesCode() && w.shown != at.current() && !at.wouldSkipWork(w.shown)
+	w.visiting = !w.shown.SharesCode() && w.shown != at.Current() && !at.WouldSkipWork(w.shown)
 	return w
-}
-
-// wouldSkipWork reports whether e has never passed, and returning from it to the current exercise would skip a required one that the
-// learner has begun. With an agenda, those are leftovers, and the learner wants to return to the class.
-func (at *position) wouldSkipWork(e *course.Exercise) bool {
-	from, to := slices.Index(at.all, e), slices.Index(at.all, at.current())
-	isBegun := func(other *course.Exercise) bool { return other.Level == course.Core && at.unfinished(other) }
-	return at.Agenda.IsZero() && at.Exercises[e.ID].Passed == "" && from < to && slices.ContainsFunc(at.all[from+1:to], isBegun)
 }
 
 // savedStage returns the stage to test after a save of a project's stages. That is the one being worked on or, if it has passed,
 // the next that hasn't, or else the last. An experiment is tested again, because its lesson is to break code that passes.
-func (w worklist) savedStage(at *position, stages []*course.Exercise) *course.Exercise {
+func (w worklist) savedStage(at *learner.Position, stages []*course.Exercise) *course.Exercise {
 	from := cmp.Or(w.stage, stages[0])
-	if at.tested != w.shown && slices.Contains(stages, at.tested) { // another command has chosen it, such as catchup
-		from = at.tested
+	if at.LastTested != w.shown && slices.Contains(stages, at.LastTested) { // another command has chosen it, such as catchup
+		from = at.LastTested
 	}
-	if at.open(from) || from.IsExperiment() {
+	if at.IsOpen(from) || from.IsExperiment() {
 		return from
 	}
-	return cmp.Or(at.stageAfter(from), stages[len(stages)-1])
+	return cmp.Or(at.StageAfter(from), stages[len(stages)-1])
 }
 
 // An outcome is how a run ended.
@@ -126,7 +119,7 @@ const (
 
 // judged handles the end of a run of e, which began at the position at. If a stage has passed, recheck lists the earlier
 // stages, and the later ones that count as passed, unless they have passed with the same code.
-func (w worklist) judged(at *position, e *course.Exercise, o outcome, recheck []*course.Exercise) worklist {
+func (w worklist) judged(at *learner.Position, e *course.Exercise, o outcome, recheck []*course.Exercise) worklist {
 	w.queue = slices.DeleteFunc(slices.Clone(w.queue), func(other *course.Exercise) bool { return other == e })
 	isRecheck := e.SharesCode() && e != w.stage // it asks for no others, so the runs end even if no pass can be recorded
 	if o == testsPassed && !isRecheck {
@@ -152,19 +145,19 @@ func (w worklist) judged(at *position, e *course.Exercise, o outcome, recheck []
 	}
 	w = w.withoutStagesAfter(e)
 	w.stage = e
-	if w.shown.IsStage() && !at.open(w.shown) { // a stage isn't finished while it breaks another
+	if w.shown.IsStage() && !at.IsOpen(w.shown) { // a stage isn't finished while it breaks another
 		w.shown, w.visiting = e, false
 	}
 	return w
 }
 
 // stagePassed handles a pass of w.stage. It continues with the next stage if the learner may already have saved code for it.
-func (w worklist) stagePassed(at *position) worklist {
-	neededNoSave := w.stage.IsExperiment() && !at.unfinished(w.stage)
+func (w worklist) stagePassed(at *learner.Position) worklist {
+	neededNoSave := w.stage.IsExperiment() && !at.IsUnfinished(w.stage)
 	if !neededNoSave {
 		w.saves--
 	}
-	following := at.stageAfter(w.stage)
+	following := at.StageAfter(w.stage)
 	if w.saves <= 0 || following == nil {
 		w.saves = 0
 		return w

@@ -13,6 +13,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
@@ -58,7 +59,7 @@ func newSession(t *testing.T, c *course.Course, first *course.Exercise) *session
 
 // watch starts the watch command again.
 func (s *session) watch(first *course.Exercise) {
-	now := snapshot{}
+	now := learner.Snapshot{}
 	for _, e := range s.course.Exercises() {
 		now[e] = s.fingerprint(e)
 	}
@@ -81,27 +82,27 @@ func (s *session) isRight(e *course.Exercise) bool {
 	return !s.draft(e).broken && s.draft(e).breaks != e && s.draft(e).passes > max(slices.Index(s.stages, e), 0)
 }
 
-func (s *session) state(e *course.Exercise) state {
-	if st, known := recordedState(e, s.progress.Exercises[e.ID], s.fingerprint(e)); known {
+func (s *session) state(e *course.Exercise) learner.State {
+	if st, known := learner.RecordedState(e, s.progress.Exercises[e.ID], s.fingerprint(e)); known {
 		return st
 	}
 	if s.draft(e).version == 0 {
-		return untouched
+		return learner.Untouched
 	}
-	return started
+	return learner.Started
 }
 
-func (s *session) position() *position {
-	all := states{}
+func (s *session) position() *learner.Position {
+	all := learner.States{}
 	for _, e := range s.course.Exercises() {
 		all[e] = s.state(e)
 	}
-	return newPosition(s.course, s.progress, all)
+	return learner.NewPosition(s.course, s.progress, all)
 }
 
 // canRestart reports whether a new watch would start with the stage that the learner has saved for, if that has no verdict yet.
 func (s *session) canRestart() bool {
-	e := s.position().current()
+	e := s.position().Current()
 	resumesStage := e == s.intended && s.work.next() == e
 	return e.HasCode() && (resumesStage || !slices.ContainsFunc(s.work.queue, (*course.Exercise).SharesCode))
 }
@@ -131,18 +132,18 @@ func (s *session) finishRun() bool {
 	at, record, o := s.position(), s.progress.Exercises[e.ID], testsFailed
 	record.Runs++
 	if s.isRight(e) {
-		recordPass(&record, e, s.fingerprint(e), false)
+		learner.RecordPass(&record, e, s.fingerprint(e), false)
 		o = testsPassed
 	} else {
-		recordFailure(&record, &suite.Result{Exercise: e})
+		learner.RecordFailure(&record, &suite.Result{Exercise: e})
 		if record.Failed = s.fingerprint(e); s.draft(e).broken {
 			o = testsNotRun
 		}
 	}
 	s.progress.Exercises[e.ID], s.judged[e] = record, s.draft(e)
-	s.verdicts[verdict.File(e.ID)] = verdict.Verdict{Passed: o == testsPassed, Untouched: s.state(e) == untouched}
+	s.verdicts[verdict.File(e.ID)] = verdict.Verdict{Passed: o == testsPassed, Untouched: s.state(e) == learner.Untouched}
 	earlier, later := e.Stages()
-	later = slices.DeleteFunc(later, func(other *course.Exercise) bool { return !e.SharesCode() || !other.SharesCode() || at.open(other) })
+	later = slices.DeleteFunc(later, func(other *course.Exercise) bool { return !e.SharesCode() || !other.SharesCode() || at.IsOpen(other) })
 	recheck := slices.DeleteFunc(slices.Concat(earlier, later), func(e *course.Exercise) bool { return s.progress.Exercises[e.ID].Passed == s.fingerprint(e) })
 	s.update(s.work.judged(at, e, o, recheck), "  %s passes: %v", e.Name(), o == testsPassed)
 	return true
@@ -155,10 +156,10 @@ func (s *session) settle() {
 		s.require(runs < 100, "watch never stops testing")
 	}
 	at := s.position()
-	for _, e := range at.all {
+	for _, e := range at.All {
 		if !e.SharesCode() && s.draft(e).version > 0 {
 			s.require(s.judged[e] == s.draft(e), "%s has no verdict on its code", e.Name())
-			s.require(!s.isRight(e) || !at.open(e), "%s is right, but has not passed", e.Name())
+			s.require(!s.isRight(e) || !at.IsOpen(e), "%s is right, but has not passed", e.Name())
 		}
 	}
 	if e := s.intended; e != nil {
@@ -167,7 +168,7 @@ func (s *session) settle() {
 		})
 		s.require(reached >= 0, "the save for %s got only the pass of an earlier stage", e.Name())
 		for _, stage := range s.stages[:slices.Index(s.stages, e)+1] {
-			s.require(!s.isRight(e) || !at.open(stage), "%s is right, but has not passed", stage.Name())
+			s.require(!s.isRight(e) || !at.IsOpen(stage), "%s is right, but has not passed", stage.Name())
 		}
 	}
 	s.checkPassedStages(at)
@@ -180,16 +181,16 @@ func (s *session) settle() {
 }
 
 // checkPassedStages checks that, once the stage being worked on passes, the first stage that the code breaks doesn't count as passed.
-func (s *session) checkPassedStages(at *position) {
+func (s *session) checkPassedStages(at *learner.Position) {
 	s.t.Helper()
 	passesNow := s.work.stage != nil && s.progress.Exercises[s.work.stage.ID].Passed == s.fingerprint(s.work.stage)
 	if i := slices.IndexFunc(s.stages, func(e *course.Exercise) bool { return !s.isRight(e) }); i >= 0 && passesNow {
-		s.require(at.open(s.stages[i]), "%s is broken, but counts as passed", s.stages[i].Name())
+		s.require(at.IsOpen(s.stages[i]), "%s is broken, but counts as passed", s.stages[i].Name())
 	}
 }
 
 // checkBook checks that the saved files lead the book to the page that the tool leads to.
-func (s *session) checkBook(at *position) {
+func (s *session) checkBook(at *learner.Position) {
 	s.t.Helper()
 	book := route.New(s.course, route.ReadLearner(func(name string, v any) error {
 		var saved any = s.progress
@@ -203,9 +204,9 @@ func (s *session) checkBook(at *position) {
 		require.NoError(s.t, err)
 		return json.Unmarshal(text, v)
 	}))
-	s.require(book.Resume().Page == at.page(), "the book continues at %s, but the tool at %s", book.Resume().Page, at.page())
-	if e := at.current(); e != at.tested && at.states[e] == untouched && !at.finishedAgenda() && !at.finishedCourse() {
-		s.require(at.leadsTo(e), "next leads off the route, to %s", e.Name())
+	s.require(book.Resume().Page == at.Page(), "the book continues at %s, but the tool at %s", book.Resume().Page, at.Page())
+	if e := at.Current(); e != at.LastTested && at.States[e] == learner.Untouched && !at.FinishedAgenda() && !at.FinishedCourse() {
+		s.require(at.LeadsTo(e), "next leads off the route, to %s", e.Name())
 	}
 }
 
@@ -229,7 +230,7 @@ func (s *session) stageDraft(e *course.Exercise, right bool) draft {
 }
 
 func (s *session) isSeenFailing(e *course.Exercise) bool {
-	return s.state(e) == started && s.judged[e] == s.draft(e)
+	return s.state(e) == learner.Started && s.judged[e] == s.draft(e)
 }
 
 // saveProject saves an attempt at a stage. The learner moves on as soon as their code is right, without waiting for the verdict.
@@ -290,13 +291,13 @@ func TestWorklist_RandomWalks(t *testing.T) {
 			case n < 19 && s.work.next() != s.work.shown:
 				e := s.work.shown
 				if n < 18 {
-					e = s.position().current()
+					e = s.position().Current()
 				}
 				if s.latest = nil; e.HasCode() { // a session has no model of a lab's code
 					s.update(s.work.show(e), "key for %s", e.Name())
 				}
 			case n == 19 && s.canRestart():
-				s.watch(s.position().current())
+				s.watch(s.position().Current())
 			}
 		}
 		s.settle()
@@ -334,7 +335,7 @@ func TestWorklist_Stages(t *testing.T) {
 					s.watch(s.work.shown)
 				case "n":
 					s.latest = nil
-					s.update(s.work.show(s.position().current()), "n")
+					s.update(s.work.show(s.position().Current()), "n")
 				default:
 					e, err := c.Exercise(step[1:])
 					require.NoError(t, err)
@@ -368,7 +369,7 @@ func TestWorklist_RechecksEveryStageThatHasPassed(t *testing.T) {
 		s.save(d, holds)
 		s.intended = nil
 		s.settle()
-		s.require(s.position().open(broken), "%s counts as passed", broken.Name())
+		s.require(s.position().IsOpen(broken), "%s counts as passed", broken.Name())
 	}
 }
 
@@ -403,16 +404,16 @@ func TestWorklist_KeepsThePlace(t *testing.T) {
 
 	s.save(draft{passes: 1}, adversary)
 	s.settle()
-	require.Equal(t, mailbox, s.position().current(), "after a pasted answer")
+	require.Equal(t, mailbox, s.position().Current(), "after a pasted answer")
 
 	s.watch(counter)
 	s.save(draft{passes: 1}, counter)
 	s.settle()
-	require.Equal(t, mailbox, s.position().current(), "after an exercise that the class skips")
+	require.Equal(t, mailbox, s.position().Current(), "after an exercise that the class skips")
 
 	s.save(draft{}, adversary)
 	s.settle()
-	require.Equal(t, adversary, s.position().current(), "after work on another exercise")
+	require.Equal(t, adversary, s.position().Current(), "after work on another exercise")
 }
 
 func TestWorklist_ReturnsFromAnEarlyEdit(t *testing.T) {
@@ -424,7 +425,7 @@ func TestWorklist_ReturnsFromAnEarlyEdit(t *testing.T) {
 	work := func(d draft, e *course.Exercise) string {
 		s.save(d, e)
 		s.settle()
-		return s.position().current().Title
+		return s.position().Current().Title
 	}
 	work(draft{}, placement)
 	require.Equal(t, "Adversary", work(draft{}, adversary))
@@ -452,9 +453,9 @@ func TestWorklist_SkipsNoBegunExercise(t *testing.T) {
 					s.settle()
 					at := s.position()
 					if len(begun) == 1 {
-						require.Equal(t, last.Title, at.current().Title, s.history)
+						require.Equal(t, last.Title, at.Current().Title, s.history)
 					} else {
-						require.LessOrEqual(t, slices.Index(at.all, at.current()), slices.Index(at.all, middle), s.history)
+						require.LessOrEqual(t, slices.Index(at.All, at.Current()), slices.Index(at.All, middle), s.history)
 					}
 				}
 			}
@@ -473,7 +474,7 @@ func TestWorklist_ALeftoverKeepsThePlace(t *testing.T) {
 		}
 		s.save(draft{passes: 1}, exercises[0])
 		s.settle()
-		require.Equal(t, "Lookup", s.position().current().Title, leftover)
+		require.Equal(t, "Lookup", s.position().Current().Title, leftover)
 	}
 }
 
@@ -482,8 +483,8 @@ func TestWorklist_LabKeepsTheScreenOnlyForARepair(t *testing.T) {
 	exercises, err := selectExercises(c, []string{"lookup", "drain", "docker-lab"})
 	require.NoError(t, err)
 	lookup, drain, lab := exercises[0], exercises[1], exercises[2]
-	at := newPosition(c, progress.Progress{Exercises: map[string]progress.Record{lookup.ID: {Passed: "old"}}},
-		states{lookup: changed, drain: started, lab: untouched})
+	at := learner.NewPosition(c, progress.Progress{Exercises: map[string]progress.Record{lookup.ID: {Passed: "old"}}},
+		learner.States{lookup: learner.Changed, drain: learner.Started, lab: learner.Untouched})
 	w := worklist{shown: lab}
 	require.Equal(t, worklist{shown: lab, queue: []*course.Exercise{lookup, lab}}, w.saved(at, []*course.Exercise{lookup, lab}))
 	require.Equal(t, worklist{shown: drain, queue: []*course.Exercise{drain, lab}, visiting: true}, w.saved(at, []*course.Exercise{drain, lab}))

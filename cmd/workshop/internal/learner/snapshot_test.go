@@ -1,4 +1,4 @@
-package main
+package learner
 
 import (
 	"testing"
@@ -15,10 +15,10 @@ func TestSnapshot_SharedCodeChangesEveryExercise(t *testing.T) {
 	root := tooltest.Workshop(t)
 	exercises := tooltest.Course(t).Exercises()
 	for _, dir := range []string{"exercises_test/internal", "exercises_test/chapter9/internal"} {
-		before, err := takeSnapshot(exercises)
+		before, err := TakeSnapshot(exercises)
 		require.NoError(t, err)
 		fixture.Write(t, root, dir+"/shared/shared.go", "package shared\n")
-		now, err := takeSnapshot(exercises)
+		now, err := TakeSnapshot(exercises)
 		require.NoError(t, err)
 		for _, e := range exercises {
 			alone, err := progress.Fingerprint(e)

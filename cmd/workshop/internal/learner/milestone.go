@@ -1,4 +1,4 @@
-package main
+package learner
 
 import (
 	"fmt"
@@ -7,10 +7,10 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 )
 
-// milestone returns the learner's next goal, and the minutes of exercises until then. The goal is the end of the current part or
+// Milestone returns the learner's next goal, and the minutes of exercises until then. The goal is the end of the current part or
 // track, or else the main chapter if that lies ahead, or else the end of the chapter.
-func (at *position) milestone() (goal string, minutes int) {
-	ahead := at.route[slices.Index(at.route, at.way.Ahead()):]
+func (at *Position) Milestone() (goal string, minutes int) {
+	ahead := at.Planned[slices.Index(at.Planned, at.Way.Ahead()):]
 	chapter, section := ahead[0].Chapter(), ahead[0].Section()
 	inMain := func(e *course.Exercise) bool { return e.Chapter().Main }
 	var reached func(e *course.Exercise) bool
@@ -26,7 +26,7 @@ func (at *position) milestone() (goal string, minutes int) {
 		ahead = ahead[:end]
 	}
 	for _, e := range ahead {
-		if at.open(e) && at.leadsTo(e) {
+		if at.IsOpen(e) && at.LeadsTo(e) {
 			minutes += at.Agenda.MinutesOf(e)
 		}
 	}
