@@ -15,6 +15,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
@@ -54,7 +55,7 @@ func TestVerdict_FollowsTheLatestRun(t *testing.T) {
 	rn := quietRunner(t)
 	fixture.Write(t, root, "trace.html", "the trace")
 	test := &suite.Test{Name: "TestDo_RejectsNegative", Ended: suite.Failed, TraceFile: "trace.html",
-		Output: []string{"\x1b[2Jfirst", strings.Repeat("é", maxVerdict), "last"}}
+		Output: []string{"\x1b[2Jfirst", strings.Repeat("é", report.MaxVerdict), "last"}}
 	r := &suite.Result{Exercise: rn.course.Exercises()[0], Ended: suite.Failed, Tests: []*suite.Test{test}}
 	r.Causes = []string{"a cause"}
 	require.NoError(t, rn.writeVerdict(r, true))
@@ -64,7 +65,7 @@ func TestVerdict_FollowsTheLatestRun(t *testing.T) {
 	assert.Equal(t, "0 of 1 tests pass", v.Summary)
 	assert.Regexp(t, `(?s)\nfirst\n.*\nlast\n`, v.Output)
 	assert.NotContains(t, v.Output, string(utf8.RuneError))
-	assert.LessOrEqual(t, len(v.Output), maxVerdict)
+	assert.LessOrEqual(t, len(v.Output), report.MaxVerdict)
 	assert.Equal(t, "the trace", fixture.Read(t, root, ".workshop/verdicts/9.1.html"))
 
 	r.Ended = suite.Passed

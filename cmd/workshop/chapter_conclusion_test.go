@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/internal/verdict"
@@ -74,13 +75,13 @@ func TestConcludeChapter_AnnouncesARoundOnce(t *testing.T) {
 	const kinds = "4.1"
 	root := tooltest.CopyOfCourse(t, "exercises_test/chapter4", "solutions/chapter4/19_whole")
 	a := testApp(t)
-	e, err := a.course.Exercise(wholeClusterID)
+	e, err := a.course.Exercise(report.WholeClusterID)
 	require.NoError(t, err)
 	fixture.Replace(t, root, e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
 
 	r := tooltest.ResultInRound(e, 5)
 	require.NoError(t, a.runner.writeVerdict(r, true))
-	news := &verdict.News{Text: "Round 4 passes. Now see a zombie:", Command: wholeClusterLab}
+	news := &verdict.News{Text: "Round 4 passes. Now see a zombie:", Command: report.WholeClusterLab}
 	assert.Equal(t, news, learner.SavedVerdict(root, e.ID).News)
 
 	for _, tt := range []struct {
@@ -108,7 +109,7 @@ func TestConcludeChapter_AnnouncesARoundOnce(t *testing.T) {
 func TestConcludeChapter_FollowsTheRounds(t *testing.T) {
 	root := tooltest.CopyOfCourse(t, "exercises_test/chapter4", "solutions/chapter4/19_whole")
 	a := testApp(t)
-	e, err := a.course.Exercise(wholeClusterID)
+	e, err := a.course.Exercise(report.WholeClusterID)
 	require.NoError(t, err)
 	fixture.Replace(t, root, e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
 	require.NoError(t, a.runner.writeVerdict(tooltest.ResultInRound(e, 6), true))
@@ -123,7 +124,7 @@ func TestConcludeChapter_FollowsTheRounds(t *testing.T) {
 	run.failures, run.solved = nil, []*course.Exercise{e}
 	screen, err = a.term.Capture(conclude)
 	require.NoError(t, err)
-	assert.Contains(t, screen, wholeClusterLab)
+	assert.Contains(t, screen, report.WholeClusterLab)
 }
 
 func TestChapterFailed_AnnouncesTheRoundBeforeTheFailure(t *testing.T) {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 
@@ -10,8 +9,8 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
-	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/internal/trace"
 )
 
@@ -23,7 +22,7 @@ func failedSeededTest(r *suite.Result) *suite.Test {
 	if crash := diagnose.Of(r); crash != nil && crash.In != nil && crash.In.Seed != 0 && !crash.TimedOut {
 		return crash.In
 	}
-	if t := tracedTest(r); failedSimulation(t) && t.Ended != suite.Passed {
+	if t := report.TracedTest(r); report.FailedSimulation(t) && t.Ended != suite.Passed {
 		return t
 	}
 	return nil
@@ -83,31 +82,12 @@ func (rn *runner) failedTest(f progress.Failure, now learner.Fingerprints) *suit
 	return t
 }
 
-// luckNotice says that the earlier failure of r still counts. It returns "" if there is none.
-func luckNotice(r *suite.Result) string {
-	if r.Earlier == nil {
-		return ""
-	}
-	return fmt.Sprintf("%s failed %q earlier, and your code hasn't changed. The failure still counts as a bug. "+
-		"It may need a certain seed, a race, or a select that has several ready cases.", r.Exercise.Title, words(r.Earlier.Name))
-}
-
 // printLuckNotices ends every command, so it doesn't matter which one ran the tests.
 func (rn *runner) printLuckNotices() {
 	for _, r := range rn.lucky {
-		printLuckNotice(rn.term, r)
+		report.PrintLuckNotice(rn.term, r)
 	}
 }
 
 // dropLuckNotices discards the notices of the runs so far, for a command that has shown them itself.
 func (rn *runner) dropLuckNotices() { rn.lucky = nil }
-
-func printLuckNotice(term *terminal.Terminal, r *suite.Result) {
-	if r.Earlier == nil {
-		return
-	}
-	term.Printf("\n%s\n", term.Wrap(luckNotice(r), ""))
-	if r.Earlier.TraceFile != "" && r.Ended == suite.Passed { // otherwise the command opens the new failure
-		term.Printf("Step through that failure: go tool workshop trace %s\n", r.Exercise.Name())
-	}
-}

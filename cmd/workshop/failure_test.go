@@ -13,6 +13,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/internal/quick"
@@ -41,7 +42,7 @@ func TestSeenFailure_OutlastsALuckyPass(t *testing.T) {
 	assert.NotContains(t, finish(failed), "still counts")
 
 	// This copy of the course can't run its tests, so only the saved trace can be opened.
-	l.run(0, "", "trace", "-compare=false", "-open=false", "whole-cluster").Has(words(failed.First().Name), "failure.html")
+	l.run(0, "", "trace", "-compare=false", "-open=false", "whole-cluster").Has(report.PhraseOf(failed.First().Name), "failure.html")
 	require.NoError(t, (&trace.Trace{Seed: 3}).WriteFile(page)) // as a replay does that passes
 	saved, err := trace.ReadFile(rn.seenFailure(e).TraceFile)
 	require.NoError(t, err)
@@ -56,7 +57,7 @@ func TestSeenFailure_OutlastsALuckyPass(t *testing.T) {
 	later := tooltest.ResultInRound(e, 6)
 	later.First().TraceFile = page
 	require.NoError(t, (&trace.Trace{Seed: 4, Failure: &trace.Failure{}}).WriteFile(page))
-	tooltest.NewOutput(t, "a later round", finish(later)).Has(words(failed.First().Name), "still counts").Excludes("that failure")
+	tooltest.NewOutput(t, "a later round", finish(later)).Has(report.PhraseOf(failed.First().Name), "still counts").Excludes("that failure")
 	assert.Equal(t, later.First().Name, rn.seenFailure(e).Name)
 
 	l.replace(e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
@@ -93,7 +94,7 @@ func TestSeenFailure_AfterAnyTwoRuns(t *testing.T) {
 		for _, second := range rounds {
 			rn.tracker.Update(e, func(record *progress.Record) { *record = progress.Record{} })
 			before, after := play(first), play(second)
-			assert.Equal(t, first < second && first != unseededRound, luckNotice(after) != "", "rounds %d and %d", first, second)
+			assert.Equal(t, first < second && first != unseededRound, report.LuckNotice(after) != "", "rounds %d and %d", first, second)
 			var want, opens string
 			if latest := cmp.Or(after.First(), before.First()); latest != nil && latest.TraceFile != "" {
 				want = latest.Name

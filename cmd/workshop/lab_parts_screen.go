@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 	"github.com/protocluster/workshop/internal/wholewire"
@@ -34,11 +35,11 @@ const compilerLines = 6
 
 func (s partsScreen) printSetup(server labproc.Server) {
 	if len(s.lines) == 1 {
-		printStory(s.term, string(s.lines[0]), partStories[s.lines[0]])
+		report.PrintStory(s.term, string(s.lines[0]), partStories[s.lines[0]])
 	} else {
 		s.term.Println(s.term.Paint(terminal.Bold, "Three members that are made of the six parts play a scene for each part."))
 	}
-	printConsul(s.term, server, s.Consul, s.Images)
+	report.PrintConsul(s.term, server, s.Consul, s.Images)
 	s.term.Println()
 }
 
@@ -143,7 +144,7 @@ func (s partsScreen) printPlayers() {
 func (s partsScreen) printFailure(part wholelab.Part, line wholelab.Line) {
 	s.term.Println()
 	if text := s.explanation(part, line); text != "" {
-		printStory(s.term, string(part), text)
+		report.PrintStory(s.term, string(part), text)
 	}
 	s.printCompilerOutput(s.uncompiled[part])
 	if line.Color == wholelab.Gray {

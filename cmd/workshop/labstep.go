@@ -22,10 +22,3 @@ func printLabStep(term *terminal.Terminal, e *course.Exercise) {
 	term.Println(term.Wrap(e.Lab.Why, ""))
 	term.Printf("  read   %s\n  run    go tool workshop lab %s\n", e.Lab.Page, e.Lab.Command)
 }
-
-// printRestOfLab says that there is more to do, if e has an untracked lab.
-func printRestOfLab(term *terminal.Terminal, e *course.Exercise) {
-	if e.HasUntrackedLab() {
-		term.Printf("\nThe tests are only the start of %s. Run the lab as described in:\n  %s/README.md\n", e.Title, e.TextDir())
-	}
-}

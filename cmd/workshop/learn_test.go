@@ -9,13 +9,14 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
 func TestEnding_LeadsOnFromTheAfternoon(t *testing.T) {
 	c := tooltest.Course(t)
-	e, err := c.Exercise(wholeClusterID)
+	e, err := c.Exercise(report.WholeClusterID)
 	require.NoError(t, err)
 	at := learner.NewPosition(c, progress.Progress{
 		Agenda:    agenda.Agenda{Name: "short", IDs: []string{e.ID}},

@@ -7,7 +7,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
-	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
 // checkRequiredParts sets r.Unsolved. It first tests the required parts that are started but have not passed, since
@@ -31,11 +30,4 @@ func (rn *runner) checkRequiredParts(ctx context.Context, r *suite.Result) error
 	}
 	r.Unsolved = rn.tracker.NotPassed(r.Exercise.RequiredParts())
 	return nil
-}
-
-// printUnsolved lists exercises with the commands that test them.
-func printUnsolved(term *terminal.Terminal, unsolved []*course.Exercise) {
-	for _, e := range unsolved {
-		term.Printf("  %-18s go tool workshop test %s\n", e.Title, e.Name())
-	}
 }

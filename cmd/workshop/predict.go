@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
@@ -31,7 +32,7 @@ func predict(ctx context.Context, a *app, args []string) error {
 		"current code? Enter a percentage from 0 to 100 (default 50).", ""))
 	sure := make([]float64, len(e.Tests))
 	for i, name := range e.Tests {
-		if sure[i], err = a.term.AskPercent(ctx, words(name)); err != nil {
+		if sure[i], err = a.term.AskPercent(ctx, report.PhraseOf(name)); err != nil {
 			return err
 		}
 	}
@@ -42,7 +43,7 @@ func predict(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	a.notifyRoom(ctx, r)
-	roundStatusOf(r).printNews(a.term)
+	report.RoundStatusOf(r).PrintNews(a.term)
 
 	score := 0.0
 	for i, name := range e.Tests {
@@ -52,7 +53,7 @@ func predict(ctx context.Context, a *app, args []string) error {
 		}
 		off := sure[i] - actual
 		score += off * off / float64(len(e.Tests))
-		a.term.Printf("  %-4s you said %3.0f%%  %s\n", outcome, 100*sure[i], words(name))
+		a.term.Printf("  %-4s you said %3.0f%%  %s\n", outcome, 100*sure[i], report.PhraseOf(name))
 	}
 	a.term.Printf("\nYour score: %.2f (0 is perfect; always answering 50 scores 0.25).\n", score)
 	p, err := a.tracker.Progress()

@@ -1,15 +1,12 @@
 package main
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
-	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
-	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
@@ -33,19 +30,4 @@ func TestLearner_SeesWhatTheyPrint(t *testing.T) {
 		l.run(1, "", strings.Fields(command)...).Has("--- mine")
 	}
 	l.run(1, "", "test", "9").Has("  | --- mine\n")
-}
-
-func TestShowPrinted_IsBoundedPlainText(t *testing.T) {
-	var out strings.Builder
-	r := &suite.Result{Output: append(slices.Repeat([]string{"early"}, 1000), "\x1b[2Jlast")}
-	showPrinted(terminal.New(strings.NewReader(""), &out, &out), r, nil)
-	assert.Contains(t, out.String(), "lines omitted: 701")
-	assert.Contains(t, out.String(), printedMargin+"last\n")
-}
-
-func TestShorten_KeepsWhatWasPrintedLast(t *testing.T) {
-	report := printedHeading + "\n" + strings.Repeat(printedMargin+"early\n", 100) + printedMargin + "last\n\nOne: panic\n"
-	got := shorten(report, 80, 10, "more")
-	assert.Equal(t, 10, strings.Count(got, "\n"))
-	assert.Contains(t, got, "last\n\nOne: panic")
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
@@ -48,12 +49,12 @@ func TestWatch_NamesTheRound(t *testing.T) {
 	w.term.Width = 100
 	r := tooltest.ResultInRound(e, 1)
 	r.Earlier = &suite.Test{Name: e.Tests[1]}
-	report, err := w.fitReport(r, 100)
+	text, err := w.fitReport(r, 100)
 	require.NoError(t, err)
-	tooltest.NewOutput(t, "watch", report).Has("round 4 of 6, ", "Round 1 passed before", "still counts")
+	tooltest.NewOutput(t, "watch", text).Has("round 4 of 6, ", "Round 1 passed before", "still counts")
 
 	r.Partial = true
-	assert.NotContains(t, summarize(r, true), "round", "a pattern may have left out earlier rounds")
+	assert.NotContains(t, report.Summarize(r, true), "round", "a pattern may have left out earlier rounds")
 }
 
 func TestVerdict_AnnouncesEachRoundOnce(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
@@ -62,33 +63,13 @@ func (b *scoreboard) printSetup(server labproc.Server) {
 	if b.options.Without != "" {
 		b.term.PrintField("except", b.options.Without.Removal())
 	}
-	printConsul(b.term, server, b.options.Consul, b.options.Images)
+	report.PrintConsul(b.term, server, b.options.Consul, b.options.Images)
 	if b.options.Expire {
 		b.term.PrintField("expiry", "Consul ends the owner's session after 20 s of silence")
 	} else {
 		b.term.PrintField("expiry", "the lab ends the owner's session; -expire waits 20 s for Consul")
 	}
 	b.term.Println()
-}
-
-// printConsul says which Consul a lab runs on. The learner has asked for the given source, which may be "".
-func printConsul(term *terminal.Terminal, server labproc.Server, asked labproc.Source, images []string) {
-	switch {
-	case server.Source == labproc.Installed:
-		term.PrintField("consul", "the real one, from "+server.Name)
-	case server.Source == labproc.Docker:
-		term.PrintField("consul", "the real one, from the Docker image "+server.Name)
-	case asked == labproc.Fake:
-		term.PrintField("consul", "a fake")
-	default:
-		term.PrintField("consul", "a fake; for the real one, run \"docker pull "+images[0]+"\" or see "+labproc.InstallPage)
-	}
-}
-
-// printStory prints the name of a scenario, and what happens in it.
-func printStory(term *terminal.Terminal, name, story string) {
-	name += ":"
-	term.Println(strings.Replace(term.Wrap(name+" "+story, ""), name, term.Paint(terminal.Bold, name), 1))
 }
 
 // print prints a line for each result, and explains the first one that didn't pass.
@@ -123,7 +104,7 @@ func (b *scoreboard) print(results []wallet.Result) {
 	} else if len(b.unsolved) > 0 {
 		b.term.Println()
 		b.say("Each scenario is only one order of events, and the tests try many more. Next, pass these:")
-		printUnsolved(b.term, b.unsolved)
+		report.PrintUnsolved(b.term, b.unsolved)
 	} else if passed == len(wallet.Scenarios) && b.options.Without == "" {
 		b.term.Println("\nNow take one repair away, and predict which lines turn red:")
 		b.term.Printf("  run      %s -without version\n  read     %s\n", b.options.Command, walletPage)
@@ -160,7 +141,7 @@ func (b *scoreboard) explain(r wallet.Result) {
 		b.say("%s was not judged: %s. That says nothing about your code. Run the lab again.", r.Scenario, r.Unjudged)
 		return
 	}
-	printStory(b.term, string(r.Scenario), r.Scenario.Story())
+	report.PrintStory(b.term, string(r.Scenario), r.Scenario.Story())
 	for _, f := range r.Findings {
 		b.term.PrintField(string(f.Harm), f.Detail)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
@@ -43,7 +44,7 @@ func labScratch(ctx context.Context, a *app, args []string) error {
 	}
 	switch {
 	case !counts || r.Lab == nil:
-		err = printResult(a.term, r, roundStatus{})
+		err = report.PrintResult(a.term, r, report.RoundStatus{})
 	case r.Solved():
 		err = a.printPassedStages(r)
 	default:

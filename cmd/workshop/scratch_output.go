@@ -2,67 +2,13 @@ package main
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
-	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/internal/verdict"
 )
-
-// stagesSummary counts what has passed in a run of From scratch.
-func stagesSummary(r *suite.Result) string {
-	passed, total, unit := r.Lab.PassedStages(), len(scratch.Stages), "stages"
-	if r.Partial {
-		passed, total, unit = countPasses(r.Lab.Results), len(r.Lab.Results), "selected scenarios"
-	}
-	if passed == total {
-		return fmt.Sprintf("all %d %s pass", total, unit)
-	}
-	return fmt.Sprintf("%d of %d %s pass", passed, total, unit)
-}
-
-func countPasses(results []scratch.Result) int {
-	return len(slices.DeleteFunc(slices.Clone(results), func(r scratch.Result) bool { return !r.Outcome.Passes() }))
-}
-
-// printStages prints the scoreboard of From scratch, and explains its first failure. Until all stages pass, it lists the
-// scenarios of only one.
-func printStages(term *terminal.Terminal, r *suite.Result) {
-	run, summary := r.Lab, stagesSummary(r)
-	if r.Solved() {
-		summary = term.Paint(terminal.Green, summary)
-	}
-	term.Printf("%s %s\n", term.Paint(terminal.Bold, r.Exercise.Title+":"), summary)
-	printConsul(term, run.Server, run.Options.Consul, run.Options.Images)
-	term.Println()
-	featured := run.Featured()
-	for i := range scratch.Stages {
-		results := run.Stage(i + 1)
-		if len(results) == 0 {
-			continue
-		}
-		term.Printf("  %s  %s\n", outcomeMark(term, scratch.Worst(results).Outcome), stageHeading(i+1))
-		for _, s := range results {
-			if isListed(r, s) {
-				term.Printf("        %s  %-11s  %s\n", outcomeMark(term, s.Outcome), s.Scenario.Name, s.Summary)
-			}
-		}
-	}
-	if featured.Outcome == scratch.Failed {
-		term.Println()
-		explainScenario(term, run)
-		printDetails(term, featured)
-	} else if r.Solved() && !r.Partial {
-		term.Printf("\n%s\n", term.Paint(terminal.Green, "Every dollar is there, exactly once."))
-	}
-}
-
-func isListed(r *suite.Result, s scratch.Result) bool {
-	inOpenStage := s.Scenario.Stage == r.Lab.Featured().Scenario.Stage
-	return s.Outcome == scratch.Untested || s.Outcome != scratch.Skipped && (r.Solved() || inOpenStage)
-}
 
 // gradeStages lists the stages as the tests of a report. The run is nil if the lab didn't start.
 func gradeStages(run *scratch.Run) (stages []gradedTest, passed int) {
@@ -70,7 +16,7 @@ func gradeStages(run *scratch.Run) (stages []gradedTest, passed int) {
 		passed = run.PassedStages()
 	}
 	for i := range scratch.Stages {
-		stage := gradedTest{Name: stageHeading(i + 1)}
+		stage := gradedTest{Name: report.StageHeading(i + 1)}
 		switch {
 		case i < passed:
 			stage.Outcome = string(suite.Passed)
@@ -80,55 +26,6 @@ func gradeStages(run *scratch.Run) (stages []gradedTest, passed int) {
 		stages = append(stages, stage)
 	}
 	return stages, passed
-}
-
-func stageHeading(stage int) string {
-	return fmt.Sprintf("Stage %d: %s", stage, scratch.Stages[stage-1])
-}
-
-func outcomeMark(term *terminal.Terminal, o scratch.Outcome) string {
-	switch {
-	case o.Passes():
-		return term.Paint(terminal.Green, "ok  ")
-	case o == scratch.Failed:
-		return term.Paint(terminal.Red, "FAIL")
-	case o == scratch.Unjudged:
-		return term.Paint(terminal.Bold, "?   ")
-	}
-	return term.Paint(terminal.Faint, "-   ")
-}
-
-// setback returns a sentence if work on a later stage has broken the one that fails, and otherwise "". After a whole pass, a stricter
-// lab may be the cause.
-func setback(run *scratch.Run) string {
-	stage := run.Featured().Scenario.Stage
-	if best := run.Options.Best; stage > best || best == len(scratch.Stages) {
-		return ""
-	}
-	return fmt.Sprintf("Stage %d passed earlier, so look at what you have changed for stage %d.", stage, run.Options.Best+1)
-}
-
-// explainScenario prints what happened in the first scenario that has failed.
-func explainScenario(term *terminal.Terminal, run *scratch.Run) {
-	s := run.Featured()
-	if text := setback(run); text != "" {
-		term.Println(term.Wrap(text, ""))
-	}
-	printStory(term, s.Scenario.Name, s.Scenario.Story)
-	term.PrintField("result", s.Detail)
-	term.PrintField("ask", s.Question)
-	term.Printf("  watch    %s\n", run.Options.Replay(s.Trial))
-}
-
-func printDetails(term *terminal.Terminal, s scratch.Result) {
-	for _, part := range []struct {
-		heading string
-		lines   []string
-	}{{"What led to it:", s.Timeline.Lines()}, {s.Member + " printed:", s.Output}} {
-		if len(part.lines) > 0 {
-			term.Printf("\n%s\n  %s\n", part.heading, strings.Join(part.lines, "\n  "))
-		}
-	}
 }
 
 // explainStages adds the scoreboard of From scratch to v, for the book. Until all stages pass, one that has passed gets a single line.
@@ -144,7 +41,7 @@ func (rn *runner) explainStages(v *verdict.Verdict, r *suite.Result) error {
 		for i, s := range results {
 			line := scenarioLine(s)
 			if i == 0 {
-				line.Heading = stageHeading(stage)
+				line.Heading = report.StageHeading(stage)
 			}
 			if err := rn.copyTrace(line.ID(r.Exercise.ID), s.Trace); err != nil {
 				return err
@@ -155,7 +52,7 @@ func (rn *runner) explainStages(v *verdict.Verdict, r *suite.Result) error {
 	if featured.Outcome == scratch.Failed {
 		v.Report = &verdict.Report{Happened: featured.Scenario.Story + " " + featured.Detail, Advice: featured.Question}
 		v.Steps, v.Printed = featured.Timeline.Lines(), strings.Join(featured.Output, "\n")
-		if text := setback(r.Lab); text != "" {
+		if text := report.Setback(r.Lab); text != "" {
 			v.Notes = append(v.Notes, text)
 		}
 	}

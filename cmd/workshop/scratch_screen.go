@@ -1,89 +1,26 @@
 package main
 
 import (
-	"strings"
-
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
-
-// promptRows is the room that the shell's prompt takes after a command.
-const promptRows = 2
 
 // printPassedStages prints a pass of From scratch, and what follows it. If the verdict scrolls off the screen, it is repeated at the end.
 func (a *app) printPassedStages(r *suite.Result) error {
 	term := a.term
 	text, err := term.Capture(func() error {
-		printStages(term, r)
+		report.PrintStages(term, r)
 		return a.solved(r.Exercise)
 	})
 	term.Printf("%s", text)
-	if term.Width > 0 && term.Height > 0 && terminal.RowsOf(text, term.Width) > term.Height-promptRows {
-		term.Printf("\n%s\n", passLine(term, r))
+	if term.Width > 0 && term.Height > 0 && terminal.RowsOf(text, term.Width) > term.Height-report.PromptRows {
+		term.Printf("\n%s\n", report.PassLine(term, r))
 	}
 	return err
 }
 
-func passLine(term *terminal.Terminal, r *suite.Result) string {
-	return term.Paint(terminal.Bold, r.Exercise.Title+":") + " " + term.Paint(terminal.Green, stagesSummary(r))
-}
-
 // printFailedStage prints a failure of From scratch so that the shell's prompt doesn't push its cause off the screen.
 func (rn *runner) printFailedStage(r *suite.Result) {
-	rn.term.Printf("%s", fitStages(rn.term, r, rn.term.Height-promptRows, rn.changeNotice(r.Exercise, "")))
-}
-
-// fitStages returns the report of a run of From scratch, shortened if it needs more than the given number of rows. It keeps the stage,
-// the result and the question of a failure, and as much of its timeline as fits. The postscript follows in any case.
-func fitStages(term *terminal.Terminal, r *suite.Result, rows int, postscript string) string {
-	render := func(write func()) (text string, spare int) {
-		text, _ = term.Capture(func() error {
-			write()
-			term.Printf("%s", postscript)
-			return nil
-		})
-		return text, rows - terminal.RowsOf(text, max(term.Width, 1))
-	}
-	report, spare := render(func() { printStages(term, r) })
-	switch {
-	case spare >= 0, term.Height == 0, term.Width == 0:
-		return report
-	case r.Solved():
-		return passLine(term, r) + "\n"
-	}
-	_, spare = render(func() { printBriefly(term, r, 0) })
-	report, _ = render(func() { printBriefly(term, r, spare) })
-	return report
-}
-
-// printBriefly explains the failure of r without the scoreboard, and with the given number of rows for its details.
-func printBriefly(term *terminal.Terminal, r *suite.Result, rows int) {
-	const minTimeline = 11 // rows before the member's output gets any
-	failure := r.Lab.Featured()
-	term.Printf("%s %s\n", term.Paint(terminal.Bold, r.Exercise.Title+":"), stagesSummary(r))
-	term.Printf("  %s  %s\n", outcomeMark(term, failure.Outcome), stageHeading(failure.Scenario.Stage))
-	explainScenario(term, r.Lab)
-	outputRows := max(0, (rows-minTimeline)/2, rows-len(failure.Timeline))
-	printed := failure.Output[max(0, len(failure.Output)-outputRows):]
-	for _, line := range failure.Timeline.Shorten(rows - len(printed)).Lines() {
-		term.Println(elide(line, term.Width))
-	}
-	for _, line := range printed {
-		term.Println(term.Clip(failure.Member + " printed: " + line))
-	}
-}
-
-// elide shortens a step to the given width. It cuts the value that a call writes or reads, which comes before or ends its outcome.
-func elide(step string, width int) string {
-	for _, end := range []string{" -> ", " (", ""} {
-		excess, at := len([]rune(step))-width, strings.LastIndex(step, end)
-		if excess <= 0 || at < 0 {
-			continue
-		}
-		head := []rune(step[:at])
-		if keep := max(len(head)-excess-1, width*2/5); keep < len(head)-1 {
-			step = string(head[:keep]) + "…" + step[at:]
-		}
-	}
-	return step
+	rn.term.Printf("%s", report.FitStages(rn.term, r, rn.term.Height-report.PromptRows, rn.changeNotice(r.Exercise, "")))
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
@@ -47,8 +48,8 @@ func test(ctx context.Context, a *app, args []string) error {
 	}
 	a.notifyRoom(ctx, r)
 	if o.Run != "" && r.Ended == suite.Passed && !r.Solved() && len(r.Unsolved) == 0 {
-		showPrinted(a.term, r, nil)
-		a.term.Printf("%s %s\n", a.term.Paint(terminal.Bold, e.Title+":"), countSummary(r))
+		report.ShowPrints(a.term, r, nil)
+		a.term.Printf("%s %s\n", a.term.Paint(terminal.Bold, e.Title+":"), report.CountSummary(r))
 		a.term.Printf("To finish the exercise, run them all: go tool workshop test %s\n", e.Name())
 		return nil
 	}
@@ -73,11 +74,11 @@ func test(ctx context.Context, a *app, args []string) error {
 
 // printFullReport prints the report of r, which may be longer than the screen. It therefore repeats the round at the end.
 func (rn *runner) printFullReport(r *suite.Result) error {
-	round := roundStatusOf(r)
-	report, err := rn.term.Capture(func() error { return rn.printReportInRound(r, round) })
-	rn.term.Printf("%s", fitReplay(report, rn.term.Width))
-	if round.rounds > 0 && !isUnwritten(r) {
-		rn.term.Printf("\n%s %s\n", rn.term.Paint(terminal.Bold, r.Exercise.Title+":"), round.prefix()+countSummary(r))
+	round := report.RoundStatusOf(r)
+	text, err := rn.term.Capture(func() error { return rn.printReportInRound(r, round) })
+	rn.term.Printf("%s", report.FitReplay(text, rn.term.Width))
+	if round.Rounds > 0 && !report.IsUnwritten(r) {
+		rn.term.Printf("\n%s %s\n", rn.term.Paint(terminal.Bold, r.Exercise.Title+":"), round.Prefix()+report.CountSummary(r))
 	}
 	return err
 }
@@ -103,7 +104,7 @@ func testPattern(e *course.Exercise, value string) (string, error) {
 
 	var named []string
 	for _, name := range e.Tests {
-		if strings.Contains(strings.ToLower(words(name)), strings.ToLower(value)) {
+		if strings.Contains(strings.ToLower(report.PhraseOf(name)), strings.ToLower(value)) {
 			named = append(named, name)
 		}
 	}
@@ -148,8 +149,8 @@ func printAfterword(term *terminal.Terminal, e *course.Exercise) {
 func printRealRun(term *terminal.Terminal, e *course.Exercise) {
 	if anchor := e.RealRunAnchor(); anchor != "" {
 		term.Printf("\n%s\n  read   %s#%s\n", term.Paint(terminal.Bold, "Now run it for real:"), e.Page(), anchor)
-		if e.ID == wholeClusterID {
-			term.Printf("  run    %s\n", wholeClusterLab)
+		if e.ID == report.WholeClusterID {
+			term.Printf("  run    %s\n", report.WholeClusterLab)
 		}
 	}
 }
@@ -212,14 +213,14 @@ func replay(ctx context.Context, a *app, args []string) error {
 	for _, t := range shown {
 		if text := strings.TrimSpace(strings.Join(t.Output, "\n")); text != "" {
 			if told == 0 {
-				printParts(a.term, r)
+				report.PrintParts(a.term, r)
 			}
-			a.term.Printf("%s\n%s\n\n", a.term.Paint(terminal.Bold, words(t.Name)), strings.Join(t.Output, "\n"))
+			a.term.Printf("%s\n%s\n\n", a.term.Paint(terminal.Bold, report.PhraseOf(t.Name)), strings.Join(t.Output, "\n"))
 			told++
 		}
 	}
 	if told == 0 {
-		if err := printResult(a.term, r, roundStatusOf(r)); err != nil {
+		if err := report.PrintResult(a.term, r, report.RoundStatusOf(r)); err != nil {
 			return err
 		}
 	}

@@ -9,11 +9,9 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
-	"slices"
-	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
@@ -52,7 +50,7 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 		if r, err = a.runner.try(ctx, e, o); err != nil {
 			return err
 		}
-		t = tracedTest(r)
+		t = report.TracedTest(r)
 	} else if err := removeReference(t.TraceFile); err != nil {
 		return err
 	}
@@ -60,7 +58,7 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 	case t == nil && r.Ended == suite.Passed:
 		return fmt.Errorf("no test of %s failed; to see a passing test that has a timeline, name it with -run", e.Title)
 	case t == nil:
-		return errors.Join(printResult(a.term, r, roundStatusOf(r)),
+		return errors.Join(report.PrintResult(a.term, r, report.RoundStatusOf(r)),
 			errors.New("there is no trace, because the tests stopped before they recorded a step"))
 	}
 	if compare && e.HasCode() && (!e.Puzzle || wasGiven(parsed, "compare")) {
@@ -68,13 +66,13 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 			fmt.Fprintf(a.term.Stderr, "The trace omits the reference solution: %v\n", err)
 		}
 	}
-	roundStatusOf(r).printNews(a.term)
-	printParts(a.term, r)
-	a.term.Printf("%s\n%s\n", a.term.Paint(terminal.Bold, words(t.Name)), t.TraceFile)
+	report.RoundStatusOf(r).PrintNews(a.term)
+	report.PrintParts(a.term, r)
+	a.term.Printf("%s\n%s\n", a.term.Paint(terminal.Bold, report.PhraseOf(t.Name)), t.TraceFile)
 	if !open || browse(ctx, t.TraceFile) != nil {
 		a.term.Println("Open this file in a browser.")
 	}
-	printSimulation(a.term, r, t)
+	report.PrintSimulation(a.term, r, t)
 	return ctx.Err()
 }
 
@@ -82,48 +80,6 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 func wasGiven(flags *flag.FlagSet, name string) (given bool) {
 	flags.Visit(func(f *flag.Flag) { given = given || f.Name == name })
 	return given
-}
-
-// printSimulation points to the trace of a failed simulation, unless shown is one. A test of a single
-// function names a mistake best, but only a simulation shows what the mistake does to a whole system.
-func printSimulation(term *terminal.Terminal, r *suite.Result, shown *suite.Test) {
-	if failedSimulation(shown) {
-		return
-	}
-	for _, name := range slices.Backward(r.Exercise.Tests) { // later tests cover more
-		// A TestLimitation demonstrates what even a correct solution can't prevent.
-		if !strings.HasPrefix(name, "TestLimitation") && failedSimulation(r.Test(name)) {
-			term.Printf("Step through a simulation that fails too:\n  go tool workshop trace -run %s %s\n", name, r.Exercise.Name())
-			return
-		}
-	}
-}
-
-// failedSimulation reports whether t has the trace of a seeded run that failed.
-func failedSimulation(t *suite.Test) bool {
-	if t == nil || t.TraceFile == "" {
-		return false
-	}
-	run, err := trace.ReadFile(t.TraceFile)
-	return err == nil && run.Seed != 0 && run.Failure != nil
-}
-
-// tracedTest returns a test that has a trace, or nil. It prefers the one whose report the test command
-// shows, then the first failed one, then the first passing one.
-func tracedTest(r *suite.Result) (passing *suite.Test) {
-	if t := misconception.Evidence(r); t != nil && t.TraceFile != "" {
-		return t
-	}
-	for _, name := range r.Exercise.Tests {
-		switch t := r.Test(name); {
-		case t == nil || t.TraceFile == "":
-		case t.Ended != suite.Passed:
-			return t
-		case passing == nil:
-			passing = t
-		}
-	}
-	return passing
 }
 
 // addReference repeats t's run with the reference solutions, and adds the result to t's trace.

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
@@ -63,7 +64,7 @@ func TestPrintSimulation(t *testing.T) {
 	}
 	printed := func(shown *suite.Test) string {
 		var out strings.Builder
-		printSimulation(&terminal.Terminal{Out: &out}, r, shown)
+		report.PrintSimulation(&terminal.Terminal{Out: &out}, r, shown)
 		return out.String()
 	}
 	failed := trace.Trace{Seed: 2, Failure: &trace.Failure{}}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 	"github.com/protocluster/workshop/internal/wholewire"
@@ -34,7 +35,7 @@ func (s wholeScreen) printSetup(server labproc.Server) {
 	}
 	s.term.Println(s.term.Paint(terminal.Bold, "Three members call user/123 once a second, while its host fails."))
 	s.term.PrintField("code", whose+", as the processes "+terminal.Series(wholelab.Members, "and"))
-	printConsul(s.term, server, s.options.Consul, s.options.Images)
+	report.PrintConsul(s.term, server, s.options.Consul, s.options.Images)
 	s.term.Println()
 }
 

@@ -1,4 +1,4 @@
-package main
+package report
 
 import (
 	"fmt"
@@ -27,8 +27,8 @@ func printedLines(r *suite.Result, about *suite.Test) []string {
 	return lastLines(lines)
 }
 
-// showPrinted prints [printedLines], if there are any. They belong before a verdict, which they could otherwise push off the screen.
-func showPrinted(term *terminal.Terminal, r *suite.Result, about *suite.Test) {
+// ShowPrints prints [printedLines], if there are any. They belong before a verdict, which they could otherwise push off the screen.
+func ShowPrints(term *terminal.Terminal, r *suite.Result, about *suite.Test) {
 	lines := printedLines(r, about)
 	if len(lines) == 0 {
 		return

@@ -1,4 +1,4 @@
-package main
+package report
 
 import (
 	"path/filepath"
@@ -52,7 +52,7 @@ func TestCondense(t *testing.T) {
 	failed.Report.Happened = "Credit is missing."
 	tooltest.Workshop(t)
 	e := tooltest.Course(t).Exercises()[0]
-	v := explanation(&suite.Result{Exercise: e, Ended: suite.Failed, Tests: []*suite.Test{failed}})
+	v := Explanation(&suite.Result{Exercise: e, Ended: suite.Failed, Tests: []*suite.Test{failed}})
 	for _, want := range []string{"A goroutine leaked.", "kill@saved", "A member was killed.", "receives Refund", "only 2 of 5"} {
 		assert.Contains(t, strings.Join(v.Notes, "\n"), want, "the book explains less than the terminal")
 	}

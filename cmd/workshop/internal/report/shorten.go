@@ -1,4 +1,4 @@
-package main
+package report
 
 import (
 	"regexp"
@@ -31,9 +31,9 @@ var (
 	valueLine   = regexp.MustCompile(`^    (got|want):`)
 )
 
-// shorten returns report if it fits in the given number of rows, or if the size is unknown. Otherwise it
+// Shorten returns report if it fits in the given number of rows, or if the size is unknown. Otherwise it
 // leaves out the least important lines, from the top, and appends notice. It keeps all essential lines.
-func shorten(report string, columns, rows int, notice string) string {
+func Shorten(report string, columns, rows int, notice string) string {
 	lines := strings.Split(strings.TrimSuffix(report, "\n"), "\n")
 	if columns <= 0 || rows <= 0 || terminal.RowsOfLines(lines, columns) <= rows {
 		return report

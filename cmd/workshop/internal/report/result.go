@@ -1,4 +1,4 @@
-package main
+package report
 
 import (
 	"fmt"
@@ -14,9 +14,9 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
-// words turns a test name into a phrase. For example, TestRegister_RejectsDuplicates
+// PhraseOf turns a test name into a phrase. For example, TestRegister_RejectsDuplicates
 // becomes "Register: rejects duplicates".
-func words(test string) string {
+func PhraseOf(test string) string {
 	subject, claim, found := strings.Cut(strings.TrimPrefix(test, "Test"), "_")
 	if !found {
 		return splitCamelCase(subject)
@@ -44,41 +44,41 @@ func splitCamelCase(s string) string {
 	return b.String()
 }
 
-// printResult prints the status of each test in r, followed by the report of the first
+// PrintResult prints the status of each test in r, followed by the report of the first
 // failure.
-func printResult(term *terminal.Terminal, r *suite.Result, round roundStatus) error {
+func PrintResult(term *terminal.Terminal, r *suite.Result, round RoundStatus) error {
 	e := r.Exercise
 	if r.Lab != nil {
-		printStages(term, r)
+		PrintStages(term, r)
 		return nil
 	}
-	printParts(term, r)
+	PrintParts(term, r)
 	if len(r.Unsolved) > 0 { // their own tests explain a failure better
 		term.Printf("%s %s\n\n", term.Paint(terminal.Bold, e.Title+":"), term.Paint(terminal.Red, "it runs code that has not passed its own tests"))
-		printUnsolved(term, r.Unsolved)
+		PrintUnsolved(term, r.Unsolved)
 		return nil
 	}
 	if v := diagnose.Of(r); v != nil {
-		printInterrupted(term, r, v)
+		PrintInterrupted(term, r, v)
 		if v.Kind != diagnose.Untested && !e.IsStage() {
 			term.Println("\nOther exercises are not affected.")
 		}
 		return nil
 	}
 	if r.Solved() {
-		showPrinted(term, r, nil)
-		term.Printf("%s %s\n", term.Paint(terminal.Bold, e.Title+":"), term.Paint(terminal.Green, passSummary(r)))
+		ShowPrints(term, r, nil)
+		term.Printf("%s %s\n", term.Paint(terminal.Bold, e.Title+":"), term.Paint(terminal.Green, PassSummary(r)))
 		if r.RaceSkipReason != "" {
 			term.Println(term.Wrap("Not checked for data races: "+r.RaceSkipReason, ""))
 		}
-		printRestOfLab(term, e)
+		PrintRestOfLab(term, e)
 		return nil
 	}
-	showPrinted(term, r, misconception.Evidence(r))
-	round.printNews(term)
-	term.Printf("%s %s\n", term.Paint(terminal.Bold, e.Title+":"), round.prefix()+countSummary(r))
-	report, err := term.Capture(func() error { return printFirstFailure(term, r) })
-	if isUnwritten(r) {
+	ShowPrints(term, r, misconception.Evidence(r))
+	round.PrintNews(term)
+	term.Printf("%s %s\n", term.Paint(terminal.Bold, e.Title+":"), round.Prefix()+CountSummary(r))
+	report, err := term.Capture(func() error { return PrintFirstFailure(term, r) })
+	if IsUnwritten(r) {
 		term.Printf("%s", report)
 		return err
 	}
@@ -89,15 +89,15 @@ func printResult(term *terminal.Terminal, r *suite.Result, round roundStatus) er
 	return err
 }
 
-// isUnwritten reports whether every test of the course stopped at the stub. Such a run has nothing to list or to replay.
-func isUnwritten(r *suite.Result) bool {
+// IsUnwritten reports whether every test of the course stopped at the stub. Such a run has nothing to list or to replay.
+func IsUnwritten(r *suite.Result) bool {
 	return len(r.Tests) > 0 && !slices.ContainsFunc(r.Tests, func(t *suite.Test) bool {
 		return slices.Contains(r.Exercise.Tests, t.Name) && t.Ended != suite.Skipped && t.Awaits != r.Exercise.ID
 	})
 }
 
-// countSummary counts the tests of a run that didn't solve its exercise.
-func countSummary(r *suite.Result) string {
+// CountSummary counts the tests of a run that didn't solve its exercise.
+func CountSummary(r *suite.Result) string {
 	if r.Lab != nil {
 		return stagesSummary(r)
 	}
@@ -107,8 +107,8 @@ func countSummary(r *suite.Result) string {
 	return fmt.Sprintf("%d of %d tests pass", r.Count(), len(r.Exercise.Tests))
 }
 
-// printParts prints whose code ran for each part of r's exercise, if it has any.
-func printParts(term *terminal.Terminal, r *suite.Result) {
+// PrintParts prints whose code ran for each part of r's exercise, if it has any.
+func PrintParts(term *terminal.Terminal, r *suite.Result) {
 	parts := r.Exercise.PartExercises()
 	for _, part := range parts {
 		whose := "your solution"
@@ -122,8 +122,8 @@ func printParts(term *terminal.Terminal, r *suite.Result) {
 	}
 }
 
-// passSummary counts the tests of a solved exercise.
-func passSummary(r *suite.Result) string {
+// PassSummary counts the tests of a solved exercise.
+func PassSummary(r *suite.Result) string {
 	if r.Lab != nil {
 		return stagesSummary(r)
 	}
@@ -180,8 +180,8 @@ var rerunLine = regexp.MustCompile(`^    (trace|replay):  `)
 
 var replayLine = regexp.MustCompile(`(?m)^    replay:  (.*)$`)
 
-// fitReplay moves a replay command in report to a line of its own if a terminal of the given width would break the line.
-func fitReplay(report string, width int) string {
+// FitReplay moves a replay command in report to a line of its own if a terminal of the given width would break the line.
+func FitReplay(report string, width int) string {
 	return replayLine.ReplaceAllStringFunc(report, func(line string) string {
 		if width == 0 || len(line) <= width {
 			return line
@@ -190,14 +190,14 @@ func fitReplay(report string, width int) string {
 	})
 }
 
-// printFirstFailure prints the report of the test that best explains r's failures, and a question to think about.
-func printFirstFailure(term *terminal.Terminal, r *suite.Result) error {
+// PrintFirstFailure prints the report of the test that best explains r's failures, and a question to think about.
+func PrintFirstFailure(term *terminal.Terminal, r *suite.Result) error {
 	first := misconception.Evidence(r)
 	if first == nil {
 		return nil
 	}
-	term.Printf("\n%s\n", term.Paint(terminal.Bold, words(first.Name)))
-	unwritten := isUnwritten(r)
+	term.Printf("\n%s\n", term.Paint(terminal.Bold, PhraseOf(first.Name)))
+	unwritten := IsUnwritten(r)
 	for _, line := range lastLines(condense(term, first.WithoutPrints(first.Output), first.TraceFile)) {
 		if !unwritten || !rerunLine.MatchString(line) {
 			term.Println(strings.TrimRight(line, " "))
@@ -206,7 +206,7 @@ func printFirstFailure(term *terminal.Terminal, r *suite.Result) error {
 	printCauses(term, r)
 	if first.TraceFile != "" && !unwritten {
 		term.Printf("\nStep through this failure: go tool workshop trace %s\n", r.Exercise.Name())
-		printSimulation(term, r, first)
+		PrintSimulation(term, r, first)
 	}
 	b, err := misconception.Match(r)
 	if err != nil || b == nil {
@@ -236,16 +236,16 @@ func printCauses(term *terminal.Terminal, r *suite.Result) {
 	}
 }
 
-// printInterrupted explains why the tests could not run to completion. If the last test had
+// PrintInterrupted explains why the tests could not run to completion. If the last test had
 // already failed, its report comes first, because the crash may be only a consequence.
-func printInterrupted(term *terminal.Terminal, r *suite.Result, v *diagnose.Diagnosis) {
+func PrintInterrupted(term *terminal.Terminal, r *suite.Result, v *diagnose.Diagnosis) {
 	defer printCauses(term, r)
 	last, story := v.In, []string(nil)
 	if last != nil {
 		story = last.WithoutPrints(last.Story())
 	}
-	showPrinted(term, r, last)
-	roundStatusOf(r).printNews(term)
+	ShowPrints(term, r, last)
+	RoundStatusOf(r).PrintNews(term)
 	if len(story) == 0 {
 		term.Printf("%s %s\n\n", term.Paint(terminal.Bold, r.Exercise.Title+":"), term.Paint(terminal.Red, v.Kind.Title()))
 		printDiagnosis(term, v, last)
@@ -255,7 +255,7 @@ func printInterrupted(term *terminal.Terminal, r *suite.Result, v *diagnose.Diag
 		return
 	}
 	term.Printf("%s %s\n\n", term.Paint(terminal.Bold, r.Exercise.Title+":"), term.Paint(terminal.Red, "a test failed, and the rest could not run"))
-	term.Println(term.Paint(terminal.Bold, words(last.Name)))
+	term.Println(term.Paint(terminal.Bold, PhraseOf(last.Name)))
 	for _, line := range lastLines(condense(term, story, last.TraceFile)) {
 		term.Println(strings.TrimRight(line, " "))
 	}
@@ -289,7 +289,7 @@ func status(t *suite.Test) (mark, color string) {
 
 func printTestStatus(term *terminal.Terminal, t *suite.Test, name string) {
 	mark, color := status(t)
-	term.Printf("  %s %s\n", term.Paint(color, fmt.Sprintf("%-5s", mark)), words(name))
+	term.Printf("  %s %s\n", term.Paint(color, fmt.Sprintf("%-5s", mark)), PhraseOf(name))
 }
 
 // printDiagnosis prints v and, if in is not nil, the test in which it happened and that test's
@@ -300,7 +300,7 @@ func printDiagnosis(term *terminal.Terminal, v *diagnose.Diagnosis, in *suite.Te
 		term.Printf("    %s\n", term.Paint(terminal.Faint, where))
 	}
 	if in != nil {
-		term.Printf("\nThis happened in %q", words(in.Name))
+		term.Printf("\nThis happened in %q", PhraseOf(in.Name))
 		if len(in.Steps) > 0 {
 			fmt.Fprint(term.Out, ", after:")
 		}
@@ -308,5 +308,19 @@ func printDiagnosis(term *terminal.Terminal, v *diagnose.Diagnosis, in *suite.Te
 		for _, step := range in.Steps {
 			term.Println(term.Wrap(step, "    "))
 		}
+	}
+}
+
+// PrintUnsolved lists exercises with the commands that test them.
+func PrintUnsolved(term *terminal.Terminal, unsolved []*course.Exercise) {
+	for _, e := range unsolved {
+		term.Printf("  %-18s go tool workshop test %s\n", e.Title, e.Name())
+	}
+}
+
+// PrintRestOfLab says that there is more to do, if e has an untracked lab.
+func PrintRestOfLab(term *terminal.Terminal, e *course.Exercise) {
+	if e.HasUntrackedLab() {
+		term.Printf("\nThe tests are only the start of %s. Run the lab as described in:\n  %s/README.md\n", e.Title, e.TextDir())
 	}
 }

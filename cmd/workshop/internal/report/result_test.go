@@ -1,4 +1,4 @@
-package main
+package report
 
 import (
 	"fmt"
@@ -10,6 +10,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
 func TestPrintTests_FoldsWhatDoesNotFit(t *testing.T) {
@@ -42,4 +43,34 @@ func TestPrintTests_FoldsWhatDoesNotFit(t *testing.T) {
 func TestBar_MovesWithTheFirstStep(t *testing.T) {
 	assert.Equal(t, "[....................]", terminal.ProgressBar(0, 1000))
 	assert.Equal(t, "[#...................]", terminal.ProgressBar(1, 1000))
+}
+
+func TestWords(t *testing.T) {
+	for test, want := range map[string]string{
+		"TestRegister_KeepsFirst":       "Register: keeps first",
+		"TestApply_ALateEventIsIgnored": "Apply: a late event is ignored",
+		"TestGet_PIDCacheIsAskedFirst":  "Get: PID cache is asked first",
+		"TestLocate":                    "locate",
+	} {
+		if got := PhraseOf(test); got != want {
+			t.Errorf("words(%s) = %q, want %q", test, got, want)
+		}
+	}
+}
+
+func TestCountSummary_LeavesOutTheLearnersOwnTests(t *testing.T) {
+	r := tooltest.PassingResult(&course.Exercise{Tests: []string{"TestA", "TestB"}})
+	r.Tests[0].Ended = suite.Failed
+	r.Tests = append(r.Tests, &suite.Test{Name: "TestMine", Ended: suite.Passed})
+	assert.Equal(t, "1 of 2 tests pass", CountSummary(r))
+
+	r.Partial = true
+	assert.Equal(t, "1 of 2 selected tests pass", CountSummary(r))
+}
+
+func TestIsUnwritten_LeavesOutTheLearnersOwnTests(t *testing.T) {
+	assert.True(t, IsUnwritten(&suite.Result{
+		Exercise: &course.Exercise{ID: "9.1", Tests: []string{"TestA"}},
+		Tests:    []*suite.Test{{Name: "TestA", Ended: suite.Failed, Awaits: "9.1"}, {Name: "TestMine", Ended: suite.Passed}},
+	}))
 }
