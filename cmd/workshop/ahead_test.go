@@ -13,6 +13,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/internal/quick"
@@ -20,23 +21,23 @@ import (
 
 func TestPrecompiler_ResumesWhereItWasStopped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		rn := &runner{detector: func() bool { return true }}
-		builds := rn.buildsOf([]*course.Exercise{{ID: "1.1"}, {ID: "1.2"}})
-		var ended []testBuild
+		rn := &runner.Runner{HasRaceDetector: func() bool { return true }}
+		builds := rn.BuildsOf([]*course.Exercise{{ID: "1.1"}, {ID: "1.2"}})
+		var ended []runner.Build
 		slow := builds[1]
-		p := precompiler{compile: func(ctx context.Context, b testBuild) error {
+		p := precompiler{compile: func(ctx context.Context, b runner.Build) error {
 			if b == slow {
 				<-ctx.Done()
 			}
 			ended = append(ended, b)
 			return errors.New("the build failed")
 		}}
-		for _, want := range [][]testBuild{builds[:2], builds[1:], nil} {
+		for _, want := range [][]runner.Build{builds[:2], builds[1:], nil} {
 			stop := p.start(t.Context(), builds)
 			synctest.Wait()
 			stop()
 			assert.Equal(t, want, ended)
-			ended, slow = nil, testBuild{}
+			ended, slow = nil, runner.Build{}
 		}
 	})
 }
@@ -53,7 +54,7 @@ func TestWatch_CompilesOnlyWhileIdle(t *testing.T) {
 	require.NoError(t, err)
 	var events []string
 	key := "r\n"
-	a.runner.compile = func(ctx context.Context, _ testBuild) error {
+	a.runner.Compile = func(ctx context.Context, _ runner.Build) error {
 		events = append(events, "start")
 		_, err := io.WriteString(keyboard, key)
 		key = "q\n"

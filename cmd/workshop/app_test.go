@@ -23,5 +23,5 @@ func testApp(t *testing.T) *app {
 // failRound saves the verdict of a [tooltest.ResultInRound] in the working directory's workshop.
 func failRound(t *testing.T, e *course.Exercise, round int) {
 	t.Helper()
-	require.NoError(t, testApp(t).runner.writeVerdict(tooltest.ResultInRound(e, round), true))
+	require.NoError(t, testApp(t).runner.WriteVerdict(tooltest.ResultInRound(e, round), true))
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
 )
 
 // replaceCode backs up the learner's code for e, replaces it with files, and prints how to undo that.
@@ -61,7 +62,7 @@ func handwritten(e *course.Exercise) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	made, err := generatedOf(e)
+	made, err := runner.GeneratedFiles(e)
 	for _, name := range made {
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.PackageClauseOnly|parser.ParseComments)
 		if err != nil || !ast.IsGenerated(file) {
@@ -117,7 +118,7 @@ func overwrite(e *course.Exercise, files map[string][]byte, copied []string) err
 			return err
 		}
 	}
-	rest, err := generatedOf(e)
+	rest, err := runner.GeneratedFiles(e)
 	if err != nil {
 		return err
 	}

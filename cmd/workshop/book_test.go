@@ -2,22 +2,14 @@ package main
 
 import (
 	"encoding/json"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
-	"unicode/utf8"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
-	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
-	"github.com/protocluster/workshop/cmd/workshop/internal/report"
-	"github.com/protocluster/workshop/cmd/workshop/internal/room"
-	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/internal/verdict"
@@ -50,33 +42,6 @@ func TestBook_RejectsAnUnknownExerciseBeforeItBuilds(t *testing.T) {
 	workshop(t).run(2, "", "book", "three").Has("unknown exercise").Excludes("Building")
 }
 
-func TestVerdict_FollowsTheLatestRun(t *testing.T) {
-	root := tooltest.Workshop(t)
-	rn := quietRunner(t)
-	fixture.Write(t, root, "trace.html", "the trace")
-	test := &suite.Test{Name: "TestDo_RejectsNegative", Ended: suite.Failed, TraceFile: "trace.html",
-		Output: []string{"\x1b[2Jfirst", strings.Repeat("é", report.MaxVerdict), "last"}}
-	r := &suite.Result{Exercise: rn.course.Exercises()[0], Ended: suite.Failed, Tests: []*suite.Test{test}}
-	r.Causes = []string{"a cause"}
-	require.NoError(t, rn.writeVerdict(r, true))
-	v := learner.SavedVerdict(root, "9.1")
-	assert.Contains(t, v.Notes, "In your code: a cause")
-	assert.False(t, v.Passed)
-	assert.Equal(t, "0 of 1 tests pass", v.Summary)
-	assert.Regexp(t, `(?s)\nfirst\n.*\nlast\n`, v.Output)
-	assert.NotContains(t, v.Output, string(utf8.RuneError))
-	assert.LessOrEqual(t, len(v.Output), report.MaxVerdict)
-	assert.Equal(t, "the trace", fixture.Read(t, root, ".workshop/verdicts/9.1.html"))
-
-	r.Ended = suite.Passed
-	test.Ended = suite.Passed
-	for _, intact := range []bool{false, true} {
-		require.NoError(t, rn.writeVerdict(r, intact))
-		assert.Equal(t, intact, learner.SavedVerdict(root, "9.1").Passed)
-		assert.NoFileExists(t, ".workshop/verdicts/9.1.html")
-	}
-}
-
 func TestVerdict_HoldsThePartsOfTheFailure(t *testing.T) {
 	quick.Skip(t, "runs the go command")
 	l := workshop(t)
@@ -106,35 +71,6 @@ func TestVerdict_HoldsThePartsOfTheFailure(t *testing.T) {
 	assert.Contains(t, v.Notes[0], "Move more_test.go elsewhere")
 }
 
-func TestMarkRunning_LastsUntilDone(t *testing.T) {
-	tooltest.Workshop(t)
-	rn := quietRunner(t)
-	synctest.Test(t, func(t *testing.T) {
-		done := rn.markRunning(t.Context(), "9.1")
-		synctest.Wait()
-		require.NoError(t, os.Remove(".workshop/verdicts/9.1.running"))
-		<-time.After(verdict.Heartbeat)
-		synctest.Wait()
-		assert.FileExists(t, ".workshop/verdicts/9.1.running")
-		done()
-		assert.NoFileExists(t, ".workshop/verdicts/9.1.running")
-	})
-}
-
-func TestAttempt_IsMarkedAsRunning(t *testing.T) {
-	quick.Skip(t, "runs the go command")
-	const marker = ".workshop/verdicts/9.1.running"
-	root := tooltest.Workshop(t)
-	fixture.Write(t, root, tooltest.One, "not Go\n") // fails before anything is compiled
-	rn := quietRunner(t)
-	rn.room = room.NewReporter(root, room.NewClient(nil))
-	_, err := rn.attempt(t.Context(), rn.course.Exercises()[0], suite.Options{}, true, func(*suite.Result) bool {
-		return assert.EventuallyWithT(t, func(t *assert.CollectT) { assert.FileExists(t, marker) }, 10*time.Second, time.Millisecond)
-	})
-	require.NoError(t, err)
-	assert.NoFileExists(t, marker)
-}
-
 func TestBook_NamesTheFixForAFailedBuild(t *testing.T) {
 	l := workshop(t)
 	t.Setenv("GOPROXY", "off")
@@ -150,15 +86,4 @@ func TestNestedModulesBuildInAWorkspace(t *testing.T) {
 	fixture.Write(t, l.root, "slides/go.mod", "module slides\n")
 	fixture.Write(t, l.root, "slides/cmd/book/main.go", "package main\n\nfunc main() { println(`served`) }\n")
 	l.run(0, "", "book").Has("served")
-}
-
-func TestRunQuietly_IgnoresAWorkspace(t *testing.T) {
-	root := tooltest.Workshop(t)
-	t.Setenv("GOWORK", "")
-	fixture.Write(t, root, "go.work", "go 1.26\n\nuse .\n")
-	fixture.Write(t, root, "slides/go.mod", "module slides\n")
-	fixture.Write(t, root, "slides/cmd/book/main.go", "package main\n")
-	failure, err := runQuietly(t.Context(), "slides", "go", "list", "./cmd/book")
-	require.NoError(t, err)
-	assert.Empty(t, failure)
 }

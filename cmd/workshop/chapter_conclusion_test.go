@@ -80,7 +80,7 @@ func TestConcludeChapter_AnnouncesARoundOnce(t *testing.T) {
 	fixture.Replace(t, root, e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
 
 	r := tooltest.ResultInRound(e, 5)
-	require.NoError(t, a.runner.writeVerdict(r, true))
+	require.NoError(t, a.runner.WriteVerdict(r, true))
 	news := &verdict.News{Text: "Round 4 passes. Now see a zombie:", Command: report.WholeClusterLab}
 	assert.Equal(t, news, learner.SavedVerdict(root, e.ID).News)
 
@@ -112,7 +112,7 @@ func TestConcludeChapter_FollowsTheRounds(t *testing.T) {
 	e, err := a.course.Exercise(report.WholeClusterID)
 	require.NoError(t, err)
 	fixture.Replace(t, root, e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
-	require.NoError(t, a.runner.writeVerdict(tooltest.ResultInRound(e, 6), true))
+	require.NoError(t, a.runner.WriteVerdict(tooltest.ResultInRound(e, 6), true))
 	run := runOfChapter4(t, a, e.ID)
 	conclude := func() error { return a.concludeChapter(t.Context(), run) }
 
@@ -137,7 +137,7 @@ func TestChapterFailed_AnnouncesTheRoundBeforeTheFailure(t *testing.T) {
 		"Round 5 passes. See your lease stop the zombie: go tool workshop lab whole",
 	} {
 		a, r := testApp(t), tooltest.ResultInRound(e, 4+i)
-		require.NoError(t, a.runner.writeVerdict(r, true))
+		require.NoError(t, a.runner.WriteVerdict(r, true))
 		screen, err := a.term.Capture(func() error {
 			return a.chapterFailed(&chapterRun{at: &learner.Position{}, failures: []*suite.Result{r}}, r)
 		})

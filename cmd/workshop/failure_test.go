@@ -1,10 +1,8 @@
 package main
 
 import (
-	"cmp"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -28,9 +26,9 @@ func TestSeenFailure_OutlastsALuckyPass(t *testing.T) {
 	finish := func(r *suite.Result) string {
 		tested, err := learner.TakeFingerprints(e)
 		require.NoError(t, err)
-		rn.recordAttempt(r, suite.Options{}, true, tested)
-		require.NoError(t, rn.writeVerdict(r, true))
-		text, err := a.term.Capture(func() error { return rn.printReport(r) })
+		rn.RecordAttempt(r, suite.Options{}, true, tested)
+		require.NoError(t, rn.WriteVerdict(r, true))
+		text, err := a.term.Capture(func() error { return rn.PrintReport(r) })
 		require.NoError(t, err)
 		return text
 	}
@@ -44,7 +42,7 @@ func TestSeenFailure_OutlastsALuckyPass(t *testing.T) {
 	// This copy of the course can't run its tests, so only the saved trace can be opened.
 	l.run(0, "", "trace", "-compare=false", "-open=false", "whole-cluster").Has(report.PhraseOf(failed.First().Name), "failure.html")
 	require.NoError(t, (&trace.Trace{Seed: 3}).WriteFile(page)) // as a replay does that passes
-	saved, err := trace.ReadFile(rn.seenFailure(e).TraceFile)
+	saved, err := trace.ReadFile(rn.SeenFailure(e).TraceFile)
 	require.NoError(t, err)
 	assert.NotNil(t, saved.Failure)
 	assert.Nil(t, saved.Reference, "an earlier trace command added it")
@@ -58,53 +56,11 @@ func TestSeenFailure_OutlastsALuckyPass(t *testing.T) {
 	later.First().TraceFile = page
 	require.NoError(t, (&trace.Trace{Seed: 4, Failure: &trace.Failure{}}).WriteFile(page))
 	tooltest.NewOutput(t, "a later round", finish(later)).Has(report.PhraseOf(failed.First().Name), "still counts").Excludes("that failure")
-	assert.Equal(t, later.First().Name, rn.seenFailure(e).Name)
+	assert.Equal(t, later.First().Name, rn.SeenFailure(e).Name)
 
 	l.replace(e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
 	assert.NotContains(t, finish(tooltest.PassingResult(e)), "still counts")
-	assert.Nil(t, rn.seenFailure(e))
-}
-
-// This enumerates the rule: only the latest failure's trace is reused, and a simulation that then passes gets a notice.
-func TestSeenFailure_AfterAnyTwoRuns(t *testing.T) {
-	_, e := tooltest.WholeCluster(t)
-	rn := quietRunner(t)
-	tested, err := learner.TakeFingerprints(e)
-	require.NoError(t, err)
-	page := filepath.Join(t.TempDir(), "failure.html")
-	require.NoError(t, (&trace.Trace{Seed: 3, Failure: &trace.Failure{}}).WriteFile(page))
-	const noRound, crashingRound, unseededRound = 7, 3, 1
-	play := func(round int) *suite.Result {
-		r := tooltest.ResultInRound(e, round)
-		switch round {
-		case noRound:
-			r = tooltest.PassingResult(e)
-		case crashingRound:
-			r.Tests = r.Tests[:slices.Index(r.Tests, r.First())+1]
-			r.First().Seed, r.First().Output = 1, []string{"panic: close of closed channel"}
-		case unseededRound:
-		default:
-			r.First().TraceFile = page
-		}
-		rn.recordAttempt(r, suite.Options{}, true, tested)
-		return r
-	}
-	rounds := []int{unseededRound, 2, crashingRound, 5, noRound}
-	for _, first := range rounds {
-		for _, second := range rounds {
-			rn.tracker.Update(e, func(record *progress.Record) { *record = progress.Record{} })
-			before, after := play(first), play(second)
-			assert.Equal(t, first < second && first != unseededRound, report.LuckNotice(after) != "", "rounds %d and %d", first, second)
-			var want, opens string
-			if latest := cmp.Or(after.First(), before.First()); latest != nil && latest.TraceFile != "" {
-				want = latest.Name
-			}
-			if seen := rn.seenFailure(e); seen != nil && seen.TraceFile != "" {
-				opens = seen.Name
-			}
-			assert.Equal(t, want, opens, "the saved trace after rounds %d and %d", first, second)
-		}
-	}
+	assert.Nil(t, rn.SeenFailure(e))
 }
 
 func TestLuckNotice_EndsEveryCommand(t *testing.T) {

@@ -119,7 +119,7 @@ func (o partsOptions) command(line wholelab.Part) string {
 // castParts decides who plays each part.
 func (a *app) castParts(ctx context.Context, o partsOptions) (*partsRun, error) {
 	if o.code == labproc.Mine {
-		if err := a.runner.recheck(ctx); err != nil {
+		if err := a.runner.Recheck(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -144,7 +144,7 @@ func (a *app) castParts(ctx context.Context, o partsOptions) (*partsRun, error) 
 	// The parts run together only once all have passed, so test any that the learner may just have finished.
 	untested := a.tracker.NotPassed(written)
 	if o.playsAll() && len(written) == len(wholelab.Parts) && len(untested) > 0 {
-		if _, err := a.runner.grade(ctx, untested, "Testing "+terminal.Series(course.Titles(untested), "and")+"…"); err != nil {
+		if _, err := a.runner.Grade(ctx, untested, "Testing "+terminal.Series(course.Titles(untested), "and")+"…"); err != nil {
 			return nil, err
 		}
 	}

@@ -102,7 +102,7 @@ func (a *app) printRow(at *learner.Position, e *course.Exercise, here bool) {
 	line := fmt.Sprintf(listRow, e.Title, at.Agenda.MinutesOf(e), level, beside)
 	a.term.Printf("%s%s  %s\n%s", arrow, mark, strings.TrimRight(line, " "), below)
 	if s != learner.Passed {
-		a.term.Printf("%s", a.runner.changeNotice(e, "           "))
+		a.term.Printf("%s", a.runner.ChangeNotice(e, "           "))
 	}
 }
 

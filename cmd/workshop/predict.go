@@ -38,7 +38,7 @@ func predict(ctx context.Context, a *app, args []string) error {
 	}
 	a.term.Println()
 	a.tracker.MoveTo(e)
-	r, err := a.runner.try(ctx, e, suite.Options{})
+	r, err := a.runner.Try(ctx, e, suite.Options{})
 	if err != nil {
 		return err
 	}

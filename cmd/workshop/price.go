@@ -2,10 +2,8 @@ package main
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -46,7 +44,7 @@ func showPrice(ctx context.Context, a *app, args []string) error {
 			e.Title, e.Name())
 		return errFailed
 	}
-	yours, err := a.runner.price(ctx, e, new(variant.Plan))
+	yours, err := a.runner.Price(ctx, e, new(variant.Plan))
 	if err != nil {
 		return err
 	}
@@ -54,39 +52,12 @@ func showPrice(ctx context.Context, a *app, args []string) error {
 	if err := plan.Solution(e); err != nil {
 		return err
 	}
-	ours, err := a.runner.price(ctx, e, plan)
+	ours, err := a.runner.Price(ctx, e, plan)
 	if err != nil {
 		return err
 	}
 	printCosts(a.term, e, yours, ours)
 	return nil
-}
-
-// price measures the cost metrics of the code that plan selects for e.
-func (rn *runner) price(ctx context.Context, e *course.Exercise, plan *variant.Plan) (*suite.Price, error) {
-	overlay, err := plan.Write(rn.course.Root)
-	if err != nil {
-		return nil, err
-	}
-	rn.term.ShowStatus("Measuring the cost of " + e.Title + "…")
-	o := suite.Options{Price: true, Run: suite.OnlyPrice, Overlay: overlay}
-	results, err := suite.Run(ctx, rn.course.Root, []*course.Exercise{e}, o)
-	rn.term.EraseStatus()
-	if err != nil {
-		return nil, err
-	}
-	if err := results[0].Unjudged(); err != nil {
-		return nil, err
-	}
-	p := results[0].Price
-	if p == nil || p.Ended != suite.Passed {
-		why := slices.Concat(results[0].Build, results[0].Output)
-		if p != nil {
-			why = append(p.Output, why...)
-		}
-		return nil, errors.New("cannot measure costs because the scenario failed:\n" + strings.Join(why, "\n"))
-	}
-	return p, nil
 }
 
 // printCosts prints both sets of metrics as a table, followed by explanations.

@@ -1,60 +1,17 @@
 package main
 
 import (
-	"context"
 	"testing"
-	"testing/synctest"
-	"time"
 
-	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
-
-	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
-	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
-	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
+	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
 	"github.com/protocluster/workshop/internal/quick"
 )
-
-func TestPrepareRaces_BuildsOnlyBesideALongRun(t *testing.T) {
-	e := &course.Exercise{ID: "1.1"}
-	for testsTake, want := range map[time.Duration][]testBuild{briefRun / 2: nil, 2 * briefRun: {{exercise: e, race: true}}} {
-		synctest.Test(t, func(t *testing.T) {
-			var interrupted []testBuild
-			rn := &runner{detector: func() bool { return true }, compile: func(ctx context.Context, b testBuild) error {
-				<-ctx.Done()
-				interrupted = append(interrupted, b)
-				return ctx.Err()
-			}}
-			started, stop := rn.prepareRaces(t.Context(), e)
-			<-time.After(time.Minute) // the tests' own build
-			started <- struct{}{}
-			<-time.After(testsTake)
-			stop()
-			assert.Equal(t, want, interrupted, "tests that take %v", testsTake)
-		})
-	}
-}
-
-func TestPrepareRaces_LearnsWhetherTestsStarted(t *testing.T) {
-	quick.Skip(t, "compiles and runs exercises")
-	root := tooltest.Workshop(t)
-	c := tooltest.Course(t)
-	starts := func() bool {
-		started := make(chan struct{}, 1)
-		_, err := suite.Run(t.Context(), c.Root, c.Exercises()[:1], suite.Options{Started: started})
-		require.NoError(t, err)
-		return len(started) > 0
-	}
-	assert.True(t, starts())
-	fixture.Write(t, root, tooltest.One, "package one\n")
-	assert.False(t, starts(), "the build fails")
-}
 
 func TestLearner_DataRaceFails(t *testing.T) {
 	quick.Skip(t, "compiles and runs exercises")
 	l := workshop(t)
-	if !detects(t.Context()) {
+	if !runner.RaceDetectorAvailable(t.Context()) {
 		t.Skip("the race detector needs a C compiler")
 	}
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/one_test.go", `package one_test
@@ -85,7 +42,7 @@ func TestDo_RejectsNegative(*testing.T) {
 func TestLearner_DataRaceInOwnTestFails(t *testing.T) {
 	variation(t)
 	l := workshop(t)
-	if !detects(t.Context()) {
+	if !runner.RaceDetectorAvailable(t.Context()) {
 		t.Skip("the race detector needs a C compiler")
 	}
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/one_test.go", `package one_test
@@ -129,7 +86,7 @@ func TestIt(*testing.T) {
 // A crash of the race detector itself is retried, and is never reported as the learner's failure.
 func TestRace_DetectorCrashIsRetried(t *testing.T) {
 	variation(t)
-	if !detects(t.Context()) {
+	if !runner.RaceDetectorAvailable(t.Context()) {
 		t.Skip("the race detector needs a C compiler")
 	}
 	l := workshop(t)

@@ -38,7 +38,7 @@ func reset(ctx context.Context, a *app, args []string) error {
 		what = e.LearnerDir() + " (the project of all stages)"
 	}
 	if same {
-		a.runner.removeVerdict(e)
+		a.runner.RemoveVerdict(e)
 		a.term.Printf("%s is in its original state.\n", what)
 		return nil
 	}
@@ -68,7 +68,7 @@ func (a *app) forgetVerdict(e *course.Exercise) {
 		r.Passed = ""
 		r.Failing = nil
 	})
-	a.runner.removeVerdict(e)
+	a.runner.RemoveVerdict(e)
 }
 
 // dependents returns e and the other exercises whose tests run its code.

@@ -15,32 +15,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
-func TestVerdict_NamesTheRound(t *testing.T) {
-	root, e := tooltest.WholeCluster(t)
-	fixture.Replace(t, root, e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
-	failRound := func(round int) {
-		require.NoError(t, quietRunner(t).writeVerdict(tooltest.ResultInRound(e, round), true))
-	}
-	failRound(4)
-	v := learner.SavedVerdict(root, e.ID)
-	assert.Contains(t, v.Summary, "round 4 of 6, ")
-	assert.NotContains(t, v.Output, "passed before")
-
-	failRound(1)
-	v = learner.SavedVerdict(root, e.ID)
-	const notice = "Round 1 passed before. Any changes for round 4 are the likely cause."
-	assert.Contains(t, v.Output, "round 4 of 6, 0 of")
-	assert.Contains(t, v.Output, notice+"\nReread "+e.Page()+"#round-4-move\n")
-	assert.Contains(t, v.Notes, notice)
-	assert.Equal(t, "round-4-move", v.Report.Section)
-
-	failRound(7)
-	failRound(2)
-	v = learner.SavedVerdict(root, e.ID)
-	assert.Contains(t, v.Summary, "round 2 of 6, ", "after the last round, the learner works on whichever fails")
-	assert.NotContains(t, v.Output, "passed before")
-}
-
 func TestWatch_NamesTheRound(t *testing.T) {
 	root, e := tooltest.WholeCluster(t)
 	fixture.Replace(t, root, e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
@@ -69,7 +43,7 @@ func TestVerdict_AnnouncesEachRoundOnce(t *testing.T) {
 		"Round 5 passes. See your lease stop the zombie: go tool workshop lab whole",
 	} {
 		r := tooltest.ResultInRound(e, 4+i)
-		require.NoError(t, testApp(t).runner.writeVerdict(r, true))
+		require.NoError(t, testApp(t).runner.WriteVerdict(r, true))
 		assert.Contains(t, learner.SavedVerdict(root, e.ID).Notes, news)
 		screen, err := (&watcher{app: testApp(t)}).fitReport(r, 100)
 		require.NoError(t, err)
@@ -80,27 +54,12 @@ func TestVerdict_AnnouncesEachRoundOnce(t *testing.T) {
 	}
 }
 
-func TestFullReport_FitsASmallScreen(t *testing.T) {
-	const replay = "go tool workshop replay -run TestRound3_AnyMemberReachesAnyActor 1 whole-cluster"
-	_, e := tooltest.WholeCluster(t)
-	r := tooltest.ResultInRound(e, 3)
-	r.First().Output = []string{"    replay:  " + replay}
-	for width, want := range map[int]string{80: "    replay:\n" + replay, 100: "    replay:  " + replay, 0: "    replay:  " + replay} {
-		var out strings.Builder
-		rn := quietRunner(t)
-		rn.term = &terminal.Terminal{Out: &out, Width: width}
-		require.NoError(t, rn.printFullReport(r))
-		assert.Contains(t, out.String(), want+"\n")
-		assert.Regexp(t, `\nWhole cluster: round 3 of 6, \d+ of \d+ tests pass\n$`, out.String())
-	}
-}
-
 func TestPass_LeadsToTheRealRun(t *testing.T) {
 	root, e := tooltest.WholeCluster(t)
 	var out strings.Builder
 	printAfterword(&terminal.Terminal{Out: &out}, e)
 	assert.Contains(t, out.String(), "Now run it for real:\n  read   "+e.Page()+"#run-it-for-real\n  run    go tool workshop lab whole\n")
-	require.NoError(t, testApp(t).runner.writeVerdict(tooltest.PassingResult(e), true))
+	require.NoError(t, testApp(t).runner.WriteVerdict(tooltest.PassingResult(e), true))
 	assert.Equal(t, "run-it-for-real", learner.SavedVerdict(root, e.ID).RealRun)
 	assert.Empty(t, e.Chapter().Exercises[0].RealRunAnchor())
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/cmd/workshop/route"
@@ -51,7 +52,7 @@ func (w *walker) next() (*learner.Position, tooltest.Output) {
 	var out bytes.Buffer
 	a := &app{course: w.course, term: terminal.New(strings.NewReader(""), &out, io.Discard)}
 	a.tracker = learner.NewTracker(w.course, progress.Open(w.t.TempDir()), io.Discard, nil)
-	a.runner = newRunner(w.course, a.tracker, a.term, nil, nil)
+	a.runner = runner.New(w.course, a.tracker, a.term, nil, nil)
 	a.printProgress(at)
 	a.proceed(at)
 	return at, tooltest.NewOutput(w.t, "workshop next", out.String())

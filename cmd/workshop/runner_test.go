@@ -1,17 +1,13 @@
 package main
 
 import (
-	"io"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
-	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
-	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
-	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
 func TestRunner_RecordsNothingWithoutVerdict(t *testing.T) {
@@ -31,12 +27,4 @@ func TestRunner_RecordsNothingWithoutVerdict(t *testing.T) {
 	p, err := progress.Open(l.root).Load()
 	require.NoError(t, err)
 	assert.Equal(t, progress.Record{Passed: "old"}, p.Exercises["9.1"])
-}
-
-// quietRunner returns a runner for the working directory's workshop that discards its output and has no race detector.
-func quietRunner(t *testing.T) *runner {
-	t.Helper()
-	c, detector := tooltest.Course(t), func() bool { return false }
-	tr := learner.NewTracker(c, progress.Open(c.Root), t.Output(), detector)
-	return newRunner(c, tr, &terminal.Terminal{Out: io.Discard, Stderr: io.Discard, Width: 200}, nil, detector)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 	"github.com/protocluster/workshop/internal/verdict"
 )
@@ -16,18 +17,18 @@ func (o walletOptions) scores() bool {
 }
 
 // saveScore saves a run of the wallet lab for the book, if it is the learner's score. A failure to save is only a warning.
-func (rn *runner) saveScore(b *scoreboard, results []wallet.Result) {
+func saveScore(rn *runner.Runner, b *scoreboard, results []wallet.Result) {
 	if b.options.scores() {
-		rn.warnUnsaved(rn.writeScore(b, results))
+		rn.WarnUnsaved(writeScore(rn, b, results))
 	}
 }
 
-func (rn *runner) writeScore(b *scoreboard, results []wallet.Result) error {
+func writeScore(rn *runner.Runner, b *scoreboard, results []wallet.Result) error {
 	var v verdict.Verdict
 	passed := 0
 	for _, r := range results {
 		s := b.scenario(r)
-		if err := rn.copyTrace(s.ID(verdict.WalletLab), r.Trace); err != nil {
+		if err := rn.CopyTrace(s.ID(verdict.WalletLab), r.Trace); err != nil {
 			return err
 		}
 		v.Scenarios = append(v.Scenarios, s)
@@ -37,7 +38,7 @@ func (rn *runner) writeScore(b *scoreboard, results []wallet.Result) error {
 	}
 	v.Passed, v.Awaits = passed == len(results), b.awaited(results)
 	v.Summary = fmt.Sprintf("%d of %d scenarios pass", passed, len(results))
-	return rn.storeVerdict(verdict.WalletLab, &v, func() error {
+	return rn.StoreVerdict(verdict.WalletLab, &v, func() error {
 		b.print(results)
 		return nil
 	})

@@ -22,7 +22,7 @@ func TestSaveScore_KeepsOnlyTheLearnersOwnFullRun(t *testing.T) {
 		assert.NoFileExists(t, file)
 		o, err := parseWalletOptions(strings.Fields(args))
 		require.NoError(t, err)
-		a.runner.saveScore(&scoreboard{term: a.term, course: a.course, options: o}, []wallet.Result{
+		saveScore(a.runner, &scoreboard{term: a.term, course: a.course, options: o}, []wallet.Result{
 			{Scenario: "kill", Trace: "trace.html", Findings: []wallet.Finding{{Summary: "$1 lost"}}},
 			{Scenario: "pause", Success: "$111"},
 		})

@@ -11,18 +11,16 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
-	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
+	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
-const scratchCommand = "go tool workshop lab scratch"
-
 // labScratch judges a member for From scratch. A run of the learner's own code in every scenario is that exercise's test.
 func labScratch(ctx context.Context, a *app, args []string) error {
-	o := a.runner.labOptions()
+	o := a.runner.ScratchOptions()
 	showTrace, err := parseScratchOptions(o, args)
 	if err != nil {
 		return err
@@ -35,9 +33,9 @@ func labScratch(ctx context.Context, a *app, args []string) error {
 	var r *suite.Result
 	if counts {
 		a.tracker.MoveTo(e)
-		r, err = a.runner.try(ctx, e, suite.Options{Lab: o})
+		r, err = a.runner.Try(ctx, e, suite.Options{Lab: o})
 	} else {
-		r, err = a.runner.run(ctx, e, suite.Options{Lab: o})
+		r, err = a.runner.Run(ctx, e, suite.Options{Lab: o})
 	}
 	if err != nil {
 		return err
@@ -48,7 +46,7 @@ func labScratch(ctx context.Context, a *app, args []string) error {
 	case r.Solved():
 		err = a.printPassedStages(r)
 	default:
-		a.runner.printFailedStage(r)
+		a.runner.PrintFailedStage(r)
 	}
 	if err != nil {
 		return err
@@ -63,13 +61,6 @@ func labScratch(ctx context.Context, a *app, args []string) error {
 		return errFailed
 	}
 	return nil
-}
-
-// labOptions returns the default options for judging an exercise.
-func (rn *runner) labOptions() *scratch.Options {
-	o := &scratch.Options{Images: labproc.ConsulImages(), Command: scratchCommand, Progress: rn.term.ShowStatus}
-	o.Previous, o.Best = learner.EarlierRuns(rn.course.Root)
-	return o
 }
 
 func parseScratchOptions(o *scratch.Options, args []string) (showTrace bool, err error) {
@@ -125,7 +116,7 @@ func executable(path string) (string, error) {
 func needsTests(e *course.Exercise) error {
 	if e.Judged {
 		return usagef("%s has scenarios instead of tests; to play one and open its trace, run: %s -trace kill",
-			e.Title, scratchCommand)
+			e.Title, runner.ScratchCommand)
 	}
 	return nil
 }

@@ -19,8 +19,3 @@ func (a *app) printPassedStages(r *suite.Result) error {
 	}
 	return err
 }
-
-// printFailedStage prints a failure of From scratch so that the shell's prompt doesn't push its cause off the screen.
-func (rn *runner) printFailedStage(r *suite.Result) {
-	rn.term.Printf("%s", report.FitStages(rn.term, r, rn.term.Height-report.PromptRows, rn.changeNotice(r.Exercise, "")))
-}

@@ -68,8 +68,8 @@ func (k keyWriter) Write(text []byte) (int, error) {
 // runLine runs a command line of this program, and offers keys in its output. It prints any error, so that watch continues.
 func (w *watcher) runLine(ctx context.Context, line string) {
 	defer w.term.Redirect(keyWriter{w, w.term.Out})()
-	w.runner.dropLuckNotices() // each report has had its notice
-	defer w.runner.printLuckNotices()
+	w.runner.DropLuckNotices() // each report has had its notice
+	defer w.runner.PrintLuckNotices()
 	if err := w.runCommand(ctx, strings.Fields(line)); err != nil && !errors.Is(err, errFailed) && ctx.Err() == nil {
 		w.term.Println(w.term.Wrap("workshop: "+err.Error(), ""))
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
+	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/internal/quick"
 )
@@ -19,7 +20,7 @@ import (
 func TestLearner_WithoutRaceDetector(t *testing.T) {
 	variation(t)
 	l := workshop(t)
-	there := detects(t.Context())
+	there := runner.RaceDetectorAvailable(t.Context())
 	t.Setenv("CGO_ENABLED", "0")
 	l.run(0, "", "start").Has("No C compiler was found")
 	l.solve()

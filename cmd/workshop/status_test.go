@@ -18,7 +18,7 @@ func TestStatus_ShowsTheLabsProgressInOneRow(t *testing.T) {
 	tooltest.FromScratch(t)
 	a := testApp(t)
 	a.term.Out, a.term.IsScreen, a.term.Width = &out, true, 13
-	a.runner.labOptions().Progress("Waiting for a member")
+	a.runner.ScratchOptions().Progress("Waiting for a member")
 	assert.Equal(t, "\r\x1b[2KWaiting for…", out.String())
 }
 
@@ -37,8 +37,8 @@ func TestShowElapsed_CoversLongRuns(t *testing.T) {
 	lab.Judged = true
 	for name, work := range map[string]func(context.Context){
 		"chapter": func(ctx context.Context) { _ = test(ctx, a, []string{"chapter9"}) },
-		"recheck": func(ctx context.Context) { _ = a.runner.recheck(ctx) },
-		"lab":     func(ctx context.Context) { _, _ = a.runner.run(ctx, &lab, suite.Options{}) },
+		"recheck": func(ctx context.Context) { _ = a.runner.Recheck(ctx) },
+		"lab":     func(ctx context.Context) { _, _ = a.runner.Run(ctx, &lab, suite.Options{}) },
 	} {
 		ctx, cancel := context.WithCancel(t.Context())
 		timed := false

@@ -42,7 +42,7 @@ func test(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	a.tracker.MoveTo(e)
-	r, err := a.runner.try(ctx, e, o)
+	r, err := a.runner.Try(ctx, e, o)
 	if err != nil {
 		return err
 	}
@@ -57,10 +57,10 @@ func test(ctx context.Context, a *app, args []string) error {
 		if r.Solved() {
 			return a.printPassedStages(r)
 		}
-		a.runner.printFailedStage(r)
+		a.runner.PrintFailedStage(r)
 		return errFailed
 	}
-	if err := a.runner.printFullReport(r); err != nil {
+	if err := a.runner.PrintFullReport(r); err != nil {
 		return err
 	}
 	if !r.Solved() {
@@ -70,17 +70,6 @@ func test(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	return a.solved(e)
-}
-
-// printFullReport prints the report of r, which may be longer than the screen. It therefore repeats the round at the end.
-func (rn *runner) printFullReport(r *suite.Result) error {
-	round := report.RoundStatusOf(r)
-	text, err := rn.term.Capture(func() error { return rn.printReportInRound(r, round) })
-	rn.term.Printf("%s", report.FitReplay(text, rn.term.Width))
-	if round.Rounds > 0 && !report.IsUnwritten(r) {
-		rn.term.Printf("\n%s %s\n", rn.term.Paint(terminal.Bold, r.Exercise.Title+":"), round.Prefix()+report.CountSummary(r))
-	}
-	return err
 }
 
 // testPattern turns the value of -run into a pattern for go test. The value is such a pattern already, or part of a test's
@@ -202,7 +191,7 @@ func replay(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	r, err := a.runner.try(ctx, e, o)
+	r, err := a.runner.Try(ctx, e, o)
 	if err != nil {
 		return err
 	}

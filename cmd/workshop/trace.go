@@ -7,15 +7,12 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"runtime"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
+	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
-	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
-	"github.com/protocluster/workshop/internal/trace"
 )
 
 // showTrace opens the trace of an exercise's failure in a browser. It runs the tests first, unless
@@ -44,14 +41,14 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	r, t := &suite.Result{Exercise: e}, a.runner.seenFailure(e)
+	r, t := &suite.Result{Exercise: e}, a.runner.SeenFailure(e)
 	if t == nil || t.TraceFile == "" || o.Run != "" || o.Seed != 0 {
 		o.Trace = o.Run != ""
-		if r, err = a.runner.try(ctx, e, o); err != nil {
+		if r, err = a.runner.Try(ctx, e, o); err != nil {
 			return err
 		}
 		t = report.TracedTest(r)
-	} else if err := removeReference(t.TraceFile); err != nil {
+	} else if err := runner.RemoveReference(t.TraceFile); err != nil {
 		return err
 	}
 	switch {
@@ -62,7 +59,7 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 			errors.New("there is no trace, because the tests stopped before they recorded a step"))
 	}
 	if compare && e.HasCode() && (!e.Puzzle || wasGiven(parsed, "compare")) {
-		if err := a.runner.addReference(ctx, e, t); err != nil {
+		if err := a.runner.AddReference(ctx, e, t); err != nil {
 			fmt.Fprintf(a.term.Stderr, "The trace omits the reference solution: %v\n", err)
 		}
 	}
@@ -80,54 +77,6 @@ func showTrace(ctx context.Context, a *app, args []string) error {
 func wasGiven(flags *flag.FlagSet, name string) (given bool) {
 	flags.Visit(func(f *flag.Flag) { given = given || f.Name == name })
 	return given
-}
-
-// addReference repeats t's run with the reference solutions, and adds the result to t's trace.
-func (rn *runner) addReference(ctx context.Context, e *course.Exercise, t *suite.Test) error {
-	own, err := trace.ReadFile(t.TraceFile)
-	if err != nil {
-		return err
-	}
-	var plan variant.Plan
-	for _, other := range rn.course.Exercises() { // an exercise may build on earlier ones
-		if other.HasCode() {
-			err = errors.Join(err, plan.Solution(other))
-		}
-		if other == e {
-			break
-		}
-	}
-	overlay, writeErr := plan.Write(rn.course.Root)
-	dir, dirErr := os.MkdirTemp("", "workshop-reference-")
-	defer os.RemoveAll(dir)
-	if err := errors.Join(err, writeErr, dirErr); err != nil {
-		return err
-	}
-	rn.term.ShowStatus("Running the reference solution…")
-	defer rn.term.EraseStatus()
-	o := suite.Options{
-		Overlay: overlay, Run: "^" + t.Name + "$", Seed: own.Seed, Schedule: own.Schedule, Trace: true, TraceDir: dir, Fresh: true,
-	}
-	if own.Failure != nil {
-		o.Subject = own.Failure.Happened
-	}
-	if _, err := suite.Run(ctx, rn.course.Root, []*course.Exercise{e}, o); err != nil {
-		return err
-	}
-	if own.Reference, err = trace.ReadFile(filepath.Join(dir, filepath.Base(t.TraceFile))); err != nil {
-		return fmt.Errorf("its run left no trace: %w", err)
-	}
-	return own.WriteFile(t.TraceFile)
-}
-
-// removeReference undoes addReference on the trace in file.
-func removeReference(file string) error {
-	own, err := trace.ReadFile(file)
-	if err != nil || own.Reference == nil {
-		return err
-	}
-	own.Reference = nil
-	return own.WriteFile(file)
 }
 
 // browse opens file in $BROWSER, or else in the default browser. It does not wait for the browser.

@@ -128,7 +128,7 @@ func (w *watcher) showFullReport() error {
 		w.term.Println("There is no report.")
 		return nil
 	}
-	text, err := w.term.Capture(func() error { return w.runner.printReport(w.screen.result) })
+	text, err := w.term.Capture(func() error { return w.runner.PrintReport(w.screen.result) })
 	w.term.Printf("%s", w.withKeys(text))
 	return err
 }

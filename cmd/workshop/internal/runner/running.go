@@ -1,4 +1,4 @@
-package main
+package runner
 
 import (
 	"context"
@@ -10,9 +10,9 @@ import (
 	"github.com/protocluster/workshop/internal/verdict"
 )
 
-// markRunning makes the book show that the tests with the given ID are running, or that [verdict.Watch] is, until done is called.
+// MarkRunning makes the book show that the tests with the given ID are running, or that [verdict.Watch] is, until done is called.
 // It ignores errors, because saving the verdict reports the same ones.
-func (rn *runner) markRunning(ctx context.Context, id string) (done func()) {
+func (rn *Runner) MarkRunning(ctx context.Context, id string) (done func()) {
 	file := rn.savedFile(verdict.RunningFile(id))
 	return terminal.Background(ctx, func(ctx context.Context) {
 		defer os.Remove(file)

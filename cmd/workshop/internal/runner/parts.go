@@ -1,4 +1,4 @@
-package main
+package runner
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 
 // checkRequiredParts sets r.Unsolved. It first tests the required parts that are started but have not passed, since
 // they may be correct.
-func (rn *runner) checkRequiredParts(ctx context.Context, r *suite.Result) error {
+func (rn *Runner) checkRequiredParts(ctx context.Context, r *suite.Result) error {
 	var unknown []*course.Exercise
 	for _, part := range r.Exercise.RequiredParts() {
 		s, err := rn.tracker.LoadState(part)
@@ -24,7 +24,7 @@ func (rn *runner) checkRequiredParts(ctx context.Context, r *suite.Result) error
 	}
 	if len(unknown) > 0 {
 		note := fmt.Sprintf("Testing the exercises that %s runs…", r.Exercise.Title)
-		if _, err := rn.grade(ctx, unknown, note); err != nil {
+		if _, err := rn.Grade(ctx, unknown, note); err != nil {
 			return err
 		}
 	}

@@ -1,4 +1,4 @@
-package main
+package runner
 
 import (
 	"encoding/json"
@@ -24,18 +24,20 @@ import (
 )
 
 // saveVerdict saves r for the book. A pass counts only if the tests are intact. A failure to save is only a warning.
-func (rn *runner) saveVerdict(r *suite.Result, intact bool) {
-	rn.warnUnsaved(rn.writeVerdict(r, intact))
+func (rn *Runner) saveVerdict(r *suite.Result, intact bool) {
+	rn.WarnUnsaved(rn.WriteVerdict(r, intact))
 }
 
-func (rn *runner) warnUnsaved(err error) {
+// WarnUnsaved warns the learner that saving a verdict has failed, unless err is nil.
+func (rn *Runner) WarnUnsaved(err error) {
 	if err != nil {
 		fmt.Fprintf(rn.term.Stderr, "The book won't show this result: %v\n", err)
 	}
 }
 
-// writeVerdict also sets r.Advanced, which depends on the verdict that it replaces.
-func (rn *runner) writeVerdict(r *suite.Result, intact bool) error {
+// WriteVerdict saves r for the book. A pass counts only if the tests are intact. It also sets r.Advanced, which depends on the
+// verdict that it replaces.
+func (rn *Runner) WriteVerdict(r *suite.Result, intact bool) error {
 	r.Advanced = report.Advances(r)
 	e, round := r.Exercise, report.RoundStatusOf(r)
 	v := report.Explanation(r)
@@ -69,14 +71,14 @@ func (rn *runner) writeVerdict(r *suite.Result, intact bool) error {
 			trace = r.Lab.Featured().Trace
 		}
 	}
-	if err := rn.copyTrace(e.ID, trace); err != nil { // first, because a new verdict makes the book load it
+	if err := rn.CopyTrace(e.ID, trace); err != nil { // first, because a new verdict makes the book load it
 		return err
 	}
-	return rn.storeVerdict(e.ID, v, func() error { return rn.printReportInRound(r, round) })
+	return rn.StoreVerdict(e.ID, v, func() error { return rn.printReportInRound(r, round) })
 }
 
 // notes returns what the learner should know about r besides its first failure.
-func (rn *runner) notes(r *suite.Result, round report.RoundStatus) (notes []string) {
+func (rn *Runner) notes(r *suite.Result, round report.RoundStatus) (notes []string) {
 	if round.IsNew {
 		notes = append(notes, round.News().String())
 	}
@@ -95,7 +97,7 @@ func (rn *runner) notes(r *suite.Result, round report.RoundStatus) (notes []stri
 	if notice := report.LuckNotice(r); notice != "" {
 		notes = append(notes, notice)
 	}
-	if notice := rn.changeNotice(r.Exercise, ""); notice != "" && learner.HasFailure(r) {
+	if notice := rn.ChangeNotice(r.Exercise, ""); notice != "" && learner.HasFailure(r) {
 		notes = append(notes, terminal.SingleSpaced(notice))
 	}
 	if len(r.StandIns) > 0 {
@@ -110,8 +112,8 @@ func (rn *runner) notes(r *suite.Result, round report.RoundStatus) (notes []stri
 	return notes
 }
 
-// storeVerdict completes v with the time and with what report prints, and writes it.
-func (rn *runner) storeVerdict(id string, v *verdict.Verdict, write func() error) error {
+// StoreVerdict completes v with the time and with what report prints, and writes it.
+func (rn *Runner) StoreVerdict(id string, v *verdict.Verdict, write func() error) error {
 	output, err := rn.term.Capture(write)
 	if err != nil {
 		return err
@@ -124,8 +126,8 @@ func (rn *runner) storeVerdict(id string, v *verdict.Verdict, write func() error
 	return atomicfile.Write(rn.savedFile(verdict.File(id)), text)
 }
 
-// removeVerdict removes e's verdict and its trace. A failure is only a warning.
-func (rn *runner) removeVerdict(e *course.Exercise) {
+// RemoveVerdict removes e's verdict and its trace. A failure is only a warning.
+func (rn *Runner) RemoveVerdict(e *course.Exercise) {
 	err := errors.Join(removeIfPresent(rn.savedFile(verdict.File(e.ID))), removeIfPresent(rn.savedFile(verdict.TraceFile(e.ID))))
 	if err != nil {
 		fmt.Fprintf(rn.term.Stderr, "The book may still show an earlier result: %v\n", err)
@@ -133,25 +135,12 @@ func (rn *runner) removeVerdict(e *course.Exercise) {
 }
 
 // savedFile returns the path of a file that package verdict names.
-func (rn *runner) savedFile(name string) string {
+func (rn *Runner) savedFile(name string) string {
 	return filepath.Join(rn.course.Root, progress.Dir, name)
 }
 
-// printReport prints r, and what earlier runs add to it, for watch.
-func (rn *runner) printReport(r *suite.Result) error {
-	defer report.PrintLuckNotice(rn.term, r)
-	return rn.printReportInRound(r, report.RoundStatusOf(r))
-}
-
-func (rn *runner) printReportInRound(r *suite.Result, round report.RoundStatus) error {
-	err := report.PrintResult(rn.term, r, round)
-	round.PrintNotice(rn.term, r.Exercise)
-	rn.printChanges(r)
-	return err
-}
-
-// copyTrace saves the trace in the file from under id. If there is no such file, it removes the trace that was saved before.
-func (rn *runner) copyTrace(id, from string) error {
+// CopyTrace saves the trace in the file from under id. If there is no such file, it removes the trace that was saved before.
+func (rn *Runner) CopyTrace(id, from string) error {
 	file := rn.savedFile(verdict.TraceFile(id))
 	if page, err := os.ReadFile(from); err == nil {
 		return atomicfile.Write(file, page)

@@ -1,4 +1,4 @@
-package main
+package runner
 
 import (
 	"context"
@@ -15,14 +15,15 @@ import (
 // raceOverhead is the factor by which the race detector extends the timeout.
 const raceOverhead = 3
 
-const noCompiler = "no C compiler was found. Install gcc or clang, and unset CGO_ENABLED if it is 0. Then run the tests again."
+// NoCompiler is the reason for skipping the race detector on a machine without a C compiler.
+const NoCompiler = "no C compiler was found. Install gcc or clang, and unset CGO_ENABLED if it is 0. Then run the tests again."
 
 // briefRun is the time within which most tests end. Such a run would only interrupt a build that began beside it.
 const briefRun = 300 * time.Millisecond
 
-// prepareRaces compiles e for [runner.races] while its tests run and leave a core idle. It waits for a value on started, so that it doesn't
+// prepareRaces compiles e for [Runner.races] while its tests run and leave a core idle. It waits for a value on started, so that it doesn't
 // compete with their own build. The caller must call stop, which interrupts the build and waits for it to end.
-func (rn *runner) prepareRaces(ctx context.Context, e *course.Exercise) (started chan<- struct{}, stop func()) {
+func (rn *Runner) prepareRaces(ctx context.Context, e *course.Exercise) (started chan<- struct{}, stop func()) {
 	running := make(chan struct{}, 1)
 	return running, terminal.Background(ctx, func(ctx context.Context) {
 		select {
@@ -32,8 +33,8 @@ func (rn *runner) prepareRaces(ctx context.Context, e *course.Exercise) (started
 		select {
 		case <-ctx.Done():
 		case <-time.After(briefRun):
-			if rn.detector() {
-				_ = rn.compile(ctx, testBuild{exercise: e, race: true}) // the run with the detector reports any error
+			if rn.HasRaceDetector() {
+				_ = rn.Compile(ctx, Build{Exercise: e, race: true}) // the run with the detector reports any error
 			}
 		}
 	})
@@ -43,7 +44,7 @@ func (rn *runner) prepareRaces(ctx context.Context, e *course.Exercise) (started
 // any that has a data race, since such code does not count as solved, or that gets no verdict.
 // It also reruns an exercise that crashed on a concurrent map access, because only the detector shows
 // both accesses. If the detector cannot run, races records the reason in each result.
-func (rn *runner) races(ctx context.Context, results []*suite.Result) error {
+func (rn *Runner) races(ctx context.Context, results []*suite.Result) error {
 	var suspects []*course.Exercise
 	for _, r := range results {
 		if v := diagnose.Of(r); r.Solved() && !r.Exercise.Judged || v != nil && v.Kind == diagnose.Race {
@@ -53,8 +54,8 @@ func (rn *runner) races(ctx context.Context, results []*suite.Result) error {
 	if len(suspects) == 0 {
 		return nil
 	}
-	if !rn.detector() {
-		skipRaces(results, noCompiler)
+	if !rn.HasRaceDetector() {
+		skipRaces(results, NoCompiler)
 		return ctx.Err()
 	}
 	note := "Checking for data races (slow the first time in a chapter)…"
@@ -88,9 +89,9 @@ func skipRaces(results []*suite.Result, reason string) {
 	}
 }
 
-// detects reports whether the race detector is available. CGO_ENABLED is 0 when there is
+// RaceDetectorAvailable reports whether the race detector is available. CGO_ENABLED is 0 when there is
 // no C compiler.
-func detects(ctx context.Context) bool {
+func RaceDetectorAvailable(ctx context.Context) bool {
 	out, err := exec.CommandContext(ctx, "go", "env", "CGO_ENABLED").Output()
 	return err == nil && strings.TrimSpace(string(out)) == "1"
 }

@@ -1,4 +1,4 @@
-package main
+package runner
 
 import (
 	"os"
@@ -29,7 +29,7 @@ func failedSeededTest(r *suite.Result) *suite.Test {
 }
 
 // recordSimulation remembers the failure that r's report shows, if it is that of a simulation and only the tested code can have caused it.
-func (rn *runner) recordSimulation(record *progress.Record, r *suite.Result, o suite.Options, tested learner.Fingerprints) {
+func (rn *Runner) recordSimulation(record *progress.Record, r *suite.Result, o suite.Options, tested learner.Fingerprints) {
 	t, hasOtherInputs := failedSeededTest(r), len(r.Exercise.Parts) > 0 || o.Faults != ""
 	if t == nil || hasOtherInputs {
 		record.Seen.Page = "" // the learner has now seen another failure
@@ -43,12 +43,12 @@ func (rn *runner) recordSimulation(record *progress.Record, r *suite.Result, o s
 }
 
 // seenTrace returns the path of the copy of f's trace. The original is replaced when its test runs again.
-func (rn *runner) seenTrace(f progress.Failure) string {
+func (rn *Runner) seenTrace(f progress.Failure) string {
 	return rn.savedFile(filepath.Join("traces", "seen", filepath.Base(f.Page)))
 }
 
-// seenFailure returns the test in the latest recorded failure of e, or nil if the code has changed since.
-func (rn *runner) seenFailure(e *course.Exercise) *suite.Test {
+// SeenFailure returns the test in the latest recorded failure of e, or nil if the code has changed since.
+func (rn *Runner) SeenFailure(e *course.Exercise) *suite.Test {
 	p, _ := rn.tracker.Store.Load() // without progress, nothing has been seen
 	seen := p.Exercises[e.ID].Seen
 	if seen.Test == "" {
@@ -62,7 +62,7 @@ func (rn *runner) seenFailure(e *course.Exercise) *suite.Test {
 }
 
 // earlierFailure returns the test in seen if it passes in r, which ran the same code, or else nil.
-func (rn *runner) earlierFailure(r *suite.Result, seen progress.Failure, tested learner.Fingerprints) *suite.Test {
+func (rn *Runner) earlierFailure(r *suite.Result, seen progress.Failure, tested learner.Fingerprints) *suite.Test {
 	if t := r.Test(seen.Test); t == nil || t.Ended != suite.Passed {
 		return nil
 	}
@@ -71,7 +71,7 @@ func (rn *runner) earlierFailure(r *suite.Result, seen progress.Failure, tested 
 
 // failedTest returns the test in f, or nil if it didn't run the code in now. Its TraceFile is
 // empty if it left no trace, or that has been removed.
-func (rn *runner) failedTest(f progress.Failure, now learner.Fingerprints) *suite.Test {
+func (rn *Runner) failedTest(f progress.Failure, now learner.Fingerprints) *suite.Test {
 	if now.Code != f.Code || now.Inputs != f.Inputs {
 		return nil
 	}
@@ -82,12 +82,12 @@ func (rn *runner) failedTest(f progress.Failure, now learner.Fingerprints) *suit
 	return t
 }
 
-// printLuckNotices ends every command, so it doesn't matter which one ran the tests.
-func (rn *runner) printLuckNotices() {
+// PrintLuckNotices ends every command, so it doesn't matter which one ran the tests.
+func (rn *Runner) PrintLuckNotices() {
 	for _, r := range rn.lucky {
 		report.PrintLuckNotice(rn.term, r)
 	}
 }
 
-// dropLuckNotices discards the notices of the runs so far, for a command that has shown them itself.
-func (rn *runner) dropLuckNotices() { rn.lucky = nil }
+// DropLuckNotices discards the notices of the runs so far, for a command that has shown them itself.
+func (rn *Runner) DropLuckNotices() { rn.lucky = nil }

@@ -1,4 +1,4 @@
-package main
+package runner
 
 import (
 	"cmp"
@@ -17,41 +17,41 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
-// runner runs the tests of exercises and records the outcomes in the tracker. Its methods
-// print status messages and warnings, and leave printing the test results to the caller.
-type runner struct {
-	course   *course.Course
-	tracker  *learner.Tracker
-	term     *terminal.Terminal
-	room     *room.Reporter
-	detector func() bool // reports whether the race detector is available
-	compile  func(context.Context, testBuild) error
+// A Runner runs the tests of exercises and records the outcomes in the tracker. Its methods print status messages and warnings,
+// and leave printing the test results to the caller.
+type Runner struct {
+	course          *course.Course
+	tracker         *learner.Tracker
+	term            *terminal.Terminal
+	room            *room.Reporter
+	HasRaceDetector func() bool                        // reports whether the race detector is available
+	Compile         func(context.Context, Build) error // fills Go's build cache; tests replace it
 
 	failing *course.Exercise // the exercise of the last attempt if its causes were looked for, or nil
 	lucky   []*suite.Result  // the recorded runs that have an earlier failure
 }
 
-// newRunner returns a runner that records outcomes in tr, and calls detector to learn whether the race detector is available.
-func newRunner(c *course.Course, tr *learner.Tracker, term *terminal.Terminal, reporter *room.Reporter, detector func() bool) *runner {
-	return &runner{course: c, tracker: tr, term: term, room: reporter, detector: detector, compile: compileTests}
+// New returns a runner that records outcomes in tr, and calls detector to learn whether the race detector is available.
+func New(c *course.Course, tr *learner.Tracker, term *terminal.Terminal, reporter *room.Reporter, detector func() bool) *Runner {
+	return &Runner{course: c, tracker: tr, term: term, room: reporter, HasRaceDetector: detector, Compile: compileTests}
 }
 
-// try runs an exercise's tests and records the attempt, marking the exercise as passed if
+// Try runs an exercise's tests and records the attempt, marking the exercise as passed if
 // it is solved. A run without a verdict is not recorded, and returns a [*suite.UnjudgedError].
-func (rn *runner) try(ctx context.Context, e *course.Exercise, o suite.Options) (*suite.Result, error) {
-	whole, err := rn.testsIntact(e)
+func (rn *Runner) Try(ctx context.Context, e *course.Exercise, o suite.Options) (*suite.Result, error) {
+	whole, err := rn.TestsIntact(e)
 	if err != nil {
 		return nil, err
 	}
-	return rn.attempt(ctx, e, o, whole, func(*suite.Result) bool { return true })
+	return rn.Attempt(ctx, e, o, whole, func(*suite.Result) bool { return true })
 }
 
-// attempt is like try, but does not check for modified tests, and counts the run as work on
+// Attempt is like try, but does not check for modified tests, and counts the run as work on
 // e only if counts returns true. A pass is recorded only if the tests are intact.
-func (rn *runner) attempt(ctx context.Context, e *course.Exercise, o suite.Options, intact bool,
+func (rn *Runner) Attempt(ctx context.Context, e *course.Exercise, o suite.Options, intact bool,
 	counts func(*suite.Result) bool,
 ) (*suite.Result, error) {
-	defer rn.markRunning(ctx, e.ID)()
+	defer rn.MarkRunning(ctx, e.ID)()
 	if broken, err := rn.regenerate(ctx, e); broken != nil || err != nil {
 		if broken != nil {
 			rn.saveVerdict(broken, intact)
@@ -66,7 +66,7 @@ func (rn *runner) attempt(ctx context.Context, e *course.Exercise, o suite.Optio
 	rn.room.Begin(ctx)
 	causes, stopLooking := rn.lookForCauses(ctx, e)
 	defer stopLooking()
-	r, err := rn.run(ctx, e, o)
+	r, err := rn.Run(ctx, e, o)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +84,7 @@ func (rn *runner) attempt(ctx context.Context, e *course.Exercise, o suite.Optio
 			r.Causes, rn.failing = causes(), e
 			rn.term.EraseStatus()
 		}
-		rn.recordAttempt(r, o, intact, tested)
+		rn.RecordAttempt(r, o, intact, tested)
 	}
 	if o.Seed == 0 && (o.Run == "" || r.Solved()) {
 		rn.saveVerdict(r, intact)
@@ -94,7 +94,7 @@ func (rn *runner) attempt(ctx context.Context, e *course.Exercise, o suite.Optio
 
 // lookForCauses returns a function with the result of [diagnose.Pointers]. If e has just failed, the search begins at once, because
 // e may well fail again, and go test leaves a core idle. The caller must call stop.
-func (rn *runner) lookForCauses(ctx context.Context, e *course.Exercise) (causes func() []string, stop func()) {
+func (rn *Runner) lookForCauses(ctx context.Context, e *course.Exercise) (causes func() []string, stop func()) {
 	hasJustFailed := rn.failing == e
 	if rn.failing = nil; !hasJustFailed {
 		return func() []string { return diagnose.Pointers(ctx, e) }, func() {}
@@ -104,12 +104,12 @@ func (rn *runner) lookForCauses(ctx context.Context, e *course.Exercise) (causes
 	return sync.OnceValue(func() []string { return <-found }), stop
 }
 
-// run runs e's tests, and checks a pass for data races. It records nothing.
-func (rn *runner) run(ctx context.Context, e *course.Exercise, o suite.Options) (*suite.Result, error) {
+// Run runs e's tests, and checks a pass for data races. It records nothing.
+func (rn *Runner) Run(ctx context.Context, e *course.Exercise, o suite.Options) (*suite.Result, error) {
 	note := fmt.Sprintf("Compiling and testing %s; a hung test is stopped after %.0f s…", e.Title, suite.Timeout(e).Seconds())
 	if e.Judged {
 		defer rn.term.ShowElapsed(ctx)()
-		note, o.Lab = "Compiling the member and the lab, and playing the scenarios…", cmp.Or(o.Lab, rn.labOptions())
+		note, o.Lab = "Compiling the member and the lab, and playing the scenarios…", cmp.Or(o.Lab, rn.ScratchOptions())
 	}
 	rn.term.ShowStatus(note)
 	checksRaces, stopBuilding := o.Seed == 0 && !o.Race, func() {}
@@ -134,8 +134,8 @@ func (rn *runner) run(ctx context.Context, e *course.Exercise, o suite.Options) 
 	return r, nil
 }
 
-// recordAttempt saves the outcome of r, a run with options o, in the learner's progress.
-func (rn *runner) recordAttempt(r *suite.Result, o suite.Options, intact bool, tested learner.Fingerprints) {
+// RecordAttempt saves the outcome of r, a run with options o, in the learner's progress.
+func (rn *Runner) RecordAttempt(r *suite.Result, o suite.Options, intact bool, tested learner.Fingerprints) {
 	rn.tracker.Update(r.Exercise, func(record *progress.Record) {
 		r.Earlier = rn.earlierFailure(r, record.Seen, tested)
 		record.Runs++
@@ -158,9 +158,9 @@ func (rn *runner) recordAttempt(r *suite.Result, o suite.Options, intact bool, t
 	}
 }
 
-// testsIntact reports whether e's tests are unmodified, and prints a warning if they are
+// TestsIntact reports whether e's tests are unmodified, and prints a warning if they are
 // not.
-func (rn *runner) testsIntact(e *course.Exercise) (bool, error) {
+func (rn *Runner) TestsIntact(e *course.Exercise) (bool, error) {
 	warning, err := modifiedTests(e)
 	if warning != "" {
 		rn.term.Printf("%s\n\n", rn.term.Wrap(warning, ""))
@@ -193,7 +193,7 @@ func modifiedTests(e *course.Exercise) (string, error) {
 // steps finds the steps that led to a crash by rerunning the crashed test with the same
 // seeds and having it print each step immediately. It does not rerun a test that timed
 // out.
-func (rn *runner) steps(ctx context.Context, r *suite.Result, o suite.Options) error {
+func (rn *Runner) steps(ctx context.Context, r *suite.Result, o suite.Options) error {
 	v := diagnose.Of(r)
 	if v == nil || v.In == nil || v.TimedOut {
 		return nil

@@ -1,0 +1,145 @@
+package runner
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/checksum"
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
+	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+)
+
+// A Grade is the entry for one exercise in the output of the report command.
+type Grade struct {
+	ID            string       `json:"id"`
+	Title         string       `json:"title"`
+	Level         string       `json:"level"`
+	Solved        bool         `json:"solved"`
+	Unjudged      bool         `json:"unjudged,omitempty"` // the run had no verdict; Problem explains why
+	Passed        int          `json:"passed"`             // number of passing tests
+	Tests         []GradedTest `json:"tests"`
+	Problem       string       `json:"problem,omitempty"` // why the tests could not run to completion
+	Misconception string       `json:"misconception,omitempty"`
+	Tampered      []string     `json:"tampered,omitempty"` // modifications to the tests
+	Hints         int          `json:"hints"`
+	Runs          int          `json:"runs"`
+	ActiveMinutes int          `json:"activeMinutes"`
+
+	Exercise       *course.Exercise `json:"-"`
+	RaceSkipReason string           `json:"-"` // see [suite.Result]
+}
+
+// A GradedTest is one test, or one stage of From scratch, in a [Grade].
+type GradedTest struct {
+	Name    string `json:"name"`
+	Outcome string `json:"outcome"` // pass, fail, skip, unfinished; "" if it did not run
+}
+
+// Grade tests exercises together and records the outcomes. It shows note while the tests run.
+func (rn *Runner) Grade(ctx context.Context, exercises []*course.Exercise, note string) ([]Grade, error) {
+	before := map[*course.Exercise]learner.Fingerprints{}
+	broken := map[*course.Exercise]*suite.Result{}
+	unknown := map[*course.Exercise]bool{} // exercises whose generated code may be stale
+	for _, e := range exercises {
+		var err error
+		if broken[e], err = rn.regenerate(ctx, e); err != nil {
+			fmt.Fprintln(rn.term.Stderr, err)
+			unknown[e] = true
+		}
+		if before[e], err = learner.TakeFingerprints(e); err != nil {
+			return nil, err
+		}
+	}
+	if slices.ContainsFunc(exercises, func(e *course.Exercise) bool { return e.Judged }) {
+		defer rn.term.ShowElapsed(ctx)()
+	}
+	rn.term.ShowStatus(note)
+	results, err := suite.Run(ctx, rn.course.Root, exercises, suite.Options{Passed: rn.tracker, Lab: rn.ScratchOptions()})
+	rn.term.EraseStatus()
+	for i, r := range results {
+		results[i] = cmp.Or(broken[r.Exercise], r) // r ran against stale generated code
+	}
+	if err == nil {
+		err = rn.races(ctx, results)
+	}
+	if err != nil {
+		return nil, err
+	}
+	p, err := rn.tracker.Store.Load()
+	if err != nil && len(p.Exercises) > 0 {
+		return nil, err
+	}
+	var all []Grade
+	for _, r := range results {
+		if r.Solved() {
+			if err := rn.checkRequiredParts(ctx, r); err != nil {
+				return nil, err
+			}
+		}
+		g, err := gradeOf(r, p.Exercises[r.Exercise.ID])
+		if err != nil {
+			return nil, err
+		}
+		if unknown[r.Exercise] {
+			g.Solved, g.Problem = false, "Failed to generate Go code from the .proto file."
+		}
+		if g.Solved || !g.Unjudged && p.Exercises[g.ID].Passed != "" {
+			rn.recordGrade(r, g.Solved, before[r.Exercise])
+			rn.saveVerdict(r, len(g.Tampered) == 0)
+		}
+		all = append(all, g)
+	}
+	return all, nil
+}
+
+// recordGrade saves the outcome of r in the learner's progress.
+func (rn *Runner) recordGrade(r *suite.Result, solved bool, tested learner.Fingerprints) {
+	rn.tracker.Update(r.Exercise, func(record *progress.Record) {
+		record.Tests = tested.Tests
+		if solved {
+			learner.RecordPass(record, r.Exercise, tested.Code, r.RaceSkipReason != "")
+			record.Inputs = tested.Inputs
+		} else {
+			learner.RecordFailure(record, r)
+		}
+	})
+}
+
+func gradeOf(r *suite.Result, record progress.Record) (Grade, error) {
+	e := r.Exercise
+	g := Grade{Exercise: e, ID: e.ID, Title: e.Title, Level: string(e.Level), Passed: r.Count(),
+		Hints: record.Hints, Runs: record.Runs, ActiveMinutes: int(record.Active.Minutes()), RaceSkipReason: r.RaceSkipReason}
+	var err error
+	if g.Tampered, err = checksum.Changes(e); err != nil {
+		return g, err
+	}
+	g.Solved = r.Solved() && len(g.Tampered) == 0
+	for _, name := range e.Tests {
+		outcome := ""
+		if t := r.Test(name); t != nil {
+			outcome = string(t.Ended)
+		}
+		g.Tests = append(g.Tests, GradedTest{name, outcome})
+	}
+	if e.Judged {
+		g.Tests, g.Passed = gradeStages(r.Lab)
+	}
+	if err := r.Unjudged(); err != nil {
+		g.Unjudged, g.Problem = true, err.Error()
+	} else if v := diagnose.Of(r); v != nil {
+		g.Problem = v.Message
+	} else if len(r.Unsolved) > 0 {
+		g.Problem = fmt.Sprintf("It runs %s, which has not passed.", r.Unsolved[0].Title)
+	}
+	b, err := misconception.Match(r)
+	if b != nil {
+		g.Misconception = b.Misconception
+	}
+	return g, err
+}
