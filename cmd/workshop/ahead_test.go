@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
@@ -50,11 +51,11 @@ func TestWatch_CompilesOnlyWhileIdle(t *testing.T) {
 	defer cancel()
 	input, keyboard := io.Pipe()
 	defer keyboard.Close()
-	a, err := newApp(ctx, terminal.New(input, io.Discard, io.Discard))
+	a, err := cli.NewApp(ctx, terminal.New(input, io.Discard, io.Discard))
 	require.NoError(t, err)
 	var events []string
 	key := "r\n"
-	a.runner.Compile = func(ctx context.Context, _ runner.Build) error {
+	a.Runner.Compile = func(ctx context.Context, _ runner.Build) error {
 		events = append(events, "start")
 		_, err := io.WriteString(keyboard, key)
 		key = "q\n"

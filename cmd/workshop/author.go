@@ -10,6 +10,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/changelog"
 	"github.com/protocluster/workshop/cmd/workshop/internal/checksum"
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scaffold"
@@ -19,7 +20,7 @@ import (
 )
 
 // author runs the subcommands for exercise authors.
-func author(ctx context.Context, a *app, args []string) error {
+func author(ctx context.Context, a *cli.App, args []string) error {
 	what := ""
 	if len(args) > 0 {
 		what, args = args[0], args[1:]
@@ -37,18 +38,18 @@ func author(ctx context.Context, a *app, args []string) error {
 	case "check":
 		return authorCheck(ctx, a, args)
 	}
-	return usagef("author needs a subcommand: \"author new\" scaffolds an exercise, \"author stubs\" records " +
+	return cli.Usagef("author needs a subcommand: \"author new\" scaffolds an exercise, \"author stubs\" records " +
 		"stubs and test checksums, \"author check\" verifies an exercise, and \"author patch\" and \"author expand\" " +
 		"convert incorrect solutions to patches and back")
 }
 
 // authorNew creates the files for an exercise that the manifest lists as a draft.
-func authorNew(a *app, args []string) error {
+func authorNew(a *cli.App, args []string) error {
 	if len(args) != 1 {
-		return usagef("author new needs the ID of an exercise that its chapter's " + course.Contents +
+		return cli.Usagef("author new needs the ID of an exercise that its chapter's " + course.Contents +
 			" lists as a draft, such as 4.4")
 	}
-	e, err := a.course.Draft(args[0])
+	e, err := a.Course.Draft(args[0])
 	if err != nil {
 		return err
 	}
@@ -56,8 +57,8 @@ func authorNew(a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	a.term.Printf("Created %s %s:\n  %s\n", e.ID, e.Title, strings.Join(files, "\n  "))
-	a.term.Printf("Fill in these files, remove \"draft\" from %s, then run \"go tool workshop author check %s\".\nSee "+
+	a.Term.Printf("Created %s %s:\n  %s\n", e.ID, e.Title, strings.Join(files, "\n  "))
+	a.Term.Printf("Fill in these files, remove \"draft\" from %s, then run \"go tool workshop author check %s\".\nSee "+
 		"chapters/AUTHORING.md for details.\n",
 		course.Contents, e.ID)
 	return nil
@@ -65,15 +66,15 @@ func authorNew(a *app, args []string) error {
 
 // authorStubs records the stubs and test checksums of the named exercises, or of all
 // exercises if args names none. It returns the names.
-func authorStubs(a *app, args []string) ([]string, error) {
+func authorStubs(a *cli.App, args []string) ([]string, error) {
 	var compatible bool
-	names, err := flags("author", args, func(f *flag.FlagSet) {
+	names, err := cli.ParseFlags("author", args, func(f *flag.FlagSet) {
 		f.BoolVar(&compatible, "compatible", false, "declare that the edited tests fail no solution that passed the released ones")
 	})
 	if err != nil {
 		return nil, err
 	}
-	exercises, err := selectExercises(a.course, names)
+	exercises, err := cli.SelectExercises(a.Course, names)
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +91,7 @@ func authorStubs(a *app, args []string) ([]string, error) {
 		if err := checksum.Write(e); err != nil {
 			return nil, err
 		}
-		a.term.Printf("%s %s: recorded stubs and %s\n", e.ID, e.Title, checksum.Name)
+		a.Term.Printf("%s %s: recorded stubs and %s\n", e.ID, e.Title, checksum.Name)
 		if err := changelog.Write(e, compatible); err != nil {
 			unexplained = append(unexplained, fmt.Errorf("%s: %w", e.ID, err))
 		}
@@ -100,11 +101,11 @@ func authorStubs(a *app, args []string) ([]string, error) {
 
 // convertIncorrect calls convert for the incorrect solutions that args names: an exercise,
 // optionally followed by misconceptions. It prints the files that were written.
-func convertIncorrect(a *app, command string, args []string, convert func(*course.Exercise, string) ([]string, error)) error {
+func convertIncorrect(a *cli.App, command string, args []string, convert func(*course.Exercise, string) ([]string, error)) error {
 	if len(args) == 0 {
-		return usagef("author %s needs an exercise, such as 4.4, optionally followed by misconceptions", command)
+		return cli.Usagef("author %s needs an exercise, such as 4.4, optionally followed by misconceptions", command)
 	}
-	exercises, err := selectExercises(a.course, args[:1])
+	exercises, err := cli.SelectExercises(a.Course, args[:1])
 	if err != nil {
 		return err
 	}
@@ -116,7 +117,7 @@ func convertIncorrect(a *app, command string, args []string, convert func(*cours
 		}
 		if len(args) > 1 {
 			if i := slices.IndexFunc(args[1:], func(name string) bool { return !slices.Contains(names, name) }); i >= 0 {
-				return usagef("%s has no incorrect solution %q; choose from %s",
+				return cli.Usagef("%s has no incorrect solution %q; choose from %s",
 					e.ID, args[1+i], strings.Join(names, ", "))
 			}
 			names = args[1:]
@@ -130,25 +131,25 @@ func convertIncorrect(a *app, command string, args []string, convert func(*cours
 		}
 	}
 	if len(written) == 0 {
-		a.term.Println("Nothing to convert.")
+		a.Term.Println("Nothing to convert.")
 		return nil
 	}
-	a.term.Printf("Wrote:\n  %s\n", strings.Join(written, "\n  "))
+	a.Term.Printf("Wrote:\n  %s\n", strings.Join(written, "\n  "))
 	return nil
 }
 
 // authorCheck regenerates the derived files of the named exercises and then verifies the
 // exercises.
-func authorCheck(ctx context.Context, a *app, args []string) error {
+func authorCheck(ctx context.Context, a *cli.App, args []string) error {
 	args, err := authorStubs(a, args)
 	if err != nil {
 		return err
 	}
-	exercises, err := selectExercises(a.course, args)
+	exercises, err := cli.SelectExercises(a.Course, args)
 	if err != nil {
 		return err
 	}
-	p := &selfcheck.Checker{Course: a.course}
+	p := &selfcheck.Checker{Course: a.Course}
 	p.Select(exercises)
 	err = p.EachIncorrect(ctx, func(r *suite.Result, w course.Wrong) error { return misconception.WriteFailedTests(r, w.Misconception) })
 	if err != nil {

@@ -17,18 +17,19 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
 )
 
 // replaceCode backs up the learner's code for e, replaces it with files, and prints how to undo that.
-func (a *app) replaceCode(e *course.Exercise, files map[string][]byte) error {
+func replaceCode(a *cli.App, e *course.Exercise, files map[string][]byte) error {
 	names, err := handwritten(e)
 	if err != nil {
 		return err
 	}
-	backup, err := backUp(a.course.Root, e.ID, e.LearnerDir(), names)
+	backup, err := backUp(a.Course.Root, e.ID, e.LearnerDir(), names)
 	if err != nil {
 		return fmt.Errorf("the backup failed, so nothing was changed: %w", err)
 	}
@@ -43,13 +44,13 @@ func (a *app) replaceCode(e *course.Exercise, files map[string][]byte) error {
 	if windowsShell() {
 		cp, rm = "copy", "del" // both cmd.exe and PowerShell have these
 	}
-	a.term.Printf("Your code was saved in %s.\nTo restore it, run:\n", backup)
+	a.Term.Printf("Your code was saved in %s.\nTo restore it, run:\n", backup)
 	for _, name := range names {
-		a.term.Printf("  %s %s %s\n", cp, a.shellPath(e.Path(backup, name+".txt")), a.shellPath(e.Path(e.LearnerDir(), name)))
+		a.Term.Printf("  %s %s %s\n", cp, shellPath(a, e.Path(backup, name+".txt")), shellPath(a, e.Path(e.LearnerDir(), name)))
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		if !slices.Contains(names, name) {
-			a.term.Printf("  %s %s\n", rm, a.shellPath(e.Path(e.LearnerDir(), name)))
+			a.Term.Printf("  %s %s\n", rm, shellPath(a, e.Path(e.LearnerDir(), name)))
 		}
 	}
 	return nil
@@ -76,8 +77,8 @@ func handwritten(e *course.Exercise) ([]string, error) {
 func windowsShell() bool { return runtime.GOOS == "windows" && os.Getenv("MSYSTEM") == "" }
 
 // shellPath returns file as an argument of a command that runs in the working directory.
-func (a *app) shellPath(file string) string {
-	if relative, err := filepath.Rel(a.dir, file); err == nil {
+func shellPath(a *cli.App, file string) string {
+	if relative, err := filepath.Rel(a.Dir, file); err == nil {
 		file = relative
 	}
 	if !windowsShell() {

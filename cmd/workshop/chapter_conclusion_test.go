@@ -8,6 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli/clitest"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
@@ -19,47 +21,47 @@ import (
 )
 
 // runOfChapter4 returns a run without results, on an agenda of the given exercises.
-func runOfChapter4(t *testing.T, a *app, ids ...string) *chapterRun {
+func runOfChapter4(t *testing.T, a *cli.App, ids ...string) *chapterRun {
 	t.Helper()
-	require.NoError(t, a.tracker.Store.Change(func(p *progress.Progress) { p.Agenda = agenda.Agenda{Name: "short", IDs: ids} }))
-	at, err := a.tracker.Position()
+	require.NoError(t, a.Tracker.Store.Change(func(p *progress.Progress) { p.Agenda = agenda.Agenda{Name: "short", IDs: ids} }))
+	at, err := a.Tracker.Position()
 	require.NoError(t, err)
-	return &chapterRun{at: at, exercises: a.course.Chapter("4").Exercises, route: at.Planned}
+	return &chapterRun{at: at, exercises: a.Course.Chapter("4").Exercises, route: at.Planned}
 }
 
 func TestConcludeChapter_LeadsOnlyToALabOnTheRoute(t *testing.T) {
 	const adversary, lease, wallet = "4.14", "4.15", "4.16"
 	tooltest.CopyOfCourse(t, "exercises_test/chapter4")
-	a := testApp(t)
-	e, err := a.course.Exercise(adversary)
+	a := clitest.App(t)
+	e, err := a.Course.Exercise(adversary)
 	require.NoError(t, err)
 	fingerprint, err := progress.Fingerprint(e)
 	require.NoError(t, err)
-	a.tracker.Update(e, func(r *progress.Record) { r.Passed = fingerprint })
+	a.Tracker.Update(e, func(r *progress.Record) { r.Passed = fingerprint })
 
 	for next, wantsLab := range map[string]bool{lease: false, wallet: true} {
 		run := runOfChapter4(t, a, adversary, next)
 		run.solved = []*course.Exercise{e}
 		run.failures = []*suite.Result{{Exercise: run.route[1], Ended: suite.Broken}}
 
-		screen, err := a.term.Capture(func() error { return a.concludeChapter(t.Context(), run) })
-		require.ErrorIs(t, err, errFailed)
+		screen, err := a.Term.Capture(func() error { return concludeChapter(t.Context(), a, run) })
+		require.ErrorIs(t, err, cli.ErrFailed)
 		assert.Equal(t, wantsLab, strings.Contains(screen, "Next, run the wallet lab"), screen)
 	}
 }
 
 func TestConcludeChapter_LeadsToThePartsLabBeforeTheDockerLab(t *testing.T) {
 	tooltest.CopyOfCourse(t, "exercises_test/chapter4")
-	a := testApp(t)
+	a := clitest.App(t)
 	run := runOfChapter4(t, a, "4.7", "4.11")
 	for _, e := range run.route {
 		fingerprint, err := progress.Fingerprint(e)
 		require.NoError(t, err)
-		a.tracker.Update(e, func(r *progress.Record) { r.Passed = fingerprint })
+		a.Tracker.Update(e, func(r *progress.Record) { r.Passed = fingerprint })
 	}
 	conclude := func(solved ...*course.Exercise) tooltest.Output {
 		run.solved = solved
-		screen, err := a.term.Capture(func() error { return a.concludeChapter(t.Context(), run) })
+		screen, err := a.Term.Capture(func() error { return concludeChapter(t.Context(), a, run) })
 		require.NoError(t, err)
 		return tooltest.NewOutput(t, "workshop test 4", screen)
 	}
@@ -67,20 +69,20 @@ func TestConcludeChapter_LeadsToThePartsLabBeforeTheDockerLab(t *testing.T) {
 	conclude(run.route...).Has("Next, run the parts lab.").Excludes("lab up", "11_lab/README.md#debrief")
 	conclude(run.route[1]).Has("lab up -code mine").Excludes("debrief", "Without Docker")
 
-	a.tracker.RecordLabRun("parts")
+	a.Tracker.RecordLabRun("parts")
 	conclude(run.route[1]).Has("lab up -code mine", "Without Docker, you've finished")
 }
 
 func TestConcludeChapter_AnnouncesARoundOnce(t *testing.T) {
 	const kinds = "4.1"
 	root := tooltest.CopyOfCourse(t, "exercises_test/chapter4", "solutions/chapter4/19_whole")
-	a := testApp(t)
-	e, err := a.course.Exercise(report.WholeClusterID)
+	a := clitest.App(t)
+	e, err := a.Course.Exercise(report.WholeClusterID)
 	require.NoError(t, err)
 	fixture.Replace(t, root, e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
 
 	r := tooltest.ResultInRound(e, 5)
-	require.NoError(t, a.runner.WriteVerdict(r, true))
+	require.NoError(t, a.Runner.WriteVerdict(r, true))
 	news := &verdict.News{Text: "Round 4 passes. Now see a zombie:", Command: report.WholeClusterLab}
 	assert.Equal(t, news, learner.SavedVerdict(root, e.ID).News)
 
@@ -89,8 +91,8 @@ func TestConcludeChapter_AnnouncesARoundOnce(t *testing.T) {
 		anotherFails   bool
 		want           error
 	}{
-		{name: "it is explained", required: e.ID, want: errFailed},
-		{name: "another failure is explained", required: kinds, anotherFails: true, want: errFailed},
+		{name: "it is explained", required: e.ID, want: cli.ErrFailed},
+		{name: "another failure is explained", required: kinds, anotherFails: true, want: cli.ErrFailed},
 		{name: "the chapter passes", required: kinds},
 	} {
 		run := runOfChapter4(t, a, tt.required)
@@ -100,7 +102,7 @@ func TestConcludeChapter_AnnouncesARoundOnce(t *testing.T) {
 		}
 		run.failures = append(run.failures, r)
 
-		screen, err := a.term.Capture(func() error { return a.concludeChapter(t.Context(), run) })
+		screen, err := a.Term.Capture(func() error { return concludeChapter(t.Context(), a, run) })
 		require.ErrorIs(t, err, tt.want, tt.name)
 		assert.Equal(t, 1, strings.Count(screen, news.String()), "%s:\n%s", tt.name, screen)
 	}
@@ -108,21 +110,21 @@ func TestConcludeChapter_AnnouncesARoundOnce(t *testing.T) {
 
 func TestConcludeChapter_FollowsTheRounds(t *testing.T) {
 	root := tooltest.CopyOfCourse(t, "exercises_test/chapter4", "solutions/chapter4/19_whole")
-	a := testApp(t)
-	e, err := a.course.Exercise(report.WholeClusterID)
+	a := clitest.App(t)
+	e, err := a.Course.Exercise(report.WholeClusterID)
 	require.NoError(t, err)
 	fixture.Replace(t, root, e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
-	require.NoError(t, a.runner.WriteVerdict(tooltest.ResultInRound(e, 6), true))
+	require.NoError(t, a.Runner.WriteVerdict(tooltest.ResultInRound(e, 6), true))
 	run := runOfChapter4(t, a, e.ID)
-	conclude := func() error { return a.concludeChapter(t.Context(), run) }
+	conclude := func() error { return concludeChapter(t.Context(), a, run) }
 
 	run.failures = []*suite.Result{tooltest.ResultInRound(e, 4)}
-	screen, err := a.term.Capture(conclude)
-	require.ErrorIs(t, err, errFailed)
+	screen, err := a.Term.Capture(conclude)
+	require.ErrorIs(t, err, cli.ErrFailed)
 	assert.Contains(t, screen, "Round 4 passed before")
 
 	run.failures, run.solved = nil, []*course.Exercise{e}
-	screen, err = a.term.Capture(conclude)
+	screen, err = a.Term.Capture(conclude)
 	require.NoError(t, err)
 	assert.Contains(t, screen, report.WholeClusterLab)
 }
@@ -130,18 +132,18 @@ func TestConcludeChapter_FollowsTheRounds(t *testing.T) {
 func TestChapterFailed_AnnouncesTheRoundBeforeTheFailure(t *testing.T) {
 	root, e := tooltest.WholeCluster(t)
 	fixture.Replace(t, root, e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
-	failRound(t, e, 1)
+	clitest.FailRound(t, e, 1)
 	for i, news := range []string{
 		"Round 3 passes.",
 		"Round 4 passes. Now see a zombie: go tool workshop lab whole",
 		"Round 5 passes. See your lease stop the zombie: go tool workshop lab whole",
 	} {
-		a, r := testApp(t), tooltest.ResultInRound(e, 4+i)
-		require.NoError(t, a.runner.WriteVerdict(r, true))
-		screen, err := a.term.Capture(func() error {
-			return a.chapterFailed(&chapterRun{at: &learner.Position{}, failures: []*suite.Result{r}}, r)
+		a, r := clitest.App(t), tooltest.ResultInRound(e, 4+i)
+		require.NoError(t, a.Runner.WriteVerdict(r, true))
+		screen, err := a.Term.Capture(func() error {
+			return chapterFailed(a, &chapterRun{at: &learner.Position{}, failures: []*suite.Result{r}}, r)
 		})
-		require.ErrorIs(t, err, errFailed)
+		require.ErrorIs(t, err, cli.ErrFailed)
 		assert.Contains(t, screen, news+"\n\nThe first failure")
 	}
 }

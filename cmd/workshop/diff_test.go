@@ -3,6 +3,7 @@ package main
 import (
 	"testing"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli/clitest"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 )
 
@@ -27,10 +28,10 @@ func TestDiff_FollowsTheStageThatFails(t *testing.T) {
 func TestDiff_ShowsTheRoundToALearnerWithAnotherDesign(t *testing.T) {
 	l, e := atWholeCluster(t)
 	fixture.Write(t, l.root, e.LearnerDir()+"/whole.go", "package whole\n")
-	failRound(t, e, 1)
+	clitest.FailRound(t, e, 1)
 	l.run(0, "", "diff", "-yes", "whole-cluster").Has("round 1", "+func (m *Member) activate").Excludes("Idle")
 
-	failRound(t, e, 4)
+	clitest.FailRound(t, e, 4)
 	l.run(0, "", "diff", "-yes", "whole-cluster").
 		Has("round 4", "+func (m *Member) mayHost", " func (m *Member) Call", "return \"\", ctx.Err()", "!errors.Is(err, ErrNotDelivered)").
 		Excludes("func owner", "lease")

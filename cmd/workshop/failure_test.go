@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli/clitest"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
@@ -20,15 +21,15 @@ import (
 
 func TestSeenFailure_OutlastsALuckyPass(t *testing.T) {
 	l, e := atWholeCluster(t)
-	a := testApp(t)
-	rn := a.runner
-	a.term.Width = 200
+	a := clitest.App(t)
+	rn := a.Runner
+	a.Term.Width = 200
 	finish := func(r *suite.Result) string {
 		tested, err := learner.TakeFingerprints(e)
 		require.NoError(t, err)
 		rn.RecordAttempt(r, suite.Options{}, true, tested)
 		require.NoError(t, rn.WriteVerdict(r, true))
-		text, err := a.term.Capture(func() error { return rn.PrintReport(r) })
+		text, err := a.Term.Capture(func() error { return rn.PrintReport(r) })
 		require.NoError(t, err)
 		return text
 	}

@@ -8,15 +8,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 )
-
-// helpError is returned by flags when the arguments ask for help.
-type helpError struct{ flags *flag.FlagSet }
-
-func (e *helpError) Error() string { return "help requested for " + e.flags.Name() }
 
 func asksForHelp(arg string) bool { return slices.Contains([]string{"-h", "-help", "--help"}, arg) }
 
@@ -42,7 +38,7 @@ func help(term *terminal.Terminal) {
 }
 
 // explain prints a command's usage and flags.
-func (a *app) explain(ctx context.Context, c command, args []string) error {
+func explain(ctx context.Context, a *cli.App, c command, args []string) error {
 	if c.name == "lab" && slices.Index(args, "wallet") == 0 {
 		c.args = "wallet [SCENARIO...]"
 		c.brief = "score your lease, wallet and balance on Consul; the scenarios are " +
@@ -61,27 +57,27 @@ func (a *app) explain(ctx context.Context, c command, args []string) error {
 		c.args = "whole"
 		c.brief = "run your member of Whole cluster as three processes, and kill, restart and pause the host of user/123"
 	}
-	a.term.Printf("%s\n%s\n", strings.TrimSpace("go tool workshop "+c.name+" "+c.args), a.term.Wrap(c.brief, "  "))
+	a.Term.Printf("%s\n%s\n", strings.TrimSpace("go tool workshop "+c.name+" "+c.args), a.Term.Wrap(c.brief, "  "))
 	if c.args == "" {
 		return nil
 	}
 	if c.name == "lab" && len(args) == 1 {
-		a.term.Println()
+		a.Term.Println()
 		return c.run(ctx, a, nil) // lists the lab's subcommands
 	}
 	err := c.run(ctx, a, args)
-	if h, ok := errors.AsType[*helpError](err); ok {
-		h.flags.VisitAll(func(f *flag.Flag) {
+	if h, ok := errors.AsType[*cli.HelpError](err); ok {
+		h.Flags.VisitAll(func(f *flag.Flag) {
 			value, text := flag.UnquoteUsage(f)
 			if !slices.Contains([]string{"", "0", "false"}, f.DefValue) {
 				text += " (default " + f.DefValue + ")"
 			}
-			a.term.Printf("\n  %s\n%s\n", strings.TrimSpace("-"+f.Name+" "+value), a.term.Wrap(text, "      "))
+			a.Term.Printf("\n  %s\n%s\n", strings.TrimSpace("-"+f.Name+" "+value), a.Term.Wrap(text, "      "))
 		})
 		return nil
 	}
-	if u, ok := errors.AsType[*usageError](err); ok { // the command has no flags; show its usage message
-		a.term.Println(a.term.Wrap(u.Error(), "  "))
+	if u, ok := errors.AsType[*cli.UsageError](err); ok { // the command has no flags; show its usage message
+		a.Term.Println(a.Term.Wrap(u.Error(), "  "))
 		return nil
 	}
 	return err

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
@@ -39,33 +40,33 @@ type partsRun struct {
 }
 
 // labParts runs the parts lab, and prints a line for each scene.
-func labParts(ctx context.Context, a *app, args []string) error {
+func labParts(ctx context.Context, a *cli.App, args []string) error {
 	o, err := parsePartsOptions(args)
 	if err != nil {
 		return err
 	}
-	run, err := a.castParts(ctx, o)
+	run, err := castParts(ctx, a, o)
 	if err != nil {
 		return err
 	}
-	director, err := a.buildParts(ctx, run)
+	director, err := buildParts(ctx, a, run)
 	if err != nil {
 		return err
 	}
 
-	a.term.ShowStatus("Starting Consul…")
+	a.Term.ShowStatus("Starting Consul…")
 	running, err := director.Start(ctx, run.Options)
-	a.term.EraseStatus()
+	a.Term.EraseStatus()
 	if err != nil {
 		return err
 	}
 	defer running.Close()
 
-	screen := partsScreen{term: a.term, partsRun: run}
+	screen := partsScreen{term: a.Term, partsRun: run}
 	screen.printSetup(running.Server)
 	err = screen.follow(ctx, running.Next)
-	if finished := err == nil || errors.Is(err, errFailed); finished && run.playsAll() && o.code == labproc.Mine && o.without == "" {
-		a.tracker.RecordLabRun("parts")
+	if finished := err == nil || errors.Is(err, cli.ErrFailed); finished && run.playsAll() && o.code == labproc.Mine && o.without == "" {
+		a.Tracker.RecordLabRun("parts")
 	}
 	return err
 }
@@ -73,10 +74,10 @@ func labParts(ctx context.Context, a *app, args []string) error {
 func parsePartsOptions(args []string) (partsOptions, error) {
 	o := partsOptions{code: labproc.Mine}
 	o.Images = labproc.ConsulImages()
-	names, err := flags("lab parts", args, func(f *flag.FlagSet) {
+	names, err := cli.ParseFlags("lab parts", args, func(f *flag.FlagSet) {
 		codeFlag(f, &o.code)
 		consulFlag(f, &o.Consul)
-		f.Func("without", "let the naive stand-in play one `part`: "+terminal.Series(wholelab.Parts, "or"), oneOf(&o.without, wholelab.Parts))
+		f.Func("without", "let the naive stand-in play one `part`: "+terminal.Series(wholelab.Parts, "or"), cli.OneOf(&o.without, wholelab.Parts))
 	})
 	if err != nil {
 		return o, err
@@ -84,14 +85,14 @@ func parsePartsOptions(args []string) (partsOptions, error) {
 
 	for _, name := range names {
 		if !slices.Contains(wholelab.Parts, wholelab.Part(name)) {
-			return o, usagef("unknown part %q; use %s", name, terminal.Series(wholelab.Parts, "or"))
+			return o, cli.Usagef("unknown part %q; use %s", name, terminal.Series(wholelab.Parts, "or"))
 		}
 	}
 	unnamed := func(p wholelab.Part) bool { return len(names) > 0 && !slices.Contains(names, string(p)) }
 	o.lines = slices.DeleteFunc(slices.Clone(wholelab.Parts), unnamed)
 
 	if o.without != "" && !slices.Contains(o.lines, o.without) {
-		return o, usagef("-without %s changes only that part's own line; run %q", o.without, o.command(o.without))
+		return o, cli.Usagef("-without %s changes only that part's own line; run %q", o.without, o.command(o.without))
 	}
 	return o, nil
 }
@@ -117,9 +118,9 @@ func (o partsOptions) command(line wholelab.Part) string {
 }
 
 // castParts decides who plays each part.
-func (a *app) castParts(ctx context.Context, o partsOptions) (*partsRun, error) {
+func castParts(ctx context.Context, a *cli.App, o partsOptions) (*partsRun, error) {
 	if o.code == labproc.Mine {
-		if err := a.runner.Recheck(ctx); err != nil {
+		if err := a.Runner.Recheck(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -127,7 +128,7 @@ func (a *app) castParts(ctx context.Context, o partsOptions) (*partsRun, error) 
 	run := &partsRun{partsOptions: o, exercises: map[wholelab.Part]*course.Exercise{}, own: wholelab.Cast{}, elsewhere: wholelab.Cast{}}
 	var written []*course.Exercise
 	for _, part := range wholelab.Parts {
-		e, err := a.course.Exercise(string(part))
+		e, err := a.Course.Exercise(string(part))
 		if err != nil {
 			return nil, err
 		}
@@ -142,16 +143,16 @@ func (a *app) castParts(ctx context.Context, o partsOptions) (*partsRun, error) 
 	}
 
 	// The parts run together only once all have passed, so test any that the learner may just have finished.
-	untested := a.tracker.NotPassed(written)
+	untested := a.Tracker.NotPassed(written)
 	if o.playsAll() && len(written) == len(wholelab.Parts) && len(untested) > 0 {
-		if _, err := a.runner.Grade(ctx, untested, "Testing "+terminal.Series(course.Titles(untested), "and")+"…"); err != nil {
+		if _, err := a.Runner.Grade(ctx, untested, "Testing "+terminal.Series(course.Titles(untested), "and")+"…"); err != nil {
 			return nil, err
 		}
 	}
 
 	for part, e := range run.exercises {
 		run.elsewhere[part] = wholelab.Reference
-		if run.own[part] == wholelab.Yours && a.tracker.HasPassed(e) {
+		if run.own[part] == wholelab.Yours && a.Tracker.HasPassed(e) {
 			run.elsewhere[part] = wholelab.Yours
 		}
 	}
@@ -186,10 +187,10 @@ func (r *partsRun) runsTogether() bool { return maps.Equal(r.own, r.elsewhere) }
 
 // buildParts compiles the director, and a member for each scene. It adds the scenes that compile to run.Plays,
 // and the others to run.uncompiled.
-func (a *app) buildParts(ctx context.Context, run *partsRun) (director wholelab.Programs, err error) {
-	a.term.ShowStatus("Compiling the lab, which can take a minute the first time…")
-	defer a.term.EraseStatus()
-	root := a.course.Root
+func buildParts(ctx context.Context, a *cli.App, run *partsRun) (director wholelab.Programs, err error) {
+	a.Term.ShowStatus("Compiling the lab, which can take a minute the first time…")
+	defer a.Term.EraseStatus()
+	root := a.Course.Root
 	director = wholelab.Programs(filepath.Join(root, variant.Cache, "parts"))
 	if err := director.BuildDirector(ctx, root); err != nil {
 		return "", err
@@ -203,7 +204,7 @@ func (a *app) buildParts(ctx context.Context, run *partsRun) (director wholelab.
 	run.uncompiled = map[wholelab.Part]string{}
 	built := map[string]wholelab.Programs{} // by overlay, because scenes often have the same players
 	for _, scene := range scenes {
-		plan, err := run.cast(scene).Plan(a.course)
+		plan, err := run.cast(scene).Plan(a.Course)
 		if err != nil {
 			return "", err
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
@@ -43,7 +44,7 @@ func (s partsScreen) printSetup(server labproc.Server) {
 	s.term.Println()
 }
 
-// follow prints a line for each record that next reports, and then explains them. It returns errFailed unless all are green.
+// follow prints a line for each record that next reports, and then explains them. It returns cli.ErrFailed unless all are green.
 func (s partsScreen) follow(ctx context.Context, next func(context.Context) (wholelab.Record, error)) error {
 	play := func(scene wholelab.Part) (wholelab.Record, wholelab.Line, error) {
 		if _, failed := s.uncompiled[scene]; failed {
@@ -70,7 +71,7 @@ func (s partsScreen) follow(ctx context.Context, next func(context.Context) (who
 	if part := s.featured(lines); part != "" {
 		s.printPlayers()
 		s.printFailure(part, lines[part])
-		return errFailed
+		return cli.ErrFailed
 	}
 	if !s.playsAll() || !s.runsTogether() {
 		s.printPlayers()
@@ -85,7 +86,7 @@ func (s partsScreen) follow(ctx context.Context, next func(context.Context) (who
 	if line.Color != wholelab.Green {
 		s.explain("The lab could not follow a request: " + line.Text + ". " + line.Detail)
 		s.term.PrintField("again", s.command(""))
-		return errFailed
+		return cli.ErrFailed
 	}
 	s.printPath(wholelab.Path(record))
 	s.printNext()

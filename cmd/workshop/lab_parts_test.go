@@ -8,6 +8,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli/clitest"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
@@ -21,25 +23,25 @@ func atParts(t *testing.T) {
 	t.Helper()
 	tooltest.CopyOfCourse(t, "exercises_test/chapter4")
 	for _, part := range wholelab.Parts {
-		require.NoError(t, reset(t.Context(), testApp(t), []string{"-yes", string(part)}))
+		require.NoError(t, reset(t.Context(), clitest.App(t), []string{"-yes", string(part)}))
 	}
 }
 
 // begin changes the code of a part, and records that it passes if isDone.
 func begin(t *testing.T, part wholelab.Part, isDone bool) {
 	t.Helper()
-	a := testApp(t)
-	e, err := a.course.Exercise(string(part))
+	a := clitest.App(t)
+	e, err := a.Course.Exercise(string(part))
 	require.NoError(t, err)
 	file := e.MainFile(e.LearnerDir())
-	fixture.Write(t, a.course.Root, file, fixture.Read(t, a.course.Root, file)+"\nvar begun int\n")
+	fixture.Write(t, a.Course.Root, file, fixture.Read(t, a.Course.Root, file)+"\nvar begun int\n")
 
 	if isDone {
 		mark, err := progress.Fingerprint(e)
 		require.NoError(t, err)
 		tests, err := progress.TestsFingerprint(e)
 		require.NoError(t, err)
-		a.tracker.Update(e, func(r *progress.Record) { r.Passed, r.Tests = mark, tests })
+		a.Tracker.Update(e, func(r *progress.Record) { r.Passed, r.Tests = mark, tests })
 	}
 }
 
@@ -47,7 +49,7 @@ func castFor(t *testing.T, args ...string) *partsRun {
 	t.Helper()
 	o, err := parsePartsOptions(args)
 	require.NoError(t, err)
-	run, err := testApp(t).castParts(t.Context(), o)
+	run, err := castParts(t.Context(), clitest.App(t), o)
 	require.NoError(t, err)
 	return run
 }
@@ -110,14 +112,14 @@ func TestLabParts_NamesThePartThatFailed(t *testing.T) {
 		"parts/member.go:1":         {"not your code", "workshop test lookup"},
 	} {
 		out, err := showParts(t, castFor(t, "lookup"), crashAt(file))
-		require.ErrorIs(t, err, errFailed)
+		require.ErrorIs(t, err, cli.ErrFailed)
 		out.Has(file, "reference solution played Placement, Lease, Failover and Eviction").Has(want...)
 	}
 
 	run := castFor(t)
 	run.uncompiled = map[wholelab.Part]string{wholelab.Lookup: "# package\n" + strings.Repeat("lookup.go:1: undefined: oops\n", 10)}
 	out, err := showParts(t, run, wholelab.Record{})
-	require.ErrorIs(t, err, errFailed)
+	require.ErrorIs(t, err, cli.ErrFailed)
 	out.Has("FAIL lookup yours your code does not compile", "undefined: oops", "workshop test lookup")
 }
 
@@ -126,7 +128,7 @@ func TestLabParts_AdviceKeepsTheFlags(t *testing.T) {
 	run := castFor(t, "lease", "-code", "solutions", "-consul", "fake", "-without", "lease")
 
 	out, err := showParts(t, run, wholelab.Record{Trouble: "Stuck."})
-	require.ErrorIs(t, err, errFailed)
+	require.ErrorIs(t, err, cli.ErrFailed)
 	out.Has("not judged", "again go tool workshop lab parts lease -code solutions -consul fake -without lease")
 
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
@@ -24,11 +25,11 @@ func TestEnding_LeadsOnFromTheAfternoon(t *testing.T) {
 	}, learner.States{e: learner.Passed})
 
 	var out strings.Builder
-	a := &app{course: c, term: &terminal.Terminal{Out: &out}}
-	(&watcher{app: a}).printAfterPass(at, e)
+	a := &cli.App{Course: c, Term: &terminal.Terminal{Out: &out}}
+	(&watcher{App: a}).printAfterPass(at, e)
 	tooltest.NewOutput(t, "watch", out.String()).Has("You've finished the agenda short! For what comes next")
 
 	out.Reset()
-	a.proceed(at)
+	proceed(a, at)
 	tooltest.NewOutput(t, "next", out.String()).Has("You built a cluster", "go tool workshop watch wallet", "start -agenda all")
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
@@ -14,20 +15,20 @@ import (
 )
 
 // list prints the exercises of the learner's agenda, or of the whole course, and their status.
-func list(_ context.Context, a *app, args []string) error {
+func list(_ context.Context, a *cli.App, args []string) error {
 	var all bool
-	names, err := flags("list", args, func(f *flag.FlagSet) {
+	names, err := cli.ParseFlags("list", args, func(f *flag.FlagSet) {
 		f.BoolVar(&all, "all", false, "list the whole course, even if you follow an agenda")
 	})
 	if err != nil {
 		return err
 	}
-	only := a.course.Chapter(strings.Join(names, " "))
+	only := a.Course.Chapter(strings.Join(names, " "))
 	if len(names) > 0 && only == nil {
-		return usagef("unknown chapter %q; use a chapter number, such as %s",
-			strings.Join(names, " "), a.course.Chapters[0].ID)
+		return cli.Usagef("unknown chapter %q; use a chapter number, such as %s",
+			strings.Join(names, " "), a.Course.Chapters[0].ID)
 	}
-	at, err := a.tracker.Position()
+	at, err := a.Tracker.Position()
 	if err != nil {
 		return err
 	}
@@ -36,31 +37,31 @@ func list(_ context.Context, a *app, args []string) error {
 		whole, planned = only.Filter(whole), only.Filter(planned)
 	}
 	if all || at.Agenda.IsZero() || len(planned) == 0 {
-		a.printRows(at, whole)
+		printRows(a, at, whole)
 		return nil
 	}
-	a.term.Printf("Your agenda is %v.\n\n", at.Agenda)
-	a.printRows(at, planned)
+	a.Term.Printf("Your agenda is %v.\n\n", at.Agenda)
+	printRows(a, at, planned)
 	if len(planned) < len(whole) {
-		a.term.Println("\nTo see the other exercises too, run: go tool workshop list -all")
+		a.Term.Println("\nTo see the other exercises too, run: go tool workshop list -all")
 	}
 	return nil
 }
 
 // printRows prints a row for each exercise, below the headings of its chapter and section.
-func (a *app) printRows(at *learner.Position, exercises []*course.Exercise) {
+func printRows(a *cli.App, at *learner.Position, exercises []*course.Exercise) {
 	here := at.Current()
 	for i, e := range exercises {
 		introductions, _ := at.Way.Approach(e)
 		if i == 0 || exercises[i-1].Chapter() != e.Chapter() {
-			a.term.Println(e.Chapter().Heading())
-			a.printReading(introductions, nil)
+			a.Term.Println(e.Chapter().Heading())
+			printReading(a, introductions, nil)
 		}
 		if part := at.OpensSection(e, exercises); part != nil {
-			a.term.Println("  " + a.term.Paint(terminal.Bold, part.Caption()))
-			a.printReading(introductions, part)
+			a.Term.Println("  " + a.Term.Paint(terminal.Bold, part.Caption()))
+			printReading(a, introductions, part)
 		}
-		a.printRow(at, e, e == here)
+		printRow(a, at, e, e == here)
 	}
 }
 
@@ -68,17 +69,17 @@ func (a *app) printRows(at *learner.Position, exercises []*course.Exercise) {
 const listRow = "%-15s %3d min  %-8s %s"
 
 // printReading prints a row for the one of introductions that opens section or, if that is nil, the chapter.
-func (a *app) printReading(introductions []*route.Stop, section *course.Section) {
+func printReading(a *cli.App, introductions []*route.Stop, section *course.Section) {
 	for _, s := range introductions {
 		if s.Section == section {
-			beside, below := placeObjective(a.term, s.Page)
-			line := fmt.Sprintf(listRow, "Introduction", readingMinutes(a.course, s), "reading", beside)
-			a.term.Printf("%11s%s\n%s", "", strings.TrimRight(line, " "), below)
+			beside, below := placeObjective(a.Term, s.Page)
+			line := fmt.Sprintf(listRow, "Introduction", readingMinutes(a.Course, s), "reading", beside)
+			a.Term.Printf("%11s%s\n%s", "", strings.TrimRight(line, " "), below)
 		}
 	}
 }
 
-func (a *app) printRow(at *learner.Position, e *course.Exercise, here bool) {
+func printRow(a *cli.App, at *learner.Position, e *course.Exercise, here bool) {
 	s := at.States[e]
 	mark, color := map[learner.State]string{learner.Passed: "done", learner.Changed: "changed", learner.Started: "started"}[s], terminal.Faint
 	if at.LacksOwnLab(e) {
@@ -97,12 +98,12 @@ func (a *app) printRow(at *learner.Position, e *course.Exercise, here bool) {
 	case e.Level == course.Lab:
 		level = "lab"
 	}
-	mark = a.term.Paint(color, fmt.Sprintf("%-7s", mark))
-	beside, below := placeObjective(a.term, e.Objective)
+	mark = a.Term.Paint(color, fmt.Sprintf("%-7s", mark))
+	beside, below := placeObjective(a.Term, e.Objective)
 	line := fmt.Sprintf(listRow, e.Title, at.Agenda.MinutesOf(e), level, beside)
-	a.term.Printf("%s%s  %s\n%s", arrow, mark, strings.TrimRight(line, " "), below)
+	a.Term.Printf("%s%s  %s\n%s", arrow, mark, strings.TrimRight(line, " "), below)
 	if s != learner.Passed {
-		a.term.Printf("%s", a.runner.ChangeNotice(e, "           "))
+		a.Term.Printf("%s", a.Runner.ChangeNotice(e, "           "))
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 )
 
@@ -29,8 +30,8 @@ const (
 //
 // The update command can't do this, because it runs the release that it replaces. No record says that the work is done,
 // so a later call also finds a file that didn't parse before, or that was restored from a backup.
-func (a *app) migrateCode() (notice []string, err error) {
-	root := filepath.Join(a.course.Root, learnersRoot)
+func migrateCode(a *cli.App) (notice []string, err error) {
+	root := filepath.Join(a.Course.Root, learnersRoot)
 	files := migratedFiles(os.DirFS(root))
 	if len(files) == 0 {
 		return nil, nil
@@ -39,7 +40,7 @@ func (a *app) migrateCode() (notice []string, err error) {
 	names := slices.Sorted(maps.Keys(files))
 	const failed = "your code calls state.Edition2026.Durable, which could not be renamed to state.Durable; " +
 		"rename it in %s, or fix this error: %w"
-	backup, err := backUp(a.course.Root, "update", learnersRoot, names)
+	backup, err := backUp(a.Course.Root, "update", learnersRoot, names)
 	if err != nil {
 		return nil, fmt.Errorf(failed, path.Join(learnersRoot, names[0]), err)
 	}
@@ -47,7 +48,7 @@ func (a *app) migrateCode() (notice []string, err error) {
 		if err := atomicfile.Write(filepath.Join(root, name), files[name]); err != nil {
 			return nil, fmt.Errorf(failed, path.Join(learnersRoot, name), err)
 		}
-		a.tracker.RequestRecheck(path.Join(learnersRoot, name))
+		a.Tracker.RequestRecheck(path.Join(learnersRoot, name))
 	}
 	return []string{
 		"Renamed state.Edition2026.Durable to state.Durable in your code.",

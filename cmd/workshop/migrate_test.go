@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli/clitest"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
@@ -107,11 +108,11 @@ func TestMigrate_KeepsAPass(t *testing.T) {
 	l.solve()
 	fixture.Write(t, l.root, "pkg/protocluster/state/state.go", "package state\n\nfunc Durable() int { return 0 }\n")
 	fixture.Write(t, l.root, kinds, oldKinds)
-	a := testApp(t)
-	e := a.course.Exercises()[0]
+	a := clitest.App(t)
+	e := a.Course.Exercises()[0]
 	before, err := learner.TakeFingerprints(e)
 	require.NoError(t, err)
-	a.tracker.Update(e, func(r *progress.Record) { r.Passed, r.Tests = before.Code, before.Tests })
+	a.Tracker.Update(e, func(r *progress.Record) { r.Passed, r.Tests = before.Code, before.Tests })
 
 	l.run(0, "", "list").Has(renamed, updated, "done     One")
 	l.run(0, "", "list").Has("done     One").Excludes(renamed, updated)
@@ -124,11 +125,11 @@ func TestMigrate_RestoresAPassThatAFailedBuildHasCost(t *testing.T) {
 	l.solve()
 	fixture.Write(t, l.root, "pkg/protocluster/state/state.go", "package state\n\nfunc Durable() int { return 0 }\n")
 	fixture.Write(t, l.root, kinds, oldKinds)
-	a := testApp(t)
-	e := a.course.Exercises()[0]
+	a := clitest.App(t)
+	e := a.Course.Exercises()[0]
 	before, err := learner.TakeFingerprints(e)
 	require.NoError(t, err)
-	a.tracker.Update(e, func(r *progress.Record) { r.Revision, r.Runs, r.Tests = 1, 2, before.Tests })
+	a.Tracker.Update(e, func(r *progress.Record) { r.Revision, r.Runs, r.Tests = 1, 2, before.Tests })
 
 	l.run(0, "", "list").Has(renamed, updated, "done     One")
 	l.run(0, "", "list").Has("done     One").Excludes(renamed, updated)

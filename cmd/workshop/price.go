@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
@@ -18,33 +19,33 @@ import (
 
 // showPrice prints the cost metrics of the learner's code next to those of the solution
 // and the theoretical minimum. The exercise must be passing.
-func showPrice(ctx context.Context, a *app, args []string) error {
-	names, err := flags("price", args, func(*flag.FlagSet) {})
+func showPrice(ctx context.Context, a *cli.App, args []string) error {
+	names, err := cli.ParseFlags("price", args, func(*flag.FlagSet) {})
 	if err != nil {
 		return err
 	}
 	var e *course.Exercise
 	if len(names) == 0 {
-		e, err = a.tracker.NewestPriced()
+		e, err = a.Tracker.NewestPriced()
 	} else {
-		e, err = a.one("price", names)
+		e, err = a.OneExercise("price", names)
 	}
 	if err != nil {
 		return err
 	}
 	if !e.HasCostMetrics() {
-		a.term.Printf("%s has no cost metrics.\nThese exercises do: %s.\n",
-			e.Title, strings.Join(a.course.PricedNames(), ", "))
+		a.Term.Printf("%s has no cost metrics.\nThese exercises do: %s.\n",
+			e.Title, strings.Join(a.Course.PricedNames(), ", "))
 		return nil
 	}
-	if s, err := a.tracker.LoadState(e); err != nil {
+	if s, err := a.Tracker.LoadState(e); err != nil {
 		return err
 	} else if s != learner.Passed {
-		a.term.Printf("%s must pass its tests before its cost can be measured.\nRun: go tool workshop test %s\n",
+		a.Term.Printf("%s must pass its tests before its cost can be measured.\nRun: go tool workshop test %s\n",
 			e.Title, e.Name())
-		return errFailed
+		return cli.ErrFailed
 	}
-	yours, err := a.runner.Price(ctx, e, new(variant.Plan))
+	yours, err := a.Runner.Price(ctx, e, new(variant.Plan))
 	if err != nil {
 		return err
 	}
@@ -52,11 +53,11 @@ func showPrice(ctx context.Context, a *app, args []string) error {
 	if err := plan.Solution(e); err != nil {
 		return err
 	}
-	ours, err := a.runner.Price(ctx, e, plan)
+	ours, err := a.Runner.Price(ctx, e, plan)
 	if err != nil {
 		return err
 	}
-	printCosts(a.term, e, yours, ours)
+	printCosts(a.Term, e, yours, ours)
 	return nil
 }
 

@@ -7,28 +7,29 @@ import (
 	"flag"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
 // showReport runs the tests of all or the named exercises and prints the results as a table
 // or as versioned JSON.
-func showReport(ctx context.Context, a *app, args []string) error {
+func showReport(ctx context.Context, a *cli.App, args []string) error {
 	var asJSON bool
-	names, err := flags("report", args, func(f *flag.FlagSet) { f.BoolVar(&asJSON, "json", false, "print the report as JSON") })
+	names, err := cli.ParseFlags("report", args, func(f *flag.FlagSet) { f.BoolVar(&asJSON, "json", false, "print the report as JSON") })
 	if err != nil {
 		return err
 	}
-	exercises, err := selectExercises(a.course, names)
+	exercises, err := cli.SelectExercises(a.Course, names)
 	if err != nil {
 		return err
 	}
-	all, err := a.runner.Grade(ctx, exercises, "Compiling and testing…")
+	all, err := a.Runner.Grade(ctx, exercises, "Compiling and testing…")
 	if err != nil {
 		return err
 	}
 	if asJSON {
-		encoder := json.NewEncoder(a.term.Out)
+		encoder := json.NewEncoder(a.Term.Out)
 		encoder.SetIndent("", "  ")
 		return encoder.Encode(struct {
 			Version   int            `json:"version"`
@@ -36,7 +37,7 @@ func showReport(ctx context.Context, a *app, args []string) error {
 			Exercises []runner.Grade `json:"exercises"`
 		}{1, time.Now().UTC().Truncate(time.Second), all})
 	}
-	printGrades(a.term, all)
+	printGrades(a.Term, all)
 	return nil
 }
 

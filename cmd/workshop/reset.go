@@ -10,6 +10,7 @@ import (
 	"path"
 	"slices"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/clone"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
@@ -18,17 +19,17 @@ import (
 )
 
 // reset backs up the learner's code and restores the stub.
-func reset(ctx context.Context, a *app, args []string) error {
+func reset(ctx context.Context, a *cli.App, args []string) error {
 	var yes bool
-	names, err := flags("reset", args, func(f *flag.FlagSet) { f.BoolVar(&yes, "yes", false, "reset without asking for confirmation") })
+	names, err := cli.ParseFlags("reset", args, func(f *flag.FlagSet) { f.BoolVar(&yes, "yes", false, "reset without asking for confirmation") })
 	if err != nil {
 		return err
 	}
-	e, err := a.one("reset", names)
+	e, err := a.OneExercise("reset", names)
 	if err != nil {
 		return err
 	}
-	a.restoreTexts(ctx, e)
+	restoreTexts(ctx, a, e)
 	same, err := learner.IsStub(e, learner.Identical)
 	if err != nil {
 		return err
@@ -38,13 +39,13 @@ func reset(ctx context.Context, a *app, args []string) error {
 		what = e.LearnerDir() + " (the project of all stages)"
 	}
 	if same {
-		a.runner.RemoveVerdict(e)
-		a.term.Printf("%s is in its original state.\n", what)
+		a.Runner.RemoveVerdict(e)
+		a.Term.Printf("%s is in its original state.\n", what)
 		return nil
 	}
 	if !yes {
 		question := fmt.Sprintf("Reset %s? Your files will be backed up first.", what)
-		if yes, err = a.term.Ask(ctx, question); err != nil || !yes {
+		if yes, err = a.Term.Ask(ctx, question); err != nil || !yes {
 			return err
 		}
 	}
@@ -52,23 +53,23 @@ func reset(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := a.replaceCode(e, stubs); err != nil {
+	if err := replaceCode(a, e, stubs); err != nil {
 		return err
 	}
 	for _, one := range dependents(e) {
-		a.forgetVerdict(one)
+		forgetVerdict(a, one)
 	}
-	a.term.Printf("%s is in its original state.\n", what)
+	a.Term.Printf("%s is in its original state.\n", what)
 	return nil
 }
 
 // forgetVerdict removes the result of e's tests, whose code has been replaced.
-func (a *app) forgetVerdict(e *course.Exercise) {
-	a.tracker.Update(e, func(r *progress.Record) {
+func forgetVerdict(a *cli.App, e *course.Exercise) {
+	a.Tracker.Update(e, func(r *progress.Record) {
 		r.Passed = ""
 		r.Failing = nil
 	})
-	a.runner.RemoveVerdict(e)
+	a.Runner.RemoveVerdict(e)
 }
 
 // dependents returns e and the other exercises whose tests run its code.
@@ -81,7 +82,7 @@ func dependents(e *course.Exercise) []*course.Exercise {
 }
 
 // restoreTexts restores the README and the hints of e from Git, if they were deleted.
-func (a *app) restoreTexts(ctx context.Context, e *course.Exercise) {
+func restoreTexts(ctx context.Context, a *cli.App, e *course.Exercise) {
 	files := []string{path.Join(e.TextDir(), "README.md")}
 	if e.HasCode() {
 		files = append(files, path.Join(e.TextDir(), "HINTS.md"))
@@ -90,10 +91,10 @@ func (a *app) restoreTexts(ctx context.Context, e *course.Exercise) {
 		if _, err := os.Stat(e.Path(file)); !errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
-		if err := clone.Clone(a.course.Root).Undelete(ctx, file); err != nil {
-			fmt.Fprintf(a.term.Stderr, "%s is missing and could not be restored. Copy it from a new clone.\n%v\n", file, err)
+		if err := clone.Clone(a.Course.Root).Undelete(ctx, file); err != nil {
+			fmt.Fprintf(a.Term.Stderr, "%s is missing and could not be restored. Copy it from a new clone.\n%v\n", file, err)
 		} else {
-			a.term.Printf("Restored %s.\n", file)
+			a.Term.Printf("Restored %s.\n", file)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli/clitest"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
@@ -18,9 +19,9 @@ import (
 func TestWatch_NamesTheRound(t *testing.T) {
 	root, e := tooltest.WholeCluster(t)
 	fixture.Replace(t, root, e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
-	failRound(t, e, 4)
-	w := &watcher{app: testApp(t)}
-	w.term.Width = 100
+	clitest.FailRound(t, e, 4)
+	w := &watcher{App: clitest.App(t)}
+	w.Term.Width = 100
 	r := tooltest.ResultInRound(e, 1)
 	r.Earlier = &suite.Test{Name: e.Tests[1]}
 	text, err := w.fitReport(r, 100)
@@ -34,7 +35,7 @@ func TestWatch_NamesTheRound(t *testing.T) {
 func TestVerdict_AnnouncesEachRoundOnce(t *testing.T) {
 	root, e := tooltest.WholeCluster(t)
 	fixture.Replace(t, root, e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
-	failRound(t, e, 1)
+	clitest.FailRound(t, e, 1)
 	assert.NotContains(t, learner.SavedVerdict(root, e.ID).Output, "passes.")
 
 	for i, news := range []string{
@@ -43,13 +44,13 @@ func TestVerdict_AnnouncesEachRoundOnce(t *testing.T) {
 		"Round 5 passes. See your lease stop the zombie: go tool workshop lab whole",
 	} {
 		r := tooltest.ResultInRound(e, 4+i)
-		require.NoError(t, testApp(t).runner.WriteVerdict(r, true))
+		require.NoError(t, clitest.App(t).Runner.WriteVerdict(r, true))
 		assert.Contains(t, learner.SavedVerdict(root, e.ID).Notes, news)
-		screen, err := (&watcher{app: testApp(t)}).fitReport(r, 100)
+		screen, err := (&watcher{App: clitest.App(t)}).fitReport(r, 100)
 		require.NoError(t, err)
 		assert.Contains(t, screen, news+"\n\nWhole cluster: round")
 
-		failRound(t, e, 4+i)
+		clitest.FailRound(t, e, 4+i)
 		assert.NotContains(t, learner.SavedVerdict(root, e.ID).Output, "passes.")
 	}
 }
@@ -59,7 +60,7 @@ func TestPass_LeadsToTheRealRun(t *testing.T) {
 	var out strings.Builder
 	printAfterword(&terminal.Terminal{Out: &out}, e)
 	assert.Contains(t, out.String(), "Now run it for real:\n  read   "+e.Page()+"#run-it-for-real\n  run    go tool workshop lab whole\n")
-	require.NoError(t, testApp(t).runner.WriteVerdict(tooltest.PassingResult(e), true))
+	require.NoError(t, clitest.App(t).Runner.WriteVerdict(tooltest.PassingResult(e), true))
 	assert.Equal(t, "run-it-for-real", learner.SavedVerdict(root, e.ID).RealRun)
 	assert.Empty(t, e.Chapter().Exercises[0].RealRunAnchor())
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
@@ -50,11 +51,11 @@ func (w *walker) next() (*learner.Position, tooltest.Output) {
 	}
 	at := learner.NewPosition(w.course, w.progress, all)
 	var out bytes.Buffer
-	a := &app{course: w.course, term: terminal.New(strings.NewReader(""), &out, io.Discard)}
-	a.tracker = learner.NewTracker(w.course, progress.Open(w.t.TempDir()), io.Discard, nil)
-	a.runner = runner.New(w.course, a.tracker, a.term, nil, nil)
-	a.printProgress(at)
-	a.proceed(at)
+	a := &cli.App{Course: w.course, Term: terminal.New(strings.NewReader(""), &out, io.Discard)}
+	a.Tracker = learner.NewTracker(w.course, progress.Open(w.t.TempDir()), io.Discard, nil)
+	a.Runner = runner.New(w.course, a.Tracker, a.Term, nil, nil)
+	printProgress(a, at)
+	proceed(a, at)
 	return at, tooltest.NewOutput(w.t, "workshop next", out.String())
 }
 
@@ -127,12 +128,6 @@ func TestNext_TracksAndMilestones(t *testing.T) {
 			printed.Has("You are on "+tt.current+".", tt.want)
 		})
 	}
-}
-
-func TestSelectExercises_AcceptsTitlesWithoutQuotes(t *testing.T) {
-	got, err := selectExercises(tooltest.Course(t), strings.Fields("Remote ask ask first cluster 4.15 PID cache"))
-	require.NoError(t, err)
-	assert.Equal(t, []string{"Remote ask", "Ask", "First cluster", "Lease", "PID cache"}, course.Titles(got))
 }
 
 func TestStart_NamesTheBadRowOfAnAgenda(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli/clitest"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
@@ -15,14 +16,14 @@ import (
 
 func TestSaveScore_KeepsOnlyTheLearnersOwnFullRun(t *testing.T) {
 	root := tooltest.Workshop(t)
-	a := testApp(t)
+	a := clitest.App(t)
 	fixture.Write(t, root, "trace.html", "the trace")
 	const file = ".workshop/verdicts/wallet-lab.json"
 	for _, args := range []string{"-code solutions", "-without version", "kill", ""} {
 		assert.NoFileExists(t, file)
 		o, err := parseWalletOptions(strings.Fields(args))
 		require.NoError(t, err)
-		saveScore(a.runner, &scoreboard{term: a.term, course: a.course, options: o}, []wallet.Result{
+		saveScore(a.Runner, &scoreboard{term: a.Term, course: a.Course, options: o}, []wallet.Result{
 			{Scenario: "kill", Trace: "trace.html", Findings: []wallet.Finding{{Summary: "$1 lost"}}},
 			{Scenario: "pause", Success: "$111"},
 		})

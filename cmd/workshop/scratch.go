@@ -9,56 +9,55 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
-	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
 // labScratch judges a member for From scratch. A run of the learner's own code in every scenario is that exercise's test.
-func labScratch(ctx context.Context, a *app, args []string) error {
-	o := a.runner.ScratchOptions()
+func labScratch(ctx context.Context, a *cli.App, args []string) error {
+	o := a.Runner.ScratchOptions()
 	showTrace, err := parseScratchOptions(o, args)
 	if err != nil {
 		return err
 	}
-	e, err := a.course.Exercise(scratch.Exercise)
+	e, err := a.Course.Exercise(scratch.Exercise)
 	if err != nil {
 		return err
 	}
 	counts := o.Program == "" && len(o.Scenarios) == 0
 	var r *suite.Result
 	if counts {
-		a.tracker.MoveTo(e)
-		r, err = a.runner.Try(ctx, e, suite.Options{Lab: o})
+		a.Tracker.MoveTo(e)
+		r, err = a.Runner.Try(ctx, e, suite.Options{Lab: o})
 	} else {
-		r, err = a.runner.Run(ctx, e, suite.Options{Lab: o})
+		r, err = a.Runner.Run(ctx, e, suite.Options{Lab: o})
 	}
 	if err != nil {
 		return err
 	}
 	switch {
 	case !counts || r.Lab == nil:
-		err = report.PrintResult(a.term, r, report.RoundStatus{})
+		err = report.PrintResult(a.Term, r, report.RoundStatus{})
 	case r.Solved():
-		err = a.printPassedStages(r)
+		err = printPassedStages(a, r)
 	default:
-		a.runner.PrintFailedStage(r)
+		a.Runner.PrintFailedStage(r)
 	}
 	if err != nil {
 		return err
 	}
 	if showTrace && r.Lab != nil && r.Lab.Featured().Trace != "" {
-		a.openLabTrace(ctx, r.Lab.Featured().Trace)
+		openLabTrace(ctx, a, r.Lab.Featured().Trace)
 	}
 	if counts {
-		a.notifyRoom(ctx, r)
+		a.NotifyRoom(ctx, r)
 	}
 	if !r.Solved() {
-		return errFailed
+		return cli.ErrFailed
 	}
 	return nil
 }
@@ -68,7 +67,7 @@ func parseScratchOptions(o *scratch.Options, args []string) (showTrace bool, err
 	for _, s := range scratch.Scenarios {
 		names = append(names, s.Name)
 	}
-	o.Scenarios, err = flags("lab scratch", args, func(f *flag.FlagSet) {
+	o.Scenarios, err = cli.ParseFlags("lab scratch", args, func(f *flag.FlagSet) {
 		f.Func("program", "judge the executable at this `path` instead of your code, and record nothing", func(path string) (err error) {
 			o.Program, err = executable(path)
 			return err
@@ -81,7 +80,7 @@ func parseScratchOptions(o *scratch.Options, args []string) (showTrace bool, err
 	}
 	for _, name := range o.Scenarios {
 		if scratch.StageOf(name) == 0 {
-			return false, usagef("unknown scenario %q; use %s", name, terminal.Series(names, "or"))
+			return false, cli.Usagef("unknown scenario %q; use %s", name, terminal.Series(names, "or"))
 		}
 	}
 	if o.Program != "" {
@@ -97,7 +96,7 @@ func parseScratchOptions(o *scratch.Options, args []string) (showTrace bool, err
 // consulFlag defines the flag that chooses a lab's Consul.
 func consulFlag(f *flag.FlagSet, source *labproc.Source) {
 	f.Func("consul", "use this `source` of Consul: "+terminal.Series(labproc.Sources, "or")+"; the default is the first that is available",
-		oneOf(source, labproc.Sources))
+		cli.OneOf(source, labproc.Sources))
 }
 
 // executable returns the absolute path of a program.
@@ -110,13 +109,4 @@ func executable(path string) (string, error) {
 		return "", fmt.Errorf("%w; name a compiled program, or a script that begins with #! and may be executed", errors.Unwrap(err))
 	}
 	return path, nil
-}
-
-// needsTests returns a usage error if e has a lab instead of tests.
-func needsTests(e *course.Exercise) error {
-	if e.Judged {
-		return usagef("%s has scenarios instead of tests; to play one and open its trace, run: %s -trace kill",
-			e.Title, runner.ScratchCommand)
-	}
-	return nil
 }

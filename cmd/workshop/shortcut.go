@@ -6,6 +6,8 @@ import (
 	"io"
 	"regexp"
 	"strings"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 )
 
 // A shortcut is a key of watch that stands for a command that the screen suggests for its exercise.
@@ -29,7 +31,7 @@ var shortcuts = []shortcut{
 
 // withKeys replaces the commands in text with their keys, if a learner is at the terminal. It notes each command in w.screen.
 func (w *watcher) withKeys(text string) string {
-	if !w.term.IsInteractive {
+	if !w.Term.IsInteractive {
 		return text
 	}
 	name := regexp.QuoteMeta(w.work.shown.Name())
@@ -67,10 +69,10 @@ func (k keyWriter) Write(text []byte) (int, error) {
 
 // runLine runs a command line of this program, and offers keys in its output. It prints any error, so that watch continues.
 func (w *watcher) runLine(ctx context.Context, line string) {
-	defer w.term.Redirect(keyWriter{w, w.term.Out})()
-	w.runner.DropLuckNotices() // each report has had its notice
-	defer w.runner.PrintLuckNotices()
-	if err := w.runCommand(ctx, strings.Fields(line)); err != nil && !errors.Is(err, errFailed) && ctx.Err() == nil {
-		w.term.Println(w.term.Wrap("workshop: "+err.Error(), ""))
+	defer w.Term.Redirect(keyWriter{w, w.Term.Out})()
+	w.Runner.DropLuckNotices() // each report has had its notice
+	defer w.Runner.PrintLuckNotices()
+	if err := w.RunCommand(ctx, strings.Fields(line)); err != nil && !errors.Is(err, cli.ErrFailed) && ctx.Err() == nil {
+		w.Term.Println(w.Term.Wrap("workshop: "+err.Error(), ""))
 	}
 }

@@ -39,7 +39,7 @@ func TestShortcuts_ReplaceOnlyTheCommandsForTheExerciseOnTheScreen(t *testing.T)
 		assert.Equal(t, c.label+"press "+c.key+"\n", w.withKeys(text))
 		assert.Equal(t, c.command, w.screen.offered[c.key])
 	}
-	w.term.IsInteractive = false
+	w.Term.IsInteractive = false
 	assert.Equal(t, "go tool workshop diff one", w.withKeys("go tool workshop diff one"), "a pipe gets the command")
 }
 
@@ -54,25 +54,25 @@ func TestShortcuts_RunTheirCommandUntilTheScreenIsCleared(t *testing.T) {
 func TestShortcuts_OfferKeysInTheirOwnOutput(t *testing.T) {
 	quick.Skip(t, "runs the go command")
 	w := watcherAtTerminal(t)
-	fixture.Write(t, w.course.Root, tooltest.One, "package one\n\nfunc Do(int) error { panic(1) }\n")
+	fixture.Write(t, w.Course.Root, tooltest.One, "package one\n\nfunc Do(int) error { panic(1) }\n")
 	pressKey(t, w, "t").Has("Compiling and testing", "replay:  press a").Excludes("go tool workshop")
 	assert.Equal(t, "replay -run TestDo_RejectsNegative 1 one", w.screen.offered["a"])
-	assert.Contains(t, learner.SavedVerdict(w.course.Root, "9.1").Output, "go tool workshop replay", "the book has no keys")
+	assert.Contains(t, learner.SavedVerdict(w.Course.Root, "9.1").Output, "go tool workshop replay", "the book has no keys")
 }
 
 func TestShortcuts_EndWithOneLuckNotice(t *testing.T) {
 	quick.Skip(t, "compiles and runs exercises")
 	w := watcherAtTerminal(t)
 	e := w.work.shown
-	tooltest.Solve(t, w.course.Root)
+	tooltest.Solve(t, w.Course.Root)
 	solved, err := learner.TakeFingerprints(e)
 	require.NoError(t, err)
-	w.tracker.Update(e, func(r *progress.Record) {
+	w.Tracker.Update(e, func(r *progress.Record) {
 		r.Seen = progress.Failure{Code: solved.Code, Inputs: solved.Inputs, Test: e.Tests[0]}
 	})
 
 	for range 2 {
-		text, err := w.term.Capture(func() error { w.runLine(t.Context(), "replay 1 one"); return nil })
+		text, err := w.Term.Capture(func() error { w.runLine(t.Context(), "replay 1 one"); return nil })
 		require.NoError(t, err)
 		assert.Equal(t, 1, strings.Count(text, "One failed"), text)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli/clitest"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
@@ -31,14 +32,14 @@ func TestHelp_FitsTheRound(t *testing.T) {
 	third, err := variant.AfterRounds(e, edits[:3])
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(filepath.Join(l.root, e.LearnerDir(), "whole.go"), third["whole.go"], 0o600))
-	failRound(t, e, 4)
+	clitest.FailRound(t, e, 4)
 	l.run(0, "", "hint", "-level", "3", "whole-cluster").Has("round 4, hint 3 of 3", "waitEnd").Excludes("lease", "previous view")
 	l.run(0, "", "diff", "-yes", "whole-cluster").Has("+func (m *Member) mayHost").Excludes("lease", "replaced")
 	l.run(0, "n\n", "diff", "whole-cluster").Has("round 4 anyway?")
 
-	failRound(t, e, 0)
+	clitest.FailRound(t, e, 0)
 	l.run(0, "", "hint", "-level", "1", "whole-cluster").Has("round 4, hint 1 of 3")
-	failRound(t, e, 1)
+	clitest.FailRound(t, e, 1)
 	l.run(0, "", "hint", "whole-cluster").Has("round 4, hint 3 of 3", "use -round 1 to 6")
 	l.run(0, "", "diff", "-yes", "whole-cluster").Has("+func (m *Member) mayHost")
 
@@ -47,10 +48,10 @@ func TestHelp_FitsTheRound(t *testing.T) {
 	l.run(2, "", "hint", "-round", "7", "whole-cluster").Has("-round must be from 1 to 6")
 	l.run(2, "", "hint", "-round", "-1", "whole-cluster").Has("-round must be from 1 to 6")
 
-	failRound(t, e, 7)
+	clitest.FailRound(t, e, 7)
 	l.run(0, "", "hint", "whole-cluster").Has("round 6, hint")
 	l.run(0, "", "diff", "-yes", "whole-cluster").Has("solutions/chapter4/19_whole\n")
-	failRound(t, e, 2)
+	clitest.FailRound(t, e, 2)
 	l.run(0, "", "hint", "whole-cluster").Has("round 2, hint")
 }
 

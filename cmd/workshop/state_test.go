@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
@@ -65,23 +66,23 @@ func TestCurrent_LabDependsOnImports(t *testing.T) {
 		"package uses\n\nimport _ \"github.com/protocluster/workshop/chapters/chapter9/03_piece\"\n")
 	l.solve()
 	l.run(0, "", "test", "9.1").Has("all 1 tests pass")
-	a, err := newApp(t.Context(), terminal.New(strings.NewReader(""), io.Discard, io.Discard))
+	a, err := cli.NewApp(t.Context(), terminal.New(strings.NewReader(""), io.Discard, io.Discard))
 	require.NoError(t, err)
-	lab, other := a.course.Exercises()[0], a.course.Exercises()[1]
-	before, err := learner.TakeSnapshot(a.course.Exercises())
+	lab, other := a.Course.Exercises()[0], a.Course.Exercises()[1]
+	before, err := learner.TakeSnapshot(a.Course.Exercises())
 	require.NoError(t, err)
 
 	fixture.Write(t, l.root, two, fixture.Read(t, l.root, two)+"\nvar begun int\n")
 	l.run(0, "", "next").IsOn("9.2")
-	now, err := learner.TakeSnapshot(a.course.Exercises())
+	now, err := learner.TakeSnapshot(a.Course.Exercises())
 	require.NoError(t, err)
-	assert.Equal(t, []*course.Exercise{other}, now.ChangedSince(before, a.course.Exercises()))
+	assert.Equal(t, []*course.Exercise{other}, now.ChangedSince(before, a.Course.Exercises()))
 
 	fixture.Write(t, l.root, piece, "package piece\n\nvar more int\n")
 	l.run(0, "", "list").Has("changed  One")
-	later, err := learner.TakeSnapshot(a.course.Exercises())
+	later, err := learner.TakeSnapshot(a.Course.Exercises())
 	require.NoError(t, err)
-	assert.Contains(t, later.ChangedSince(now, a.course.Exercises()), lab)
+	assert.Contains(t, later.ChangedSince(now, a.Course.Exercises()), lab)
 }
 
 func TestCourse_IsCompleteWithoutOptionalExercise(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli/clitest"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
@@ -16,9 +17,9 @@ import (
 func TestStatus_ShowsTheLabsProgressInOneRow(t *testing.T) {
 	var out strings.Builder
 	tooltest.FromScratch(t)
-	a := testApp(t)
-	a.term.Out, a.term.IsScreen, a.term.Width = &out, true, 13
-	a.runner.ScratchOptions().Progress("Waiting for a member")
+	a := clitest.App(t)
+	a.Term.Out, a.Term.IsScreen, a.Term.Width = &out, true, 13
+	a.Runner.ScratchOptions().Progress("Waiting for a member")
 	assert.Equal(t, "\r\x1b[2KWaiting for…", out.String())
 }
 
@@ -32,25 +33,25 @@ func (f writerFunc) Write(p []byte) (int, error) {
 func TestShowElapsed_CoversLongRuns(t *testing.T) {
 	l := workshop(t)
 	fixture.Write(t, l.root, progress.Dir+"/progress.json", `{"exercises": {"9.1": {"passed": "old"}}}`)
-	a := testApp(t)
-	lab := *a.course.Exercises()[0]
+	a := clitest.App(t)
+	lab := *a.Course.Exercises()[0]
 	lab.Judged = true
 	for name, work := range map[string]func(context.Context){
 		"chapter": func(ctx context.Context) { _ = test(ctx, a, []string{"chapter9"}) },
-		"recheck": func(ctx context.Context) { _ = a.runner.Recheck(ctx) },
-		"lab":     func(ctx context.Context) { _, _ = a.runner.Run(ctx, &lab, suite.Options{}) },
+		"recheck": func(ctx context.Context) { _ = a.Runner.Recheck(ctx) },
+		"lab":     func(ctx context.Context) { _, _ = a.Runner.Run(ctx, &lab, suite.Options{}) },
 	} {
 		ctx, cancel := context.WithCancel(t.Context())
 		timed := false
-		a.term.IsScreen, a.term.Out = true, writerFunc(func(p []byte) {
+		a.Term.IsScreen, a.Term.Out = true, writerFunc(func(p []byte) {
 			if strings.HasPrefix(string(p), "\r\x1b[2KCompiling") {
-				timed = a.term.ShowsElapsed()
+				timed = a.Term.ShowsElapsed()
 				cancel() // so that nothing is compiled
 			}
 		})
 		work(ctx)
 		cancel()
 		assert.True(t, timed, "%s must show the elapsed time", name)
-		assert.False(t, a.term.ShowsElapsed(), "%s must free the clock for the next run", name)
+		assert.False(t, a.Term.ShowsElapsed(), "%s must free the clock for the next run", name)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
@@ -17,9 +18,9 @@ import (
 )
 
 // test runs the tests of an exercise or a chapter once.
-func test(ctx context.Context, a *app, args []string) error {
+func test(ctx context.Context, a *cli.App, args []string) error {
 	var o suite.Options
-	names, err := flags("test", args, func(f *flag.FlagSet) {
+	names, err := cli.ParseFlags("test", args, func(f *flag.FlagSet) {
 		f.BoolVar(&o.Race, "race", false, "use the race detector right away, instead of only after the tests pass")
 		f.StringVar(&o.Run, "run", "", "run only the tests that match this `pattern`")
 		f.IntVar(&o.Seeds, "seeds", 0, "number of `seeds` to run; 0 means each test's default")
@@ -28,12 +29,12 @@ func test(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	if o.Seeds < 0 {
-		return usagef("-seeds must not be negative; 0 means each test's default")
+		return cli.Usagef("-seeds must not be negative; 0 means each test's default")
 	}
-	if c := a.course.Chapter(strings.Join(names, " ")); c != nil {
-		return a.testChapter(ctx, c, o)
+	if c := a.Course.Chapter(strings.Join(names, " ")); c != nil {
+		return testChapter(ctx, a, c, o)
 	}
-	e, err := a.one("test", names)
+	e, err := a.OneExercise("test", names)
 	if err != nil {
 		return err
 	}
@@ -41,35 +42,35 @@ func test(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	a.tracker.MoveTo(e)
-	r, err := a.runner.Try(ctx, e, o)
+	a.Tracker.MoveTo(e)
+	r, err := a.Runner.Try(ctx, e, o)
 	if err != nil {
 		return err
 	}
-	a.notifyRoom(ctx, r)
+	a.NotifyRoom(ctx, r)
 	if o.Run != "" && r.Ended == suite.Passed && !r.Solved() && len(r.Unsolved) == 0 {
-		report.ShowPrints(a.term, r, nil)
-		a.term.Printf("%s %s\n", a.term.Paint(terminal.Bold, e.Title+":"), report.CountSummary(r))
-		a.term.Printf("To finish the exercise, run them all: go tool workshop test %s\n", e.Name())
+		report.ShowPrints(a.Term, r, nil)
+		a.Term.Printf("%s %s\n", a.Term.Paint(terminal.Bold, e.Title+":"), report.CountSummary(r))
+		a.Term.Printf("To finish the exercise, run them all: go tool workshop test %s\n", e.Name())
 		return nil
 	}
 	if r.Lab != nil {
 		if r.Solved() {
-			return a.printPassedStages(r)
+			return printPassedStages(a, r)
 		}
-		a.runner.PrintFailedStage(r)
-		return errFailed
+		a.Runner.PrintFailedStage(r)
+		return cli.ErrFailed
 	}
-	if err := a.runner.PrintFullReport(r); err != nil {
+	if err := a.Runner.PrintFullReport(r); err != nil {
 		return err
 	}
 	if !r.Solved() {
-		return errFailed
+		return cli.ErrFailed
 	}
-	if err := a.recheckStages(ctx, e); err != nil {
+	if err := recheckStages(ctx, a, e); err != nil {
 		return err
 	}
-	return a.solved(e)
+	return PrintSolved(a, e)
 }
 
 // testPattern turns the value of -run into a pattern for go test. The value is such a pattern already, or part of a test's
@@ -78,14 +79,14 @@ func testPattern(e *course.Exercise, value string) (string, error) {
 	if value == "" {
 		return "", nil
 	}
-	if err := needsTests(e); err != nil {
+	if err := cli.RequireTests(e); err != nil {
 		return "", err
 	}
 
 	top, _, _ := strings.Cut(value, "/") // the rest selects subtests
 	pattern, err := regexp.Compile(top)
 	if err != nil {
-		return "", usagef("-run: %v", err)
+		return "", cli.Usagef("-run: %v", err)
 	}
 	if slices.ContainsFunc(e.Tests, pattern.MatchString) {
 		return value, nil
@@ -98,25 +99,25 @@ func testPattern(e *course.Exercise, value string) (string, error) {
 		}
 	}
 	if len(named) == 0 {
-		return "", usagef("no test in %s matches %q; the tests are %s", e.Title, value, strings.Join(e.Tests, ", "))
+		return "", cli.Usagef("no test in %s matches %q; the tests are %s", e.Title, value, strings.Join(e.Tests, ", "))
 	}
 	return "^(" + strings.Join(named, "|") + ")$", nil
 }
 
-// solved follows a pass with what there is to read about it, and introduces the next exercise.
-func (a *app) solved(e *course.Exercise) error {
-	at, err := a.tracker.Position()
+// PrintSolved follows a pass with what there is to read about it, and introduces the next exercise.
+func PrintSolved(a *cli.App, e *course.Exercise) error {
+	at, err := a.Tracker.Position()
 	if err != nil {
 		return err
 	}
 	if !at.LacksOwnLab(e) { // the debrief would answer the lab's predictions
-		printAfterword(a.term, e)
+		printAfterword(a.Term, e)
 	}
 	if at.IsOpen(e) { // a pass doesn't count if the tests were modified
 		return nil
 	}
-	a.term.Println()
-	a.proceed(at)
+	a.Term.Println()
+	proceed(a, at)
 	return nil
 }
 
@@ -163,9 +164,9 @@ func printDebriefs(term *terminal.Terminal, solved ...*course.Exercise) {
 
 // replay runs one seed and prints the full traces of the tests that -run selects or, by
 // default, of the examples.
-func replay(ctx context.Context, a *app, args []string) error {
+func replay(ctx context.Context, a *cli.App, args []string) error {
 	o := suite.Options{Trace: true, Fresh: true}
-	rest, err := flags("replay", args, func(f *flag.FlagSet) {
+	rest, err := cli.ParseFlags("replay", args, func(f *flag.FlagSet) {
 		f.StringVar(&o.Run, "run", "", "show the tests that match this `pattern`; the default is the first failure, "+
 			"or else the exercise's limitation")
 		f.StringVar(&o.Faults, "schedule", "", "schedule of `faults` for the nemesis exercise to replay (default $SCHEDULE)")
@@ -174,24 +175,24 @@ func replay(ctx context.Context, a *app, args []string) error {
 		return err
 	}
 	if len(rest) == 0 {
-		return usagef("replay needs a seed from a test failure and, optionally, an exercise: go tool workshop replay 42 failover")
+		return cli.Usagef("replay needs a seed from a test failure and, optionally, an exercise: go tool workshop replay 42 failover")
 	}
 	if o.Seed, err = strconv.ParseUint(rest[0], 10, 32); err != nil || o.Seed == 0 {
-		return usagef("invalid seed %q; the seed is a positive integer and comes first: go tool "+
+		return cli.Usagef("invalid seed %q; the seed is a positive integer and comes first: go tool "+
 			"workshop replay 1 kinds", rest[0])
 	}
-	e, err := a.one("replay", rest[1:])
+	e, err := a.OneExercise("replay", rest[1:])
 	if err != nil {
 		return err
 	}
-	if err := needsTests(e); err != nil {
+	if err := cli.RequireTests(e); err != nil {
 		return err
 	}
 	o.Run, err = testPattern(e, o.Run)
 	if err != nil {
 		return err
 	}
-	r, err := a.runner.Try(ctx, e, o)
+	r, err := a.Runner.Try(ctx, e, o)
 	if err != nil {
 		return err
 	}
@@ -202,19 +203,19 @@ func replay(ctx context.Context, a *app, args []string) error {
 	for _, t := range shown {
 		if text := strings.TrimSpace(strings.Join(t.Output, "\n")); text != "" {
 			if told == 0 {
-				report.PrintParts(a.term, r)
+				report.PrintParts(a.Term, r)
 			}
-			a.term.Printf("%s\n%s\n\n", a.term.Paint(terminal.Bold, report.PhraseOf(t.Name)), strings.Join(t.Output, "\n"))
+			a.Term.Printf("%s\n%s\n\n", a.Term.Paint(terminal.Bold, report.PhraseOf(t.Name)), strings.Join(t.Output, "\n"))
 			told++
 		}
 	}
 	if told == 0 {
-		if err := report.PrintResult(a.term, r, report.RoundStatusOf(r)); err != nil {
+		if err := report.PrintResult(a.Term, r, report.RoundStatusOf(r)); err != nil {
 			return err
 		}
 	}
 	if r.Ended != suite.Passed {
-		return errFailed
+		return cli.ErrFailed
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/selfcheck"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
@@ -14,10 +15,10 @@ import (
 // verify checks the workshop's own exercises, running the checks selected by flags or, by
 // default, all but the slow ones. It is meant for authors and CI, and ignores the
 // learner's code.
-func verify(ctx context.Context, a *app, args []string) error {
-	p := &selfcheck.Checker{Course: a.course, Logf: func(format string, args ...any) { a.term.Printf("      "+format+"\n", args...) }}
+func verify(ctx context.Context, a *cli.App, args []string) error {
+	p := &selfcheck.Checker{Course: a.Course, Logf: func(format string, args ...any) { a.Term.Printf("      "+format+"\n", args...) }}
 	chosen := map[string]*bool{}
-	names, err := flags("verify", args, func(f *flag.FlagSet) {
+	names, err := cli.ParseFlags("verify", args, func(f *flag.FlagSet) {
 		for _, one := range p.All() {
 			chosen[one.Name] = f.Bool(one.Name, false, one.Property)
 		}
@@ -33,7 +34,7 @@ func verify(ctx context.Context, a *app, args []string) error {
 	if err != nil {
 		return err
 	}
-	exercises, err := selectExercises(a.course, names)
+	exercises, err := cli.SelectExercises(a.Course, names)
 	if err != nil {
 		return err
 	}
@@ -48,14 +49,14 @@ func verify(ctx context.Context, a *app, args []string) error {
 		if some && !*chosen[one.Name] || !some && one.Slow || hasNothingToRun {
 			continue
 		}
-		ok, err := runCheck(ctx, a.term, one)
+		ok, err := runCheck(ctx, a.Term, one)
 		if err != nil {
 			return err
 		}
 		red = red || !ok
 	}
 	if red {
-		return errFailed
+		return cli.ErrFailed
 	}
 	return nil
 }

@@ -41,17 +41,17 @@ func (w *watcher) useKeyboard(d terminal.Device, quit func()) (stop func()) {
 // press handles a key. Keys that only print something leave their output on the screen.
 func (w *watcher) press(ctx context.Context, key string) error {
 	if w.keyboard != nil {
-		w.term.Println(key) // the terminal doesn't echo it
+		w.Term.Println(key) // the terminal doesn't echo it
 	}
 	if w.screen.asking {
-		if w.screen.asking = false; !w.term.Confirms(key) {
+		if w.screen.asking = false; !w.Term.Confirms(key) {
 			return nil
 		}
-		return diff(ctx, w.app, []string{"-yes", w.work.shown.ID})
+		return diff(ctx, w.App, []string{"-yes", w.work.shown.ID})
 	}
 	switch e := w.work.shown; key {
 	case "n":
-		at, err := w.tracker.Position()
+		at, err := w.Tracker.Position()
 		if err != nil {
 			return err
 		}
@@ -61,13 +61,13 @@ func (w *watcher) press(ctx context.Context, key string) error {
 			}
 			w.work = w.work.show(following)
 		} else {
-			w.proceed(at) // nothing is left
+			proceed(w.App, at) // nothing is left
 		}
 	case runKey:
 		w.work = w.work.show(e)
 	case "e":
 		if err := w.edit(ctx, e); err != nil {
-			w.term.Println(w.term.Wrap(fmt.Sprintf("Could not edit the file: %v.", err), "")) // keep watching
+			w.Term.Println(w.Term.Wrap(fmt.Sprintf("Could not edit the file: %v.", err), "")) // keep watching
 		}
 	case diffKey:
 		return w.showSolution(ctx, e)
@@ -80,18 +80,18 @@ func (w *watcher) press(ctx context.Context, key string) error {
 	case "f":
 		return w.showFullReport()
 	case "l":
-		return list(ctx, w.app, []string{e.Chapter().ID}) // the full list would not fit on one screen
+		return list(ctx, w.App, []string{e.Chapter().ID}) // the full list would not fit on one screen
 	case "?":
-		if joined, err := room.Load(w.course.Root); err == nil && joined == nil {
-			w.term.Println(allKeys)
-		} else if err := hand(ctx, w.app, nil); err != nil {
-			w.term.Println(err) // keep watching
+		if joined, err := room.Load(w.Course.Root); err == nil && joined == nil {
+			w.Term.Println(allKeys)
+		} else if err := hand(ctx, w.App, nil); err != nil {
+			w.Term.Println(err) // keep watching
 		}
 	default:
 		if command := w.screen.offered[key]; command != "" {
 			w.runLine(ctx, command)
 		} else {
-			w.term.Printf("Unknown key %q.\n%s\n", key, allKeys)
+			w.Term.Printf("Unknown key %q.\n%s\n", key, allKeys)
 		}
 	}
 	return nil
@@ -100,7 +100,7 @@ func (w *watcher) press(ctx context.Context, key string) error {
 // edit opens e in the learner's editor, which gets the terminal as the shell left it.
 func (w *watcher) edit(ctx context.Context, e *course.Exercise) error {
 	file := fileToEdit(e)
-	w.term.Printf("Opening %s…\n", file)
+	w.Term.Printf("Opening %s…\n", file)
 	ed, err := findEditor()
 	if err != nil {
 		return err
@@ -109,14 +109,14 @@ func (w *watcher) edit(ctx context.Context, e *course.Exercise) error {
 		w.keyboard.stop()
 		defer w.keyboard.start()
 	}
-	return openInEditor(ctx, w.term, ed, e.Path(file))
+	return openInEditor(ctx, w.Term, ed, e.Path(file))
 }
 
 // showHint prints the next hint. If a run has erased the last one from the screen, it repeats that first.
 func (w *watcher) showHint(ctx context.Context, e *course.Exercise) {
 	level := 0
-	if w.term.IsScreen && !w.screen.hinted {
-		level = w.shownHintLevel(e)
+	if w.Term.IsScreen && !w.screen.hinted {
+		level = shownHintLevel(w.App, e)
 	}
 	w.screen.hinted = true
 	w.runLine(ctx, fmt.Sprintf("hint -level %d %s", level, e.ID))
@@ -125,24 +125,24 @@ func (w *watcher) showHint(ctx context.Context, e *course.Exercise) {
 // showFullReport prints the report on the screen again, without shortening it.
 func (w *watcher) showFullReport() error {
 	if w.screen.result == nil {
-		w.term.Println("There is no report.")
+		w.Term.Println("There is no report.")
 		return nil
 	}
-	text, err := w.term.Capture(func() error { return w.runner.PrintReport(w.screen.result) })
-	w.term.Printf("%s", w.withKeys(text))
+	text, err := w.Term.Capture(func() error { return w.Runner.PrintReport(w.screen.result) })
+	w.Term.Printf("%s", w.withKeys(text))
 	return err
 }
 
 // showSolution is like the diff command, but doesn't wait for the answer to its question, so that saves are still noticed.
 func (w *watcher) showSolution(ctx context.Context, e *course.Exercise) error {
-	question, err := w.questionBeforeSolution(e)
+	question, err := questionBeforeSolution(w.App, e)
 	if err != nil {
 		return err
 	}
 	if w.screen.asking = question != ""; w.screen.asking {
-		w.term.Pose(question)
-		w.term.Println() // a run's status line would erase a line that hasn't ended
+		w.Term.Pose(question)
+		w.Term.Println() // a run's status line would erase a line that hasn't ended
 		return nil
 	}
-	return diff(ctx, w.app, []string{"-yes", e.ID})
+	return diff(ctx, w.App, []string{"-yes", e.ID})
 }

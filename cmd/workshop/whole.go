@@ -5,6 +5,7 @@ import (
 	"flag"
 	"path/filepath"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
@@ -19,29 +20,29 @@ type wholeOptions struct {
 }
 
 // labWhole runs the lab of Whole cluster, and prints each scene's verdict as it ends.
-func labWhole(ctx context.Context, a *app, args []string) error {
+func labWhole(ctx context.Context, a *cli.App, args []string) error {
 	o, err := parseWholeOptions(args)
 	if err != nil {
 		return err
 	}
-	e, err := a.course.Exercise(wholelab.Exercise)
+	e, err := a.Course.Exercise(wholelab.Exercise)
 	if err != nil {
 		return err
 	}
-	programs, err := a.buildWhole(ctx, e, o.code)
+	programs, err := buildWhole(ctx, a, e, o.code)
 	if err != nil {
 		return err
 	}
 
-	a.term.ShowStatus("Starting Consul…")
+	a.Term.ShowStatus("Starting Consul…")
 	running, err := programs.Start(ctx, o.Options)
-	a.term.EraseStatus()
+	a.Term.EraseStatus()
 	if err != nil {
 		return err
 	}
 	defer running.Close()
 
-	screen := wholeScreen{term: a.term, lesson: e.Page(), options: o}
+	screen := wholeScreen{term: a.Term, lesson: e.Page(), options: o}
 	screen.printSetup(running.Server)
 	return screen.follow(ctx, running.Next)
 }
@@ -49,30 +50,30 @@ func labWhole(ctx context.Context, a *app, args []string) error {
 func parseWholeOptions(args []string) (wholeOptions, error) {
 	o := wholeOptions{code: labproc.Mine}
 	o.Images = labproc.ConsulImages()
-	rest, err := flags("lab whole", args, func(f *flag.FlagSet) {
+	rest, err := cli.ParseFlags("lab whole", args, func(f *flag.FlagSet) {
 		codeFlag(f, &o.code)
 		consulFlag(f, &o.Consul)
 	})
 	if err == nil && len(rest) > 0 {
-		err = usagef("lab whole always plays all its scenes; omit %q", rest[0])
+		err = cli.Usagef("lab whole always plays all its scenes; omit %q", rest[0])
 	}
 	return o, err
 }
 
-func (a *app) buildWhole(ctx context.Context, e *course.Exercise, code labproc.Code) (wholelab.Programs, error) {
+func buildWhole(ctx context.Context, a *cli.App, e *course.Exercise, code labproc.Code) (wholelab.Programs, error) {
 	var plan variant.Plan
 	if code == labproc.Solutions {
 		if err := plan.Solution(e); err != nil {
 			return "", err
 		}
 	}
-	overlay, err := plan.Write(a.course.Root)
+	overlay, err := plan.Write(a.Course.Root)
 	if err != nil {
 		return "", err
 	}
 
-	a.term.ShowStatus("Compiling the lab, which can take a minute the first time…")
-	defer a.term.EraseStatus()
-	programs := wholelab.Programs(filepath.Join(a.course.Root, variant.Cache, "whole-"+string(code)))
-	return programs, programs.Build(ctx, a.course.Root, overlay)
+	a.Term.ShowStatus("Compiling the lab, which can take a minute the first time…")
+	defer a.Term.EraseStatus()
+	programs := wholelab.Programs(filepath.Join(a.Course.Root, variant.Cache, "whole-"+string(code)))
+	return programs, programs.Build(ctx, a.Course.Root, overlay)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
@@ -39,7 +40,7 @@ func (s wholeScreen) printSetup(server labproc.Server) {
 	s.term.Println()
 }
 
-// follow prints the scenes that next reports, and then the evidence. It returns errFailed unless all of them pass.
+// follow prints the scenes that next reports, and then the evidence. It returns cli.ErrFailed unless all of them pass.
 func (s wholeScreen) follow(ctx context.Context, next func(context.Context) (wholelab.Record, error)) (err error) {
 	var record wholelab.Record
 	for _, scene := range wholelab.Scenes {
@@ -55,7 +56,7 @@ func (s wholeScreen) follow(ctx context.Context, next func(context.Context) (who
 		if v.Outcome != wholelab.Once {
 			s.printChart(record)
 			s.printFailure(v, record.Acts[0].Began)
-			return errFailed
+			return cli.ErrFailed
 		}
 	}
 

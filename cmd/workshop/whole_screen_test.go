@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
@@ -73,7 +74,7 @@ func showWhole(t *testing.T, records []wholelab.Record, color bool) (string, err
 
 func TestWholeScreen_ShowsAZombieOnOneScreen(t *testing.T) {
 	out, err := showWhole(t, wholeRecords(false), false)
-	require.ErrorIs(t, err, errFailed)
+	require.ErrorIs(t, err, cli.ErrFailed)
 	assert.Contains(t, out, `
   pause    active twice  n1 is paused, and n2 answers 5.0 s later
 
@@ -107,7 +108,7 @@ func TestWholeScreen_ExplainsARunThatEndsEarly(t *testing.T) {
 	} {
 		r.Acts = []wholelab.Act{{Scene: wholelab.Start}}
 		out, err := showWhole(t, []wholelab.Record{r}, false)
-		require.ErrorIs(t, err, errFailed)
+		require.ErrorIs(t, err, cli.ErrFailed)
 		assert.Contains(t, strings.Join(strings.Fields(out), " "), want)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
@@ -355,7 +356,7 @@ func TestWorklist_Stages(t *testing.T) {
 
 func TestWorklist_RechecksEveryStageThatHasPassed(t *testing.T) {
 	c := tooltest.Course(t)
-	stages, err := selectExercises(c, []string{"start", "restarts", "holds"})
+	stages, err := cli.SelectExercises(c, []string{"start", "restarts", "holds"})
 	require.NoError(t, err)
 	start, holds := stages[0], stages[2]
 	s := newSession(t, c, start)
@@ -390,7 +391,7 @@ func TestWorklist_EndsIfNoPassIsRecorded(t *testing.T) {
 
 func TestWorklist_KeepsThePlace(t *testing.T) {
 	c := tooltest.Course(t)
-	exercises, err := selectExercises(c, []string{"counter", "mailbox", "adversary", "start"})
+	exercises, err := cli.SelectExercises(c, []string{"counter", "mailbox", "adversary", "start"})
 	require.NoError(t, err)
 	counter, mailbox, adversary, start := exercises[0], exercises[1], exercises[2], exercises[3]
 	class, err := agenda.Load(c, "one-day")
@@ -418,7 +419,7 @@ func TestWorklist_KeepsThePlace(t *testing.T) {
 
 func TestWorklist_ReturnsFromAnEarlyEdit(t *testing.T) {
 	c := tooltest.Course(t)
-	exercises, err := selectExercises(c, []string{"kinds", "placement", "adversary"})
+	exercises, err := cli.SelectExercises(c, []string{"kinds", "placement", "adversary"})
 	require.NoError(t, err)
 	kinds, placement, adversary := exercises[0], exercises[1], exercises[2]
 	s := newSession(t, c, kinds)
@@ -438,7 +439,7 @@ func TestWorklist_ReturnsFromAnEarlyEdit(t *testing.T) {
 // For every three required exercises: the learner fails the last and perhaps the middle one, and then passes the first at once.
 func TestWorklist_SkipsNoBegunExercise(t *testing.T) {
 	c := tooltest.Course(t)
-	all, err := selectExercises(c, []string{"counter", "mailbox", "bank", "kinds", "placement", "adversary", "probe"})
+	all, err := cli.SelectExercises(c, []string{"counter", "mailbox", "bank", "kinds", "placement", "adversary", "probe"})
 	require.NoError(t, err)
 	for i, first := range all {
 		for j, middle := range all[i+1:] {
@@ -466,7 +467,7 @@ func TestWorklist_SkipsNoBegunExercise(t *testing.T) {
 func TestWorklist_ALeftoverKeepsThePlace(t *testing.T) {
 	c := tooltest.Course(t)
 	for leftover, agenda := range map[string][]string{"counter": nil, "members": nil, "kinds": {"4.1", "4.3", "4.4"}} {
-		exercises, err := selectExercises(c, []string{leftover, "lookup"})
+		exercises, err := cli.SelectExercises(c, []string{leftover, "lookup"})
 		require.NoError(t, err)
 		s := newSession(t, c, exercises[1])
 		if agenda != nil {
@@ -480,7 +481,7 @@ func TestWorklist_ALeftoverKeepsThePlace(t *testing.T) {
 
 func TestWorklist_LabKeepsTheScreenOnlyForARepair(t *testing.T) {
 	c := tooltest.Course(t)
-	exercises, err := selectExercises(c, []string{"lookup", "drain", "docker-lab"})
+	exercises, err := cli.SelectExercises(c, []string{"lookup", "drain", "docker-lab"})
 	require.NoError(t, err)
 	lookup, drain, lab := exercises[0], exercises[1], exercises[2]
 	at := learner.NewPosition(c, progress.Progress{Exercises: map[string]progress.Record{lookup.ID: {Passed: "old"}}},

@@ -1,0 +1,62 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
+	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
+	"github.com/protocluster/workshop/cmd/workshop/internal/room"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+)
+
+// NotifyRoom reports a test result to the room, if the learner has joined one. It ignores
+// errors, which must not interrupt the learner's work.
+func (a *App) NotifyRoom(ctx context.Context, r *suite.Result) {
+	if !a.Room.Begin(ctx) {
+		return
+	}
+	where, err := a.RoomPosition(r.Exercise)
+	if err != nil {
+		return
+	}
+	if v := diagnose.Of(r); v != nil {
+		where.Mistake = string(v.Kind)
+	} else if b, err := misconception.Match(r); err == nil && b != nil {
+		where.Mistake = b.Misconception
+	}
+	a.Room.Report(ctx, where)
+}
+
+// RoomPosition returns what the room is told about the learner's work on e.
+func (a *App) RoomPosition(e *course.Exercise) (room.Where, error) {
+	s, err := a.Tracker.LoadState(e)
+	if s == learner.Passed {
+		return room.Where{Exercise: e.ID, State: room.Solved}, err
+	}
+	return room.Where{Exercise: e.ID, State: room.Working}, err
+}
+
+// CloseReporter prints a one-line notice if the last update did not reach the room.
+func (a *App) CloseReporter() {
+	if err := a.Room.Close(); err != nil {
+		fmt.Fprintf(a.Term.Stderr, "(Could not update the room: %s. You can ignore this, or run \"go tool workshop leave\".)\n",
+			RoomCause(err))
+	}
+}
+
+// RoomCause returns the room error that err wraps, without network details, or err itself
+// if it wraps none.
+func RoomCause(err error) error {
+	for _, known := range []error{
+		room.ErrNoResponse, room.ErrNotRoom, room.ErrWrongCode, room.ErrUnknownExercise, room.ErrBusy, room.ErrFull,
+	} {
+		if errors.Is(err, known) {
+			return known
+		}
+	}
+	return err
+}
