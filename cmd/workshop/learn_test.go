@@ -8,6 +8,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
+	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/guide"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
@@ -30,6 +31,6 @@ func TestEnding_LeadsOnFromTheAfternoon(t *testing.T) {
 	tooltest.NewOutput(t, "watch", out.String()).Has("You've finished the agenda short! For what comes next")
 
 	out.Reset()
-	proceed(a, at)
+	guide.Proceed(a, at)
 	tooltest.NewOutput(t, "next", out.String()).Has("You built a cluster", "go tool workshop watch wallet", "start -agenda all")
 }

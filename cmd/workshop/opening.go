@@ -1,11 +1,6 @@
 package main
 
-import (
-	"slices"
-
-	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
-)
+import "github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 
 // A moment is one line of the run that the workshop opens with.
 type moment struct{ at, who, what, color string }
@@ -32,9 +27,4 @@ func printOpening(term *terminal.Terminal) {
 	term.Printf("\n%s\n\n", term.Wrap("A process died, and its actor carried on in another. The client saw only a delay. "+
 		"You'll build that takeover piece by piece. To see the run animated, open docs/failover.svg "+
 		"in a browser. First, let's check your setup.", ""))
-}
-
-// opensChapter reports whether e is the route's first exercise in its chapter.
-func opensChapter(e *course.Exercise, route []*course.Exercise) bool {
-	return slices.Index(e.Chapter().Filter(route), e) == 0
 }

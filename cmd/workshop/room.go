@@ -12,6 +12,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
+	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/guide"
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
@@ -159,7 +160,7 @@ func followRoom(ctx context.Context, a *cli.App, received agenda.Agenda) (room.W
 	if err := a.Tracker.Follow(received.Adopt(a.Course)); err != nil {
 		return room.Where{}, err
 	}
-	printAgenda(a.Term, a.Course, received)
+	guide.PrintAgenda(a.Term, a.Course, received)
 	where, err := currentPosition(a)
 	if err == nil && a.Room.Begin(ctx) {
 		a.Room.Report(ctx, where)

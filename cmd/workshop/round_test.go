@@ -1,7 +1,6 @@
 package main
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -12,7 +11,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
-	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
@@ -53,14 +51,4 @@ func TestVerdict_AnnouncesEachRoundOnce(t *testing.T) {
 		clitest.FailRound(t, e, 4+i)
 		assert.NotContains(t, learner.SavedVerdict(root, e.ID).Output, "passes.")
 	}
-}
-
-func TestPass_LeadsToTheRealRun(t *testing.T) {
-	root, e := tooltest.WholeCluster(t)
-	var out strings.Builder
-	printAfterword(&terminal.Terminal{Out: &out}, e)
-	assert.Contains(t, out.String(), "Now run it for real:\n  read   "+e.Page()+"#run-it-for-real\n  run    go tool workshop lab whole\n")
-	require.NoError(t, clitest.App(t).Runner.WriteVerdict(tooltest.PassingResult(e), true))
-	assert.Equal(t, "run-it-for-real", learner.SavedVerdict(root, e.ID).RealRun)
-	assert.Empty(t, e.Chapter().Exercises[0].RealRunAnchor())
 }

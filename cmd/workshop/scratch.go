@@ -10,6 +10,7 @@ import (
 	"strconv"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
+	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/guide"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
@@ -43,7 +44,7 @@ func labScratch(ctx context.Context, a *cli.App, args []string) error {
 	case !counts || r.Lab == nil:
 		err = report.PrintResult(a.Term, r, report.RoundStatus{})
 	case r.Solved():
-		err = printPassedStages(a, r)
+		err = guide.PrintPassedStages(a, r)
 	default:
 		a.Runner.PrintFailedStage(r)
 	}

@@ -3,13 +3,13 @@ package main
 import (
 	"context"
 	"flag"
-	"os"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
+	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/guide"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
@@ -56,7 +56,7 @@ func test(ctx context.Context, a *cli.App, args []string) error {
 	}
 	if r.Lab != nil {
 		if r.Solved() {
-			return printPassedStages(a, r)
+			return guide.PrintPassedStages(a, r)
 		}
 		a.Runner.PrintFailedStage(r)
 		return cli.ErrFailed
@@ -70,7 +70,7 @@ func test(ctx context.Context, a *cli.App, args []string) error {
 	if err := recheckStages(ctx, a, e); err != nil {
 		return err
 	}
-	return PrintSolved(a, e)
+	return guide.PrintSolved(a, e)
 }
 
 // testPattern turns the value of -run into a pattern for go test. The value is such a pattern already, or part of a test's
@@ -102,64 +102,6 @@ func testPattern(e *course.Exercise, value string) (string, error) {
 		return "", cli.Usagef("no test in %s matches %q; the tests are %s", e.Title, value, strings.Join(e.Tests, ", "))
 	}
 	return "^(" + strings.Join(named, "|") + ")$", nil
-}
-
-// PrintSolved follows a pass with what there is to read about it, and introduces the next exercise.
-func PrintSolved(a *cli.App, e *course.Exercise) error {
-	at, err := a.Tracker.Position()
-	if err != nil {
-		return err
-	}
-	if !at.LacksOwnLab(e) { // the debrief would answer the lab's predictions
-		printAfterword(a.Term, e)
-	}
-	if at.IsOpen(e) { // a pass doesn't count if the tests were modified
-		return nil
-	}
-	a.Term.Println()
-	proceed(a, at)
-	return nil
-}
-
-// printAfterword points to the rest of a solved exercise's lesson, and to the commands for comparing solutions.
-func printAfterword(term *terminal.Terminal, e *course.Exercise) {
-	printRealRun(term, e)
-	printScene(term, e)
-	printDebriefs(term, e)
-	if e.HasCode() {
-		term.Printf("\nCompare with the reference solution: go tool workshop diff %s\n", e.Name())
-		term.Printf("Read the reference solution: %s\n", e.MainFile(e.ReferenceDir()))
-	}
-	if e.HasCostMetrics() {
-		term.Printf("See your solution's cost metrics: go tool workshop price %s\n", e.Name())
-	}
-}
-
-// printRealRun points to the section in which the learner runs their solution to e outside the tests, if there is one.
-func printRealRun(term *terminal.Terminal, e *course.Exercise) {
-	if anchor := e.RealRunAnchor(); anchor != "" {
-		term.Printf("\n%s\n  read   %s#%s\n", term.Paint(terminal.Bold, "Now run it for real:"), e.Page(), anchor)
-		if e.ID == report.WholeClusterID {
-			term.Printf("  run    %s\n", report.WholeClusterLab)
-		}
-	}
-}
-
-// printDebriefs points to the debriefs of the solved exercises that have one.
-func printDebriefs(term *terminal.Terminal, solved ...*course.Exercise) {
-	solved = slices.DeleteFunc(slices.Clone(solved), func(e *course.Exercise) bool {
-		text, err := os.ReadFile(e.Path(e.TextDir(), "README.md"))
-		return err != nil || course.SectionText(string(text), "## Debrief") == ""
-	})
-	if len(solved) == 0 {
-		return
-	}
-	if len(solved) > 1 {
-		term.Println("\nEach lesson ends with a debrief, which explains what you built and why it works.")
-		return
-	}
-	term.Println("\nThe debrief explains what you built and why it works:")
-	term.Printf("  read   %s#debrief\n  or     go tool workshop book %s\n", solved[0].Page(), solved[0].Name())
 }
 
 // replay runs one seed and prints the full traces of the tests that -run selects or, by

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/guide"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
@@ -61,7 +62,7 @@ func (w *watcher) press(ctx context.Context, key string) error {
 			}
 			w.work = w.work.show(following)
 		} else {
-			proceed(w.App, at) // nothing is left
+			guide.Proceed(w.App, at) // nothing is left
 		}
 	case runKey:
 		w.work = w.work.show(e)
@@ -80,7 +81,7 @@ func (w *watcher) press(ctx context.Context, key string) error {
 	case "f":
 		return w.showFullReport()
 	case "l":
-		return list(ctx, w.App, []string{e.Chapter().ID}) // the full list would not fit on one screen
+		return guide.List(ctx, w.App, []string{e.Chapter().ID}) // the full list would not fit on one screen
 	case "?":
 		if joined, err := room.Load(w.Course.Root); err == nil && joined == nil {
 			w.Term.Println(allKeys)

@@ -1,4 +1,4 @@
-package main
+package guide
 
 import (
 	"strings"
@@ -68,7 +68,7 @@ func TestPass_OffersTheSceneOfEachPart(t *testing.T) {
 	var offered []string
 	for _, e := range tooltest.Course(t).Exercises() {
 		var out strings.Builder
-		printAfterword(&terminal.Terminal{Out: &out}, e)
+		PrintAfterword(&terminal.Terminal{Out: &out}, e)
 		if strings.Contains(out.String(), "lab parts") {
 			assert.Contains(t, out.String(), "go tool workshop lab parts "+e.Name()+"\n")
 			offered = append(offered, e.Name())

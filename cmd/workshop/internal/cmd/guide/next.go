@@ -1,10 +1,11 @@
-package main
+package guide
 
 import (
 	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
@@ -16,20 +17,20 @@ import (
 	"github.com/protocluster/workshop/internal/textfile"
 )
 
-// next prints the learner's progress and current exercise.
-func next(_ context.Context, a *cli.App, _ []string) error {
+// Next prints the learner's progress and current exercise.
+func Next(_ context.Context, a *cli.App, _ []string) error {
 	at, err := a.Tracker.Position()
 	if err != nil {
 		return err
 	}
 	printProgress(a, at)
-	proceed(a, at)
+	Proceed(a, at)
 	return nil
 }
 
-// orient is like next, but returns the current exercise and the page to read instead of listing the steps. It returns nil if the
+// Orient is like next, but returns the current exercise and the page to read instead of listing the steps. It returns nil if the
 // learner has finished, or a lab comes first.
-func orient(a *cli.App) (e *course.Exercise, page string, err error) {
+func Orient(a *cli.App) (e *course.Exercise, page string, err error) {
 	at, err := a.Tracker.Position()
 	if err != nil {
 		return nil, "", err
@@ -37,7 +38,7 @@ func orient(a *cli.App) (e *course.Exercise, page string, err error) {
 	printProgress(a, at)
 	atEndOfAgenda := at.FinishedAgenda() && !at.IsOpen(at.Current())
 	if at.Way.AwaitsLab(at.LastTested) || atEndOfAgenda || at.FinishedCourse() {
-		proceed(a, at)
+		Proceed(a, at)
 		return nil, "", nil
 	}
 	printEarlyEnding(a.Term, at)
@@ -47,7 +48,7 @@ func orient(a *cli.App) (e *course.Exercise, page string, err error) {
 
 func printProgress(a *cli.App, at *learner.Position) {
 	if !at.Agenda.IsZero() {
-		printAgenda(a.Term, a.Course, at.Agenda)
+		PrintAgenda(a.Term, a.Course, at.Agenda)
 	}
 	a.Term.Println(a.Term.Wrap(ProgressSummary(at), ""))
 	if goal, left := at.Milestone(); left > 0 {
@@ -93,16 +94,17 @@ func ProgressSummary(at *learner.Position) string {
 	return text + "."
 }
 
-func printAgenda(term *terminal.Terminal, c *course.Course, followed agenda.Agenda) {
+// PrintAgenda prints the name and the exercises of an agenda.
+func PrintAgenda(term *terminal.Terminal, c *course.Course, followed agenda.Agenda) {
 	names := course.Titles(followed.Exercises(c))
 	term.Println(term.Wrap(fmt.Sprintf("Your agenda is %v: %s.", followed, strings.Join(names, ", ")), ""))
 }
 
-// proceed introduces the current exercise, or the lab that comes first. The course is complete without the optional exercises.
-func proceed(a *cli.App, at *learner.Position) {
+// Proceed introduces the current exercise, or the lab that comes first. The course is complete without the optional exercises.
+func Proceed(a *cli.App, at *learner.Position) {
 	e := at.Current()
 	if at.Way.AwaitsLab(at.LastTested) {
-		printLabStep(a.Term, at.LastTested)
+		PrintLabStep(a.Term, at.LastTested)
 		if !at.FinishedCourse() && !at.FinishedAgenda() {
 			a.Term.Printf("  then   go tool workshop next\n  skip   go tool workshop watch %s (to go on without the lab)\n", e.Name())
 			return
@@ -116,7 +118,7 @@ func proceed(a *cli.App, at *learner.Position) {
 			a.Term.Println("\nWhat remains is optional.")
 		}
 	case at.FinishedAgenda() && !at.IsOpen(e):
-		printEnding(a.Term, at.Way.Ending())
+		PrintEnding(a.Term, at.Way.Ending())
 	default:
 		printEarlyEnding(a.Term, at)
 	}
@@ -128,13 +130,13 @@ func proceed(a *cli.App, at *learner.Position) {
 // printEarlyEnding prints the ending for a learner without Docker, if the Docker lab is all that is left.
 func printEarlyEnding(term *terminal.Terminal, at *learner.Position) {
 	if early := at.Way.EarlyEnding(); early != nil && at.Current().NeedsDocker() {
-		printEnding(term, early)
+		PrintEnding(term, early)
 		term.Println("\nIf you have Docker, continue here first.")
 	}
 }
 
-// printEnding says what the learner has built on an agenda, and how to continue.
-func printEnding(term *terminal.Terminal, end *route.Ending) {
+// PrintEnding says what the learner has built on an agenda, and how to continue.
+func PrintEnding(term *terminal.Terminal, end *route.Ending) {
 	term.Println(term.Paint(terminal.Green, end.Heading))
 	if end.Built != "" {
 		term.Println(term.Wrap(end.Built, ""))
@@ -202,7 +204,7 @@ func announce(a *cli.App, e *course.Exercise, at *learner.Position) {
 	if further := at.NextRequired(e); further != nil {
 		a.Term.Printf("  skip   go tool workshop watch %s (the next required step)\n", further.Name())
 	}
-	printDetours(a.Term, at)
+	PrintDetours(a.Term, at)
 }
 
 // readingMinutes returns the time that it takes to read s, or 0 if its page is missing.
@@ -211,8 +213,8 @@ func readingMinutes(c *course.Course, s *route.Stop) int {
 	return route.ReadingMinutes(string(text))
 }
 
-// printDetours offers the optional exercises and tracks that branch off just before the current exercise.
-func printDetours(term *terminal.Terminal, at *learner.Position) {
+// PrintDetours offers the optional exercises and tracks that branch off just before the current exercise.
+func PrintDetours(term *terminal.Terminal, at *learner.Position) {
 	e := at.Current()
 	if !at.LeadsTo(e) || at.States[e] != learner.Untouched {
 		return
@@ -243,4 +245,9 @@ func printTrack(term *terminal.Terminal, at *learner.Position, introduction *rou
 		term.Printf("\n%s (about %s)\n  about  %s\n  test   go tool workshop watch %s\n",
 			introduction.Section.Caption(), terminal.HoursAndMinutes(minutes), introduction.Page, first.Name())
 	}
+}
+
+// opensChapter reports whether e is the route's first exercise in its chapter.
+func opensChapter(e *course.Exercise, route []*course.Exercise) bool {
+	return slices.Index(e.Chapter().Filter(route), e) == 0
 }

@@ -1,4 +1,4 @@
-package main
+package guide
 
 import (
 	"context"
@@ -14,8 +14,8 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/route"
 )
 
-// list prints the exercises of the learner's agenda, or of the whole course, and their status.
-func list(_ context.Context, a *cli.App, args []string) error {
+// List prints the exercises of the learner's agenda, or of the whole course, and their status.
+func List(_ context.Context, a *cli.App, args []string) error {
 	var all bool
 	names, err := cli.ParseFlags("list", args, func(f *flag.FlagSet) {
 		f.BoolVar(&all, "all", false, "list the whole course, even if you follow an agenda")

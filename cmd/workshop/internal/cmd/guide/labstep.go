@@ -1,4 +1,4 @@
-package main
+package guide
 
 import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
@@ -12,8 +12,8 @@ func printScene(term *terminal.Terminal, e *course.Exercise) {
 	}
 }
 
-// printLabStep introduces the lab that follows e.
-func printLabStep(term *terminal.Terminal, e *course.Exercise) {
+// PrintLabStep introduces the lab that follows e.
+func PrintLabStep(term *terminal.Terminal, e *course.Exercise) {
 	lab := "the lab"
 	if e.LeadsToLab() {
 		lab = "the " + e.Lab.Command + " lab"
