@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/class"
 	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/guide"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
@@ -85,7 +86,7 @@ func (w *watcher) press(ctx context.Context, key string) error {
 	case "?":
 		if joined, err := room.Load(w.Course.Root); err == nil && joined == nil {
 			w.Term.Println(allKeys)
-		} else if err := hand(ctx, w.App, nil); err != nil {
+		} else if err := class.Hand(ctx, w.App, nil); err != nil {
 			w.Term.Println(err) // keep watching
 		}
 	default:

@@ -1,4 +1,4 @@
-package main
+package class
 
 import (
 	"context"
@@ -17,8 +17,8 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
-// openRoom serves the instructor's page until ctx is done.
-func openRoom(ctx context.Context, a *cli.App, args []string) error {
+// Room serves the instructor's page until ctx is done.
+func Room(ctx context.Context, a *cli.App, args []string) error {
 	address, fresh, learners := ":"+room.Port, false, 0
 	var chosen *agenda.Agenda
 	rest, err := cli.ParseFlags("room", args, func(f *flag.FlagSet) {
@@ -104,8 +104,8 @@ func rehearse(ctx context.Context, a *cli.App, address string, many int) error {
 	return errors.Join(fault, err)
 }
 
-// join joins an instructor's room.
-func join(ctx context.Context, a *cli.App, args []string) error {
+// Join joins an instructor's room.
+func Join(ctx context.Context, a *cli.App, args []string) error {
 	seat := 0
 	rest, err := cli.ParseFlags("join", args, func(f *flag.FlagSet) {
 		f.IntVar(&seat, "seat", 0, "identify yourself by this seat `number` instead of a random color and animal")
@@ -189,8 +189,8 @@ func joinError(err error, word, address string) error {
 	return err
 }
 
-// leave leaves the room, after which nothing more is sent.
-func leave(ctx context.Context, a *cli.App, _ []string) error {
+// Leave leaves the room, after which nothing more is sent.
+func Leave(ctx context.Context, a *cli.App, _ []string) error {
 	j, err := room.NewClient(nil).Leave(ctx, a.Course.Root)
 	switch {
 	case j == nil && err == nil:
@@ -206,8 +206,8 @@ func leave(ctx context.Context, a *cli.App, _ []string) error {
 	return nil
 }
 
-// hand raises or lowers the learner's hand.
-func hand(ctx context.Context, a *cli.App, args []string) error {
+// Hand raises or lowers the learner's hand.
+func Hand(ctx context.Context, a *cli.App, args []string) error {
 	if len(args) > 1 || len(args) == 1 && args[0] != "down" {
 		return cli.Usagef("use \"hand\" to raise your hand or \"hand down\" to lower it")
 	}
