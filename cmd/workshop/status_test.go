@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli/clitest"
+	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/testcmd"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
@@ -37,7 +38,7 @@ func TestShowElapsed_CoversLongRuns(t *testing.T) {
 	lab := *a.Course.Exercises()[0]
 	lab.Judged = true
 	for name, work := range map[string]func(context.Context){
-		"chapter": func(ctx context.Context) { _ = test(ctx, a, []string{"chapter9"}) },
+		"chapter": func(ctx context.Context) { _ = testcmd.Test(ctx, a, []string{"chapter9"}) },
 		"recheck": func(ctx context.Context) { _ = a.Runner.Recheck(ctx) },
 		"lab":     func(ctx context.Context) { _, _ = a.Runner.Run(ctx, &lab, suite.Options{}) },
 	} {

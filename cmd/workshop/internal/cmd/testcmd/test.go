@@ -1,4 +1,4 @@
-package main
+package testcmd
 
 import (
 	"context"
@@ -17,8 +17,8 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
-// test runs the tests of an exercise or a chapter once.
-func test(ctx context.Context, a *cli.App, args []string) error {
+// Test runs the tests of an exercise or a chapter once.
+func Test(ctx context.Context, a *cli.App, args []string) error {
 	var o suite.Options
 	names, err := cli.ParseFlags("test", args, func(f *flag.FlagSet) {
 		f.BoolVar(&o.Race, "race", false, "use the race detector right away, instead of only after the tests pass")
@@ -104,9 +104,9 @@ func testPattern(e *course.Exercise, value string) (string, error) {
 	return "^(" + strings.Join(named, "|") + ")$", nil
 }
 
-// replay runs one seed and prints the full traces of the tests that -run selects or, by
+// Replay runs one seed and prints the full traces of the tests that -run selects or, by
 // default, of the examples.
-func replay(ctx context.Context, a *cli.App, args []string) error {
+func Replay(ctx context.Context, a *cli.App, args []string) error {
 	o := suite.Options{Trace: true, Fresh: true}
 	rest, err := cli.ParseFlags("replay", args, func(f *flag.FlagSet) {
 		f.StringVar(&o.Run, "run", "", "show the tests that match this `pattern`; the default is the first failure, "+
@@ -175,4 +175,24 @@ func examples(r *suite.Result) []*suite.Test {
 		return r.Tests
 	}
 	return limitations
+}
+
+// recheckStages reruns the unchecked stages before e. It reports those that fail and returns cli.ErrFailed if there are any.
+func recheckStages(ctx context.Context, a *cli.App, e *course.Exercise) error {
+	earlier := a.Tracker.UncheckedStages(e)
+	if len(earlier) == 0 {
+		return nil
+	}
+	all, err := a.Runner.Grade(ctx, earlier, "Rechecking the earlier stages…")
+	for _, g := range all {
+		if g.Unjudged {
+			a.Term.Println(a.Term.Wrap(g.Problem, ""))
+			err = cli.ErrFailed
+		} else if !g.Solved {
+			a.Term.Printf("The earlier stage %s fails. Run: go tool workshop test %s\n",
+				a.Term.Paint(terminal.Red, g.Exercise.Title), g.Exercise.Name())
+			err = cli.ErrFailed
+		}
+	}
+	return err
 }

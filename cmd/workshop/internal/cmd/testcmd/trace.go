@@ -1,4 +1,4 @@
-package main
+package testcmd
 
 import (
 	"context"
@@ -13,9 +13,9 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
-// showTrace opens the trace of an exercise's failure in a browser. It runs the tests first, unless
+// Trace opens the trace of an exercise's failure in a browser. It runs the tests first, unless
 // the learner has seen a simulation fail with the same code.
-func showTrace(ctx context.Context, a *cli.App, args []string) error {
+func Trace(ctx context.Context, a *cli.App, args []string) error {
 	o, compare, open := suite.Options{Fresh: true}, true, true
 	var parsed *flag.FlagSet
 	names, err := cli.ParseFlags("trace", args, func(f *flag.FlagSet) {

@@ -1,4 +1,4 @@
-package main
+package testcmd
 
 import (
 	"context"
@@ -17,9 +17,9 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
-// showPrice prints the cost metrics of the learner's code next to those of the solution
+// Price prints the cost metrics of the learner's code next to those of the solution
 // and the theoretical minimum. The exercise must be passing.
-func showPrice(ctx context.Context, a *cli.App, args []string) error {
+func Price(ctx context.Context, a *cli.App, args []string) error {
 	names, err := cli.ParseFlags("price", args, func(*flag.FlagSet) {})
 	if err != nil {
 		return err

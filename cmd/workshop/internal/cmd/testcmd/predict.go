@@ -1,4 +1,4 @@
-package main
+package testcmd
 
 import (
 	"context"
@@ -12,12 +12,12 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
-// predict asks the learner how likely each test is to pass, runs the tests, and scores
+// Predict asks the learner how likely each test is to pass, runs the tests, and scores
 // the prediction.
 //
 // The score is the Brier score, or mean squared error. See Brier, Monthly Weather Review
 // 78(1), 1950.
-func predict(ctx context.Context, a *cli.App, args []string) error {
+func Predict(ctx context.Context, a *cli.App, args []string) error {
 	names, err := cli.ParseFlags("predict", args, func(*flag.FlagSet) {})
 	if err != nil {
 		return err

@@ -1,4 +1,4 @@
-package main
+package testcmd
 
 import (
 	"cmp"
@@ -12,9 +12,9 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
-// showReport runs the tests of all or the named exercises and prints the results as a table
+// Report runs the tests of all or the named exercises and prints the results as a table
 // or as versioned JSON.
-func showReport(ctx context.Context, a *cli.App, args []string) error {
+func Report(ctx context.Context, a *cli.App, args []string) error {
 	var asJSON bool
 	names, err := cli.ParseFlags("report", args, func(f *flag.FlagSet) { f.BoolVar(&asJSON, "json", false, "print the report as JSON") })
 	if err != nil {
