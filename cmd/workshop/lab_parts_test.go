@@ -10,6 +10,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli/clitest"
+	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/code"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
@@ -23,7 +24,7 @@ func atParts(t *testing.T) {
 	t.Helper()
 	tooltest.CopyOfCourse(t, "exercises_test/chapter4")
 	for _, part := range wholelab.Parts {
-		require.NoError(t, reset(t.Context(), clitest.App(t), []string{"-yes", string(part)}))
+		require.NoError(t, code.Reset(t.Context(), clitest.App(t), []string{"-yes", string(part)}))
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/class"
+	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/code"
 	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/guide"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
@@ -49,7 +50,7 @@ func (w *watcher) press(ctx context.Context, key string) error {
 		if w.screen.asking = false; !w.Term.Confirms(key) {
 			return nil
 		}
-		return diff(ctx, w.App, []string{"-yes", w.work.shown.ID})
+		return code.Diff(ctx, w.App, []string{"-yes", w.work.shown.ID})
 	}
 	switch e := w.work.shown; key {
 	case "n":
@@ -118,7 +119,7 @@ func (w *watcher) edit(ctx context.Context, e *course.Exercise) error {
 func (w *watcher) showHint(ctx context.Context, e *course.Exercise) {
 	level := 0
 	if w.Term.IsScreen && !w.screen.hinted {
-		level = shownHintLevel(w.App, e)
+		level = code.ShownHintLevel(w.App, e)
 	}
 	w.screen.hinted = true
 	w.runLine(ctx, fmt.Sprintf("hint -level %d %s", level, e.ID))
@@ -137,7 +138,7 @@ func (w *watcher) showFullReport() error {
 
 // showSolution is like the diff command, but doesn't wait for the answer to its question, so that saves are still noticed.
 func (w *watcher) showSolution(ctx context.Context, e *course.Exercise) error {
-	question, err := questionBeforeSolution(w.App, e)
+	question, err := code.QuestionBeforeSolution(w.App, e)
 	if err != nil {
 		return err
 	}
@@ -146,5 +147,5 @@ func (w *watcher) showSolution(ctx context.Context, e *course.Exercise) error {
 		w.Term.Println() // a run's status line would erase a line that hasn't ended
 		return nil
 	}
-	return diff(ctx, w.App, []string{"-yes", e.ID})
+	return code.Diff(ctx, w.App, []string{"-yes", e.ID})
 }

@@ -1,4 +1,4 @@
-package main
+package code
 
 import (
 	"context"
@@ -10,9 +10,9 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 )
 
-// update merges the latest version of the workshop into the learner's clone. It either
+// Update merges the latest version of the workshop into the learner's clone. It either
 // succeeds or leaves the clone as it was.
-func update(ctx context.Context, a *cli.App, args []string) error {
+func Update(ctx context.Context, a *cli.App, args []string) error {
 	from, err := cli.ParseFlags("update", args, func(*flag.FlagSet) {})
 	if err != nil {
 		return err

@@ -1,4 +1,4 @@
-package main
+package code
 
 import (
 	"context"
@@ -10,9 +10,9 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
 )
 
-// generate generates Go code from an exercise's .proto files: messages, the gRPC client
+// Generate generates Go code from an exercise's .proto files: messages, the gRPC client
 // and server, and typed grains. It does not need protoc.
-func generate(ctx context.Context, a *cli.App, args []string) error {
+func Generate(ctx context.Context, a *cli.App, args []string) error {
 	names, err := cli.ParseFlags("generate", args, func(*flag.FlagSet) {})
 	if err != nil {
 		return err

@@ -1,4 +1,4 @@
-package main
+package code
 
 import (
 	"context"
@@ -18,8 +18,8 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
-// reset backs up the learner's code and restores the stub.
-func reset(ctx context.Context, a *cli.App, args []string) error {
+// Reset backs up the learner's code and restores the stub.
+func Reset(ctx context.Context, a *cli.App, args []string) error {
 	var yes bool
 	names, err := cli.ParseFlags("reset", args, func(f *flag.FlagSet) { f.BoolVar(&yes, "yes", false, "reset without asking for confirmation") })
 	if err != nil {

@@ -1,4 +1,4 @@
-package main
+package code
 
 import (
 	"context"
@@ -20,9 +20,9 @@ const walletLab = "wallet-lab"
 
 const catchUpTargets = "name wallet, balance, " + walletLab + ", or a later stage of the capstone, such as resale"
 
-// catchUp installs the reference solutions that come before a stage of the capstone, a part of the wallet lab or that lab
+// CatchUp installs the reference solutions that come before a stage of the capstone, a part of the wallet lab or that lab
 // itself. It backs up the learner's code first, and marks nothing as passed.
-func catchUp(ctx context.Context, a *cli.App, args []string) error {
+func CatchUp(ctx context.Context, a *cli.App, args []string) error {
 	var yes bool
 	names, err := cli.ParseFlags("catchup", args, func(f *flag.FlagSet) { f.BoolVar(&yes, "yes", false, "install without asking for confirmation") })
 	if err != nil {

@@ -1,4 +1,4 @@
-package main
+package code
 
 import (
 	"cmp"
@@ -17,9 +17,9 @@ import (
 
 const levels = 3
 
-// hint prints the next hint. The first suggests where to start, and the last is
+// Hint prints the next hint. The first suggests where to start, and the last is
 // pseudocode.
-func hint(_ context.Context, a *cli.App, args []string) error {
+func Hint(_ context.Context, a *cli.App, args []string) error {
 	var level, step int
 	names, err := cli.ParseFlags("hint", args, func(f *flag.FlagSet) {
 		f.IntVar(&level, "level", 0, "show the hint at this `level` (1 to 3); 0 means the next hint")
@@ -60,9 +60,9 @@ func hint(_ context.Context, a *cli.App, args []string) error {
 	return nil
 }
 
-// shownHintLevel returns the highest level of hint that the learner has seen for e, or for its current stage or round.
+// ShownHintLevel returns the highest level of hint that the learner has seen for e, or for its current stage or round.
 // It returns 0 in case of an error, which the hint command reports.
-func shownHintLevel(a *cli.App, e *course.Exercise) int {
+func ShownHintLevel(a *cli.App, e *course.Exercise) int {
 	topic, err := newHintTopic(e, 0)
 	if err != nil {
 		return 0

@@ -1,4 +1,4 @@
-package main
+package code
 
 import (
 	"bytes"
@@ -25,12 +25,12 @@ const (
 	edition      = "Edition2026"
 )
 
-// migrateCode renames state.Edition2026.Durable, which the lessons of v0.6.0 to v0.16.0 taught, to state.Durable
+// MigrateCode renames state.Edition2026.Durable, which the lessons of v0.6.0 to v0.16.0 taught, to state.Durable
 // in the learner's files. It backs those files up first, and returns the lines to show the learner, if any.
 //
 // The update command can't do this, because it runs the release that it replaces. No record says that the work is done,
 // so a later call also finds a file that didn't parse before, or that was restored from a backup.
-func migrateCode(a *cli.App) (notice []string, err error) {
+func MigrateCode(a *cli.App) (notice []string, err error) {
 	root := filepath.Join(a.Course.Root, learnersRoot)
 	files := migratedFiles(os.DirFS(root))
 	if len(files) == 0 {

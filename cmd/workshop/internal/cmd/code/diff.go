@@ -1,4 +1,4 @@
-package main
+package code
 
 import (
 	"context"
@@ -23,9 +23,9 @@ import (
 
 const around = 3 // lines of context around each difference
 
-// diff compares the learner's code with the solution or the stub. It asks for
+// Diff compares the learner's code with the solution or the stub. It asks for
 // confirmation before showing the solution to an unsolved exercise.
-func diff(ctx context.Context, a *cli.App, args []string) error {
+func Diff(ctx context.Context, a *cli.App, args []string) error {
 	var side, withStub, yes bool
 	names, err := cli.ParseFlags("diff", args, func(f *flag.FlagSet) {
 		f.BoolVar(&side, "side", false, "show the two versions side by side")
@@ -194,15 +194,15 @@ func declarations(lines []linediff.Line) (all [][]linediff.Line) {
 // confirmShowSolution reports whether to show the solution. It asks the learner if e is not solved
 // yet.
 func confirmShowSolution(ctx context.Context, a *cli.App, e *course.Exercise) (bool, error) {
-	question, err := questionBeforeSolution(a, e)
+	question, err := QuestionBeforeSolution(a, e)
 	if err != nil || question == "" {
 		return err == nil, err
 	}
 	return a.Term.Ask(ctx, question)
 }
 
-// questionBeforeSolution returns what to ask before the solution of e is shown, or "" if there is nothing to spoil.
-func questionBeforeSolution(a *cli.App, e *course.Exercise) (string, error) {
+// QuestionBeforeSolution returns what to ask before the solution of e is shown, or "" if there is nothing to spoil.
+func QuestionBeforeSolution(a *cli.App, e *course.Exercise) (string, error) {
 	if s, err := a.Tracker.LoadState(e); err != nil || s == learner.Passed || !e.HasCode() {
 		return "", err
 	}
