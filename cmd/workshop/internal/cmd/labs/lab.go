@@ -1,4 +1,4 @@
-package main
+package labs
 
 import (
 	"context"
@@ -53,8 +53,8 @@ func (o labOptions) up() dockerlab.Options {
 	return dockerlab.Options{Code: labproc.Code(o.code), Port: o.port, Users: o.users, Lookup: o.lookup, Forget: o.forget}
 }
 
-// runLab runs a lab subcommand.
-func runLab(ctx context.Context, a *cli.App, args []string) error {
+// Run runs a lab subcommand.
+func Run(ctx context.Context, a *cli.App, args []string) error {
 	// These labs have flags of their own.
 	separate := map[string]func(context.Context, *cli.App, []string) error{
 		"parts": labParts, "wallet": labWallet, "scratch": labScratch, "whole": labWhole,

@@ -1,4 +1,4 @@
-package main
+package labs
 
 import (
 	"context"
@@ -236,4 +236,14 @@ func (r *partsRun) memberDir(scene wholelab.Part) string {
 		return string(r.code)
 	}
 	return fmt.Sprint(scene, "-", r.own[scene])
+}
+
+// PrepareParts compiles all scenes of the parts lab, with the learner's code as it is now.
+func PrepareParts(ctx context.Context, a *cli.App) error {
+	run, err := castParts(ctx, a, partsOptions{code: labproc.Mine, lines: wholelab.Parts})
+	if err != nil {
+		return err
+	}
+	_, err = buildParts(ctx, a, run)
+	return err
 }

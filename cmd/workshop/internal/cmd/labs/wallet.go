@@ -1,4 +1,4 @@
-package main
+package labs
 
 import (
 	"context"
@@ -140,8 +140,8 @@ func codeFlag(f *flag.FlagSet, code *labproc.Code) {
 	f.Func("code", "`whose` code to run: mine (the default) or solutions", cli.OneOf(code, []labproc.Code{labproc.Mine, labproc.Solutions}))
 }
 
-// prepareWallet compiles the wallet lab, with the learner's code as it is now.
-func prepareWallet(ctx context.Context, a *cli.App) error {
+// PrepareWallet compiles the wallet lab, with the learner's code as it is now.
+func PrepareWallet(ctx context.Context, a *cli.App) error {
 	_, err := buildWallet(ctx, a, &scoreboard{options: walletOptions{code: labproc.Mine}})
 	return err
 }
