@@ -1,4 +1,4 @@
-package main
+package watch
 
 import (
 	"context"
@@ -63,6 +63,6 @@ func TestWatch_CompilesOnlyWhileIdle(t *testing.T) {
 		events = append(events, "end")
 		return err
 	}
-	require.NoError(t, watch(ctx, a, []string{"one"}))
+	require.NoError(t, Run(ctx, a, []string{"one"}))
 	assert.Equal(t, []string{"start", "end", "start", "end"}, events)
 }

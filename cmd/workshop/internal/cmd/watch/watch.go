@@ -1,4 +1,4 @@
-package main
+package watch
 
 import (
 	"context"
@@ -19,9 +19,9 @@ import (
 	"github.com/protocluster/workshop/internal/verdict"
 )
 
-// watch runs an exercise's tests on every save, until ctx is done or the learner quits.
+// Run runs an exercise's tests on every save, until ctx is done or the learner quits.
 // A [worklist] decides which tests to run.
-func watch(ctx context.Context, a *cli.App, args []string) error {
+func Run(ctx context.Context, a *cli.App, args []string) error {
 	names, err := cli.ParseFlags("watch", args, func(*flag.FlagSet) {})
 	if err != nil {
 		return err
