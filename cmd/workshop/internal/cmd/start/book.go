@@ -1,4 +1,4 @@
-package main
+package start
 
 import (
 	"context"
@@ -14,9 +14,9 @@ import (
 	"github.com/protocluster/workshop/internal/process"
 )
 
-// book serves the course until it is interrupted, or exports it. The book is a program of the slides
+// Book serves the course until it is interrupted, or exports it. The book is a program of the slides
 // module, so that no other command has to download or compile its dependencies.
-func book(ctx context.Context, a *cli.App, args []string) error {
+func Book(ctx context.Context, a *cli.App, args []string) error {
 	args, exports, err := bookArguments(a, args)
 	if err != nil {
 		return err

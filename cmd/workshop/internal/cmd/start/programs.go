@@ -1,4 +1,4 @@
-package main
+package start
 
 import (
 	"context"
@@ -10,9 +10,9 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 )
 
-// demo builds and runs cmd/demo, passing args through. It is the equivalent of "make
+// Demo builds and runs cmd/demo, passing args through. It is the equivalent of "make
 // demo" for machines without make.
-func demo(ctx context.Context, a *cli.App, args []string) error {
+func Demo(ctx context.Context, a *cli.App, args []string) error {
 	bin := filepath.Join(a.Course.Root, ".bin")
 	if err := a.GoBuild(ctx, "", "-o", bin+string(filepath.Separator), "./cmd/member", "./cmd/demo"); err != nil {
 		return err
@@ -20,8 +20,8 @@ func demo(ctx context.Context, a *cli.App, args []string) error {
 	return a.RunProgram(ctx, "", filepath.Join(bin, "demo"), append([]string{"-member", filepath.Join(bin, "member")}, args...)...)
 }
 
-// slides serves the slides until it is interrupted.
-func slides(ctx context.Context, a *cli.App, args []string) error {
+// Slides serves the slides until it is interrupted.
+func Slides(ctx context.Context, a *cli.App, args []string) error {
 	address := "127.0.0.1:3999"
 	rest, err := cli.ParseFlags("slides", args, func(f *flag.FlagSet) {
 		f.StringVar(&address, "http", address, "`address` to listen on")

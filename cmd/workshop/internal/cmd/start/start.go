@@ -1,4 +1,4 @@
-package main
+package start
 
 import (
 	"context"
@@ -13,8 +13,8 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
-// start shows what the learner will build, checks the workshop's prerequisites and leads to the first lesson.
-func start(ctx context.Context, a *cli.App, args []string) error {
+// Run shows what the learner will build, checks the workshop's prerequisites and leads to the first lesson.
+func Run(ctx context.Context, a *cli.App, args []string) error {
 	var name string
 	var all bool
 	rest, err := cli.ParseFlags("start", args, func(f *flag.FlagSet) {
