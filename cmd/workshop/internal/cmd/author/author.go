@@ -1,4 +1,4 @@
-package main
+package author
 
 import (
 	"context"
@@ -19,8 +19,8 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
-// author runs the subcommands for exercise authors.
-func author(ctx context.Context, a *cli.App, args []string) error {
+// Run runs the subcommands for exercise authors.
+func Run(ctx context.Context, a *cli.App, args []string) error {
 	what := ""
 	if len(args) > 0 {
 		what, args = args[0], args[1:]
@@ -155,5 +155,5 @@ func authorCheck(ctx context.Context, a *cli.App, args []string) error {
 	if err != nil {
 		return err
 	}
-	return verify(ctx, a, args)
+	return Verify(ctx, a, args)
 }
