@@ -18,7 +18,7 @@ import (
 	"github.com/protocluster/workshop/slides/book"
 )
 
-// TestNext_FollowsEveryRoute in cmd/workshop holds the workshop command to the same stops.
+// TestNext_FollowsEveryRoute in cmd/workshop/internal/cmd/guide holds the workshop command to the same stops.
 func TestRoute_BookAndDecksAgree(t *testing.T) {
 	c, decks := course(t), readAll(t)
 	agendas := map[string][]string{"all": nil}

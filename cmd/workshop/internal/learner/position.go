@@ -95,7 +95,7 @@ func (tr *Tracker) Current() (*course.Exercise, error) {
 	return at.Current(), nil
 }
 
-// CurrentIn is like current, but stays within c.
+// CurrentIn is like [Tracker.Current], but stays within c.
 func (tr *Tracker) CurrentIn(c *course.Chapter) (*course.Exercise, error) {
 	at, err := tr.Position()
 	if err != nil {

@@ -20,8 +20,8 @@ import (
 type Standing struct {
 	Unit     string // "stage" or "round"
 	Steps    int    // the number of stages or rounds
-	Current  int    // the step whose hints to show; at most steps
-	Furthest int    // the first step that has never passed, or steps+1
+	Current  int    // the step whose hints to show; at most Steps
+	Furthest int    // the first step that has never passed, or Steps+1
 
 	Solution func(*course.Exercise) (map[string][]byte, error) // to the furthest step, keyed by file name
 	ToRead   []string                                          // where to read that solution

@@ -51,8 +51,8 @@ func (tr *Tracker) Update(e *course.Exercise, change func(r *progress.Record)) {
 // A State is a learner's status on an exercise.
 type State string
 
+// The states of an exercise.
 const (
-	// The states of an exercise.
 	Untouched State = "untouched" // still the stub
 	Started   State = "begun"     // edited, but has never passed
 	Changed   State = "changed"   // passed before, but has changed since
@@ -95,7 +95,7 @@ func RecordedState(e *course.Exercise, r progress.Record, fingerprint string) (s
 	return Untouched, e.SharesCode() && len(earlier) > 0 && r.Runs == 0
 }
 
-// LoadState is like state, but loads the learner's progress first.
+// LoadState loads the learner's progress, and returns the status of e.
 func (tr *Tracker) LoadState(e *course.Exercise) (State, error) {
 	p, err := tr.Progress()
 	if err != nil {

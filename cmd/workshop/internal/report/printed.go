@@ -27,7 +27,8 @@ func printedLines(r *suite.Result, about *suite.Test) []string {
 	return lastLines(lines)
 }
 
-// ShowPrints prints [printedLines], if there are any. They belong before a verdict, which they could otherwise push off the screen.
+// ShowPrints prints what the learner's code printed, if anything; see [printedLines]. That belongs before a verdict, which
+// it could otherwise push off the screen.
 func ShowPrints(term *terminal.Terminal, r *suite.Result, about *suite.Test) {
 	lines := printedLines(r, about)
 	if len(lines) == 0 {

@@ -54,7 +54,8 @@ func PrintResult(term *terminal.Terminal, r *suite.Result, round RoundStatus) er
 	}
 	PrintParts(term, r)
 	if len(r.Unsolved) > 0 { // their own tests explain a failure better
-		term.Printf("%s %s\n\n", term.Paint(terminal.Bold, e.Title+":"), term.Paint(terminal.Red, "it runs code that has not passed its own tests"))
+		const summary = "it runs code that has not passed its own tests"
+		term.Printf("%s %s\n\n", term.Paint(terminal.Bold, e.Title+":"), term.Paint(terminal.Red, summary))
 		PrintUnsolved(term, r.Unsolved)
 		return nil
 	}
@@ -254,7 +255,8 @@ func PrintInterrupted(term *terminal.Terminal, r *suite.Result, v *diagnose.Diag
 		}
 		return
 	}
-	term.Printf("%s %s\n\n", term.Paint(terminal.Bold, r.Exercise.Title+":"), term.Paint(terminal.Red, "a test failed, and the rest could not run"))
+	const summary = "a test failed, and the rest could not run"
+	term.Printf("%s %s\n\n", term.Paint(terminal.Bold, r.Exercise.Title+":"), term.Paint(terminal.Red, summary))
 	term.Println(term.Paint(terminal.Bold, PhraseOf(last.Name)))
 	for _, line := range lastLines(condense(term, story, last.TraceFile)) {
 		term.Println(strings.TrimRight(line, " "))

@@ -68,7 +68,7 @@ func SummarizeInRound(r *suite.Result, intact bool, round RoundStatus) string {
 }
 
 // MaxVerdict is the most output, in bytes, that a verdict holds.
-const MaxVerdict = 64_000 // bytes of output
+const MaxVerdict = 64_000
 
 // Plain removes the escape sequences from report, and as much of its middle as exceeds MaxVerdict.
 func Plain(report string) string {

@@ -82,7 +82,7 @@ func (rn *Runner) failedTest(f progress.Failure, now learner.Fingerprints) *suit
 	return t
 }
 
-// PrintLuckNotices ends every command, so it doesn't matter which one ran the tests.
+// PrintLuckNotices prints the [report.LuckNotice] of each run so far. It ends every command, so it doesn't matter which one ran the tests.
 func (rn *Runner) PrintLuckNotices() {
 	for _, r := range rn.lucky {
 		report.PrintLuckNotice(rn.term, r)

@@ -38,7 +38,7 @@ func TestSeenFailure_AfterAnyTwoRuns(t *testing.T) {
 		default:
 			r.First().TraceFile = page
 		}
-		rn.RecordAttempt(r, suite.Options{}, true, tested)
+		rn.recordAttempt(r, suite.Options{}, true, tested)
 		return r
 	}
 	rounds := []int{unseededRound, 2, crashingRound, 5, noRound}

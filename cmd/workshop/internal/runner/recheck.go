@@ -30,7 +30,8 @@ func (rn *Runner) Recheck(ctx context.Context) error {
 		done += len(batch)
 		if ctx.Err() == nil {
 			last := batch[len(batch)-1]
-			fmt.Fprintf(rn.term.Stderr, "%s %d of %d rechecked, up to %s\n", terminal.ProgressBar(done, len(stale)), done, len(stale), last.Title)
+			fmt.Fprintf(rn.term.Stderr, "%s %d of %d rechecked, up to %s\n",
+				terminal.ProgressBar(done, len(stale)), done, len(stale), last.Title)
 		}
 	}
 	return ctx.Err()

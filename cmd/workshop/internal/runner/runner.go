@@ -46,7 +46,7 @@ func (rn *Runner) Try(ctx context.Context, e *course.Exercise, o suite.Options) 
 	return rn.Attempt(ctx, e, o, whole, func(*suite.Result) bool { return true })
 }
 
-// Attempt is like try, but does not check for modified tests, and counts the run as work on
+// Attempt is like [Runner.Try], but does not check for modified tests, and counts the run as work on
 // e only if counts returns true. A pass is recorded only if the tests are intact.
 func (rn *Runner) Attempt(ctx context.Context, e *course.Exercise, o suite.Options, intact bool,
 	counts func(*suite.Result) bool,
@@ -84,7 +84,7 @@ func (rn *Runner) Attempt(ctx context.Context, e *course.Exercise, o suite.Optio
 			r.Causes, rn.failing = causes(), e
 			rn.term.EraseStatus()
 		}
-		rn.RecordAttempt(r, o, intact, tested)
+		rn.recordAttempt(r, o, intact, tested)
 	}
 	if o.Seed == 0 && (o.Run == "" || r.Solved()) {
 		rn.saveVerdict(r, intact)
@@ -134,8 +134,8 @@ func (rn *Runner) Run(ctx context.Context, e *course.Exercise, o suite.Options) 
 	return r, nil
 }
 
-// RecordAttempt saves the outcome of r, a run with options o, in the learner's progress.
-func (rn *Runner) RecordAttempt(r *suite.Result, o suite.Options, intact bool, tested learner.Fingerprints) {
+// recordAttempt saves the outcome of r, a run with options o, in the learner's progress.
+func (rn *Runner) recordAttempt(r *suite.Result, o suite.Options, intact bool, tested learner.Fingerprints) {
 	rn.tracker.Update(r.Exercise, func(record *progress.Record) {
 		r.Earlier = rn.earlierFailure(r, record.Seen, tested)
 		record.Runs++

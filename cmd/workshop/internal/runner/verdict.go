@@ -101,7 +101,8 @@ func (rn *Runner) notes(r *suite.Result, round report.RoundStatus) (notes []stri
 		notes = append(notes, terminal.SingleSpaced(notice))
 	}
 	if len(r.StandIns) > 0 {
-		notes = append(notes, "The reference solution stands in for "+terminal.Series(course.Titles(r.StandIns), "and")+" until yours passes.")
+		parts := terminal.Series(course.Titles(r.StandIns), "and")
+		notes = append(notes, "The reference solution stands in for "+parts+" until yours passes.")
 	}
 	if r.Solved() && r.Exercise.HasUntrackedLab() {
 		notes = append(notes, "The tests are only the start of "+r.Exercise.Title+". Run the lab as the lesson describes.")
@@ -112,7 +113,7 @@ func (rn *Runner) notes(r *suite.Result, round report.RoundStatus) (notes []stri
 	return notes
 }
 
-// StoreVerdict completes v with the time and with what report prints, and writes it.
+// StoreVerdict completes v with the time and with what write prints, and writes it.
 func (rn *Runner) StoreVerdict(id string, v *verdict.Verdict, write func() error) error {
 	output, err := rn.term.Capture(write)
 	if err != nil {

@@ -17,7 +17,7 @@ type statusLine struct {
 	elapsed string     // precedes text; "" unless the work is timed
 }
 
-// ShowStatus shows a one-line status message on a terminal until erase is called.
+// ShowStatus shows a one-line status message on a terminal until [Terminal.EraseStatus] is called.
 func (t *Terminal) ShowStatus(text string) {
 	t.status.mu.Lock()
 	defer t.status.mu.Unlock()
@@ -25,7 +25,7 @@ func (t *Terminal) ShowStatus(text string) {
 	t.drawStatus(t.status.elapsed + text)
 }
 
-// EraseStatus clears the message shown by note.
+// EraseStatus clears the message shown by [Terminal.ShowStatus].
 func (t *Terminal) EraseStatus() {
 	t.status.mu.Lock()
 	defer t.status.mu.Unlock()

@@ -17,9 +17,9 @@ import (
 type Terminal struct {
 	in            *bufio.Reader
 	Out           io.Writer // for results
-	Stderr        io.Writer // for diagnostics, because a program may be parsing out
-	IsScreen      bool      // out is a terminal that supports escape sequences
-	IsInteractive bool      // in is a terminal too, so that a learner can answer questions
+	Stderr        io.Writer // for diagnostics, because a program may be parsing Out
+	IsScreen      bool      // Out is a terminal that supports escape sequences
+	IsInteractive bool      // the input is a terminal too, so that a learner can answer questions
 	HasColor      bool      // see [Terminal.Paint]
 	Width         int       // terminal width in columns; 0 if unknown
 	Height        int       // in rows; 0 if unknown
@@ -146,7 +146,7 @@ func (t *Terminal) Pose(question string) {
 	t.Printf("%s ", question)
 }
 
-// Confirms reports whether the answer to such a question starts with y. If not, it prints that the action is canceled.
+// Confirms reports whether the answer to a yes-or-no question starts with y. If not, it prints that the action is canceled.
 func (t *Terminal) Confirms(answer string) bool {
 	yes := strings.HasPrefix(strings.ToLower(strings.TrimSpace(answer)), "y")
 	if !yes {

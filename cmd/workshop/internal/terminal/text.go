@@ -39,7 +39,7 @@ func HoursAndMinutes(minutes int) string {
 	return strings.TrimSpace(count(minutes/60, "hour") + " " + count(minutes%60, "minute"))
 }
 
-// ProgressBar returns a progress bar.
+// ProgressBar returns a bar of 20 cells that shows done as a share of whole.
 func ProgressBar(done, whole int) string {
 	const width = 20
 	n := 0

@@ -228,7 +228,8 @@ func Hand(ctx context.Context, a *cli.App, args []string) error {
 	case !up:
 		a.Term.Println("Your hand is down.")
 	case ahead == 0:
-		a.Term.Printf("Your hand is raised, %s, and you're next. To lower it: go tool workshop hand down\n", a.Term.Paint(terminal.Bold, j.Sign))
+		a.Term.Printf("Your hand is raised, %s, and you're next. To lower it: go tool workshop hand down\n",
+			a.Term.Paint(terminal.Bold, j.Sign))
 	default:
 		a.Term.Printf("Your hand is raised, %s, with %d ahead of you. "+
 			"To lower it: go tool workshop hand down\n", a.Term.Paint(terminal.Bold, j.Sign), ahead)

@@ -24,7 +24,9 @@ const catchUpTargets = "name wallet, balance, " + walletLab + ", or a later stag
 // itself. It backs up the learner's code first, and marks nothing as passed.
 func CatchUp(ctx context.Context, a *cli.App, args []string) error {
 	var yes bool
-	names, err := cli.ParseFlags("catchup", args, func(f *flag.FlagSet) { f.BoolVar(&yes, "yes", false, "install without asking for confirmation") })
+	names, err := cli.ParseFlags("catchup", args, func(f *flag.FlagSet) {
+		f.BoolVar(&yes, "yes", false, "install without asking for confirmation")
+	})
 	if err != nil {
 		return err
 	}

@@ -21,7 +21,9 @@ import (
 // Reset backs up the learner's code and restores the stub.
 func Reset(ctx context.Context, a *cli.App, args []string) error {
 	var yes bool
-	names, err := cli.ParseFlags("reset", args, func(f *flag.FlagSet) { f.BoolVar(&yes, "yes", false, "reset without asking for confirmation") })
+	names, err := cli.ParseFlags("reset", args, func(f *flag.FlagSet) {
+		f.BoolVar(&yes, "yes", false, "reset without asking for confirmation")
+	})
 	if err != nil {
 		return err
 	}

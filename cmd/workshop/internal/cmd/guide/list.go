@@ -81,7 +81,8 @@ func printReading(a *cli.App, introductions []*route.Stop, section *course.Secti
 
 func printRow(a *cli.App, at *learner.Position, e *course.Exercise, here bool) {
 	s := at.States[e]
-	mark, color := map[learner.State]string{learner.Passed: "done", learner.Changed: "changed", learner.Started: "started"}[s], terminal.Faint
+	marks := map[learner.State]string{learner.Passed: "done", learner.Changed: "changed", learner.Started: "started"}
+	mark, color := marks[s], terminal.Faint
 	if at.LacksOwnLab(e) {
 		mark = "not run"
 	} else if s == learner.Passed {

@@ -77,7 +77,8 @@ func parsePartsOptions(args []string) (partsOptions, error) {
 	names, err := cli.ParseFlags("lab parts", args, func(f *flag.FlagSet) {
 		codeFlag(f, &o.code)
 		consulFlag(f, &o.Consul)
-		f.Func("without", "let the naive stand-in play one `part`: "+terminal.Series(wholelab.Parts, "or"), cli.OneOf(&o.without, wholelab.Parts))
+		f.Func("without", "let the naive stand-in play one `part`: "+terminal.Series(wholelab.Parts, "or"),
+			cli.OneOf(&o.without, wholelab.Parts))
 	})
 	if err != nil {
 		return o, err

@@ -74,7 +74,8 @@ func parseScratchOptions(o *scratch.Options, args []string) (showTrace bool, err
 			return err
 		})
 		consulFlag(f, &o.Consul)
-		f.BoolVar(&showTrace, "trace", false, "open the trace of the first failure, or of the scenario that you name: "+terminal.Series(names, "or"))
+		f.BoolVar(&showTrace, "trace", false, "open the trace of the first failure, or of the scenario that you name: "+
+			terminal.Series(names, "or"))
 	})
 	if err != nil {
 		return false, err

@@ -31,7 +31,8 @@ func checks(a *cli.App, all bool) []func(context.Context, *cli.App) check {
 		builds = buildsEverything
 	}
 	checks := []func(context.Context, *cli.App) check{hasGo, builds, findsRaces, canSaveProgress, opensPorts}
-	if at, err := a.Tracker.Position(); err != nil || slices.ContainsFunc(at.Planned, (*course.Exercise).NeedsDocker) { // builds reports the error
+	at, err := a.Tracker.Position() // builds reports the error
+	if err != nil || slices.ContainsFunc(at.Planned, (*course.Exercise).NeedsDocker) {
 		checks = append(checks, hasDocker)
 	}
 	return checks
