@@ -34,7 +34,8 @@ func ResultInRound(e *course.Exercise, round int) *suite.Result {
 // The stages after a failure are skipped.
 func StagesWith(outcomes map[string]scratch.Outcome) *suite.Result {
 	r := &suite.Result{Exercise: &course.Exercise{Title: "From scratch"}, Ended: suite.Passed, Lab: &scratch.Run{
-		Options: scratch.Options{Command: "go tool workshop lab scratch", Consul: labproc.Fake}, Server: labproc.Server{Source: labproc.Fake},
+		Options: scratch.Options{Command: "go tool workshop lab scratch", Consul: labproc.Fake},
+		Server:  labproc.Server{Source: labproc.Fake},
 	}}
 	failedStage := len(scratch.Stages)
 	for _, s := range scratch.Scenarios {
