@@ -11,9 +11,9 @@ import (
 // A call can be slow by itself, as when a trigger works on its row. It would hold up its batch, and its retries would
 // hold up every later one. A Group that Isolates therefore finds such calls, and keeps them apart:
 //
-//   - While all of its batches have been in flight for slowBatch, it runs a spare one. That has a single call, and is left out if the
-//     last batch was slow too, or it would add to an overload. If all batches have been overtaken, there is no overload, and the spare
-//     one takes the keys that are not suspected at once.
+//   - While all of its batches have been in flight for slowBatch, it runs a spare one. That has a single call, or it would add to
+//     an overload. If all batches have been overtaken, there is no overload, and the spare one takes the keys that are not
+//     suspected at once.
 //   - A batch is overtaken if a later one succeeds at a pace at which it would long have ended. The store is then healthy, so the
 //     batch is interrupted, and its calls are queued again. A slow store overtakes nothing, so none of its work is wasted.
 //   - The keys of a batch that was overtaken or has timed out are divided into parts, which never share a batch. The parts
@@ -211,9 +211,6 @@ func (g *Group[K, In, Out]) judge(f *flight[K, In, Out], err error) {
 		g.divide(f.batch, 0)
 	case err == nil:
 		g.overtake(f)
-		if !f.slow {
-			g.crawls = took >= slowBatch+g.fastest
-		}
 		if stillSlow := f.slow && took > slowBatch+g.fastest; stillSlow || len(g.parts) == 0 {
 			return
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -106,6 +107,47 @@ func TestGroup_OthersPassTheSuspects(t *testing.T) {
 		}
 		callers.Wait()
 	})
+}
+
+// Slow calls that succeed can occupy every regular batch, and must not pass for a slow store.
+func TestGroup_SlowSuccessesHoldUpNoOthers(t *testing.T) {
+	for _, each := range []time.Duration{time.Second, 1400 * time.Millisecond, 2 * time.Second} {
+		for slowKeys := 3; slowKeys <= 5; slowKeys++ {
+			t.Run(fmt.Sprint(slowKeys, " of ", each), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					g := isolating()
+					defer g.Close()
+					ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+					defer cancel()
+					persist(ctx, g, 99, 0)
+					_, err := g.Do(ctx, 0, each) // nothing else is in flight, so nothing overtakes it
+					require.NoError(t, err)
+
+					var callers sync.WaitGroup
+					for key := range slowKeys {
+						callers.Go(func() {
+							for background.Sleep(ctx, 10*time.Millisecond) {
+								_, _ = g.Do(ctx, key, each)
+							}
+						})
+						background.Sleep(ctx, 130*time.Millisecond)
+					}
+
+					settled := time.Now().Add(30 * time.Second)
+					var delayed atomic.Int64
+					for key := 100; background.Sleep(ctx, 50*time.Millisecond); key++ {
+						callers.Go(func() {
+							if took := persist(ctx, g, key, 0); took > 100*time.Millisecond && time.Now().After(settled) {
+								delayed.Add(1)
+							}
+						})
+					}
+					callers.Wait()
+					assert.Zero(t, delayed.Load())
+				})
+			})
+		}
+	}
 }
 
 func TestGroup_LargeCallLeavesTheSpareBatchFree(t *testing.T) {
