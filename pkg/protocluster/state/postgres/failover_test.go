@@ -27,6 +27,7 @@ func TestFailover(t *testing.T) {
 	server := postgrestest.Start(t, "fsync = off")
 	t.Run("a read-only primary", func(t *testing.T) { readOnlyPrimary(t, server) })
 	t.Run("a missing standby", func(t *testing.T) { missingStandby(t, server) })
+	t.Run("large states in a page", func(t *testing.T) { largePage(t, server) })
 	t.Run("a pool without timeouts", func(t *testing.T) { poolWithoutTimeouts(t, server) })
 	t.Run("lost positions", func(t *testing.T) { lostPositions(t, server) })
 	t.Run("positions after an upgrade and a restart", func(t *testing.T) { steadyPositions(t, server) })

@@ -5,81 +5,66 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
+	"github.com/protocluster/workshop/pkg/protocluster/state/postgres/internal/connection"
 )
 
 // On a slow link, a large state can take longer than any fixed timeout. A batch of loads or a page of an index therefore leaves it
-// out, and its caller reads it as a stream of slices, each of which shows progress.
+// out, and its caller reads the record or the page again as a stream of slices, each of which shows progress.
 
 const (
+	wholeState = `state::text`
 	// unlessLarge is the state of a row, or the empty string, which is not JSON, if that has more than 256 KiB.
 	unlessLarge = `CASE WHEN octet_length(state::text) > 262144 THEN '' ELSE state::text END`
-	// selectSlices returns a record once for each 64 KiB of its state, with that slice. Like text, it is in the connection's encoding.
-	// A state that has been deleted since the batch has one empty slice.
-	selectSlices = `SELECT version, type, taken, changed, writer, length(data),
+
+	// A query between beforeSliced and afterSliced, which has the columns of an index entry, returns each of its rows once for every
+	// 64 KiB of the state, with that slice. Like text, it is in the connection's encoding. A row without a state has one empty slice.
+	beforeSliced = `SELECT key, identity, version, type, taken, changed, writer, length(data),
 			substr(data, generate_series(1, greatest(length(data), 1), 65536), 65536)
-		FROM (SELECT version, type, taken, changed, writer, convert_to(coalesce(state::text, ''), pg_client_encoding()) AS data
-			FROM grain_state WHERE kind = $1 AND identity = $2 OFFSET 0) s`
+		FROM (SELECT key, identity, version, type, taken, changed, writer, convert_to(coalesce(state, ''), pg_client_encoding()) AS data
+			FROM (`
+	afterSliced = `) AS e (key, identity, version, type, state, taken, changed, writer) OFFSET 0) s`
+
+	// selectAsEntry returns one record as an index entry without a key.
+	selectAsEntry = `SELECT NULL::bytea, identity, version, type, ` + wholeState + `, taken, changed, writer
+		FROM grain_state WHERE kind = $1 AND identity = $2`
 )
 
 // isLeftOut reports whether unlessLarge has left out the state.
 func isLeftOut(state driver.Value) bool { return state.JSON != nil && len(state.JSON) == 0 }
 
-// completeEntries reads the states that the entries of an index lack.
-func (s *Store) completeEntries(ctx context.Context, kind string, entries []driver.IndexEntry) error {
-	read := map[string]driver.Record{} // an identity may have many keys
-	for i := range entries {
-		e := &entries[i]
-		if !isLeftOut(e.Record.State) {
-			continue
-		}
+// streamSlots limits the connections that streams occupy. It has a value for each stream in progress.
+type streamSlots chan struct{}
 
-		r, ok := read[e.Identity]
-		if !ok {
-			l := loaded{readAhead: readAhead{id: cluster.Identity{Kind: kind, Identity: e.Identity}}}
-			if err := s.loadLarge(ctx, &l, false); err != nil {
-				return fmt.Errorf("%s: %w", l.id, err)
-			}
-			r, read[e.Identity] = l.Record, l.Record
-		}
-		e.Record, e.Outdated = r, r.Version != e.Record.Version || r.Writer != e.Record.Writer
-	}
-	return nil
-}
-
-// loadLarge reads the record of l again, with its state. If patient is set, ctx limits only the wait for its turn.
-func (s *Store) loadLarge(ctx context.Context, l *loaded, patient bool) error {
+func (s streamSlots) acquire(ctx context.Context) error {
 	select {
-	case s.largeLoads <- struct{}{}:
-		defer func() { <-s.largeLoads }()
+	case s <- struct{}{}:
+		return nil
 	case <-ctx.Done():
 		return fmt.Errorf("the state has a large size, and is still waiting for others to load: %w", ctx.Err())
 	}
+}
+
+func (s streamSlots) release() { <-s }
+
+// loadLarge reads the record of l again, with its state. If patient is set, ctx limits only the wait for its turn.
+func (s *Store) loadLarge(ctx context.Context, l *loaded, patient bool) error {
+	if err := s.largeLoads.acquire(ctx); err != nil {
+		return err
+	}
+	defer s.largeLoads.release()
 	if patient {
 		ctx = context.WithoutCancel(ctx)
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 
-	var (
-		r     driver.Record
-		size  int
-		slice []byte
-	)
-	p := newPipeline()
-	row := []any{&r.Version, &r.State.Type, &r.Taken, &r.Changed, &r.Writer, &size, &slice}
-	p.QueueStream(selectSlices, []any{l.id.Kind, l.id.Identity}, row, func() error {
-		if s.closing.Load() {
-			cancel() // or the driver would read the remaining rows
-			return group.ErrClosed
-		}
-		r.State.JSON = append(slices.Grow(r.State.JSON, size-len(r.State.JSON)), slice...)
-		return nil
-	})
-	if err := s.sendDurable(ctx, p); err != nil {
-		return fmt.Errorf("read a large state, after %d of %d bytes: %w", len(r.State.JSON), size, err)
+	found, err := s.streamEntries(ctx, newPipeline(), s.sendDurable, selectAsEntry, l.id.Kind, l.id.Identity)
+	if err != nil {
+		return err
+	}
+	var r driver.Record // the row may have been deleted since the batch
+	if len(found) > 0 {
+		r = found[0].Record
 	}
 
 	if changed := r.Version != l.Version || r.Writer != l.Writer; changed {
@@ -87,4 +72,52 @@ func (s *Store) loadLarge(ctx context.Context, l *loaded, patient bool) error {
 	}
 	l.Record = r
 	return nil
+}
+
+// readLargePage is like readPage, but leaves out no state. Like every query, it doesn't wait for a standby.
+func (s *Store) readLargePage(ctx context.Context, q driver.IndexQuery) ([]driver.IndexEntry, error) {
+	if err := s.largePages.acquire(ctx); err != nil {
+		return nil, err
+	}
+	defer s.largePages.release()
+
+	p := newPipeline()
+	p.Workload = connection.Queries
+	statement, args := selectPage(q, wholeState)
+	return checkReady(s.streamEntries(ctx, p, s.send, statement, args...))
+}
+
+// streamEntries adds a query for index entries to p, sends it, and joins the slices of their states.
+func (s *Store) streamEntries(
+	ctx context.Context, p *pipeline, send func(context.Context, *pipeline) error, query string, args ...any,
+) ([]driver.IndexEntry, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	var (
+		entries []driver.IndexEntry
+		e       driver.IndexEntry // the one whose slices are arriving
+		key     []byte
+		size    int // of its whole state
+		slice   []byte
+	)
+	r := &e.Record
+	row := []any{&key, &e.Identity, &r.Version, &r.State.Type, &r.Taken, &r.Changed, &r.Writer, &size, &slice}
+	p.QueueStream(beforeSliced+query+afterSliced, args, row, func() error {
+		if s.closing.Load() {
+			cancel() // or the driver would read the remaining rows
+			return group.ErrClosed
+		}
+		r.State.JSON = append(slices.Grow(r.State.JSON, size-len(r.State.JSON)), slice...)
+		if len(r.State.JSON) == size {
+			e.Key = string(key)
+			entries = append(entries, e)
+			r.State.JSON, size = nil, 0
+		}
+		return nil
+	})
+	if err := send(ctx, p); err != nil {
+		return nil, fmt.Errorf("read a large state, after %d of %d bytes: %w", len(r.State.JSON), size, err)
+	}
+	return entries, nil
 }

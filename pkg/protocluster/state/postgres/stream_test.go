@@ -2,13 +2,18 @@ package postgres_test
 
 import (
 	"context"
+	"crypto/sha256"
+	"fmt"
 	"log/slog"
 	"net"
+	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -17,6 +22,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/indexkey"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -35,6 +41,67 @@ func loadInSlices(t *testing.T, server *postgrestest.Server) {
 			}
 		}
 	}
+}
+
+// A countedConn counts the round trips of a connection.
+type countedConn struct {
+	net.Conn
+
+	writes *atomic.Int64
+}
+
+func (c countedConn) Write(p []byte) (int, error) {
+	c.writes.Add(1)
+	return c.Conn.Write(p)
+}
+
+// A page takes one more round trip for all of its large states, and doesn't wait for a standby.
+func largePage(t *testing.T, server *postgrestest.Server) {
+	url, writes := server.URL(), new(atomic.Int64)
+	config := poolConfig(t, url+" connect_timeout=2 pool_ping_timeout=1s pool_max_conns=1")
+	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false }
+	config.ConnConfig.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := new(net.Dialer).DialContext(ctx, network, address)
+		return countedConn{conn, writes}, err
+	}
+	s := openPool(t, config)
+	_, err := s.OpenIndex(t.Context(), tag)
+	require.NoError(t, err)
+	require.NoError(t, s.Reindex(t.Context(), tag, nil, driver.IndexProgress{Built: true}))
+
+	var want []string
+	for i, size := range []int{10, 270_000, 320 << 10, 0, 270_000, 10} {
+		c := change(0, `"`+strings.Repeat(strconv.Itoa(i), max(size-2, 0))+`"`)
+		if size == 0 {
+			c.State = driver.Value{}
+		}
+		c.ID.Identity = strconv.Itoa(i)
+		c.Indexes = []driver.IndexKeys{{Name: tag.Name, Keys: []string{"k" + c.ID.Identity}}}
+		require.NoError(t, s.Save(t.Context(), c))
+		want = append(want, fmt.Sprintf("k%d %d 1 %x", i, i, sha256.Sum256(c.State.JSON)))
+	}
+	read := func(q driver.IndexQuery) (got []string) {
+		q.IndexID = tag
+		entries, err := s.Entries(t.Context(), q)
+		require.NoError(t, err)
+		for _, e := range entries {
+			got = append(got, fmt.Sprintf("%s %s %d %x", e.Key, e.Identity, e.Record.Version, sha256.Sum256(e.Record.State.JSON)))
+		}
+		return got
+	}
+
+	server.Set("synchronous_standby_names", "missing")
+	defer server.Set("synchronous_standby_names", "")
+	all := driver.IndexQuery{End: "z", Limit: 9}
+	assert.Equal(t, want, read(all))
+	assert.Equal(t, want[1:2], read(driver.IndexQuery{Key: "k1", End: "k1\x00", Limit: indexkey.LookupLimit}))
+
+	writes.Store(0) // the statements are prepared by now
+	read(all)
+	assert.EqualValues(t, 2, writes.Load(), "round trips")
+
+	slices.Reverse(want)
+	assert.Equal(t, want, read(driver.IndexQuery{Key: "z", Descending: true, Limit: 9}))
 }
 
 // A slowLink delivers a megabyte a second, until its budget of bytes is spent.
@@ -82,7 +149,6 @@ func TestLoad_OnASlowLink(t *testing.T) {
 		require.NoError(t, err)
 		require.Len(t, entries, 1)
 		assert.Equal(t, size+2, len(entries[0].Record.State.JSON)) //nolint:testifylint // Len would print the state
-		assert.False(t, entries[0].Outdated)
 	})
 	t.Run("goes on while data arrives", func(t *testing.T) {
 		grow := actor.PropsFromFunc(func(ctx actor.Context) {

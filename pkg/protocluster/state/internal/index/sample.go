@@ -45,7 +45,7 @@ func (w indexer) sample(ctx context.Context) (agrees bool, _ error) {
 			return nil
 		}
 		wrong[i] = slices.ContainsFunc(entries, func(e driver.IndexEntry) bool {
-			return e.Identity == r.Identity && e.Record.Version == r.Version && !e.Outdated && !slices.Contains(r.Keys, e.Key)
+			return e.Identity == r.Identity && e.Record.Version == r.Version && !slices.Contains(r.Keys, e.Key)
 		})
 		if !wrong[i] {
 			wrong[i], err = w.lacksEntry(ctx, r)
