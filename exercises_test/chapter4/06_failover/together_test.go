@@ -138,9 +138,11 @@ func (g *generator) changeDuringAdmit() {
 		g.Note("while that call is inside Owner, at %v: Change(%v)", later, g.keep(v))
 		g.Go(func() { gone <- g.gate.Change(g.begin.Add(later), v) })
 		g.Rest() // until Change has returned, or waits for the gate's lock
+		g.overtaken.Store(len(gone) > 0)
 	}
 	g.inOwner.Store(&interrupt)
 	g.admit(id, lease)
+	g.overtaken.Store(false)
 
 	g.now = later
 	if interrupted := g.inOwner.Swap(nil) == nil; interrupted {
