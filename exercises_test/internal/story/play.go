@@ -8,6 +8,7 @@ import (
 	"runtime/debug"
 	"strings"
 	"sync"
+	"testing"
 
 	"github.com/protocluster/workshop/chapters/todo"
 )
@@ -17,6 +18,7 @@ import (
 type Play struct {
 	Ctx context.Context //nolint:containedctx // done when the script ends
 
+	t     *testing.T // of the bubble
 	story *Story
 	picks []uint8  // the current step's unused choices
 	final []func() // the arguments of Finally
@@ -86,6 +88,9 @@ func (p *Play) Implemented(err error) {
 
 // Finally calls check at the end of the script. Like deferred calls, the checks run in reverse order.
 func (p *Play) Finally(check func()) { p.final = append(p.final, check) }
+
+// Cleanup calls stop once p.Ctx is done, even if the play has failed. Use it to end the goroutines of a system or a node.
+func (p *Play) Cleanup(stop func()) { p.t.Cleanup(stop) }
 
 // Unchanged fails the play if value prints differently at the end of the script than it does now. Use it for
 // memory that the learner's code must not write to again. The description starts a sentence.

@@ -67,7 +67,7 @@ func (st *stage) bubble(p *Play, script func(p *Play)) {
 	synctest.Test(st.t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		p.Ctx = ctx
+		p.Ctx, p.t = ctx, t
 		p.guard(func() {
 			script(p)
 			for _, check := range slices.Backward(p.final) {
