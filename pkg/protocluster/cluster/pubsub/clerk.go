@@ -38,15 +38,15 @@ func (c clerk) Receive(ctx actor.Context) {
 	}
 }
 
-// topicsOf returns a message that lists the topics of the given subscribers, or an error.
-func (c clerk) topicsOf(ctx context.Context, subscribers []*clusterpb.Subscriber) any {
+// topicsOf returns a message that lists the topics of the given subscribers. If the store fails, it has those in memory.
+func (c clerk) topicsOf(ctx context.Context, subscribers []*clusterpb.Subscriber) *clusterpb.Subscriptions {
+	ctx, cancel := context.WithTimeout(ctx, subscriptions.MaxNotice/2)
+	defer cancel()
+
 	m := new(clusterpb.Subscriptions)
 	for _, encoded := range subscribers {
 		to := decodeSubscriber(encoded)
-		topics, err := c.stores.TopicsOf(ctx, to.identity())
-		if err != nil {
-			return err
-		}
+		topics, _ := c.stores.TopicsOf(ctx, to.identity())
 		for r, topic := range c.local.registries.Range {
 			if r.(*registry).has(to) {
 				topics = append(topics, topic.(string))
@@ -115,9 +115,10 @@ func (l *local) hold(ctx actor.Context, mayHaveMoved bool, limit time.Duration) 
 	}
 }
 
-// awaitPredecessors waits until the caller is the only holder of id in the cluster, or until ctx is done.
+// awaitPredecessors waits until the caller is the only holder of id in the cluster, or until ctx is done. It gives up after
+// maxSettling on a member that has never answered, which usually has nothing.
 func (l *local) awaitPredecessors(ctx context.Context, id cluster.Identity) {
-	system := l.node.System()
+	system, began, answered := l.node.System(), time.Now(), make(map[string]bool)
 	others := slices.DeleteFunc(slices.Clone(l.node.View().Members), func(m cluster.Member) bool {
 		return !m.Hosts(subscriptions.RegistryKind) || m.Address == system.Address()
 	})
@@ -129,7 +130,9 @@ func (l *local) awaitPredecessors(ctx context.Context, id cluster.Identity) {
 		others = slices.DeleteFunc(others, func(m cluster.Member) bool {
 			holds, err := answers[m.ID].Wait(ctx)
 			_, isMember := l.node.View().Member(m.ID)
-			return holds == false || errors.Is(err, actor.ErrNoActor) || !isMember
+			answered[m.ID] = answered[m.ID] || err == nil
+			isSilent := !answered[m.ID] && time.Since(began) >= maxSettling
+			return holds == false || errors.Is(err, actor.ErrNoActor) || !isMember || isSilent
 		})
 		if len(others) == 0 && l.holders.count(id) <= 1 || !background.Sleep(ctx, retryDelay) {
 			return

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -305,4 +306,52 @@ func TestLeave_WithdrawsTheNodesPlainSubscribers(t *testing.T) {
 		testkit.Advance(150 * time.Second)
 		assert.Zero(t, missed(c))
 	}, hosting)
+}
+
+func TestTopic_WithoutAStoreWaitsOnlyBrieflyForASilentMember(t *testing.T) {
+	r := newReaders(nil)
+	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
+		node := c.Add(cluster.WithKinds(r.Kind))
+		c.Add(cluster.WithKinds(pubsub.Kind()))
+		c.Add(cluster.WithKinds(pubsub.Kind()))
+		c.Partition(1, 2)
+		c.Add()
+
+		var all sync.WaitGroup
+		var accepted atomic.Int64
+		for k := range 4 * topics { // a registry that can't reach its topic fails
+			all.Go(func() {
+				topic := fmt.Sprint(k)
+				if pubsub.SubscribeIdentity(t.Context(), node.Cluster, topic, r.ID(topic)) == nil &&
+					pubsub.Publish(t.Context(), node.Cluster, topic, "news") == nil {
+					accepted.Add(1)
+				}
+			})
+		}
+		all.Wait()
+		testkit.Advance(10 * time.Second)
+		require.Positive(t, accepted.Load())
+		assert.Len(t, r.heard.take(), int(accepted.Load()))
+		c.Network.HealAll()
+	})
+}
+
+func TestTopic_StaysStoppedOnceItsBacklogIsDelivered(t *testing.T) {
+	r := newReaders(nil)
+	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
+		node := c.Add(cluster.WithKinds(pubsub.Kind()))
+		c.Add(cluster.WithKinds(r.Kind))
+		require.NoError(t, pubsub.SubscribeIdentity(t.Context(), node.Cluster, "0", r.ID("ada")))
+		r.expectOf(t, node, "0", "ada")
+		c.Partition(0, 1)
+		publish(t, node, "0", "news")
+		testkit.Advance(20 * time.Second)
+		c.Heal(0, 1)
+		testkit.Advance(time.Minute)
+		r.heard.expect(t, "ada")
+
+		before := node.Stats().Activations
+		testkit.Advance(time.Minute)
+		assert.Equal(t, before, node.Stats().Activations)
+	})
 }

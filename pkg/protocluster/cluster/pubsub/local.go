@@ -40,7 +40,7 @@ type local struct {
 	holders    holders
 	lastHosted sync.Map // for each kind, the time.Time at which the last view that had it was replaced
 
-	loadFailure atomic.Pointer[loadFailure] // the latest of any registry
+	loadFailure atomic.Pointer[loadFailure] // the latest of any registry, unless one has succeeded since
 	warned      logs.Throttle               // about members with different stores
 
 	spawn  sync.Once

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
@@ -16,60 +17,113 @@ type loadFailure struct {
 	at  time.Time
 }
 
-// load reads the store, if that is due. It fails only if the list is not complete.
-func (r *registry) load(ctx context.Context) error {
+// useStore calls f in the background, and then continues with its result. The registry must not be busy, and f must not use its list.
+func (r *registry) useStore(ctx actor.Context, f func(context.Context) error, then func(error)) {
+	if !r.stores.Durable() {
+		then(nil)
+		return
+	}
+
+	var err error
+	done := ctx.System().NewFuture(0)
+	run := func(ctx context.Context) {
+		err = f(ctx)
+		done.Complete(true)
+	}
+	if r.local.tasks.Go("subscriptions", run) == nil {
+		err = &actor.RejectedError{Reason: actor.ErrStopped}
+		done.Complete(true)
+	}
+
+	r.busy = true
+	ctx.ReenterAfter(done, func(any, error) {
+		r.busy = false
+		then(err)
+		r.load(ctx)
+		ctx.UnstashAll()
+	})
+}
+
+// refresh asks for a load, if one is due. It fails only if the list is not complete, and a load has just failed.
+func (r *registry) refresh(ctx actor.Context) error {
 	if !r.stores.Durable() {
 		r.complete = true
 		return nil
 	}
 	mayDiffer := len(r.all)+len(r.unsaved) > 0 || !r.strict || r.loaded.IsZero()
-	if r.complete && (time.Since(r.loaded) < reloadEvery || !mayDiffer) {
+	if r.loading != nil || r.complete && (time.Since(r.loaded) < reloadEvery || !mayDiffer) {
 		return nil
 	}
-	if last := r.local.loadFailure.Load(); !r.complete && last != nil && time.Since(last.at) < loadPause {
-		return last.err
+	if last := r.local.loadFailure.Load(); !r.complete && last != nil {
+		if time.Since(last.at) < loadPause {
+			return last.err
+		}
+		if !r.local.loadFailure.CompareAndSwap(last, &loadFailure{last.err, time.Now()}) { // one registry tries for all
+			return last.err
+		}
 	}
 
-	if err := r.reconcile(ctx); err != nil && !r.complete {
-		r.local.loadFailure.Store(&loadFailure{err, time.Now()})
-		return err
-	}
-	r.complete, r.loaded = true, time.Now()
+	r.loading = ctx.System().NewFuture(maxReloadWait)
+	ctx.ReenterAfter(r.loading, func(any, error) { ctx.UnstashAll() })
+	r.load(ctx)
 	return nil
 }
 
-// reconcile makes the list equal to the stored one. It first saves the subscriptions that come from a member without this store.
-func (r *registry) reconcile(ctx context.Context) error {
-	if err := r.save(ctx, r.unsaved); err != nil {
+// load begins the load that has been asked for, if there is one and the registry isn't busy.
+func (r *registry) load(ctx actor.Context) {
+	if r.loading == nil || r.busy {
+		return
+	}
+
+	changes, unsaved, handovers := maps.Clone(r.all), maps.Clone(r.unsaved), r.handovers
+	r.useStore(ctx, func(ctx context.Context) error { return r.reconcile(ctx, changes, unsaved) }, func(err error) {
+		if r.handovers != handovers {
+			return // useStore begins it again
+		}
+		r.loading.Complete(true)
+		r.loading = nil
+
+		switch {
+		case err == nil:
+			r.local.loadFailure.Store(nil)
+			clear(r.unsaved)
+			for to, on := range changes {
+				r.note(to, on)
+			}
+		case !r.complete:
+			r.local.loadFailure.Store(&loadFailure{err, time.Now()})
+			return
+		}
+		r.complete, r.loaded = true, time.Now()
+	})
+}
+
+// reconcile turns list into the changes that make it equal to the stored one. It first saves the subscriptions that come from a
+// member without this store.
+func (r *registry) reconcile(ctx context.Context, list, unsaved map[subscriber]bool) error {
+	if err := r.save(ctx, unsaved); err != nil {
 		return err
 	}
-	clear(r.unsaved)
-
 	stored, err := r.stores.Subscribers(ctx, r.topic)
 	if err != nil {
 		return err
 	}
-	missing := maps.Clone(r.all)
+	for to := range list {
+		list[to] = false
+	}
 	for _, id := range stored {
-		delete(missing, toIdentity(id))
-		r.note(toIdentity(id), true)
+		list[toIdentity(id)] = true
 	}
 
-	foreign, err := r.stores.Unknown(ctx, r.topic, byOutcome(missing)[true])
-	if err == nil && len(foreign) > 0 {
-		r.warnOfOtherStores()
-		err = r.stores.Change(ctx, r.topic, foreign, nil)
-	}
-	if err != nil {
+	foreign, err := r.stores.Unknown(ctx, r.topic, byOutcome(list)[false])
+	if err != nil || len(foreign) == 0 {
 		return err
 	}
 	for _, id := range foreign {
-		delete(missing, toIdentity(id))
+		list[toIdentity(id)] = true
 	}
-	for to := range missing {
-		r.note(to, false)
-	}
-	return nil
+	r.warnOfOtherStores()
+	return r.stores.Change(ctx, r.topic, foreign, nil)
 }
 
 func (r *registry) save(ctx context.Context, changes map[subscriber]bool) error {

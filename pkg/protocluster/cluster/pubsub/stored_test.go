@@ -234,10 +234,83 @@ func TestErase_EndsTheSubscriptionsThatItsStoreLacks(t *testing.T) {
 				}
 				node := c.Node(0)
 				r.change(t, node, pubsub.SubscribeIdentity, "ada", "bob")
-				_, err := cluster.Request[string](t.Context(), node.Cluster, r.ID("bob"), "erase")
-				require.NoError(t, err)
+				r.change(t, c.AddClient(), pubsub.SubscribeIdentity, "eve")
+				for _, name := range []string{"bob", "eve"} {
+					_, err := cluster.Request[string](t.Context(), node.Cluster, r.ID(name), "erase")
+					require.NoError(t, err)
+				}
 				r.expect(t, node, "ada")
 				testkit.Advance(10 * time.Second) // the node renews what it has subscribed
+				r.expect(t, node, "ada")
+			}, partitioned)
+		})
+	}
+}
+
+func TestTopic_StartsWhileChangesWaitForAStoreThatHangs(t *testing.T) {
+	store, r := memory.New(), newReaders(nil)
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		require.NoError(t, pubsub.SubscribeIdentity(t.Context(), c.Node(0).Cluster, "0", r.ID("ada")))
+		testkit.Advance(40 * time.Second) // the topic stops
+		store.Slow(time.Hour)
+		var callers sync.WaitGroup
+		for range 2 {
+			client := c.AddClient()
+			callers.Go(func() {
+				for pubsub.SubscribeIdentity(t.Context(), client.Cluster, "0", r.ID("bob")) != nil {
+					<-time.After(100 * time.Millisecond)
+				}
+			})
+		}
+
+		testkit.Advance(5 * time.Second)
+		r.expectOf(t, c.Node(0), "0", "ada")
+		store.Slow(0)
+		callers.Wait()
+		r.expectOf(t, c.Node(0), "0", "ada", "bob")
+	}, hosting, partitioned, testkit.WithKinds(r.Kind, withStore(store)))
+}
+
+func TestTopic_ReadsTheStoreAgainBeforeItStarts(t *testing.T) {
+	store := memory.New()
+	r := newReaders(store)
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		r.change(t, c.Node(0), pubsub.SubscribeIdentity, "ada", "bob")
+		require.NoError(t, state.EraseStored(t.Context(), store, r.ID("bob")))
+		testkit.Advance(70 * time.Second)
+		r.expect(t, c.Node(0), "ada")
+	}, hosting, testkit.WithKinds(r.Kind))
+}
+
+func TestErase_DependsOnAnotherMemberOnlyForItsSubscriptions(t *testing.T) {
+	for name, fault := range map[string]func(c *testkit.Cluster, other *memory.Store){
+		"its store is down": func(_ *testkit.Cluster, other *memory.Store) { other.Down(nil) },
+		"its store hangs":   func(_ *testkit.Cluster, other *memory.Store) { other.Slow(time.Hour) },
+		"it is cut off":     func(c *testkit.Cluster, _ *memory.Store) { c.Partition(0, 1) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			r, other := newReaders(memory.New()), memory.New()
+			testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
+				node := c.Add(cluster.WithKinds(r.Kind))
+				c.Add(cluster.WithKinds(pubsub.Kind(), withStore(other)))
+				c.Add()
+				erase := func(name string) error {
+					_, err := cluster.Request[string](t.Context(), node.Cluster, r.ID(name), "erase")
+					return err
+				}
+				r.change(t, node, pubsub.SubscribeIdentity, "ada", "bob", "former")
+				r.change(t, node, pubsub.UnsubscribeIdentity, "former")
+
+				fault(c, other)
+				require.NoError(t, erase("stranger"))
+				require.NoError(t, erase("former"))
+				require.Error(t, erase("bob"))
+
+				other.Up()
+				other.Slow(0)
+				c.Network.HealAll()
+				testkit.Advance(10 * time.Second)
+				require.NoError(t, erase("bob"))
 				r.expect(t, node, "ada")
 			}, partitioned)
 		})

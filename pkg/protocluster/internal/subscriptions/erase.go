@@ -2,8 +2,6 @@ package subscriptions
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -15,23 +13,20 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
 
-// maxNotice is how long an erasure waits for a registry that would also find out from the store.
-const maxNotice = time.Second
+// MaxNotice is how long an erasure waits for a member that it doesn't depend on.
+const MaxNotice = time.Second
 
 // Erase ends the subscriptions of id, except those to the topics in keep. If node is nil, it ends only those in store, and
-// a registry finds out when it next reads that.
+// a registry finds out when it next reads that. Unless it finds a subscription, only store can make it fail.
 func Erase(ctx context.Context, node *cluster.Cluster, store driver.Store, id cluster.Identity, keep []string) error {
 	topics := make(map[string]bool)
 	if err := topicsOf(id).each(ctx, store, func(topic string) { topics[topic] = true }); err != nil {
 		return err
 	}
 	change := &clusterpb.IdentityChange{Removed: []*clusterpb.Subscriber{{Kind: id.Kind, Id: []byte(id.Identity)}}}
-	others := askOtherHosts(node, id.Kind, change)
-	for _, answer := range others {
-		reply, err := answer.Wait(ctx)
-		if err != nil && !errors.Is(err, actor.ErrNoActor) {
-			return fmt.Errorf("ask a member that hosts topics for the subscriptions: %w", err)
-		}
+	others := otherHosts(node, id.Kind)
+	for _, answer := range ask(node, others, change) {
+		reply, _ := answer.Wait(ctx)
 		found, _ := reply.(*clusterpb.Subscriptions)
 		for _, topic := range found.GetSubscribers() {
 			topics[string(topic.GetId())] = true
@@ -42,34 +37,71 @@ func Erase(ctx context.Context, node *cluster.Cluster, store driver.Store, id cl
 	}
 
 	notice := &clusterpb.Subscriptions{Control: &clusterpb.Subscriptions_Change{Change: change}}
-	patience, cancel := context.WithTimeout(ctx, maxNotice)
+	tell := func(topic string) *actor.Future {
+		return node.RequestFuture(cluster.Identity{Kind: RegistryKind, Identity: topic}, notice, 0)
+	}
+	patience, cancel := context.WithTimeout(ctx, MaxNotice)
 	defer cancel()
 	return ForEach(slices.Collect(maps.Keys(topics)), func(topic string) error {
+		hasRegistry := node != nil && len(node.View().Hosts(RegistryKind)) > 0
+		if hasRegistry && len(others) > 0 { // it may not read store, which has to lead the next attempt to it
+			if _, err := tell(topic).Wait(ctx); err != nil {
+				return err
+			}
+		}
 		err := remove(ctx, store, topic, id)
-		if err != nil || node == nil || len(node.View().Hosts(RegistryKind)) == 0 {
-			return err
+		if err == nil && hasRegistry && len(others) == 0 {
+			_, _ = tell(topic).Wait(patience)
 		}
-		told := node.RequestFuture(cluster.Identity{Kind: RegistryKind, Identity: topic}, notice, 0)
-		if len(others) == 0 {
-			_, _ = told.Wait(patience)
-			return nil
-		}
-		_, err = told.Wait(ctx)
 		return err
 	})
 }
 
-// askOtherHosts asks for the topics of the subscriber that change removes. It asks the members that may keep the subscriptions
-// of kind elsewhere than in that kind's store, which usually are none.
-func askOtherHosts(node *cluster.Cluster, kind string, change *clusterpb.IdentityChange) (answers []*actor.Future) {
+// Track calls change, which subscribes or unsubscribes id. If the registry may lack the store of id's kind and node has it, Track
+// keeps the subscriber's record there, so that an erasure finds the subscription without asking another member.
+func Track(ctx context.Context, node *cluster.Cluster, topic string, id cluster.Identity, on bool, change func() error) error {
+	if len(otherHosts(node, id.Kind)) == 0 {
+		return change()
+	}
+	store := StoresOf(node.Internal(bridge.Key{}).Kinds()).byKind[id.Kind]
+	if store == nil {
+		return change()
+	}
+
+	if on {
+		if err := topicsOf(id).set(ctx, store, topic, true); err != nil {
+			return err
+		}
+		return change()
+	}
+	if err := change(); err != nil {
+		return err
+	}
+	// A registry that has the store has deleted the record, and may have written it again since.
+	if known, err := isKnown(ctx, store, topic, id); known || err != nil {
+		return err
+	}
+	return topicsOf(id).set(ctx, store, topic, false)
+}
+
+// otherHosts returns the members that may keep the subscriptions of kind elsewhere than in that kind's store, which usually are none.
+func otherHosts(node *cluster.Cluster, kind string) (hosts []cluster.Member) {
 	if node == nil {
 		return nil
 	}
 	volatile := areVolatile(node.Internal(bridge.Key{}).Kinds())
 	for _, m := range node.View().Members {
 		if m.Hosts(RegistryKind) && (volatile || !m.Hosts(kind)) {
-			answers = append(answers, node.System().RequestFuture(actor.NewPID(m.Address, ClerkName), change, callTimeout))
+			hosts = append(hosts, m)
 		}
+	}
+	return hosts
+}
+
+// ask asks hosts for the topics of the subscriber that change removes.
+func ask(node *cluster.Cluster, hosts []cluster.Member, change *clusterpb.IdentityChange) (answers []*actor.Future) {
+	for _, m := range hosts {
+		answers = append(answers, node.System().RequestFuture(actor.NewPID(m.Address, ClerkName), change, MaxNotice))
 	}
 	return answers
 }

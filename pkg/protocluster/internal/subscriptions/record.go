@@ -65,6 +65,16 @@ func remove(ctx context.Context, store driver.Store, topic string, id cluster.Id
 	return topicsOf(id).set(ctx, store, topic, false)
 }
 
+// isKnown reports whether store has the topic's record of a subscription, even of one that has ended.
+func isKnown(ctx context.Context, store driver.Store, topic string, id cluster.Identity) (known bool, _ error) {
+	err := call(ctx, func(ctx context.Context) error {
+		r, err := store.Load(ctx, subscribersOf(topic).record(nameOf(id)), actor.Token{})
+		known = r.Version > 0
+		return err
+	})
+	return known, err
+}
+
 // record returns the identity of the record for name.
 func (l list) record(name string) cluster.Identity {
 	escaped := url.QueryEscape(name)
