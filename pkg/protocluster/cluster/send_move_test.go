@@ -1,6 +1,8 @@
 package cluster_test
 
 import (
+	"errors"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -78,6 +80,85 @@ func TestSend_SurvivesAPartitionOfManyMinutes_Slow(t *testing.T) {
 		testkit.Advance(time.Minute)
 		assert.Equal(t, upTo(10), s.of(sink(0)))
 	})
+}
+
+// Member 0 reaches no other member that could have a receipt.
+func TestSend_GivesUpOnTheReceiptOfADeadHost(t *testing.T) {
+	s := &sinks{handled: make(map[cluster.Identity][]int)}
+	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
+		kind := cluster.WithKinds(cluster.NewKind("sink", actor.PropsFromFunc(s.receive)))
+		sender := c.Add(kind)
+		c.Add(kind)
+		c.Add()
+		id := sinkOn(c, 1)
+		sendNumbers(t, sender, id, 0, 1, time.Second)
+		c.Partition(0, 2)
+		c.Crash(1)
+		sendNumbers(t, sender, id, 1, 2, time.Minute)
+
+		_, err := cluster.Request[int](t.Context(), sender.Cluster, id, true)
+		require.NoError(t, err)
+		assert.EqualValues(t, 1, sender.Stats().UnknownSends)
+		c.Network.HealAll()
+	})
+}
+
+// A member joins and leaves at once. The starts take long, or fail, until a different moment of that for each grain.
+func TestSend_KeepsOrderThroughAMoveThereAndBack(t *testing.T) {
+	const grains, messages, latency = 60, 25, 5 * time.Millisecond
+	for name, fails := range map[string]bool{"slow starts": false, "failing starts": true} {
+		t.Run(name, func(t *testing.T) {
+			s := &sinks{handled: make(map[cluster.Identity][]int)}
+			ready := make(map[cluster.Identity]chan struct{})
+			kind := cluster.NewKind("sink", actor.PropsFromFunc(func(ctx actor.Context) {
+				if id, _ := cluster.IdentityOf(ctx); !fails {
+					<-ready[id]
+				} else if _, starting := ctx.Message().(*actor.Started); starting && !isClosed(ready[id]) {
+					ctx.Respond(errors.New("not yet"))
+					ctx.Stop(ctx.Self())
+				}
+				s.receive(ctx)
+			}))
+
+			testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
+				for i := range grains {
+					ready[sink(i)] = make(chan struct{})
+				}
+				client := c.AddClient()
+				testkit.Advance(2 * time.Second)
+				c.Network.Shape(testkit.Link{Latency: latency})
+				var senders sync.WaitGroup
+				for i := range grains {
+					senders.Go(func() {
+						<-time.After(time.Duration(i%25) * 2 * time.Millisecond)
+						sendNumbers(t, client, sink(i), 0, messages, 50*time.Millisecond)
+					})
+				}
+
+				testkit.Advance(500 * time.Millisecond)
+				visitor := c.Add()
+				for i := range grains {
+					time.AfterFunc(time.Duration(i)*latency*2/3, func() { close(ready[sink(i)]) })
+				}
+				testkit.Advance(60 * time.Millisecond)
+				require.NoError(t, visitor.Leave(t.Context()))
+				senders.Wait()
+				testkit.Advance(8 * time.Second)
+				for i := range grains {
+					assert.Equal(t, upTo(messages), s.of(sink(i)), "sink %d", i)
+				}
+			}, testkit.WithLookup(partition.New()), testkit.WithKinds(kind))
+		})
+	}
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
 }
 
 // A movingSender is a grain on member 1 that tells a sink on member 0 consecutive numbers. Member 2 makes the calls.

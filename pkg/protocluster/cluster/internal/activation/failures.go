@@ -44,6 +44,7 @@ type startFailure struct {
 	until  time.Time // end of the backoff
 	cause  error
 	number uint64 // sequence number of the failure on this node
+	moved  bool   // the identity's messages have gone to another member since
 }
 
 func (s *startFailure) over(now time.Time) bool {
@@ -109,7 +110,7 @@ func (s *Failures) record(id Identity, cause error, lapsed bool) (lapses int) {
 		last.times++
 		pause = backoff.Delay(last.times, minStartBackoff, maxStartBackoff)
 	}
-	last.until, last.cause = now.Add(pause), cause
+	last.until, last.cause, last.moved = now.Add(pause), cause, false
 	last.number = s.count.Load() + 1
 	s.records[id] = last
 	s.count.Store(last.number)
@@ -148,6 +149,27 @@ func (s *Failures) Last(id Identity) (pause time.Duration, cause error) {
 		return 0, nil
 	}
 	return max(0, last.until.Sub(now)), last.cause
+}
+
+// noteMove records that the messages for id are going to another member.
+func (s *Failures) noteMove(id Identity) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if last, ok := s.records[id]; ok {
+		last.moved = true
+		s.records[id] = last
+	}
+}
+
+// FailsHere reports whether id has recently failed to start, and has stayed on this member since.
+func (s *Failures) FailsHere(id Identity) bool {
+	if s.count.Load() == 0 {
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	last := s.records[id]
+	return !last.over(time.Now()) && !last.moved
 }
 
 // Wait waits for the backoff of id to end. It returns the last start error if a start has

@@ -14,6 +14,9 @@ import (
 // This file keeps the order of one-way messages through a move. The new owner starts an identity only when the old one has
 // released it, and until then takes only forwarded messages. The old owner therefore delays its release until the new one has those.
 // It also waits for the confirmation of the messages that the identity has sent, which its next activation could overtake.
+//
+// An identity can come back while its messages are on their way. They then return as forwarded messages, and are older than all others.
+// So a member keeps none back when it passes some on, takes no new ones while it is forwarding, and makes a start wait for them.
 
 // maxHandover is how long a release waits for that. The identity handles no calls meanwhile.
 const maxHandover = 3 * time.Second
@@ -24,6 +27,8 @@ type Forwarder interface {
 	Forward(ctx context.Context, id Identity, to *actor.PID, e actor.Envelope) error
 	// AwaitForwarded waits until the messages that it has accepted for id so far are confirmed or given up, or ctx is done.
 	AwaitForwarded(ctx context.Context, id Identity)
+	// Forwards reports whether it has messages for id.
+	Forwards(id Identity) bool
 	// Forwarding returns the identities for which it has messages.
 	Forwarding() []Identity
 	// AwaitAuthor waits until the messages that the grain id has sent from this member are confirmed or given up, the last of them
@@ -76,10 +81,34 @@ func (p *Parking) urge(id Identity) (pending bool) {
 }
 
 // bypass must be called before the parked messages for id go to another member. An activation that is starting here has newer ones
-// in its mailbox, so it must pass those on too, instead of handling them.
-func (t *Table) bypass(id Identity) {
-	if a := t.get(id); a != nil && !a.Started().IsOpen() {
-		t.end([]*Activation{a}, finished)
+// in its mailbox, so it must pass those on too, instead of handling them. If it has any, and id can come back, bypass returns that
+// activation, and the parked messages must wait for it to end.
+func (t *Table) bypass(id Identity) (awaited *Activation) {
+	t.Failures.noteMove(id)
+	a := t.get(id)
+	if a == nil || a.Started().IsOpen() {
+		return nil
+	}
+
+	a.bypassed.Store(true)
+	t.end([]*Activation{a}, finished)
+	if t.Parking.leaving() || len(t.withBacklog([]*Activation{a})) == 0 {
+		return nil
+	}
+	return a
+}
+
+// PassesOn reports whether this member is passing on the messages for id, which a new one could overtake. a is its activation, or nil.
+func (t *Table) PassesOn(id Identity, a *Activation) bool {
+	return a != nil && a.bypassed.Load() || t.Forwarder.Forwards(id)
+}
+
+// awaitReturns waits until the messages that this member has forwarded for id have arrived or come back, or for a few seconds.
+func (p *Parking) awaitReturns(ctx context.Context, id Identity) {
+	if p.Forwarder.Forwards(id) {
+		ctx, cancel := context.WithTimeout(ctx, maxHandover)
+		defer cancel()
+		p.Forwarder.AwaitForwarded(ctx, id)
 	}
 }
 
@@ -135,6 +164,12 @@ func (t *Table) has(id Identity) bool { return t.get(id) != nil }
 func (t *Table) starting(id Identity) bool {
 	a := t.get(id)
 	return a != nil && !a.Started().IsOpen()
+}
+
+// willTakeParked reports whether id has an activation that has yet to take its parked messages.
+func (t *Table) willTakeParked(id Identity) bool {
+	a := t.get(id)
+	return a != nil && !a.tookParked.Load()
 }
 
 // pollWhile returns once the condition is false, or ctx is done.

@@ -37,7 +37,7 @@ func TestAwaitStays_InterruptsAStayThatItsTimerIsEnding(t *testing.T) {
 		})
 		kind := &Kind{Name: "user", Props: waits, Strict: true}
 		table := NewTable(Config{System: system, Roster: members, Tasks: tasks, Counters: new(inspect.Counters),
-			Forget: func(Identity, *actor.PID) {}}, []*Kind{kind})
+			Forwarder: new(forwarded), Forget: func(Identity, *actor.PID) {}}, []*Kind{kind})
 
 		claim, err := table.Begin(Identity{"user", "ada"}, kind, table.Failures.Mark(), nil, actor.Token{})
 		require.NoError(t, err)

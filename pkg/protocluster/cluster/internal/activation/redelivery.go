@@ -63,7 +63,7 @@ func (p *Parking) passToOwner(task, step context.Context, id Identity, pid *acto
 	for _, e := range p.takeRequests(id) { // first, because forwarding a backlog can take long
 		pass(e)
 	}
-	p.passOn(step, id, pass)
+	p.passOn(task, step, id, pass)
 	p.keep(id, kept, nil)
 }
 
@@ -94,7 +94,7 @@ func (p *Parking) tryDeliver(task, step context.Context, id Identity) error {
 	_, before := p.status(id)
 	err := p.Locate(step, id, func(pid *actor.PID) {
 		if !pid.Equal(here) {
-			p.passOn(step, id, func(e actor.Envelope) { p.forward(task, id, pid, e) })
+			p.passOn(task, step, id, func(e actor.Envelope) { p.forward(task, id, pid, e) })
 		} else if waiting, takes := p.status(id); waiting { // that activation has stopped, so they are for the next one
 			p.Forget(id, here)
 			stale = takes == before
@@ -169,11 +169,14 @@ func (p *Parking) drop(id Identity, cause error) int {
 
 // passOn calls pass with each message for id, which belongs on another member. Each counts in the kind's room until its turn,
 // because sending can block.
-func (p *Parking) passOn(step context.Context, id Identity, pass func(actor.Envelope)) {
+func (p *Parking) passOn(task, step context.Context, id Identity, pass func(actor.Envelope)) {
 	var oneWay bool
 	p.with(id, func(w *queue) { oneWay = hasOneWay(&w.messages) })
 	if oneWay {
-		p.bypass(id)
+		if a := p.bypass(id); a != nil && task.Err() == nil {
+			_ = a.ended.Wait(step) // the next step finds all messages parked, or waits again
+			return
+		}
 	}
 
 	for step.Err() == nil {

@@ -24,6 +24,7 @@ func (f *forwarded) Forward(_ context.Context, _ Identity, _ *actor.PID, e actor
 
 func (*forwarded) AwaitForwarded(context.Context, Identity)             {}
 func (*forwarded) AwaitAuthor(context.Context, Identity, time.Duration) {}
+func (*forwarded) Forwards(Identity) bool                               { return false }
 func (*forwarded) Authors() []Identity                                  { return nil }
 func (*forwarded) Forwarding() []Identity                               { return nil }
 

@@ -17,8 +17,12 @@ import (
 // This file lets a session outlive its host. A member that leaves can't wait for a sender that is cut off, which may be dead. It gives
 // the other members a receipt for each session instead, from which the sender later learns which of its batches were taken.
 
-// receiptTimeout is how long a sender waits for the other members before it concludes that a host has left no receipt.
-const receiptTimeout = 2 * time.Second
+const (
+	// receiptTimeout is how long a sender waits for the other members before it concludes that a host has left no receipt.
+	receiptTimeout = 2 * time.Second
+	// maxSearch replaces it while none of them answers. The node's calls to the grains concerned wait meanwhile.
+	maxSearch = 30 * time.Second
+)
 
 type keptReceipt struct {
 	*clusterpb.Receipt
@@ -89,7 +93,7 @@ func (r *Receiver) Receipt(session uint64) *clusterpb.Receipt {
 }
 
 // findReceipt asks all members for the receipt of the session, if any of its batches is in doubt. It returns nil if they have none, as
-// after a crash. It keeps asking while this node is cut off from all the others.
+// after a crash. It keeps asking for up to maxSearch while this node is cut off from all the others.
 func (c *channel) findReceipt(ctx context.Context) (receipt *clusterpb.Receipt) {
 	c.mu.Lock()
 	inDoubt := c.window.InDoubt(c.address)
@@ -98,6 +102,8 @@ func (c *channel) findReceipt(ctx context.Context) (receipt *clusterpb.Receipt) 
 		return nil
 	}
 
+	ctx, cancel := context.WithTimeout(ctx, maxSearch)
+	defer cancel()
 	request := &clusterpb.ContractRequest{ReceiptFor: c.session}
 	for failures := 0; pause(ctx, failures, maxPause); failures++ {
 		view, replies := c.Roster.View(), 0

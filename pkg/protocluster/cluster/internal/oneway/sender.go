@@ -156,13 +156,18 @@ func (s *Sender) add(from *identity, k key, address string, p *wire.Parcel) (roo
 }
 
 // Holds reports whether any of this node's own messages for id is unconfirmed. It usually takes no lock if none is.
-func (s *Sender) Holds(id identity) bool {
-	if !s.filter.mayHave(id) {
+func (s *Sender) Holds(id identity) bool { return s.holds(key{id: id}) }
+
+// Forwards implements [activation.Forwarder].
+func (s *Sender) Forwards(id identity) bool { return s.holds(key{id, true}) }
+
+func (s *Sender) holds(k key) bool {
+	if !s.filter.mayHave(k.id) {
 		return false
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.window.Holds(key{id: id}, s.window.Mark())
+	return s.window.Holds(k, s.window.Mark())
 }
 
 // Await waits until the messages that this node has sent to id so far are confirmed or given up. It returns an error that
