@@ -87,7 +87,7 @@ func (as *authors) release(a *author) {
 }
 
 // Authors implements [activation.Forwarder].
-func (s *Sender) Authors() []identity {
+func (s *Sender) Authors() []activation.Identity {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Collect(maps.Keys(s.authors.byID))
