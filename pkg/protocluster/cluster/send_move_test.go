@@ -140,7 +140,9 @@ func TestSend_KeepsOrderThroughAMoveThereAndBack(t *testing.T) {
 				for i := range grains {
 					time.AfterFunc(time.Duration(i)*latency*2/3, func() { close(ready[sink(i)]) })
 				}
-				testkit.Advance(60 * time.Millisecond)
+				if fails { // until it has taken the messages
+					testkit.Advance(60 * time.Millisecond)
+				}
 				require.NoError(t, visitor.Leave(t.Context()))
 				senders.Wait()
 				testkit.Advance(8 * time.Second)
