@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -128,9 +129,11 @@ func (s tenant) Save(ctx context.Context, c *driver.Change) error {
 	return s.Store.Save(ctx, &stored)
 }
 
-func (s tenant) Inbox(ctx context.Context, id cluster.Identity, now time.Time, limit int) ([]driver.Message, error) {
-	found, err := s.Store.Inbox(ctx, prefixed(id), now, limit)
-	return translate(found, unprefixed), err
+func (s tenant) Inbox(ctx context.Context, q driver.InboxQuery) (driver.InboxPage, error) {
+	q.To = prefixed(q.To)
+	page, err := s.Store.Inbox(ctx, q)
+	page.Messages = translate(page.Messages, unprefixed)
+	return page, err
 }
 
 func (s tenant) Backlog(ctx context.Context, now time.Time, after cluster.Identity, limit int) ([]driver.Message, error) {
@@ -147,6 +150,34 @@ func TestWrapper_IsNotBypassedIfItIsItsOwnBase(t *testing.T) {
 		_, err := operator.New(store).DropTo(t.Context(), "box", 10)
 		require.ErrorIs(t, err, inspect.ErrUnsupported)
 	}
+}
+
+// A store that looked for the senders under their unchanged identities would miss their messages in a long inbox.
+func TestWrapper_GetsEveryMessageOfALongInbox(t *testing.T) {
+	store := tenant{memory.New()}
+	timers := &driver.Change{ID: ada, Writer: 1, Version: 1, Keep: true}
+	for i := range 200 {
+		later := time.Now().AddDate(100, 0, 0)
+		timers.Posted = append(timers.Posted, driver.Message{ID: strconv.Itoa(i), From: ada, To: bob, Due: later, Delayed: true, Wake: later})
+	}
+	require.NoError(t, store.Save(t.Context(), timers))
+
+	var got atomic.Int64
+	kind := cluster.NewKind("box", actor.PropsFromFunc(func(ctx actor.Context) {
+		switch ctx.Message() {
+		case "send":
+			state.Post(ctx, bob, "hello")
+			ctx.Respond("sent")
+		case "hello":
+			got.Add(1)
+		}
+	}), state.Keep(store, state.Type[int]{}))
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		_, err := cluster.Request[string](t.Context(), c.Node(0).Cluster, ada, "send")
+		require.NoError(t, err)
+		testkit.Advance(100 * time.Millisecond) // before the first sweep
+		assert.EqualValues(t, 1, got.Load())
+	}, testkit.WithKinds(kind))
 }
 
 // Only a sweep can deliver a delayed message.

@@ -18,6 +18,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storetest"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
 )
@@ -70,7 +71,7 @@ func missingStandby(t *testing.T, server *postgrestest.Server) {
 		"Load":         func() error { return errOf(s.Load(ctx, ada, actor.Token{})) },
 		"Journal":      func() error { return errOf(s.Journal(ctx, ada, 0, 1)) },
 		"Feed":         func() error { return errOf(s.Feed(ctx, ada.Kind, 0, 1)) },
-		"Inbox":        func() error { return errOf(s.Inbox(ctx, ada, time.Now(), 1)) },
+		"Inbox":        func() error { return errOf(s.Inbox(ctx, driver.InboxQuery{To: ada, Now: time.Now(), Limit: 1})) },
 		"FindReply":    func() error { return errOf(s.FindReply(ctx, ada, "key")) },
 		"FindReminder": func() error { return errOf(s.FindReminder(ctx, ada, "name")) },
 	} {

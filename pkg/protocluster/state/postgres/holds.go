@@ -10,7 +10,6 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
 )
 
@@ -83,10 +82,10 @@ func (s *Store) findHolds(ctx context.Context, batch []*group.Call[string, struc
 }
 
 // Queue implements [driver.WorkStore].
-func (s *Store) Queue(ctx context.Context, kind, method string, limit int) ([]driver.Hold, error) {
+func (s *Store) Queue(ctx context.Context, q driver.QueueQuery) ([]driver.Hold, error) {
 	for {
-		found, ended, err := s.readHolds(ctx, schema.QueuedHolds, kind, method, limit, scan.QueuedFrom(ctx))
-		if err != nil || ended <= limit/2 {
+		found, ended, err := s.readHolds(ctx, schema.QueuedHolds, q.Kind, q.Method, q.Limit, q.From)
+		if err != nil || ended <= q.Limit/2 {
 			return found, err
 		}
 	}

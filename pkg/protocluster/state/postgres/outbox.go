@@ -105,44 +105,23 @@ const (
 	postponeFrom = `UPDATE grain_outbox m SET attempts = p.attempts, wake = p.wake, error = p.error FROM `
 )
 
-// inbox is the input of an Inbox call.
-type inbox struct {
-	now    time.Time
-	limit  int
-	search *scan.Search // may be nil; a batch can outlive the call, so it must not write to this
-}
-
-// page is the result of an Inbox call.
-type page struct {
-	messages []driver.Message
-	narrowed bool // see scan.Search
-}
-
-type inboxCall = group.Call[cluster.Identity, inbox, page]
+type inboxCall = group.Call[cluster.Identity, driver.InboxQuery, driver.InboxPage]
 
 // Inbox implements [driver.EffectStore]. Concurrent calls share one query, which uses the
 // latest of their times. A call for a time in the future has its own.
-func (s *Store) Inbox(ctx context.Context, id cluster.Identity, now time.Time, limit int) ([]driver.Message, error) {
-	in := inbox{now, limit, scan.SearchOf(ctx)}
-	var found page
-	var err error
-	if time.Until(now) > time.Second {
-		own := &inboxCall{Key: id, In: in}
-		err = s.readInboxes(ctx, []*inboxCall{own})
-		found = own.Out
-	} else {
-		found, err = s.inboxes.Do(ctx, id, in)
+func (s *Store) Inbox(ctx context.Context, q driver.InboxQuery) (driver.InboxPage, error) {
+	if time.Until(q.Now) <= time.Second {
+		return s.inboxes.Do(ctx, q.To, q)
 	}
-	if found.narrowed {
-		in.search.Narrowed = true
-	}
-	return found.messages, err
+	own := &inboxCall{Key: q.To, In: q}
+	err := s.readInboxes(ctx, []*inboxCall{own})
+	return own.Out, err
 }
 
 func (s *Store) readInboxes(ctx context.Context, batch []*inboxCall) error {
 	var long, others []*inboxCall
 	for _, c := range batch {
-		if c.In.search != nil && c.In.search.Long {
+		if c.In.Search != nil && c.In.Search.Long {
 			long = append(long, c)
 		} else {
 			others = append(others, c)
@@ -182,8 +161,8 @@ func (s *Store) readStarts(ctx context.Context, batch []*inboxCall) (long []*inb
 	}
 	for _, c := range batch {
 		ready := found[c.Key]
-		c.Out = page{messages: ready[:min(len(ready), c.In.limit)]}
-		if len(ready) < c.In.limit && waiting[c.Key]+len(ready) == c.In.limit+schema.InboxSlack {
+		c.Out = driver.InboxPage{Messages: ready[:min(len(ready), c.In.Limit)]}
+		if len(ready) < c.In.Limit && waiting[c.Key]+len(ready) == c.In.Limit+schema.InboxSlack {
 			long = append(long, c)
 		}
 	}
@@ -197,8 +176,8 @@ func (s *Store) searchInboxes(ctx context.Context, batch []*inboxCall) error {
 	}
 	named := make([]*string, len(batch))
 	for i, c := range batch {
-		if c.Out.narrowed = c.In.search != nil; c.Out.narrowed {
-			named[i] = new(scan.JSON(c.In.search.SendersWith(c.Out.messages)))
+		if c.Out.Narrowed = c.In.Search != nil; c.Out.Narrowed {
+			named[i] = new(scan.JSON(scan.Senders(c.In.Search, c.Out.Messages)))
 		}
 	}
 	messages, err := queryDurable(ctx, s, scanMessage, searchInboxes, append(inboxArgs(batch, 0), named)...)
@@ -207,7 +186,7 @@ func (s *Store) searchInboxes(ctx context.Context, batch []*inboxCall) error {
 		found[m.To] = append(found[m.To], m)
 	}
 	for _, c := range batch {
-		c.Out.messages = found[c.Key]
+		c.Out.Messages = found[c.Key]
 	}
 	return err
 }
@@ -217,9 +196,9 @@ func inboxArgs(batch []*inboxCall, slack int) []any {
 	var receivers columns
 	var now time.Time
 	for _, c := range batch {
-		receivers.add(c.Key.Kind, c.Key.Identity, int64(c.In.limit+slack))
-		if c.In.now.After(now) {
-			now = c.In.now
+		receivers.add(c.Key.Kind, c.Key.Identity, int64(c.In.Limit+slack))
+		if c.In.Now.After(now) {
+			now = c.In.Now
 		}
 	}
 	return append([]any{now}, receivers...)

@@ -88,36 +88,39 @@ const (
 )
 
 // Inbox implements [driver.EffectStore].
-func (s *Store) Inbox(ctx context.Context, id cluster.Identity, now time.Time, limit int) ([]driver.Message, error) {
-	args := []any{text(now), id.Kind, id.Identity, limit}
-	if search := scan.SearchOf(ctx); search != nil && search.Long {
-		return s.searchInbox(ctx, args, nil)
+func (s *Store) Inbox(ctx context.Context, q driver.InboxQuery) (driver.InboxPage, error) {
+	if q.Search != nil && q.Search.Long {
+		return s.searchInbox(ctx, q, nil)
 	}
+
 	var found []driver.Message
-	first, err := collect(ctx, s.reader.query, func(rows *sql.Rows, ready *bool) error {
+	startLength := q.Limit + schema.InboxSlack
+	start, err := collect(ctx, s.reader.query, func(rows *sql.Rows, ready *bool) error {
 		var m driver.Message
 		err := scanMessage(rows, &m, ready)
 		if *ready {
 			found = append(found, m)
 		}
 		return err
-	}, firstMessages, text(now), id.Kind, id.Identity, limit+schema.InboxSlack)
-	switch {
-	case err != nil:
-		return nil, s.notApplied(err)
-	case len(first) < limit+schema.InboxSlack || len(found) >= limit:
-		return found[:min(len(found), limit)], nil
+	}, firstMessages, text(q.Now), q.To.Kind, q.To.Identity, startLength)
+	if err != nil {
+		return driver.InboxPage{}, s.notApplied(err)
 	}
-	return s.searchInbox(ctx, args, found)
+
+	if wholeInbox := len(start) < startLength; wholeInbox || len(found) >= q.Limit {
+		return driver.InboxPage{Messages: found[:min(len(found), q.Limit)]}, nil
+	}
+	return s.searchInbox(ctx, q, found)
 }
 
-// searchInbox reads an inbox that is long, and has messages that wait. The deliverable messages at its start are in found.
-func (s *Store) searchInbox(ctx context.Context, args []any, found []driver.Message) ([]driver.Message, error) {
-	var named sql.NullString
-	if search := scan.SearchOf(ctx); search != nil {
-		search.Narrowed, named = true, sql.NullString{String: scan.JSON(search.SendersWith(found)), Valid: true}
+// searchInbox reads an inbox that is long, and has messages that wait. The deliverable messages at its start are in atStart.
+func (s *Store) searchInbox(ctx context.Context, q driver.InboxQuery, atStart []driver.Message) (driver.InboxPage, error) {
+	var senders sql.NullString // NULL stands for all
+	if q.Search != nil {
+		senders = sql.NullString{String: scan.JSON(scan.Senders(q.Search, atStart)), Valid: true}
 	}
-	return s.messages(ctx, searchInbox, append(args, named)...)
+	messages, err := s.messages(ctx, searchInbox, text(q.Now), q.To.Kind, q.To.Identity, q.Limit, senders)
+	return driver.InboxPage{Messages: messages, Narrowed: q.Search != nil}, err
 }
 
 // Backlog implements [driver.EffectStore].

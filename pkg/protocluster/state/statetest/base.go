@@ -24,14 +24,14 @@ func sameBase(s *suite) {
 	if err != nil {
 		s.Fatal(err)
 	}
-	inbox, err := base.Inbox(s.Context(), want.To, now, 2)
+	inbox, err := base.Inbox(s.Context(), driver.InboxQuery{To: want.To, Now: now, Limit: 2})
 	if err != nil {
 		s.Fatal(err)
 	}
 	sameReceiver := len(backlog) == 1 && backlog[0].To == want.To
-	sameMessage := len(inbox) == 1 && inbox[0].From == want.From && string(inbox[0].Payload.Data) == "hello"
+	sameMessage := len(inbox.Messages) == 1 && inbox.Messages[0].From == want.From && string(inbox.Messages[0].Payload.Data) == "hello"
 	if !sameReceiver || !sameMessage {
 		s.Errorf("the base has the backlog %+v and the inbox %+v, want %+v in both; "+
-			"if a wrapper changes identities or payloads, give it a Base method that returns the wrapper", backlog, inbox, want)
+			"if a wrapper changes identities or payloads, give it a Base method that returns the wrapper", backlog, inbox.Messages, want)
 	}
 }

@@ -80,8 +80,8 @@ func reversePayloads(_ context.Context, _ driver.Store, c *driver.Change) {
 }
 
 func consumeInbox(ctx context.Context, s driver.Store, c *driver.Change) {
-	waiting, _ := s.Inbox(ctx, c.ID, time.Now(), 100)
-	consume(c, waiting)
+	waiting, _ := s.Inbox(ctx, driver.InboxQuery{To: c.ID, Now: time.Now(), Limit: 100})
+	consume(c, waiting.Messages)
 }
 
 func consumeParked(ctx context.Context, s driver.Store, c *driver.Change) {

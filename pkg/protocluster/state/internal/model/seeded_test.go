@@ -10,6 +10,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -168,8 +169,8 @@ func (s *storm) noteParked() {
 		_, _ = s.store.RetryParked(ctx, m.ID) // the store has no faults by now
 	}
 	for _, id := range s.ids {
-		messages, _ := s.store.Inbox(ctx, id, time.Now(), len(s.jobs))
-		for _, m := range messages {
+		inbox, _ := s.store.Inbox(ctx, driver.InboxQuery{To: id, Now: time.Now(), Limit: len(s.jobs)})
+		for _, m := range inbox.Messages {
 			s.jobOf(decode[string](s.t, types, m)).parked = true
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 )
 
 const (
@@ -45,17 +44,17 @@ func (s *senderSet) add(senders ...cluster.Identity) {
 }
 
 // search returns the hint for a read of up to limit messages, or nil if the store must search among all senders.
-func (s *senderSet) search(limit int) *scan.Search {
+func (s *senderSet) search(limit int) *driver.InboxSearch {
 	if s.everyone {
 		return nil
 	}
-	return &scan.Search{Senders: slices.Clone(s.order[:min(limit, len(s.order))]), Long: time.Since(s.long) < longFor}
+	return &driver.InboxSearch{Senders: slices.Clone(s.order[:min(limit, len(s.order))]), Long: time.Since(s.long) < longFor}
 }
 
-// update records that a read with the given hint has found messages, and whether they filled its page. It reports whether
+// update records that a read with the given hint has returned page, and whether that is full. It reports whether
 // senders remain that the read left out.
-func (s *senderSet) update(search *scan.Search, found []driver.Message, full bool) (remain bool) {
-	narrowed := search != nil && search.Narrowed
+func (s *senderSet) update(search *driver.InboxSearch, page driver.InboxPage, full bool) (remain bool) {
+	narrowed := search != nil && page.Narrowed
 	if !narrowed && !full {
 		*s = senderSet{}
 		return false
@@ -72,8 +71,8 @@ func (s *senderSet) update(search *scan.Search, found []driver.Message, full boo
 			}
 		}
 	}
-	for i := range found { // the sender may have more, or this message may have to be read again
-		s.add(found[i].From)
+	for i := range page.Messages { // the sender may have more, or this message may have to be read again
+		s.add(page.Messages[i].From)
 	}
 	return remain
 }

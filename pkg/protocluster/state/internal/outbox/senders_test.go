@@ -148,11 +148,11 @@ type searchCounter struct {
 	searches atomic.Int64
 }
 
-func (s *searchCounter) Inbox(ctx context.Context, id cluster.Identity, now time.Time, limit int) ([]driver.Message, error) {
-	if scan.SearchOf(ctx) == nil {
+func (s *searchCounter) Inbox(ctx context.Context, q driver.InboxQuery) (driver.InboxPage, error) {
+	if q.Search == nil {
 		s.searches.Add(1)
 	}
-	return s.Store.Inbox(ctx, id, now, limit)
+	return s.Store.Inbox(ctx, q)
 }
 
 func TestPost_NamesItsSender(t *testing.T) {

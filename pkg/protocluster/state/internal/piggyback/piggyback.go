@@ -10,7 +10,6 @@
 package piggyback
 
 import (
-	"context"
 	"slices"
 	"sync/atomic"
 )
@@ -26,23 +25,12 @@ type Check struct {
 	Writer atomic.Uint64
 }
 
-type key struct{}
-
-// With returns a context that carries c to a store's Save.
-func With(ctx context.Context, c *Check) context.Context { return context.WithValue(ctx, key{}, c) }
-
-// From returns the check of ctx, or nil.
-func From(ctx context.Context) *Check {
-	c, _ := ctx.Value(key{}).(*Check)
-	return c
-}
-
-// For returns the check of ctx if store may answer it, and otherwise nil.
-func For[S any](ctx context.Context, store *S) *Check {
-	if c := From(ctx); c != nil && c.Store == any(store) {
-		return c
+// For returns c if store may answer it, and otherwise nil. c may be nil.
+func (c *Check) For(store any) *Check {
+	if c == nil || c.Store != store {
+		return nil
 	}
-	return nil
+	return c
 }
 
 // A Guard belongs to one activation of a receiver. Its methods must not be called while a save is in progress. The zero

@@ -2,6 +2,9 @@
 //
 // The activation still makes its separate calls, with the same context, and the store answers them
 // from the [Hint]. A type that wraps the store therefore sees every call.
+//
+// The hint is in the context, rather than a parameter, because it has to pass through the Load, Journal and ReplyKeys of
+// programs' wrappers, whose signatures would all have to change.
 package prefetch
 
 import (

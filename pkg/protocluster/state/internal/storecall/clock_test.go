@@ -53,9 +53,9 @@ func (m *machine) Due(ctx context.Context, slot int, until time.Time, limit int)
 	return m.Store.Due(ctx, slot, until, limit)
 }
 
-func (m *machine) Inbox(ctx context.Context, to cluster.Identity, now time.Time, limit int) ([]driver.Message, error) {
+func (m *machine) Inbox(ctx context.Context, q driver.InboxQuery) (driver.InboxPage, error) {
 	m.count()
-	return m.Store.Inbox(ctx, to, now, limit)
+	return m.Store.Inbox(ctx, q)
 }
 
 func (m *machine) ReplyKeys(ctx context.Context, id cluster.Identity, now time.Time, limit int) ([]driver.Reply, error) {

@@ -13,6 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -49,9 +50,9 @@ func cardsOf(j *banktest.Jobs) (cards []string) {
 
 func requireEmptyOutbox(j *banktest.Jobs) {
 	j.Helper()
-	left, err := j.Store.Inbox(j.Context(), bankpb.OrderGrainID("1"), time.Now().Add(banktest.Week), 10)
+	left, err := j.Store.Inbox(j.Context(), driver.InboxQuery{To: bankpb.OrderGrainID("1"), Now: time.Now().Add(banktest.Week), Limit: 10})
 	require.NoError(j, err)
-	require.Empty(j, left)
+	require.Empty(j, left.Messages)
 	require.Empty(j, j.Parked())
 }
 

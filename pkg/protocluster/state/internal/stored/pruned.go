@@ -5,7 +5,6 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/piggyback"
 )
 
 // An outline describes the stored record of an activation, as of its load or its last save. Package prune deletes a record
@@ -47,7 +46,6 @@ func (w *workingCopy) reclaim(ctx context.Context, stale error) error {
 		return stale
 	}
 
-	ctx = piggyback.With(ctx, nil) // its check belongs to the rejected change
 	for _, version := range []uint64{w.stored.taken, w.version} {
 		if version <= r.Version {
 			continue

@@ -33,13 +33,13 @@ func TestOutbox(t testing.TB, s driver.Store) {
 		}
 	}
 	for r := range receivers {
-		all, err := model.Inbox(t.Context(), account(r), now, 1000)
+		all, err := model.Inbox(t.Context(), driver.InboxQuery{To: account(r), Now: now, Limit: 1000})
 		must(t, err)
 		for _, limit := range []int{1, 2, 5, 1000} {
-			got, err := s.Inbox(t.Context(), account(r), now, limit)
+			got, err := s.Inbox(t.Context(), driver.InboxQuery{To: account(r), Now: now, Limit: limit})
 			must(t, err)
-			if fault := pageFault(got, all, limit); fault != "" {
-				t.Errorf("Inbox(%v, limit %d) = %v %s; the deliverable messages are %v", account(r), limit, ids(got), fault, ids(all))
+			if fault := pageFault(got.Messages, all.Messages, limit); fault != "" {
+				t.Errorf("Inbox(%v, limit %d) = %v %s; the deliverable messages are %v", account(r), limit, ids(got.Messages), fault, ids(all.Messages))
 			}
 		}
 	}
@@ -145,9 +145,9 @@ func checkNoneHidden(t testing.TB, f scan.Func, model driver.Store, now time.Tim
 	all, err := f(t.Context(), scan.Key{}, now, 10_000)
 	must(t, err)
 	for _, h := range all {
-		inbox, err := model.Inbox(t.Context(), h.To, now, 1000)
+		inbox, err := model.Inbox(t.Context(), driver.InboxQuery{To: h.To, Now: now, Limit: 1000})
 		must(t, err)
-		for _, m := range inbox {
+		for _, m := range inbox.Messages {
 			if !slices.ContainsFunc(all, func(h scan.Head) bool {
 				return h.To == m.To && h.From == m.From && !h.Blocked && h.Wake.Equal(m.Wake)
 			}) {

@@ -12,31 +12,54 @@ import (
 // TestInboxCheck checks the answers of s to a [piggyback.Check]. The store must be empty.
 func TestInboxCheck(t testing.TB, s driver.Store) {
 	t.Helper()
-	posting := func(from uint64, id string) *driver.Change {
-		return &driver.Change{ID: account(0), Writer: 1, From: from, Version: from + 1, Keep: true,
-			Posted: []driver.Message{{ID: id, From: account(0), To: account(1), Due: time.Now(), Wake: scan.Immediately()}}}
+	const noAnswer = 0
+	sender := &driver.Change{ID: account(0), Writer: 1, Keep: true}     // its latest change
+	receiver := &driver.Change{ID: account(1), Writer: 100, Keep: true} // likewise
+
+	// save saves the sender's latest change with a check that is addressed to the given store, and returns the answer.
+	save := func(addressee any) uint64 {
+		c := *sender
+		c.InboxCheck = &piggyback.Check{Store: addressee}
+		must(t, s.Save(t.Context(), &c))
+		return c.InboxCheck.Writer.Load()
 	}
-	receive := func(from uint64, consumed ...string) {
-		must(t, s.Save(t.Context(), &driver.Change{ID: account(1), Writer: 101 + from, From: from, Version: from + 1, Keep: true,
-			Consumed: consumed}))
+	post := func(id string, addressee any) uint64 {
+		sender.From = sender.Version
+		sender.Version++
+		sender.Posted = []driver.Message{{ID: id, From: sender.ID, To: receiver.ID, Due: time.Now(), Wake: scan.Immediately()}}
+		return save(addressee)
 	}
-	check := func(when string, c *driver.Change, of any, want uint64) {
+	consume := func(ids ...string) {
+		receiver.From = receiver.Version
+		receiver.Version++
+		receiver.Writer++
+		receiver.Consumed = ids
+		must(t, s.Save(t.Context(), receiver))
+	}
+	check := func(when string, got, want uint64) {
 		t.Helper()
-		check := &piggyback.Check{Store: of}
-		must(t, s.Save(piggyback.With(t.Context(), check), c))
-		if got := check.Writer.Load(); got != want {
+		if got != want {
 			t.Errorf("%s: the check's Writer = %d, want %d", when, got, want)
 		}
 	}
-	receive(0)
-	check("an empty inbox", posting(0, "a"), s, 101)
-	check("a waiting message", posting(1, "b"), s, 0)
-	receive(1, "a")
+
+	// The answer is the writer of the receiver's latest change, provided that no message precedes the new one.
+	consume()
+	check("an empty inbox", post("a", s), receiver.Writer)
+	check("a waiting message", post("b", s), noAnswer)
+
+	// A parked message precedes it too.
+	consume("a")
 	must(t, s.Postpone(t.Context(), driver.Message{ID: "b", Attempts: 1}))
-	check("a parked message", posting(2, "c"), s, 0)
-	receive(2, "b", "c")
-	check("a repeat after the message was consumed", posting(2, "c"), s, 0)
-	check("a wrapped store", posting(3, "d"), struct{ driver.Store }{s}, 0)
-	receive(3, "d")
-	check("an emptied inbox", posting(4, "e"), s, 104)
+	check("a parked message", post("c", s), noAnswer)
+
+	// A repeated save gets no answer, because the inbox may be empty only since its own message has been consumed.
+	consume("b", "c")
+	check("a repeat after the message was consumed", save(s), noAnswer)
+
+	// A store doesn't answer for its wrapper, which may have changed the message.
+	check("a wrapped store", post("d", struct{ driver.Store }{s}), noAnswer)
+
+	consume("d")
+	check("an emptied inbox", post("e", s), receiver.Writer)
 }

@@ -144,13 +144,14 @@ func wantWhole(t testing.TB, s driver.Store, id cluster.Identity, saved bool) {
 	t.Helper()
 	record, err := s.Load(t.Context(), id, actor.Token{})
 	must(t, err)
-	inbox, err := s.Inbox(t.Context(), id, time.Now(), 1)
+	inbox, err := s.Inbox(t.Context(), driver.InboxQuery{To: id, Now: time.Now(), Limit: 1})
 	must(t, err)
 	reply, err := s.FindReply(t.Context(), id, "key")
 	must(t, err)
 	_, schedule, err := s.FindSchedule(t.Context(), id, "daily")
 	must(t, err)
-	got := []bool{record.Version == 1, len(inbox) == 1 && inbox[0].TraceParent == "trace", reply.Key != "", schedule.Repeated}
+	hasTrace := len(inbox.Messages) == 1 && inbox.Messages[0].TraceParent == "trace"
+	got := []bool{record.Version == 1, hasTrace, reply.Key != "", schedule.Repeated}
 	if slices.Contains(got, !saved) {
 		t.Errorf("%s has its state, message, reply and schedule: %v, want %t for each", id, got, saved)
 	}
