@@ -53,8 +53,18 @@ func (s *Store) LoseAnswers(n int) {
 
 var errLost = errors.New("the store's response was lost")
 
+// do runs call with the store locked, subject to the injected faults other than [Store.LoseAnswers].
+func (s *Store) do(ctx context.Context, call func() error) error {
+	return s.fault.do(ctx, false, call, &s.mu)
+}
+
+// doWrite is like do, but its answer may be lost.
+func (s *Store) doWrite(ctx context.Context, call func() error) error {
+	return s.fault.do(ctx, true, call, &s.mu)
+}
+
 // do runs call with mu locked, subject to the injected faults.
-func (f *fault) do(ctx context.Context, changes bool, call func() error, mu *sync.Mutex) error {
+func (f *fault) do(ctx context.Context, mayLoseAnswer bool, call func() error, mu *sync.Mutex) error {
 	f.mu.Lock()
 	delay := f.delay
 	f.mu.Unlock()
@@ -71,7 +81,7 @@ func (f *fault) do(ctx context.Context, changes bool, call func() error, mu *syn
 	}
 	f.mu.Lock()
 	down := f.down
-	lost := changes && f.lost > 0
+	lost := mayLoseAnswer && f.lost > 0
 	if lost && down == nil {
 		f.lost--
 	}

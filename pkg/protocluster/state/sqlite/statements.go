@@ -34,9 +34,9 @@ const (
 	deleteReminder = `DELETE FROM grain_reminder WHERE kind = ? AND identity = ? AND name = ?`
 	upsertReminder = `INSERT OR REPLACE INTO grain_reminder (kind, identity, name, serial, slot, due, every_ms, each, wake)
 		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`
-	settle = `DELETE FROM grain_reminder WHERE kind = ? AND identity = ? AND name = ? AND serial = ?`
-	delay  = `UPDATE grain_reminder SET due = ?, wake = ? WHERE kind = ? AND identity = ? AND name = ? AND serial = ?`
-	due    = `SELECT kind, identity, name, serial, slot, due, every_ms, each, wake FROM grain_reminder
+	deleteSettled = `DELETE FROM grain_reminder WHERE kind = ? AND identity = ? AND name = ? AND serial = ?`
+	updateSettled = `UPDATE grain_reminder SET due = ?, wake = ? WHERE kind = ? AND identity = ? AND name = ? AND serial = ?`
+	due           = `SELECT kind, identity, name, serial, slot, due, every_ms, each, wake FROM grain_reminder
 		WHERE slot = ? AND wake <= ? ORDER BY wake LIMIT ?`
 	findReminder = `SELECT kind, identity, name, serial, slot, due, every_ms, each, wake FROM grain_reminder
 		WHERE kind = ? AND identity = ? AND name = ?`

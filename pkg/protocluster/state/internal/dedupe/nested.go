@@ -26,15 +26,15 @@ type nestedCalls struct {
 	salt     []byte      // the previous run's stored rejection, if any; it makes this run derive other keys
 	answered atomic.Bool // the request will not run again
 
-	mu         sync.Mutex
-	deadline   time.Time        // of the request; zero if it has none
-	derived    map[string]int   // number of calls with each content
-	unused     map[string][]int // by content, the numbers of undelivered calls, which the next such calls reuse
-	unsafe     bool             // running the handler again could repeat the effect of a call
-	effective  int              // number of calls with keys that may have changed their receivers
-	late       bool             // such a call began after the deadline, so it may have undone an earlier one
-	unanswered bool             // the last call got no answer, or found an index not ready
-	passedOn   bool             // the last call's error was the other actor's own reply, which that actor may have stored
+	mu                  sync.Mutex
+	deadline            time.Time        // of the request; zero if it has none
+	derived             map[string]int   // number of calls with each content
+	reusable            map[string][]int // by content, the numbers of undelivered calls, which the next such calls reuse
+	unrepeatable        bool             // running the handler again could repeat the effect of a call
+	keyedEffects        int              // number of calls with keys that may have changed their receivers
+	effectAfterDeadline bool             // such a call began after the deadline, so it may have undone an earlier one
+	lastUnanswered      bool             // the last call got no answer, or found an index not ready
+	lastWasReply        bool             // the last call's error was the other actor's own reply, which that actor may have stored
 }
 
 // In returns the context for a run of the request's handler, in which its calls to other actors get derived keys.
@@ -78,11 +78,11 @@ func (n *nestedCalls) Derive(c grains.NestedCall) (key string, expires time.Time
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.derived == nil {
-		n.derived, n.unused = make(map[string]int), make(map[string][]int)
+		n.derived, n.reusable = make(map[string]int), make(map[string][]int)
 	}
 	var number int
-	if unused := n.unused[content]; len(unused) > 0 {
-		number, n.unused[content] = unused[0], unused[1:]
+	if unused := n.reusable[content]; len(unused) > 0 {
+		number, n.reusable[content] = unused[0], unused[1:]
 	} else {
 		n.derived[content]++
 		number = n.derived[content]
@@ -93,7 +93,7 @@ func (n *nestedCalls) Derive(c grains.NestedCall) (key string, expires time.Time
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		if isUndelivered(err) {
-			n.unused[content] = append(n.unused[content], number)
+			n.reusable[content] = append(n.reusable[content], number)
 		}
 	}
 }
@@ -102,16 +102,16 @@ func (n *nestedCalls) Derive(c grains.NestedCall) (key string, expires time.Time
 func (n *nestedCalls) Keyed() (ended func(error)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.effective++
+	n.keyedEffects++
 	late := !n.deadline.IsZero() && !time.Now().Before(n.deadline)
 
 	return func(err error) {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		if _, refused := errors.AsType[*actor.ReplyError](err); refused || isUndelivered(err) {
-			n.effective--
+			n.keyedEffects--
 		} else if late {
-			n.late = true
+			n.effectAfterDeadline = true
 		}
 	}
 }
@@ -130,16 +130,16 @@ func (n *nestedCalls) Ended(err error, repeatable bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if !repeatable && !undelivered {
-		n.unsafe = true
+		n.unrepeatable = true
 	}
-	n.unanswered, n.passedOn = isTemporary(err), replied
+	n.lastUnanswered, n.lastWasReply = isTemporary(err), replied
 }
 
 // lastReplied reports whether the last call has failed with the other actor's own error.
 func (n *nestedCalls) lastReplied() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.passedOn
+	return n.lastWasReply
 }
 
 // hasEffect reports whether a call may have changed its receiver. Another run would repeat that change, unless the call has a
@@ -147,7 +147,7 @@ func (n *nestedCalls) lastReplied() bool {
 func (n *nestedCalls) hasEffect() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.unsafe || n.effective > 0
+	return n.unrepeatable || n.keyedEffects > 0
 }
 
 // isTemporary reports whether a call that failed with err may succeed later: it got no answer, or an index was not ready.
@@ -167,7 +167,7 @@ func (c *Call) Describe(s *commit.Step, noSideEffects bool) {
 	n := &c.nested
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	s.Called = len(n.derived) > 0 || n.unsafe
-	readOnly := s.Harmless && !n.unsafe
+	s.Called = len(n.derived) > 0 || n.unrepeatable
+	readOnly := s.Harmless && !n.unrepeatable
 	s.Harmless = noSideEffects || readOnly
 }

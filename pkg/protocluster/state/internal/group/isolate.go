@@ -41,9 +41,9 @@ func (p *part) isSlow() bool { return p != nil && p.slow }
 
 // A flight is a batch that has started. Its mutable fields are guarded by Group.mu.
 type flight[K comparable, In, Out any] struct {
-	began time.Time
-	batch []*Call[K, In, Out]
-	probe bool // it is a spare batch with a suspected key, so it must soon make room for the others
+	began          time.Time
+	batch          []*Call[K, In, Out]
+	carriesSuspect bool // it is a spare batch with a suspected key, so it must soon make room for the others
 
 	slow      bool          // it is the one slow call that may run
 	overtaken bool          // it has taken longer than allowed
@@ -63,7 +63,7 @@ func (g *Group[K, In, Out]) slots() int {
 // avoids large calls and the keys in flight, whose rows may be locked. The caller holds g.mu, as it does for the next six methods.
 func (g *Group[K, In, Out]) nextSpare() ([]*Call[K, In, Out], *part) {
 	inFlight := make(map[K]bool)
-	for _, f := range g.flying {
+	for _, f := range g.inFlight {
 		for _, c := range f.batch {
 			inFlight[c.Key] = true
 		}
@@ -122,18 +122,18 @@ func (g *Group[K, In, Out]) nextPart() *part {
 }
 
 func (g *Group[K, In, Out]) hasSlowFlight() bool {
-	return slices.ContainsFunc(g.flying, func(f *flight[K, In, Out]) bool { return f.slow })
+	return slices.ContainsFunc(g.inFlight, func(f *flight[K, In, Out]) bool { return f.slow })
 }
 
 // allOvertaken reports whether each batch in flight has been overtaken, or comes from one that was.
 func (g *Group[K, In, Out]) allOvertaken() bool {
-	return !slices.ContainsFunc(g.flying, func(f *flight[K, In, Out]) bool { return f.allowed == 0 })
+	return !slices.ContainsFunc(g.inFlight, func(f *flight[K, In, Out]) bool { return f.allowed == 0 })
 }
 
 // overtake deals with the batches that quick, which has just succeeded, has overtaken.
 func (g *Group[K, In, Out]) overtake(quick *flight[K, In, Out]) {
 	took := time.Since(quick.began)
-	for _, f := range g.flying[:slices.Index(g.flying, quick)] {
+	for _, f := range g.inFlight[:slices.Index(g.inFlight, quick)] {
 		expected := took * time.Duration(max(1, len(f.batch)/len(quick.batch)))
 		if allowed := slowBatch + 2*expected; time.Since(f.began) >= allowed {
 			f.allowed = allowed
@@ -185,7 +185,7 @@ func (g *Group[K, In, Out]) runWatched(ctx context.Context, f *flight[K, In, Out
 			defer g.mu.Unlock()
 			g.markOvertaken(f)
 		}).Stop()
-	case f.probe:
+	case f.carriesSuspect:
 		defer time.AfterFunc(slowBatch, interrupt).Stop()
 	}
 	g.mu.Unlock()
@@ -194,12 +194,12 @@ func (g *Group[K, In, Out]) runWatched(ctx context.Context, f *flight[K, In, Out
 	if err != nil && ctx.Err() != nil {
 		err = fail(f.batch, errInterrupted)
 	}
-	g.judge(f, err)
+	g.updateParts(f, err)
 	return err
 }
 
-// judge updates the parts after the batch of f has ended with err.
-func (g *Group[K, In, Out]) judge(f *flight[K, In, Out], err error) {
+// updateParts updates the parts after the batch of f has ended with err.
+func (g *Group[K, In, Out]) updateParts(f *flight[K, In, Out], err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	f.interrupt = nil

@@ -22,7 +22,7 @@ var mutations = []mutation{
 	{"an unconfirmed save counts as not written", "internal/stored/reply.go", "failure := commit.MaybeWritten", "failure := commit.NotWritten"},
 	{"a discarded step answers another caller", "internal/stored/seal.go", "x.answerOther(e, o, void || o.void)", "x.answerOther(e, o, false)"},
 	{"a reminder is completed after its changes", "internal/stored/seal.go", "x.completeReminder(plan, &e.changes)", ""},
-	{"every call is safe to repeat", "internal/dedupe/nested.go", "n.unsafe = true", ""},
+	{"every call is safe to repeat", "internal/dedupe/nested.go", "n.unrepeatable = true", ""},
 	{"a derived key ignores the identity", "internal/dedupe/call.go", "c.nested.id = id", ""},
 	{"a posted message overtakes an unfinished one", "internal/outbox/inbox.go", "return in.blocker(&p.Message) == nil", "return true"},
 }

@@ -72,9 +72,9 @@ func isInterrupted(m *driver.Message) bool { return IsPlaceholder(m) && !decode(
 // OriginalID returns the ID with which the message was posted.
 func OriginalID(id string) string { return delivery.OriginalID(id) }
 
-// Saved sets p.replaced if posts, which have just been saved, include the placeholder of p. It does nothing if p is nil.
+// Saved sets p.placeholderSaved if posts, which have just been saved, include the placeholder of p. It does nothing if p is nil.
 func (p *Attempt) Saved(posts []driver.Message) {
-	if p != nil && p.placeholder != nil && !p.replaced {
-		p.replaced = slices.ContainsFunc(posts, func(m driver.Message) bool { return m.ID == p.placeholder.ID })
+	if p != nil && p.placeholder != nil && !p.placeholderSaved {
+		p.placeholderSaved = slices.ContainsFunc(posts, func(m driver.Message) bool { return m.ID == p.placeholder.ID })
 	}
 }

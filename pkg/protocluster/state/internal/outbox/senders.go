@@ -21,10 +21,10 @@ const (
 // blocked. Nudges name them, and the sweeper names them again if a nudge is lost. Reads ask about them in rotation,
 // so a busy sender cannot starve the others. The zero value is empty.
 type senderSet struct {
-	everyone bool
-	order    []cluster.Identity
-	has      map[cluster.Identity]bool
-	long     time.Time // when the store last found that the inbox needs a search
+	everyone    bool
+	order       []cluster.Identity
+	has         map[cluster.Identity]bool
+	foundLongAt time.Time // when the store last found that the inbox needs a search
 }
 
 // add adds the given senders, or everyone if there are none.
@@ -48,7 +48,7 @@ func (s *senderSet) search(limit int) *driver.InboxSearch {
 	if s.everyone {
 		return nil
 	}
-	return &driver.InboxSearch{Senders: slices.Clone(s.order[:min(limit, len(s.order))]), Long: time.Since(s.long) < longFor}
+	return &driver.InboxSearch{Senders: slices.Clone(s.order[:min(limit, len(s.order))]), Long: time.Since(s.foundLongAt) < longFor}
 }
 
 // update records that a read with the given hint has returned page, and whether that is full. It reports whether
@@ -61,7 +61,7 @@ func (s *senderSet) update(search *driver.InboxSearch, page driver.InboxPage, fu
 	}
 	if narrowed {
 		if !search.Long {
-			s.long = time.Now()
+			s.foundLongAt = time.Now()
 		}
 		s.order = s.order[len(search.Senders):]
 		remain = len(s.order) > 0

@@ -20,8 +20,8 @@ func (s *scheduler) send(ctx actor.Context, r driver.Reminder) {
 	k := keyOf(r)
 	s.unsettled[k] = true
 	s.inFlight++
-	s.perIdentity[r.ID] = append(s.perIdentity[r.ID], sending{r, time.Now()})
-	s.recent[k] = ctx.System().Scheduler().SendOnce(recentFor, ctx.Self(), slow{k})
+	s.perIdentity[r.ID] = append(s.perIdentity[r.ID], sentReminder{r, time.Now()})
+	s.recent[k] = ctx.System().Scheduler().SendOnce(recentFor, ctx.Self(), noLongerRecent{k})
 	m := &statepb.Reminder{Name: r.Name, Id: OccurrenceID(r), DueMs: r.At.UnixMilli(), EveryMs: r.Every.Milliseconds(), Each: r.Each}
 	node, done := cluster.FromContext(ctx), ctx.System().NewFuture(0)
 	lag, waited := time.Since(r.At), s.failed[k].waited
@@ -62,13 +62,13 @@ func (s *scheduler) send(ctx actor.Context, r driver.Reminder) {
 func (s *scheduler) release(ctx actor.Context, k key) {
 	s.inFlight--
 	s.unthrottle(ctx, k)
-	s.perIdentity[k.id] = slices.DeleteFunc(s.perIdentity[k.id], func(sent sending) bool { return keyOf(sent.Reminder) == k })
+	s.perIdentity[k.id] = slices.DeleteFunc(s.perIdentity[k.id], func(sent sentReminder) bool { return keyOf(sent.Reminder) == k })
 	if len(s.perIdentity[k.id]) == 0 {
 		delete(s.perIdentity, k.id)
 	}
-	if excess := s.excess[k.id]; len(excess) > 0 {
+	if excess := s.waitingForIdentity[k.id]; len(excess) > 0 {
 		// Go through the queue, so that a scheduler that is moving to another member starts nothing new.
-		s.queue, s.excess[k.id] = slices.Insert(s.queue, 0, excess[0]), excess[1:]
+		s.queue, s.waitingForIdentity[k.id] = slices.Insert(s.queue, 0, excess[0]), excess[1:]
 		s.skipped--
 		s.tickAfter(ctx, 0)
 	}

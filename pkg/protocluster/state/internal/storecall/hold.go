@@ -28,16 +28,16 @@ func Held(ctx context.Context) context.Context { return context.WithValue(ctx, h
 type heldCall struct {
 	*Client
 
-	host   grains.Holder
-	pacing Pacing // zero for a read
-	f      func(ctx context.Context) error
+	host        grains.Holder
+	pacing      Pacing // zero for a read
+	attemptOnce func(ctx context.Context) error
 
-	last  atomic.Pointer[error] // of the latest attempt that has failed; operators read it
-	spent time.Duration         // in the store during the latest round, as opposed to between its attempts
+	lastErr     atomic.Pointer[error] // of the latest attempt that has failed; operators read it
+	timeInStore time.Duration         // in the store during the latest round, as opposed to between its attempts
 }
 
 func (c *Client) newHeldCall(ctx context.Context, p Pacing, f func(ctx context.Context) error) *heldCall {
-	return &heldCall{Client: c, host: ctx.Value(grains.ActivationKey{}).(grains.Holder), pacing: p, f: f}
+	return &heldCall{Client: c, host: ctx.Value(grains.ActivationKey{}).(grains.Holder), pacing: p, attemptOnce: f}
 }
 
 // run makes a first round of attempts, and then retries until the store has answered or the host gives up.
@@ -71,7 +71,7 @@ func (h *heldCall) run(ctx context.Context, first policy) error {
 func (h *heldCall) round(ctx context.Context, p policy) (answered bool, err error) {
 	queue, window := &h.queues.Reads, &h.queues.Window
 	var place admission.Save
-	hasPlace := h.pacing.Turn != nil && !h.locked()
+	hasPlace := h.pacing.Turn != nil && !h.rowIsLocked()
 	if h.pacing.Turn != nil {
 		queue = &h.queues.Writes
 	}
@@ -81,23 +81,23 @@ func (h *heldCall) round(ctx context.Context, p policy) (answered bool, err erro
 	free := func() {
 		if hasPlace {
 			hasPlace = false
-			window.End(place, h.spent)
+			window.End(place, h.timeInStore)
 		}
 	}
 	defer free()
 
-	h.spent = 0
+	h.timeInStore = 0
 	err = h.call(ctx, queue, p, func(ctx context.Context) error {
 		began := time.Now()
-		err := h.f(ctx)
-		h.spent += time.Since(began)
+		err := h.attemptOnce(ctx)
+		h.timeInStore += time.Since(began)
 		if answered = isAnswer(err); answered { // the error of call may hide the answer behind an earlier unknown outcome
 			return err
 		}
 
-		h.last.Store(new(err))
+		h.lastErr.Store(new(err))
 		h.host.Hold() // at once, because lookups would otherwise wait for an eviction, and so for the store
-		if h.locked() {
+		if h.rowIsLocked() {
 			free()
 		}
 		return err
@@ -105,28 +105,28 @@ func (h *heldCall) round(ctx context.Context, p policy) (answered bool, err erro
 	if answered || isAnswer(err) {
 		return true, err
 	}
-	h.last.CompareAndSwap(nil, new(err)) // no attempt has returned, as when the member's clock is wrong
+	h.lastErr.CompareAndSwap(nil, new(err)) // no attempt has returned, as when the member's clock is wrong
 	return false, err
 }
 
 // cause returns the error of the latest attempt that has failed, or nil.
 func (h *heldCall) cause() error {
-	if err := h.last.Load(); err != nil {
+	if err := h.lastErr.Load(); err != nil {
 		return *err
 	}
 	return nil
 }
 
-func (h *heldCall) locked() bool { return errors.Is(h.cause(), wire.ErrRowLocked) }
+func (h *heldCall) rowIsLocked() bool { return errors.Is(h.cause(), wire.ErrRowLocked) }
 
 // pause waits until the next attempt is due, while another worker runs the other actors. It returns false if the host gives up.
 // Neither a caller's deadline nor a lapse of the lease ends the wait, although ctx is then done. If another member takes over,
 // the store rejects the save.
 func (h *heldCall) pause(ctx context.Context) bool {
 	ctx = context.WithoutCancel(ctx)
-	isQueued := h.pacing.Turn != nil && h.spent >= AttemptTimeout && h.queues.Window.Overloaded()
+	isQueued := h.pacing.Turn != nil && h.timeInStore >= AttemptTimeout && h.queues.Window.Overloaded()
 	switch {
-	case h.locked(): // that concerns only this row, so the probe has nothing to find out
+	case h.rowIsLocked(): // that concerns only this row, so the probe has nothing to find out
 		h.yielding(ctx, func() { background.Sleep(ctx, min(backoff.Half(lockPause), h.host.Hold())) })
 		return h.host.Hold() > 0
 	case !isQueued:

@@ -17,7 +17,7 @@ import (
 //
 //   - The work of grain.Await returns an error after the cancellation. Its continuation is skipped; see runner.afterWork.
 //   - The attempt at a posted call was interrupted. Its handler is skipped, or its step is discarded whatever it returns.
-//   - A posted call, a reminder or the continuation of grain.Await answers with an error after the cancellation; see sealing.excuseError.
+//   - A posted call, a reminder or the continuation of grain.Await answers with an error after the cancellation; see sealing.retryIfCanceled.
 //
 // A call that is stranded by a shutdown of all hosts is treated as if its context had been canceled.
 
@@ -29,9 +29,9 @@ func (s *step) interrupted() bool { return s.skipped || s.posted != nil && s.pos
 // interruption returns why s has been interrupted.
 func (s *step) interruption() error { return cmp.Or(context.Cause(s.ctx), errStranded) }
 
-// excuseError makes a call run again if it answers with an error after the library has canceled its context. If the call has
+// retryIfCanceled makes a call run again if it answers with an error after the library has canceled its context. If the call has
 // changes that are kept, a final error or that of a request stands, because another run would repeat them.
-func (x *sealing) excuseError() {
+func (x *sealing) retryIfCanceled() {
 	s := x.step
 	if retried := s.arrival.Durable() || s.retried; !retried || !x.facts.Answer.Failure() {
 		return

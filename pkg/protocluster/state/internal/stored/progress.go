@@ -11,8 +11,8 @@ import (
 
 // This file has the methods through which the runner tells the replier how far each message has come.
 
-// arrival returns the stashed or forwarded request that has returned from sender, if any. It also returns rp.failure.
-func (rp *replier) arrival(sender *actor.PID) (resumed *request, failure error) {
+// resumedBy returns the stashed or forwarded request that has returned from sender, if any. It also returns rp.failure.
+func (rp *replier) resumedBy(sender *actor.PID) (resumed *request, failure error) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	return rp.requests.bySender[sender], rp.failure
@@ -23,17 +23,17 @@ func (rp *replier) beginHandler(s *step) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	s.Resume()
-	s.stashed, s.owed = false, false
+	s.stashed, s.answersLater = false, false
 	rp.beginStep(s)
 }
 
 // beginStep makes s the running step. A caller that has its answer won't repeat the request, so the further steps are unattended,
 // like those of a one-way message. It requires rp.mu to be held.
 func (rp *replier) beginStep(s *step) {
-	if settled := s.unsaved == 0; settled && s.told && !s.arrival.Durable() {
+	if settled := s.unsavedSteps == 0; settled && s.reported && !s.arrival.Durable() {
 		s.unattended = true
 	}
-	s.unsaved++
+	s.unsavedSteps++
 	rp.current = s
 }
 
@@ -41,21 +41,21 @@ func (rp *replier) beginStep(s *step) {
 func (rp *replier) expectContinuation(r *request) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	r.pending++
+	r.continuations++
 }
 
 // dropContinuations records that n of the continuations of r will not run.
 func (rp *replier) dropContinuations(r *request, n int) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	r.pending -= n
+	r.continuations -= n
 }
 
 // beginContinuation records that s runs a continuation of its message, and returns rp.failure.
 func (rp *replier) beginContinuation(s *step) error {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	s.pending--
+	s.continuations--
 	rp.beginStep(s)
 	if s.rejection != nil {
 		s.outputs = append(s.outputs, *s.rejection)
@@ -124,21 +124,21 @@ func (rp *replier) endStep(s *step, end commit.End) []output {
 	if i := s.answerIn(outputs); i >= 0 && rp.deferRejection(outputs[i]) {
 		outputs = slices.Delete(outputs, i, i+1)
 	}
-	if s.outlasts(outputs) {
+	if s.outlivesStep(outputs) {
 		rp.requests.keep(s.request)
 	}
 	return outputs
 }
 
-// sealed records that a step has brought r to the given state.
-func (rp *replier) sealed(r *request, now commit.Message) {
+// recordProgress records that a step has brought r to the given state.
+func (rp *replier) recordProgress(r *request, now commit.Message) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	r.Message = now
 }
 
-// erased keeps the requests in progress, other than by, from storing a reply that could hold erased data.
-func (rp *replier) erased(by *request) {
+// noteErasure keeps the requests in progress, other than by, from storing a reply that could hold erased data.
+func (rp *replier) noteErasure(by *request) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	for _, r := range rp.requests.byKey {
@@ -155,7 +155,7 @@ func (rp *replier) awaitSave(e *entry) error {
 	for i := range e.results {
 		inherits := i == 0 && rp.current == nil // the step's own result takes over the count that the running step had
 		if r := e.results[i].request; r != nil && !inherits {
-			r.unsaved++
+			r.unsavedSteps++
 		}
 	}
 	return rp.failure

@@ -23,8 +23,8 @@ import (
 // A reader is the code that has declared a read: a method that is marked NO_SIDE_EFFECTS, or all the handlers of a kind
 // that call ReadOnly.
 type reader struct {
-	fault  error       // of a read that has changed the state
-	caught atomic.Bool // that has happened in this process, so each of its reads is audited, and can be undone
+	changeErr       error       // of a read that has changed the state
+	hasChangedState atomic.Bool // that has happened in this process, so each of its reads is audited, and can be undone
 }
 
 var errChangedInReadOnly = errors.New("state: the state changed during or before a handler that calls state.ReadOnly; " +
@@ -34,7 +34,7 @@ var errChangedInReadOnly = errors.New("state: the state changed during or before
 func ReadOnly(ctx context.Context) {
 	if s := currentStep(ctx); s != nil {
 		s.readOnly = true
-		s.reader = cmp.Or(s.reader, of(ctx).readOnlyHandlers)
+		s.reader = cmp.Or(s.reader, activationOf(ctx).readOnlyHandlers)
 	}
 }
 
@@ -48,7 +48,7 @@ func readOnlyMethods(service protoreflect.ServiceDescriptor) map[string]*reader 
 	for i := range service.Methods().Len() {
 		m := service.Methods().Get(i)
 		if o, _ := m.Options().(*descriptorpb.MethodOptions); o.GetIdempotencyLevel() == descriptorpb.MethodOptions_NO_SIDE_EFFECTS {
-			methods[grainoptions.Method(m)] = &reader{fault: fmt.Errorf("state: the state changed during or before a call of %s, "+
+			methods[grainoptions.Method(m)] = &reader{changeErr: fmt.Errorf("state: the state changed during or before a call of %s, "+
 				"which is marked NO_SIDE_EFFECTS; remove the option from any method that changes the state", m.Name())}
 		}
 	}
@@ -61,8 +61,8 @@ func (k *Kind) declareReadOnly(s *step) {
 	s.readOnly = s.reader != nil
 }
 
-// distrusted reports whether s is a read of a reader that has been caught.
-func (s *step) distrusted() bool { return s.reader != nil && s.reader.caught.Load() }
+// alwaysAudited reports whether s is a read whose reader has changed the state before.
+func (s *step) alwaysAudited() bool { return s.reader != nil && s.reader.hasChangedState.Load() }
 
 // An auditor decides which reads of an activation are audited.
 type auditor struct {
@@ -77,7 +77,7 @@ func (a *auditor) audits(s *step) bool {
 	if s.reader == nil {
 		return false
 	}
-	if s.distrusted() || a.pace.Due() {
+	if s.alwaysAudited() || a.pace.Due() {
 		return true
 	}
 	if !slices.Contains(a.unaudited, s.reader) {
@@ -93,31 +93,31 @@ func (x *sealing) compare() {
 	x.auditor.unaudited = suspects[:0]
 	isRead := s.reader != nil && !x.manual // a Manual kind's state may have earlier changes
 	if !isRead {
-		x.encoded, x.broken = w.encode()
-		if s.awaits && x.broken == nil {
+		x.encoded, x.unstorable = w.encode()
+		if s.awaits && x.unstorable == nil {
 			x.encoded = w.ignoringOrder(x.encoded)
 		}
 		return
 	}
 
 	began := time.Now()
-	if x.encoded, x.broken = w.encode(); x.broken == nil {
+	if x.encoded, x.unstorable = w.encode(); x.unstorable == nil {
 		x.encoded = w.ignoringOrder(x.encoded)
 	}
 	x.auditor.pace.Checked(began, len(x.encoded.data))
-	failsAnyway := x.broken != nil || x.facts.Answer.Failure()
-	needsUndo := x.broken != nil || failsAnyway && x.encoded.sum != w.sum // which only a caught reader prepares for
+	failsAnyway := x.unstorable != nil || x.facts.Answer.Failure()
+	needsUndo := x.unstorable != nil || failsAnyway && w.differsFromBaseline(x.encoded) // which only a reader that hasChangedState prepares for
 	drafted := w.draft.erase || len(w.draft.events) > len(s.start.draft.events)
-	x.caught = needsUndo || drafted || w.hasOtherData(x.encoded)
-	if !x.caught {
+	x.readMadeChange = needsUndo || drafted || w.changedBeyondAllocation(x.encoded)
+	if !x.readMadeChange {
 		return
 	}
 
 	for _, r := range append(suspects, s.reader) {
-		r.caught.Store(true)
+		r.hasChangedState.Store(true)
 	}
 	if !failsAnyway {
-		s.invalid = cmp.Or(s.invalid, s.reader.fault)
+		s.invalid = cmp.Or(s.invalid, s.reader.changeErr)
 		x.facts.End = commit.Invalid
 	}
 }

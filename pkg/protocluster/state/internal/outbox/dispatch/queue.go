@@ -17,12 +17,12 @@ const (
 type queue struct {
 	groupOf func(receiver string) string // nil if there are no groups
 
-	entries map[string]*entry // by ID
-	left    map[string]*entry // the calls that have left the queue and may not have been audited since, by ID
-	groups  map[string]*group // those that have entries or are partial, by name
-	partial map[*group]bool   // the groups with calls before the horizon that are not entries
-	ring    list.List         // the groups that may have an available call, in the order of their turns
-	ranks   int               // the last entry.rank
+	entries  map[string]*entry // by ID
+	departed map[string]*entry // the calls that have left the queue and may not have been audited since, by ID
+	groups   map[string]*group // those that have entries or are partial, by name
+	partial  map[*group]bool   // the groups with calls before the horizon that are not entries
+	ring     list.List         // the groups that may have an available call, in the order of their turns
+	lastRank int               // the last entry.rank
 
 	reads
 }
@@ -45,26 +45,26 @@ type entry struct {
 
 // A group holds the entries of the receivers with the same group name.
 type group struct {
-	name   string
-	line   line
-	size   int           // its entries, including the taken ones
-	seat   *list.Element // in queue.ring, or nil
-	lapses int           // of its invitations, since one of them was last taken up
-	budget budget
+	name         string
+	line         line
+	size         int           // its entries, including the taken ones
+	ringElement  *list.Element // in queue.ring, or nil
+	expiredTurns int           // of its invitations, since one of them was last taken up
+	budget       budget
 
-	from  time.Time // if it is partial, its calls that were queued before this are known
-	reach int       // the page of its next refill
+	knownUntil time.Time // if it is partial, its calls that were queued before this are known
+	refillPage int       // the page of its next refill
 }
 
 func newQueue(groupOf func(receiver string) string, now time.Time) *queue {
-	return &queue{groupOf: groupOf, entries: make(map[string]*entry), left: make(map[string]*entry), groups: make(map[string]*group),
-		partial: make(map[*group]bool), reads: reads{polled: now, audited: now}}
+	return &queue{groupOf: groupOf, entries: make(map[string]*entry), departed: make(map[string]*entry), groups: make(map[string]*group),
+		partial: make(map[*group]bool), reads: reads{polledAt: now, auditBeganAt: now}}
 }
 
 // mayHaveMore reports whether there may be a call that has been neither taken nor passed over.
-func (q *queue) mayHaveMore() bool { return !q.whole || q.hasMissed() || q.ring.Len() > 0 }
+func (q *queue) mayHaveMore() bool { return !q.atEnd || q.hasMissed() || q.ring.Len() > 0 }
 
-func (q *queue) isEmpty() bool { return len(q.groups) == 0 && q.whole && !q.hasMissed() }
+func (q *queue) isEmpty() bool { return len(q.groups) == 0 && q.atEnd && !q.hasMissed() }
 
 func (q *queue) isFull() bool { return len(q.entries) >= maxKnown }
 
@@ -75,35 +75,35 @@ func (q *queue) first(hasRoom, available func(name string) bool) *group {
 		if seat = seat.Next(); !hasRoom(g.name) {
 			continue
 		}
-		q.passed += g.line.passOver(available)
+		q.takenOrPassed += g.line.passOver(available)
 		if !g.line.empty() || q.partial[g] && !q.isFull() {
 			return g
 		}
-		q.unseat(g)
+		q.removeFromRing(g)
 	}
 	return nil
 }
 
-// seat makes sure that g is in the ring.
-func (q *queue) seat(g *group) {
-	if g.seat == nil {
-		g.seat = q.ring.PushBack(g)
+// addToRing makes sure that g is in the ring.
+func (q *queue) addToRing(g *group) {
+	if g.ringElement == nil {
+		g.ringElement = q.ring.PushBack(g)
 	}
 }
 
-func (q *queue) unseat(g *group) {
-	if g.seat != nil {
-		q.ring.Remove(g.seat)
-		g.seat = nil
+func (q *queue) removeFromRing(g *group) {
+	if g.ringElement != nil {
+		q.ring.Remove(g.ringElement)
+		g.ringElement = nil
 	}
 }
 
-// sendBack ends the turn of g.
-func (q *queue) sendBack(g *group) {
+// endTurnOf ends the turn of g.
+func (q *queue) endTurnOf(g *group) {
 	if g.line.empty() && !q.partial[g] {
-		q.unseat(g)
+		q.removeFromRing(g)
 	} else {
-		q.ring.MoveToBack(g.seat)
+		q.ring.MoveToBack(g.ringElement)
 	}
 }
 
@@ -111,7 +111,7 @@ func (q *queue) sendBack(g *group) {
 func (q *queue) take(g *group) *entry {
 	e := g.line.take()
 	e.taken = true
-	q.passed++
+	q.takenOrPassed++
 	return e
 }
 
@@ -119,14 +119,14 @@ func (q *queue) take(g *group) *entry {
 func (q *queue) putFirst(e *entry) {
 	e.taken = false
 	e.group.line.add(e)
-	q.seat(e.group)
-	q.ring.MoveToFront(e.group.seat)
+	q.addToRing(e.group)
+	q.ring.MoveToFront(e.group.ringElement)
 }
 
 // recall makes the calls of a receiver eligible again, after first has passed them over.
 func (q *queue) recall(name, receiver string) {
 	if g := q.groups[name]; g != nil && g.line.recall(receiver) {
-		q.seat(g)
+		q.addToRing(g)
 	}
 }
 
@@ -142,8 +142,8 @@ func (q *queue) groupFor(receiver string) *group {
 	return q.groups[name]
 }
 
-// kept returns the number of available calls that a group may have in memory.
-func (q *queue) kept() int {
+// maxInMemory returns the number of available calls that a group may have in memory.
+func (q *queue) maxInMemory() int {
 	if q.groupOf == nil {
 		return maxKnown
 	}
@@ -152,9 +152,9 @@ func (q *queue) kept() int {
 
 // add makes c an entry of g.
 func (q *queue) add(g *group, c Call) *entry {
-	q.ranks++
+	q.lastRank++
 	g.size++
-	e := &entry{Call: c, group: g, rank: q.ranks, audit: q.audits}
+	e := &entry{Call: c, group: g, rank: q.lastRank, audit: q.audits}
 	q.entries[c.ID] = e
 	return e
 }
@@ -163,7 +163,7 @@ func (q *queue) add(g *group, c Call) *entry {
 func (q *queue) remove(e *entry) {
 	q.forget(e)
 	e.audit = q.audits
-	q.left[e.ID] = e
+	q.departed[e.ID] = e
 	q.departures++
 }
 
@@ -171,13 +171,13 @@ func (q *queue) remove(e *entry) {
 func (q *queue) forget(e *entry) {
 	delete(q.entries, e.ID)
 	e.group.size--
-	q.tidy(e.group)
+	q.deleteIfEmpty(e.group)
 }
 
-// tidy deletes g if it has no calls.
-func (q *queue) tidy(g *group) {
+// deleteIfEmpty deletes g if it has no calls.
+func (q *queue) deleteIfEmpty(g *group) {
 	if g.size == 0 && !q.partial[g] {
-		q.unseat(g)
+		q.removeFromRing(g)
 		delete(q.groups, g.name)
 	}
 }
@@ -194,10 +194,10 @@ func (q *queue) prune(gone func(*entry) bool) {
 			q.forget(e)
 		default:
 			e.group.line.add(e)
-			q.seat(e.group)
+			q.addToRing(e.group)
 		}
 	}
 	for g := range q.partial {
-		q.seat(g)
+		q.addToRing(g)
 	}
 }

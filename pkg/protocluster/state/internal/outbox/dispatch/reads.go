@@ -34,26 +34,27 @@ const (
 	audit
 )
 
-// reads is the part of a queue that decides what to read.
+// reads is the part of a queue that decides what to read. The stored queue is ordered by the calls' Queued times, so
+// its positions are times too. An extension reads on past the known calls, and an audit reads those again.
 type reads struct {
-	horizon  time.Time   // the latest Queued time that has been reached
-	end      time.Time   // where the next extension begins
-	whole    bool        // the last extension has reached the end of the queue, and no call has been reported since
-	scanned  bool        // some extension has
-	missed   []time.Time // of reported calls before end, in order
-	polled   time.Time   // when the last poll began
-	extended time.Time   // when the last extension ended
-	tailed   time.Time   // when an extension last reached the end
-	passed   int         // calls taken or passed over since the last extension
-	repeats  int         // calls that the last read has returned although they were not after its From
+	horizon       time.Time   // the latest Queued time that has been reached
+	extendFrom    time.Time   // where the next extension begins
+	atEnd         bool        // the last extension has reached the end of the queue, and no call has been reported since
+	everAtEnd     bool        // some extension has
+	missed        []time.Time // of reported calls before end, in order
+	polledAt      time.Time   // when the last poll began
+	extendedAt    time.Time   // when the last extension ended
+	reachedEndAt  time.Time   // when an extension last reached the end
+	takenOrPassed int         // calls taken or passed over since the last extension
+	duplicates    int         // calls that the last read has returned although they were not after its From
 
-	audits     int       // the number of the current or last audit
-	auditing   bool      // one is in progress
-	auditFrom  time.Time // where it continues
-	audited    time.Time // when it began
-	length     int       // the calls that it has read
-	departures int       // the calls that have left the queue since it began
-	overflowed bool      // a report has been dropped since then; see maxMissed
+	audits       int       // the number of the current or last audit
+	auditing     bool      // one is in progress
+	auditFrom    time.Time // where it continues
+	auditBeganAt time.Time // when it began
+	auditedCalls int       // the calls that it has read
+	departures   int       // the calls that have left the queue since it began
+	overflowed   bool      // a report has been dropped since then; see maxMissed
 }
 
 func (r *reads) hasMissed() bool { return len(r.missed) > 0 }
@@ -61,8 +62,8 @@ func (r *reads) hasMissed() bool { return len(r.missed) > 0 }
 // expect records that a call has joined the queue with the given time.
 func (r *reads) expect(at time.Time) {
 	switch i, known := slices.BinarySearchFunc(r.missed, at, time.Time.Compare); {
-	case !at.Before(r.end):
-		r.whole = false
+	case !at.Before(r.extendFrom):
+		r.atEnd = false
 	case known:
 	case len(r.missed) < maxMissed:
 		r.missed = slices.Insert(r.missed, i, at)
@@ -73,10 +74,10 @@ func (r *reads) expect(at time.Time) {
 
 // poll makes the next extension find the calls that have been queued since the last poll.
 func (r *reads) poll(now time.Time) {
-	if r.whole {
-		r.end = r.polled.Add(-lateBy)
-		r.polled = now
-		r.whole = false
+	if r.atEnd {
+		r.extendFrom = r.polledAt.Add(-lateBy)
+		r.polledAt = now
+		r.atEnd = false
 	}
 }
 
@@ -84,23 +85,23 @@ func (r *reads) poll(now time.Time) {
 // group whose turn it is, if any.
 func (q *queue) plan(now time.Time, open bool, next *group) (_ Read, at time.Time) {
 	read := func(p purpose, from time.Time, page int) Read { // a store may return only half
-		return Read{From: from, Limit: 2 * (q.repeats + page), purpose: p, group: next}
+		return Read{From: from, Limit: 2 * (q.duplicates + page), purpose: p, group: next}
 	}
 	switch {
 	case open && q.hasMissed():
 		return read(recheck, q.missed[0], minPage), now
 	case next != nil && next.line.empty():
-		return read(refill, next.from, max(next.reach, q.kept())), now
+		return read(refill, next.knownUntil, max(next.refillPage, q.maxInMemory())), now
 	}
 	if at = q.extendAt(now, open && next == nil); !at.After(now) {
 		if q.poll(now); q.groupOf != nil {
-			return read(extend, q.end, scanPage), now
+			return read(extend, q.extendFrom, scanPage), now
 		}
-		page := q.passed
-		if now.Sub(q.extended) > auditEvery { // a slow lane needs few entries, and audits them all
+		page := q.takenOrPassed
+		if now.Sub(q.extendedAt) > auditEvery { // a slow lane needs few entries, and audits them all
 			page /= 4
 		}
-		return read(extend, q.end, min(max(page, minPage), maxPage)), now
+		return read(extend, q.extendFrom, min(max(page, minPage), maxPage)), now
 	}
 	if !open {
 		return Read{}, at
@@ -112,8 +113,8 @@ func (q *queue) plan(now time.Time, open bool, next *group) (_ Read, at time.Tim
 		q.audits++
 		q.auditing = true
 		q.auditFrom = time.Time{}
-		q.audited = now
-		q.length = 0
+		q.auditBeganAt = now
+		q.auditedCalls = 0
 		q.departures = 0
 		q.overflowed = false
 	}
@@ -125,11 +126,11 @@ func (q *queue) plan(now time.Time, open bool, next *group) (_ Read, at time.Tim
 
 // auditAt returns when the next audit is due.
 func (q *queue) auditAt() time.Time {
-	length := max(q.length, len(q.entries))
+	length := max(q.auditedCalls, len(q.entries))
 	if q.overflowed || readsPerStart*q.departures >= length {
-		return q.audited.Add(auditEvery)
+		return q.auditBeganAt.Add(auditEvery)
 	}
-	return q.audited.Add(max(auditEvery, time.Duration(length)*auditPerCall))
+	return q.auditBeganAt.Add(max(auditEvery, time.Duration(length)*auditPerCall))
 }
 
 // extendAt returns when the next extension is due. The argument idle reports whether there is room and nothing to invite.
@@ -137,14 +138,14 @@ func (q *queue) extendAt(now time.Time, idle bool) time.Time {
 	switch {
 	case q.isFull(), !idle && q.groupOf == nil:
 		return now.Add(time.Hour)
-	case idle && q.whole:
-		return q.polled.Add(idlePoll)
+	case idle && q.atEnd:
+		return q.polledAt.Add(idlePoll)
 	case idle:
 		return now
-	case q.whole:
-		return q.polled.Add(busyPoll)
+	case q.atEnd:
+		return q.polledAt.Add(busyPoll)
 	}
-	return q.tailed.Add(scanGap)
+	return q.reachedEndAt.Add(scanGap)
 }
 
 // found adds the result of r. It returns the calls that were believed to have left the queue, but still have their places.
@@ -155,40 +156,40 @@ func (q *queue) found(now time.Time, r Read, calls []Call) (stayed []*entry) {
 	if len(calls) > 0 {
 		last = later(last, calls[len(calls)-1].Queued)
 	}
-	if q.repeats = slices.IndexFunc(calls, func(c Call) bool { return c.Queued.After(r.From) }); q.repeats < 0 {
-		q.repeats = len(calls)
+	if q.duplicates = slices.IndexFunc(calls, func(c Call) bool { return c.Queued.After(r.From) }); q.duplicates < 0 {
+		q.duplicates = len(calls)
 	}
 	if r.purpose == extend {
 		q.horizon = later(q.horizon, last)
-		q.end = last
-		q.whole = whole
-		q.passed = 0
-		q.extended = now
-		if !q.scanned && q.groupOf != nil {
-			q.length += len(calls) // the first scan is as good as an audit
+		q.extendFrom = last
+		q.atEnd = whole
+		q.takenOrPassed = 0
+		q.extendedAt = now
+		if !q.everAtEnd && q.groupOf != nil {
+			q.auditedCalls += len(calls) // the first scan is as good as an audit
 		}
 		if whole {
-			q.tailed = now
-			q.scanned = true
+			q.reachedEndAt = now
+			q.everAtEnd = true
 		}
 	}
-	stayed = q.absorb(r, calls, last, whole)
+	stayed = q.addEntries(r, calls, last, whole)
 	q.missed = slices.DeleteFunc(q.missed, func(at time.Time) bool { return !at.Before(r.From) && (whole || at.Before(last)) })
 	switch g := r.group; {
-	case r.purpose == refill && g.line.empty() && g.seat != nil:
-		g.reach = min(r.Limit, scanPage)
-		q.sendBack(g)
+	case r.purpose == refill && g.line.empty() && g.ringElement != nil:
+		g.refillPage = min(r.Limit, scanPage)
+		q.endTurnOf(g)
 	case r.purpose == refill:
-		g.reach = 0
+		g.refillPage = 0
 	case r.purpose == audit:
 		q.advanceAudit(len(calls), last, whole)
 	}
 	return stayed
 }
 
-// absorb makes entries of the calls that a read has returned, as far as their groups have room. The read has reached last, and the
+// addEntries makes entries of the calls that a read has returned, as far as their groups have room. The read has reached last, and the
 // end of the queue if whole is true.
-func (q *queue) absorb(r Read, calls []Call, last time.Time, whole bool) (stayed []*entry) {
+func (q *queue) addEntries(r Read, calls []Call, last time.Time, whole bool) (stayed []*entry) {
 	overflowed := make(map[*group]bool)
 	for _, c := range calls {
 		if e := q.entries[c.ID]; e != nil {
@@ -198,33 +199,33 @@ func (q *queue) absorb(r Read, calls []Call, last time.Time, whole bool) (stayed
 			continue
 		}
 		if c.Queued.After(q.horizon) {
-			q.whole = false
+			q.atEnd = false
 			continue
 		}
 		g := q.groupFor(c.Receiver)
-		switch gone, behindKnown := q.left[c.ID], q.partial[g] && !c.Queued.Before(g.from); {
+		switch gone, behindKnown := q.departed[c.ID], q.partial[g] && !c.Queued.Before(g.knownUntil); {
 		case gone != nil && gone.Wake.Equal(c.Wake):
 			e := q.add(g, c)
 			e.taken = true
 			stayed = append(stayed, e)
-		case behindKnown && (overflowed[g] || r.From.After(g.from)):
-		case g.line.available >= q.kept() && (behindKnown || !q.partial[g]):
+		case behindKnown && (overflowed[g] || r.From.After(g.knownUntil)):
+		case g.line.available >= q.maxInMemory() && (behindKnown || !q.partial[g]):
 			q.partial[g] = true
 			overflowed[g] = true
-			g.from = c.Queued
+			g.knownUntil = c.Queued
 		default:
 			g.line.add(q.add(g, c))
-			q.seat(g)
+			q.addToRing(g)
 		}
 	}
 	for g := range q.partial {
 		switch {
-		case overflowed[g], r.From.After(g.from):
+		case overflowed[g], r.From.After(g.knownUntil):
 		case whole, last.After(q.horizon):
 			delete(q.partial, g)
-			q.tidy(g)
+			q.deleteIfEmpty(g)
 		default:
-			g.from = later(g.from, last)
+			g.knownUntil = later(g.knownUntil, last)
 		}
 	}
 	return stayed
@@ -232,12 +233,12 @@ func (q *queue) absorb(r Read, calls []Call, last time.Time, whole bool) (stayed
 
 // advanceAudit records that the audit has read n more calls. Once it is complete, the calls that it has not found are forgotten.
 func (q *queue) advanceAudit(n int, last time.Time, whole bool) {
-	q.length += n
+	q.auditedCalls += n
 	q.auditFrom = last
 	if q.auditing = !whole && !last.After(q.horizon); q.auditing {
 		return
 	}
 	unseen := func(e *entry) bool { return e.audit < q.audits }
-	maps.DeleteFunc(q.left, func(_ string, e *entry) bool { return unseen(e) })
+	maps.DeleteFunc(q.departed, func(_ string, e *entry) bool { return unseen(e) })
 	q.prune(unseen)
 }

@@ -123,17 +123,17 @@ func (r rules) memberSteps(h *history, i int) (next []*history) {
 			h.members[i].holder.Free(key)
 		})
 	}
-	if m.holder.asking == 0 {
+	if m.holder.openSerial == 0 {
 		return next
 	}
 	var unknown []Grant
 	if r.bug == runsWhenUnsure {
 		unknown = []Grant{{OK: true}}
 	}
-	add("gives up", func(h *history) { r.settle(h, i, m.holder.asking, unknown) })
+	add("gives up", func(h *history) { r.settle(h, i, m.holder.openSerial, unknown) })
 	for _, got := range h.replies {
 		if r.bug == usesOldGrants {
-			got.serial = m.holder.asking
+			got.serial = m.holder.openSerial
 		}
 		if got.member == i {
 			add(fmt.Sprint("receives ", got), func(h *history) { r.settle(h, i, got.serial, []Grant{{OK: got.ok}}) })
@@ -142,7 +142,7 @@ func (r rules) memberSteps(h *history, i int) (next []*history) {
 	return next
 }
 
-// write applies u as a scribe with the given view does. Unless always is set, it stores only a ledger that needs it.
+// write applies u as a ledger writer with the given view does. Unless always is set, it stores only a ledger that needs it.
 func (r rules) write(h *history, u Update, epoch uint64, always bool) {
 	next, sent := h.ledger.Clone(), u.Serial
 	switch r.bug { //nolint:exhaustive // the others are the members'
@@ -212,7 +212,7 @@ func (r rules) violation(h *history) string {
 	settled := h.then("", func(h *history) {
 		for i := range h.members {
 			if holder := &h.members[i].holder; inView(h.epoch)(nameOf(i)) {
-				holder.Settle(holder.asking, nil)
+				holder.Settle(holder.openSerial, nil)
 				rules{limit: r.limit}.write(h, r.complete(h, i, holder.Report()), h.epoch, false)
 			}
 		}

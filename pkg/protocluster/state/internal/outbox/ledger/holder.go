@@ -2,63 +2,76 @@ package ledger
 
 import "maps"
 
-// A Holder is one member's own account of its places. It creates the member's updates, apart from their Member, Epoch and Limit.
-// The zero value holds nothing.
+// A Holder is one member's own account of its places. It creates the member's updates, apart from their Member, Epoch and Limit,
+// and numbers them with rising serials. The zero value holds nothing.
+//
+// To get places, a member sends the update that Ask returns, and passes the answer to Settle. In between, its claims are open.
 type Holder struct {
-	held   Share   // of the attempts that have a grant and have not ended
-	asked  []Claim // those of the last Ask, until it is settled
-	asking uint64  // the serial of that update, or zero
-	used   uint64  // the serial of the last update that has led to an attempt
-	serial uint64  // of the last update
+	held       Share  // the places of the attempts that have a grant and have not ended
+	lastSerial uint64 // of the last update
+
+	// Only one update at a time has open claims. Both fields are zero if none has.
+	openClaims []Claim
+	openSerial uint64
+
+	// lastUsedSerial is that of the last update whose grants have led to an attempt. The ledger may take back the start
+	// that it has granted to a later one; see [Refund].
+	lastUsedSerial uint64
 }
 
-// Ask returns an update with the given claims. Any earlier claims that are not settled can no longer be used.
+// Ask returns an update with the given claims. Any claims that were still open can no longer be used.
 func (h *Holder) Ask(claims []Claim) Update {
-	h.asked = nil
-	h.asking = 0
+	h.closeClaims()
 	u := h.Report()
-	h.asked = claims
-	h.asking = u.Serial
+
+	h.openClaims = claims
+	h.openSerial = u.Serial
 	u.Claims = claims
 	return u
 }
 
-// Report returns an update without claims. It counts the unsettled ones as held, because they may have been granted.
+// Report returns an update without claims. It counts the open ones as held, because they may have been granted.
 func (h *Holder) Report() Update {
-	h.serial++
+	h.lastSerial++
 	places := make(Share, len(h.held))
 	maps.Copy(places, h.held)
-	for _, c := range h.asked {
+	for _, c := range h.openClaims {
 		places.Add(c.Key, 1)
 	}
-	return Update{Holding: Holding{Serial: h.serial, Places: places}, Used: max(h.used, h.asking)}
+	mayUse := max(h.lastUsedSerial, h.openSerial)
+	return Update{Holding: Holding{Serial: h.lastSerial, Places: places}, Used: mayUse}
 }
 
-// Asked returns the claims that are not settled.
-func (h *Holder) Asked() []Claim { return h.asked }
+// Asked returns the claims that are open.
+func (h *Holder) Asked() []Claim { return h.openClaims }
 
 // Settle records the grants for the update with the given serial, or that its outcome is unknown if they are nil. It reports whether the
 // grants may be used. Call Free for each one that is OK, once its attempt has ended.
 func (h *Holder) Settle(serial uint64, grants []Grant) bool {
-	if serial != h.asking {
+	if serial != h.openSerial {
 		return false
 	}
-	claims := h.asked
-	h.asked = nil
-	h.asking = 0
+	claims := h.openClaims
+	h.closeClaims()
 	if len(grants) != len(claims) {
 		return false
 	}
+
 	if h.held == nil {
 		h.held = make(Share)
 	}
 	for i, g := range grants {
 		if g.OK {
 			h.held.Add(claims[i].Key, 1)
-			h.used = serial
+			h.lastUsedSerial = serial
 		}
 	}
 	return true
+}
+
+func (h *Holder) closeClaims() {
+	h.openClaims = nil
+	h.openSerial = 0
 }
 
 // Free gives up a place.

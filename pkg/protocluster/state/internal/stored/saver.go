@@ -1,0 +1,262 @@
+package stored
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/index"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/journal"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
+)
+
+// largeSize is the size above which a state gets a warning.
+const largeSize = 1 << 20
+
+// A saver writes an activation's changes to its stored record, one transaction at a time. It never touches the state in
+// memory, so a batch's timer may use it while a handler runs.
+type saver struct {
+	*instance
+
+	token actor.Token // zero unless the kind is strict
+
+	// These are told of each save.
+	inbox   *outbox.Inbox
+	history *journal.History // nil unless the kind stores events
+	index   *index.Tracker   // nil unless it has indexes
+
+	// These describe the stored record, as of the load or the last save that is known to have succeeded.
+	version uint64
+	outline recordOutline
+
+	// unconfirmed is a save of trySnapshot whose outcome is unknown, or nil. The next save repeats it first, to learn the version.
+	unconfirmed *transaction
+
+	lastDuration time.Duration // of the latest save
+}
+
+// A transaction is a save that is ready to be sent. Sending it again has no further effect.
+type transaction struct {
+	change        *driver.Change
+	erase         bool
+	keptTopics    []string      // the topics whose subscriptions the erasure keeps
+	tally         journal.Tally // of the history, once the change is saved
+	singleAttempt bool
+}
+
+// read returns the stored record. A nonzero token makes the store reject later saves by earlier activations.
+func (sv *saver) read(ctx context.Context, token actor.Token) (stored driver.Record, err error) {
+	sv.token = token
+	err = sv.client.Read(ctx, func(ctx context.Context) (err error) {
+		stored, err = sv.client.Store.Load(ctx, sv.client.ID(), token)
+		return err
+	})
+	return stored, err
+}
+
+// begin makes the next save follow stored, from which the history and the index have been loaded.
+func (sv *saver) begin(stored driver.Record, history *journal.History, index *index.Tracker) {
+	sv.history = history
+	sv.index = index
+	sv.version = stored.Version
+	sv.outline = recordOutline{
+		hasState:  stored.State.JSON != nil,
+		hasEvents: history != nil && !history.Blank(),
+		taken:     stored.Taken,
+		writer:    stored.Writer,
+	}
+}
+
+// save writes c to the store. After an error other than ErrRefused, the stored version is unknown, and nothing more may be saved.
+func (sv *saver) save(ctx context.Context, c *changes, pacing storecall.Pacing) error {
+	if earlier := sv.unconfirmed; earlier != nil {
+		sv.unconfirmed = nil
+		earlier.singleAttempt = false
+		if err := sv.write(ctx, *earlier, pacing); err != nil && !errors.Is(err, driver.ErrRefused) {
+			return err
+		}
+	}
+	return sv.write(ctx, sv.prepare(c), pacing)
+}
+
+// trySnapshot makes one attempt to save a journal's snapshot. A failure doesn't stop the activation, since the state is the
+// same either way.
+func (sv *saver) trySnapshot(ctx context.Context, snapshot driver.Value) {
+	tx := sv.prepare(&changes{state: snapshot, hasState: true})
+	tx.singleAttempt = true
+	err := sv.write(ctx, tx, storecall.Pacing{}) // the client logs the store's errors
+
+	notWritten := errors.Is(err, actor.ErrNotDelivered) || errors.Is(err, driver.ErrRefused)
+	if err != nil && !notWritten {
+		sv.unconfirmed = &tx
+	}
+}
+
+// prepare returns the transaction that applies c to the stored version.
+func (sv *saver) prepare(c *changes) transaction {
+	change := &driver.Change{
+		ID:       sv.client.ID(),
+		Token:    sv.token,
+		Writer:   rand.Uint64N(1 << 63),
+		From:     sv.version,
+		Version:  sv.version + max(1, uint64(len(c.events))),
+		Claimed:  sv.prunes && sv.token != actor.Token{},
+		Keep:     !c.hasState,
+		State:    c.state,
+		Events:   c.events,
+		Posted:   c.posts,
+		Consumed: c.consumed,
+		Replies:  slices.Clip(lastOfEach(c.replies, replyKey)),
+		Indexes:  sv.index.ForSave(c.indexKeys),
+	}
+	sv.addReminders(change, lastOfEach(c.reminders, reminderName))
+
+	tx := transaction{change: change, erase: c.erase, keptTopics: c.resubscribed}
+	if sv.history != nil {
+		tx.tally = sv.history.Prepare(change, c.erase, c.snapshotErr)
+	}
+	return tx
+}
+
+// write sends tx, with retries, and records its success.
+func (sv *saver) write(ctx context.Context, tx transaction, pacing storecall.Pacing) error {
+	c := tx.change
+	sv.warnIfLarge(c)
+	outbox.BeforeSave(sv.client.Store, c)
+
+	attempt := func(ctx context.Context) error {
+		if tx.erase {
+			if err := sv.unsubscribe(ctx, tx.keptTopics); err != nil {
+				return err
+			}
+		}
+		return sv.attempt(ctx, c, tx.erase)
+	}
+	began := time.Now()
+	var err error
+	switch {
+	case tx.singleAttempt:
+		err = sv.client.WriteOnce(ctx, attempt)
+	case pacing.Turn != nil:
+		pacing.Bytes = 2 * sizeOf(c) // the working copy holds about as much again
+		err = sv.client.WriteInTurn(ctx, pacing, attempt)
+	default:
+		err = sv.client.Write(ctx, attempt)
+	}
+	sv.lastDuration = time.Since(began)
+	inspect.Of(sv.client.Node()).Saves.Add(sv.lastDuration)
+	if err != nil {
+		return fmt.Errorf("state: save %s: %w", sv.client.ID(), err)
+	}
+
+	sv.inbox.AfterSave(c)
+	sv.index.Saved(c.Indexes)
+	sv.outline.saved(c, tx.erase)
+	sv.version = c.Version
+	if sv.history != nil {
+		sv.history.Saved(tx.tally)
+	}
+	return nil
+}
+
+func (sv *saver) warnIfLarge(c *driver.Change) {
+	if size := len(c.State.JSON); size > largeSize && sv.warnedOfSize.Allow(time.Minute) {
+		sv.client.Node().System().Logger().Warn("state: a state is large, so it is slow to save and to load; divide it among more grains",
+			"identity", c.ID.String(), "bytes", size)
+	}
+}
+
+// sizeOf returns the number of bytes of data in c.
+func sizeOf(c *driver.Change) int {
+	n := len(c.State.JSON)
+	for _, e := range c.Events {
+		n += len(e.JSON)
+	}
+	for _, m := range c.Posted {
+		n += len(m.Payload.Data)
+	}
+	return n
+}
+
+// attempt makes one attempt to store c. If the record turns out to have been pruned, it puts that back first.
+func (sv *saver) attempt(ctx context.Context, c *driver.Change, erase bool) error {
+	err := sv.apply(ctx, c, erase)
+	if mayBePruned := c.Claimed && errors.Is(err, driver.ErrStale); !mayBePruned {
+		return err
+	}
+	if err := sv.restorePruned(ctx, err); err != nil {
+		return err
+	}
+	return sv.apply(ctx, c, erase)
+}
+
+func (sv *saver) apply(ctx context.Context, c *driver.Change, erase bool) error {
+	if erase {
+		return sv.client.Store.Erase(ctx, c)
+	}
+	return sv.client.Store.Save(ctx, c)
+}
+
+// A recordOutline is enough to put an empty record back. Package prune deletes a record that has been empty for a day, even if
+// its grain is active.
+type recordOutline struct {
+	hasState, hasEvents bool
+	taken, writer       uint64 // as in driver.Record
+}
+
+func (o *recordOutline) empty() bool { return !o.hasState && !o.hasEvents }
+
+// saved updates o after c has been stored, and the earlier events deleted if erased is set.
+func (o *recordOutline) saved(c *driver.Change, erased bool) {
+	o.hasEvents = len(c.Events) > 0 || o.hasEvents && !erased
+	o.writer = c.Writer
+	if !c.Keep {
+		o.hasState, o.taken = c.State.JSON != nil, c.Version
+	}
+}
+
+// restorePruned puts back the activation's empty record if it has been pruned, so that the change which the store has rejected
+// with the error stale can be sent again. If the rejection has another cause, it returns stale.
+//
+// The record gets its old version, because a delayed attempt at a change must never meet the version that it is based on a second time.
+//
+// A deleted record has no fencing token, so only the lease shows that no other activation has run. It is checked before the
+// load, so that a replaced activation doesn't store its token, and again after it, when the token fences as usual.
+func (sv *saver) restorePruned(ctx context.Context, stale error) error {
+	if !sv.outline.empty() || !sv.holdsLease() {
+		return stale
+	}
+	r, err := sv.client.Store.Load(ctx, sv.client.ID(), sv.token)
+	if err != nil {
+		return err
+	}
+	// An earlier attempt may have put back a part of the record.
+	changedByAnother := r.Version > 0 && r.Writer != sv.outline.writer
+	if changedByAnother || !sv.holdsLease() {
+		return stale
+	}
+
+	for _, version := range []uint64{sv.outline.taken, sv.version} {
+		if version <= r.Version {
+			continue
+		}
+		err := sv.client.Store.Save(ctx, &driver.Change{ID: sv.client.ID(), Token: sv.token, Claimed: true, Writer: sv.outline.writer,
+			From: r.Version, Version: version, Keep: version != sv.outline.taken, Indexes: sv.index.ForSave(nil)})
+		if err != nil {
+			return err
+		}
+		r.Version = version
+	}
+	return nil
+}
+
+// holdsLease reports whether the actor's guard admits it. Any goroutine may call it.
+func (i *instance) holdsLease() bool { return i.home.System().Internal(bridge.Key{}).Admitted(i.home) }
