@@ -32,6 +32,7 @@ func TestOutbox(t testing.TB, s driver.Store) {
 			}
 		}
 	}
+
 	for r := range receivers {
 		all, err := model.Inbox(t.Context(), driver.InboxQuery{To: account(r), Now: now, Limit: 1000})
 		must(t, err)
@@ -43,10 +44,12 @@ func TestOutbox(t testing.TB, s driver.Store) {
 			}
 		}
 	}
+
 	for r := range receivers {
 		checkSearch(t, s, model, account(r), now)
 		checkSearch(t, model, model, account(r), now)
 	}
+
 	checkNoneHidden(t, scan.Of(s), model, now)
 	if got, want := heads(t, scan.Of(s), now), heads(t, scan.Of(model), now); !slices.Equal(got, want) {
 		t.Errorf("the scan found %v, want %v", got, want)
@@ -76,11 +79,14 @@ func randomInbox(random *rand.Rand, to cluster.Identity, now time.Time) (c *driv
 	for i := range random.IntN(30) {
 		m := driver.Message{ID: fmt.Sprint(to.Identity, "-", i), From: account(9 + random.IntN(4)), To: to,
 			Due: now, Wake: scan.Immediately()}
-		if m.Delayed = random.IntN(4) == 0; m.Delayed {
-			m.Wake = around()
+		if random.IntN(4) == 0 {
+			m.Delayed, m.Wake = true, around()
 		}
-		if c.Posted = append(c.Posted, m); random.IntN(failures) == 0 {
-			if m.Attempts, m.Wake = 1, around(); random.IntN(5) == 0 {
+		c.Posted = append(c.Posted, m)
+
+		if fails := random.IntN(failures) == 0; fails {
+			m.Attempts, m.Wake = 1, around()
+			if parked := random.IntN(5) == 0; parked {
 				m.Wake = time.Time{}
 			}
 			failed = append(failed, m)
@@ -99,6 +105,7 @@ func pageFault(page, all []driver.Message, limit int) string {
 		return "is out of order, or has a message that must wait"
 	}
 	// Unless it has failed, no sender's message may be passed over for a later one, or it could starve.
+	hasRetry := slices.ContainsFunc(page, func(m driver.Message) bool { return m.Attempts > 0 })
 	skipped, starved := make(map[cluster.Identity]bool), ""
 	for _, m := range all {
 		switch {
@@ -108,7 +115,7 @@ func pageFault(page, all []driver.Message, limit int) string {
 				starved = m.ID
 			}
 			skipped[m.From] = true
-		case starved != "" && m.Attempts == 0 && !slices.ContainsFunc(page, func(m driver.Message) bool { return m.Attempts > 0 }):
+		case starved != "" && m.Attempts == 0 && !hasRetry:
 			return "passes over " + starved
 		case skipped[m.From]:
 			return "skips a message before " + m.ID
@@ -148,9 +155,8 @@ func checkNoneHidden(t testing.TB, f scan.Func, model driver.Store, now time.Tim
 		inbox, err := model.Inbox(t.Context(), driver.InboxQuery{To: h.To, Now: now, Limit: 1000})
 		must(t, err)
 		for _, m := range inbox.Messages {
-			if !slices.ContainsFunc(all, func(h scan.Head) bool {
-				return h.To == m.To && h.From == m.From && !h.Blocked && h.Wake.Equal(m.Wake)
-			}) {
+			leadsToIt := func(h scan.Head) bool { return h.To == m.To && h.From == m.From && !h.Blocked && h.Wake.Equal(m.Wake) }
+			if !slices.ContainsFunc(all, leadsToIt) {
 				t.Fatalf("the scan misses %s", m.ID)
 			}
 		}
