@@ -45,12 +45,14 @@ func readHistory[E any](ctx context.Context, store Store, id cluster.Identity, t
 	if storecall.IsNil(store) {
 		return page, errors.New("the store is nil; pass the one that the kind is stored in")
 	}
+
 	c, err := t.codec()
 	limit, limitErr := p.limit()
 	cursor, cursorErr := p.version()
 	if err := cmp.Or(err, limitErr, cursorErr, id.Validate(), storecall.CheckIdentity(id)); err != nil {
 		return page, err
 	}
+
 	events, err := storecall.Query(ctx, func() ([]Event, error) { // one extra event shows that there is another page
 		if p.Descending {
 			return journal.Before(ctx, store, id, cursor, limit+1)
@@ -64,6 +66,7 @@ func readHistory[E any](ctx context.Context, store Store, id cluster.Identity, t
 		events = events[:limit]
 		page.Next = p.direction() + strconv.FormatUint(events[limit-1].Version, 10)
 	}
+
 	for _, e := range events {
 		event, err := c.Read(e.Type, e.JSON)
 		if err != nil {

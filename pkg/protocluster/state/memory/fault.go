@@ -76,9 +76,11 @@ func (f *fault) do(ctx context.Context, mayLoseAnswer bool, call func() error, m
 		case <-ctx.Done():
 		}
 	}
+
 	if ctx.Err() != nil {
 		return fmt.Errorf("%w: %w", actor.ErrNotDelivered, context.Cause(ctx))
 	}
+
 	f.mu.Lock()
 	down := f.down
 	lost := mayLoseAnswer && f.lost > 0
@@ -89,6 +91,7 @@ func (f *fault) do(ctx context.Context, mayLoseAnswer bool, call func() error, m
 	if down != nil {
 		return fmt.Errorf("%w: %w", actor.ErrNotDelivered, down)
 	}
+
 	mu.Lock()
 	err := call()
 	mu.Unlock()

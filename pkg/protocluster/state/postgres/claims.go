@@ -38,6 +38,7 @@ func (s *Store) saveClaims(ctx context.Context, batch []*saveCall, skips bool) e
 	if !errors.Is(err, driver.ErrDuplicate) || len(batch) == 1 {
 		return err
 	}
+
 	var claims columns
 	for i, c := range batch {
 		c.Err = errUndecided
@@ -45,10 +46,12 @@ func (s *Store) saveClaims(ctx context.Context, batch []*saveCall, skips bool) e
 			claims.add(int64(i), k.kind, c.Key.Identity, k.name, []byte(k.key))
 		}
 	}
+
 	lost, failed := query(ctx, s, pgx.RowTo[int], selectLost, claims...)
 	if failed != nil {
 		return err // the batch is split instead
 	}
+
 	for _, i := range lost {
 		batch[i].Err = err
 	}

@@ -16,6 +16,7 @@ func (c *columns) add(values ...any) {
 	if *c == nil {
 		*c = make(columns, len(values))
 	}
+
 	for i, v := range values {
 		switch v := v.(type) {
 		case string:

@@ -80,6 +80,7 @@ func (s *Store) Feed(ctx context.Context, kind string, after uint64, limit int) 
 	if err := s.sendToPrimary(ctx, p); err != nil || !pending {
 		return nil, err
 	}
+
 	var highest int64
 	p = newPipeline()
 	p.queue(awaitEvents, int64(lockEvents))
@@ -87,6 +88,7 @@ func (s *Store) Feed(ctx context.Context, kind string, after uint64, limit int) 
 	if err := s.sendToPrimary(ctx, p); err != nil {
 		return nil, err
 	}
+
 	var events []driver.Event
 	p = newPipeline()
 	queueRows(p, &events, scanEvent, `SELECT * FROM (`+feed+`$4) e WHERE position <= $3`, kind, int64(after), highest, limit)

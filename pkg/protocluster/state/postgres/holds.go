@@ -69,12 +69,14 @@ func (s *Store) findHolds(ctx context.Context, batch []*group.Call[string, struc
 		ids.add(c.Key)
 		calls[c.Key] = &c.Out
 	}
+
 	found, err := queryDurable(ctx, s, func(row pgx.CollectableRow) (h driver.Hold, err error) {
 		var queued *time.Time
 		h.Message, err = scanMessageAnd(row, &queued, &h.Crashes)
 		h.Queued = zeroIfNull(queued)
 		return h, err
 	}, findHolds, ids...)
+
 	for _, h := range found {
 		*calls[h.ID] = h
 	}
@@ -104,12 +106,14 @@ func (s *Store) readHolds(ctx context.Context, text, kind string, more ...any) (
 	rows, err := query(ctx, s, func(row pgx.CollectableRow) (h driver.Hold, err error) {
 		var queued *time.Time
 		var receiver *string
-		if err = row.Scan(&h.ID, &h.Wake, &queued, &receiver); receiver != nil {
+		err = row.Scan(&h.ID, &h.Wake, &queued, &receiver)
+		if receiver != nil {
 			h.To.Kind, h.To.Identity = kind, *receiver
 		}
 		h.Queued = zeroIfNull(queued)
 		return h, err
 	}, text, append([]any{kind}, more...)...)
+
 	var gone columns
 	for _, h := range rows {
 		if h.To.Kind == "" {
@@ -118,6 +122,7 @@ func (s *Store) readHolds(ctx context.Context, text, kind string, more ...any) (
 			found = append(found, h)
 		}
 	}
+
 	if len(gone) > 0 {
 		ended, err = s.exec(ctx, deleteHolds, gone...)
 	}

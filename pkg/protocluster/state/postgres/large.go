@@ -28,7 +28,8 @@ type largeStates struct {
 // Several calls must be numbered from 1. A single call is left alone, because its statement usually has no arrays.
 func divideStates(calls []*saveCall) (array []*string, large largeStates) {
 	var parts [][]byte
-	array, large.offsets = make([]*string, len(calls)), make([]int32, len(calls)+1)
+	array = make([]*string, len(calls))
+	large.offsets = make([]int32, len(calls)+1)
 	for i, c := range calls {
 		json := c.In.State.JSON
 		large.offsets[i+1] = large.offsets[i]

@@ -70,6 +70,7 @@ func (s *Store) migrateVersion(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	return withSchemaLock(ctx, s.pool, func(tx pgx.Tx) error {
 		version, err := schemaVersion(ctx, tx)
 		if err != nil {
@@ -118,11 +119,13 @@ func schemaVersion(ctx context.Context, tx pgx.Tx) (version int, err error) {
 	if err != nil || found == "" {
 		return 0, err
 	}
+
 	if found != first {
 		// Creating empty tables in the first schema would hide the existing data.
 		slog.WarnContext(ctx, "postgres: using existing tables from a later schema on the search path; "+
 			"if they belong to another service, set search_path to a single schema", "schema", found, "first", first)
 	}
+
 	err = tx.QueryRow(ctx, "SELECT coalesce(max(version), -1) FROM "+pgx.Identifier{found, "grain_schema"}.Sanitize(),
 		pgx.QueryExecModeExec).Scan(&version)
 	if version < 0 {
@@ -145,6 +148,7 @@ func (s *Store) require(ctx context.Context, files ...schema.File) error {
 	if err != nil {
 		return err
 	}
+
 	lacking := schema.Lacking(found.objects, files...)
 	for i, f := range lacking {
 		refusal, err := s.apply(ctx, f)

@@ -151,7 +151,8 @@ func (s *Store) readStarts(ctx context.Context, batch []*inboxCall) (long []*inb
 	if err != nil {
 		return nil, err
 	}
-	found, waiting := make(map[cluster.Identity][]driver.Message, len(batch)), make(map[cluster.Identity]int)
+	found := make(map[cluster.Identity][]driver.Message, len(batch))
+	waiting := make(map[cluster.Identity]int)
 	for _, r := range rows {
 		if r.ready {
 			found[r.To] = append(found[r.To], r.Message)
@@ -174,17 +175,21 @@ func (s *Store) searchInboxes(ctx context.Context, batch []*inboxCall) error {
 	if len(batch) == 0 {
 		return nil
 	}
+
 	named := make([]*string, len(batch))
 	for i, c := range batch {
-		if c.Out.Narrowed = c.In.Search != nil; c.Out.Narrowed {
+		c.Out.Narrowed = c.In.Search != nil
+		if c.Out.Narrowed {
 			named[i] = new(scan.JSON(scan.Senders(c.In.Search, c.Out.Messages)))
 		}
 	}
+
 	messages, err := queryDurable(ctx, s, scanMessage, searchInboxes, append(inboxArgs(batch, 0), named)...)
 	found := make(map[cluster.Identity][]driver.Message, len(batch))
 	for _, m := range messages {
 		found[m.To] = append(found[m.To], m)
 	}
+
 	for _, c := range batch {
 		c.Out.Messages = found[c.Key]
 	}

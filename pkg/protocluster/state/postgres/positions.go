@@ -34,6 +34,7 @@ func (s *Store) migratePositions(ctx context.Context) error {
 	} else if err != nil {
 		return err
 	}
+
 	err = withSchemaLock(ctx, s.pool, func(tx pgx.Tx) error {
 		var name, source string
 		err := tx.QueryRow(ctx, selectSkipFunction, pgx.QueryExecModeExec).Scan(&name, &source)

@@ -42,6 +42,7 @@ func (s *Store) Provider(ctx context.Context) (cluster.ViewStore, error) {
 	if err := s.require(ctx, schema.File{Name: "membership.sql", Objects: []string{"grain_view", "grain_join"}}); err != nil {
 		return nil, fmt.Errorf("postgres: open %s: %w", s.where(), connection.Explain(err))
 	}
+
 	connections := viewstore.Connections{PerMember: int(s.pool.Config().MaxConns) + 1, Limit: connectionLimit(ctx, s.pool)}
 	lasting := context.WithoutCancel(ctx)
 	return viewstore.Provider(func(node cluster.Node) (*viewstore.Store, error) {

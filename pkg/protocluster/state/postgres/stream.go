@@ -112,7 +112,8 @@ func (s *Store) streamEntries(
 		if len(r.State.JSON) == size {
 			e.Key = string(key)
 			entries = append(entries, e)
-			r.State.JSON, size = nil, 0
+			r.State.JSON = nil
+			size = 0
 		}
 		return nil
 	})

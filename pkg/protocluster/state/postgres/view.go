@@ -65,9 +65,11 @@ func (t *viewTables) Others(ctx context.Context) (map[string]viewstore.Row, erro
 }
 
 func (t *viewTables) Swap(ctx context.Context, name string, version int64, next viewstore.Row) (swapped bool, err error) {
-	query, args := insertView, []any{name, next.Version, next.Data}
+	query := insertView
+	args := []any{name, next.Version, next.Data}
 	if version != 0 {
-		query, args = updateView, append(args, version)
+		query = updateView
+		args = append(args, version)
 	}
 	err = t.send(ctx, connection.Commits, func(b *pgx.Batch) {
 		b.Queue(query, args...).Exec(func(tag pgconn.CommandTag) error {

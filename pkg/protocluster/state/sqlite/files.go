@@ -31,6 +31,7 @@ func (f *openFiles) watch(ctx context.Context, db *sql.DB, path string) error {
 	if _, err := version(ctx, conn); err != nil { // the first query opens the log
 		return errors.Join(err, conn.Close())
 	}
+
 	f.once.Do(func() {
 		db.SetMaxOpenConns(readers + 1)
 		f.conn = conn
@@ -43,6 +44,7 @@ func (f *openFiles) watch(ctx context.Context, db *sql.DB, path string) error {
 		}
 		f.known.Store(&known)
 	})
+
 	if f.conn != conn {
 		return conn.Close()
 	}

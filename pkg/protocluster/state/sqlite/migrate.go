@@ -75,6 +75,7 @@ func (s *Store) migrateVersion(ctx context.Context) error {
 	if version, err := version(ctx, s.reader.db); err != nil || version == len(steps) {
 		return err
 	}
+
 	tx, err := s.writer.db.BeginTx(ctx, nil) // locks out other processes
 	if err != nil {
 		return err
@@ -84,10 +85,12 @@ func (s *Store) migrateVersion(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	missing, err := schema.Missing(steps, known, !s.noMigration)
 	if err != nil {
 		return err
 	}
+
 	for _, step := range missing {
 		if _, err := tx.ExecContext(ctx, step); err != nil {
 			return fmt.Errorf("create tables: %w", err)
@@ -117,6 +120,7 @@ func (s *Store) require(ctx context.Context, files ...schema.File) error {
 	if err != nil {
 		return err
 	}
+
 	lacking := schema.Lacking(objects, files...)
 	for i, f := range lacking {
 		err := s.apply(ctx, f)

@@ -42,6 +42,7 @@ func (s *Store) Provider(ctx context.Context) (cluster.ViewStore, error) {
 	if err != nil {
 		return nil, fmt.Errorf("sqlite: open %s: %w", s.path, withAdvice(err))
 	}
+
 	return viewstore.Provider(func(node cluster.Node) (*viewstore.Store, error) {
 		t, err := openViewTables(file, s.files, node.ClusterName())
 		if err != nil {

@@ -34,6 +34,7 @@ func (c serviceConnector) Connect(ctx context.Context) (driver.Conn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("sqlite: open the service's tables: %w", err)
 	}
+
 	file += "-tables"
 	createPrivate(file)
 	source := uri(filepath.ToSlash(file)) + durableSettings
@@ -42,6 +43,7 @@ func (c serviceConnector) Connect(ctx context.Context) (driver.Conn, error) {
 	for deadline := time.Now().Add(txTimeout); code(err) == codeBusy && time.Now().Before(deadline) && background.Sleep(ctx, gap); {
 		conn, err = servicesqlite.Connect(c.Driver(), source)
 	}
+
 	if err != nil {
 		return nil, fmt.Errorf("sqlite: open %s: %w", file, err)
 	}

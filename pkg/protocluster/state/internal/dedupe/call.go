@@ -30,7 +30,8 @@ type Call struct {
 
 // NewCall returns the call of the request of ctx, which has a key and is addressed to id, and the way in which it arrived.
 func NewCall(ctx actor.Context, id cluster.Identity, retention time.Duration) (*Call, commit.Arrival) {
-	c, arrival := new(Call), commit.Retried
+	c := new(Call)
+	arrival := commit.Retried
 	c.key, c.alias = KeysOf(ctx.Envelope().Meta.Header)
 	c.nested.id = id
 	c.nested.call = c
@@ -42,6 +43,7 @@ func NewCall(ctx actor.Context, id cluster.Identity, retention time.Duration) (*
 	case grains.FirstAttempt:
 		arrival = commit.Generated
 	}
+
 	if arrival != commit.Keyed || ctx.Header(grains.KeyScope) != "" {
 		c.owner = ctx.Header(grains.PrincipalHeader)
 	}
@@ -78,7 +80,8 @@ func KeysOf(header map[string]string) (key, alias string) {
 	if scope == "" || key == "" {
 		return key, alias
 	}
-	if scope = "\xfe" + scope + "\xfe"; alias != "" {
+	scope = "\xfe" + scope + "\xfe"
+	if alias != "" {
 		alias = scope + alias
 	}
 	return scope + key, alias
@@ -166,9 +169,11 @@ func (c *Call) Encode(record commit.Record, answer any, types *remote.Types) (dr
 		r.Payload.Type = nilType
 		return r, nil
 	}
+
 	if _, stream := answer.(*actor.PID); stream && c.reader != "" {
 		r.Request = c.streamDigest()
 	}
+
 	name, data, err := types.Encode(answer)
 	if err != nil {
 		return r, fmt.Errorf("the reply cannot be stored: %v", err) //nolint:errorlint // err is not about the request

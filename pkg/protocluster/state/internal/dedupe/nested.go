@@ -74,19 +74,24 @@ func (n *nestedCalls) Derive(c grains.NestedCall) (key string, expires time.Time
 	if c.Principal != n.call.owner { // omitted for the key's owner, so that the key matches the one that earlier releases derive
 		content += fmt.Sprintf(" for %q", c.Principal)
 	}
+
 	keyedEnded := n.Keyed()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.derived == nil {
-		n.derived, n.reusable = make(map[string]int), make(map[string][]int)
+		n.derived = make(map[string]int)
+		n.reusable = make(map[string][]int)
 	}
+
 	var number int
 	if unused := n.reusable[content]; len(unused) > 0 {
-		number, n.reusable[content] = unused[0], unused[1:]
+		number = unused[0]
+		n.reusable[content] = unused[1:]
 	} else {
 		n.derived[content]++
 		number = n.derived[content]
 	}
+
 	key = digest.Of(fmt.Appendf(nil, "%q %s %s %q %s %d", n.id, n.call.source, n.call.row.Request, n.salt, content, number))
 	return key, n.call.row.Expires, func(err error) {
 		keyedEnded(err)
@@ -132,7 +137,8 @@ func (n *nestedCalls) Ended(err error, repeatable bool) {
 	if !repeatable && !undelivered {
 		n.unrepeatable = true
 	}
-	n.lastUnanswered, n.lastWasReply = isTemporary(err), replied
+	n.lastUnanswered = isTemporary(err)
+	n.lastWasReply = replied
 }
 
 // lastReplied reports whether the last call has failed with the other actor's own error.

@@ -52,6 +52,7 @@ func structPlan(t reflect.Type) *plan {
 	if t == reflect.TypeFor[sync.Map]() {
 		return &plan{syncMap: true}
 	}
+
 	p := new(plan)
 	for f := range t.Fields() {
 		switch {

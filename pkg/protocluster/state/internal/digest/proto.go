@@ -23,7 +23,8 @@ const anyName = "google.protobuf.Any"
 // An unknown map looks like a list of messages with two fields, but its order is random. The
 // first result treats such fields as lists, and the second as maps.
 func canonicalProto(m proto.Message) (listed, sorted []byte) {
-	data, desc := standardEncoding(m), m.ProtoReflect().Descriptor()
+	data := standardEncoding(m)
+	desc := m.ProtoReflect().Descriptor()
 	if fullyKnown(data, desc, maxProtoDepth) {
 		return data, data
 	}
@@ -35,6 +36,7 @@ func fullyKnown(data []byte, desc protoreflect.MessageDescriptor, depth int) boo
 	if desc.FullName() == anyName {
 		return false
 	}
+
 	for fields := desc.Fields(); len(data) > 0 && depth > 0; {
 		number, typ, tag := protowire.ConsumeTag(data) // faster than nextField
 		known := fieldByNumber(fields, number)
@@ -75,15 +77,18 @@ func normalizeProto(data []byte, desc protoreflect.MessageDescriptor, depth int,
 	if desc != nil && desc.FullName() == anyName {
 		return normalizeAny(data, depth, sortMaps)
 	}
+
 	fields := splitFields(data)
 	if fields == nil {
 		return data
 	}
+
 	for i := range fields {
 		f := &fields[i]
 		var inner protoreflect.MessageDescriptor
 		if desc != nil {
-			if f.known = desc.Fields().ByNumber(f.number); f.known != nil {
+			f.known = desc.Fields().ByNumber(f.number)
+			if f.known != nil {
 				inner = f.known.Message()
 			}
 		}
@@ -92,12 +97,14 @@ func normalizeProto(data []byte, desc protoreflect.MessageDescriptor, depth int,
 			f.setContent(normalizeProto(f.content, inner, depth-1, sortMaps))
 		}
 	}
+
 	if desc != nil {
 		slices.SortStableFunc(fields, func(a, b wireField) int { return cmp.Compare(a.rank(), b.rank()) })
 	}
 	if sortMaps {
 		sortUnknownMaps(fields)
 	}
+
 	normal := make([]byte, 0, len(data))
 	for _, f := range fields {
 		normal = append(normal, f.encoded...)
@@ -113,7 +120,8 @@ func normalizeAny(data []byte, depth int, sortMaps bool) []byte {
 	}
 	var desc protoreflect.MessageDescriptor
 	if m, err := a.UnmarshalNew(); err == nil {
-		a.Value, desc = standardEncoding(m), m.ProtoReflect().Descriptor()
+		a.Value = standardEncoding(m)
+		desc = m.ProtoReflect().Descriptor()
 	}
 	a.Value = normalizeProto(a.GetValue(), desc, depth-1, sortMaps)
 	return standardEncoding(a)
@@ -186,7 +194,8 @@ func splitFields(data []byte) (fields []wireField) {
 		if !ok {
 			return nil
 		}
-		fields, data = append(fields, f), data[len(f.encoded):]
+		fields = append(fields, f)
+		data = data[len(f.encoded):]
 	}
 	return fields
 }

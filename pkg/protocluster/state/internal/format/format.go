@@ -58,9 +58,11 @@ func (f Format) Read(ctx context.Context, store driver.Store, id cluster.Identit
 			err = fmt.Errorf("read %q: %w", id, err)
 		}
 	}()
+
 	for f.journal != nil {
 		var complete bool
-		if value, complete, err = f.journal.Read(ctx, store, id, *r); complete {
+		value, complete, err = f.journal.Read(ctx, store, id, *r)
+		if complete {
 			return value, err
 		}
 		now, loadErr := store.Load(ctx, id, actor.Token{})
@@ -70,6 +72,7 @@ func (f Format) Read(ctx context.Context, store driver.Store, id cluster.Identit
 		}
 		*r = now
 	}
+
 	if value, _, err = f.codec.ReadState(r.State.Type, r.State.JSON); err != nil {
 		return nil, fmt.Errorf("%w: %w", wire.ErrUnreadable, err)
 	}
@@ -123,6 +126,7 @@ func (f Format) EvolveSchema(recorded []byte) (record []byte, breaking, cautions
 			return nil, nil, nil, errors.New("it must have either a state or events")
 		}
 	}
+
 	evolve := func(name string, old *codec.Record, by func(*codec.Record) (*codec.Record, codec.Findings)) *codec.Record {
 		if old != nil && old.Shape == nil {
 			err = errors.New("a shape is missing")
@@ -137,6 +141,7 @@ func (f Format) EvolveSchema(recorded []byte) (record []byte, breaking, cautions
 		}
 		return next
 	}
+
 	switch {
 	case recorded != nil && (old.Events == nil) != (f.journal == nil):
 		breaking = []string{"it changed between a state.Type and a state.Journal, and a member with the Type can't read events. " +
@@ -147,6 +152,7 @@ func (f Format) EvolveSchema(recorded []byte) (record []byte, breaking, cautions
 		next.Events = evolve("event "+f.journal.Events().Name(), old.Events, f.journal.Events().EvolveEvents)
 		next.Snapshot = evolve("state "+f.codec.Name(), old.Snapshot, f.codec.EvolveSnapshot)
 	}
+
 	if err == nil {
 		record, err = json.Marshal(next)
 	}

@@ -83,7 +83,8 @@ func (g *Group[K, In, Out]) nextSpare() ([]*Call[K, In, Out], *part) {
 		return nil, nil
 	}
 	c := g.waiting[i]
-	c.started, g.waiting = true, slices.Delete(g.waiting, i, i+1)
+	c.started = true
+	g.waiting = slices.Delete(g.waiting, i, i+1)
 	return []*Call[K, In, Out]{c}, g.parts[c.Key]
 }
 
@@ -106,7 +107,8 @@ func (g *Group[K, In, Out]) nextPart() *part {
 		case !p.isSlow():
 			others = append(others, p)
 		default:
-			if p.seen = now; slow == nil || p.tried.Before(slow.tried) {
+			p.seen = now
+			if slow == nil || p.tried.Before(slow.tried) {
 				slow = p
 			}
 		}
@@ -202,6 +204,7 @@ func (g *Group[K, In, Out]) runWatched(ctx context.Context, f *flight[K, In, Out
 func (g *Group[K, In, Out]) updateParts(f *flight[K, In, Out], err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+
 	f.interrupt = nil
 	took := time.Since(f.began)
 	switch {

@@ -85,7 +85,8 @@ func (p *repairer) step(ctx context.Context) (more bool, _ error) {
 		p.disagrees = false
 	}
 	if r.version != p.seen {
-		p.seen, p.changed = r.version, time.Now()
+		p.seen = r.version
+		p.changed = time.Now()
 	}
 
 	if !p.sampled {

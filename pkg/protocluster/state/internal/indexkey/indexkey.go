@@ -46,16 +46,20 @@ func Prefix[K comparable](key K, n int) (from, to string, err error) {
 	default:
 		return "", "", fmt.Errorf("a key of type %v has no fields; use a struct as the key, or call Find or Range", v.Type())
 	}
+
 	if n < 1 || n > count() {
 		return "", "", fmt.Errorf("a prefix of %v cannot have %d fields; use 1 to %d", v.Type(), n, count())
 	}
+
 	b := []byte(Start)
 	for i := range n {
 		b = appendKey(b, part(i))
 	}
+
 	if len(b) > MaxBytes {
 		return "", "", fmt.Errorf("the prefix has more than %d bytes, beyond which keys are hashed; shorten or hash long fields", MaxBytes)
 	}
+
 	from = string(b)
 	for b[len(b)-1] == 0xff { // ends at Start, if not before
 		b = b[:len(b)-1]
@@ -109,6 +113,7 @@ func CheckType(t reflect.Type) error {
 	case t.Kind() != reflect.Struct:
 		return fmt.Errorf("%v cannot be part of a key; use a string, number, bool or time.Time, or a struct or array of those", t)
 	}
+
 	for f := range t.Fields() {
 		if !f.IsExported() {
 			return fmt.Errorf("the key type %v has the unexported field %s; export it, or convert the value to a string", t, f.Name)

@@ -82,15 +82,19 @@ func readStamp(r driver.Record) (count, gaps uint64, stamped bool) {
 	if r.Writer>>36 == 0 {
 		return unknownCount, 0, false
 	}
+
 	mostGaps := min(maxGaps, r.Version-r.Taken)
-	if gaps = narrowGaps(r.Writer, r.Version); gaps <= mostGaps {
+	gaps = narrowGaps(r.Writer, r.Version)
+	if gaps <= mostGaps {
 		if total := r.Writer >> 24 & unknownGaps; total != unknownGaps {
 			return r.Version - total, gaps, true
 		}
 		return unknownCount, gaps, true
 	}
+
 	wide := r.Writer>>24 ^ wideMask(r.Version, r.Writer&randomBits)
-	if count, gaps = wide>>8, wide&maxGaps; gaps <= mostGaps && count+unknownGaps <= r.Version {
+	count, gaps = wide>>8, wide&maxGaps
+	if gaps <= mostGaps && count+unknownGaps <= r.Version {
 		return count, gaps, true
 	}
 	return unknownCount, 0, false

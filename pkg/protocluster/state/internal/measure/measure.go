@@ -39,12 +39,14 @@ func accounts(b *testing.B, store state.Store, callers int, opts ...cluster.Kind
 			ctx.Respond(a.Cents)
 		}
 	}), append([]cluster.KindOption{state.Keep(store, state.Type[account]{}), cluster.Eventual()}, opts...)...)
+
 	config := cluster.Configure("measure", test.NewTestProvider(test.NewInMemAgent()), disthash.New(),
 		remote.Configure("127.0.0.1", 0), cluster.WithKinds(kind), cluster.WithRequestTimeout(time.Minute))
 	node := cluster.New(actor.NewSystem(), config)
 	if err := node.Join(b.Context()); err != nil {
 		b.Fatal(err)
 	}
+
 	b.Cleanup(func() { _ = node.Close() })
 	change := func(caller, _ int) error {
 		_, err := cluster.Request[int64](context.WithoutCancel(b.Context()), node, kind.ID(fmt.Sprint(caller)), int64(1))

@@ -44,7 +44,8 @@ func (p *Attempt) DeferInterrupts() {
 // AllowInterrupts undoes DeferInterrupts. Call it after SetPlaceholder.
 func (p *Attempt) AllowInterrupts() {
 	p.interruption.update(func(i *interruption) {
-		if i.deferred = false; p.placeholder != nil {
+		i.deferred = false
+		if p.placeholder != nil {
 			i.placeholder = p.placeholder.ID
 		}
 	})
@@ -94,7 +95,8 @@ func (in *Inbox) Interruptible(ctx actor.Context, p *Attempt) actor.Context {
 // takeScope returns a scope that no attempt is using.
 func (in *Inbox) takeScope(ctx actor.Context) *scope {
 	for i, s := range slices.Backward(in.scopes) {
-		if in.scopes = in.scopes[:i]; s.ctx.Err() == nil {
+		in.scopes = in.scopes[:i]
+		if s.ctx.Err() == nil {
 			return s
 		}
 	}

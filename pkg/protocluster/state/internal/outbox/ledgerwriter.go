@@ -96,7 +96,8 @@ func (w *ledgerWriter) receive(ctx actor.Context, m *statepb.Places) {
 func (w *ledgerWriter) submit(n notice, reply func([]ledger.Grant, error)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.changes = append(w.changes, ledgerChange{update: n.Update, reply: reply}); reply != nil || n.flush {
+	w.changes = append(w.changes, ledgerChange{update: n.Update, reply: reply})
+	if reply != nil || n.flush {
 		signal(w.wake)
 	}
 	if n.awaits {
@@ -161,11 +162,13 @@ func (w *ledgerWriter) run(ctx context.Context) {
 
 // publish tells the lane of the ledger and of the calls that have got a place.
 func (w *ledgerWriter) publish(changes []ledgerChange, grants [][]ledger.Grant) {
-	l, took := w.ledger, w.saveTime()
+	l := w.ledger
+	took := w.saveTime()
 	l.Lost.At = l.Lost.At.Add(-w.clock.Ahead)
 	if !l.LastStart.IsZero() {
 		l.LastStart = l.LastStart.Add(-w.clock.Ahead)
 	}
+
 	w.places.noteStart(l.LastStart)
 	w.lane.tell(func(machine *dispatch.Lane, now time.Time) {
 		machine.Saw(l)
@@ -211,8 +214,10 @@ func (w *ledgerWriter) writeOnce(ctx context.Context, changes []ledgerChange) ([
 			return nil, err
 		}
 	}
+
 	next, grants, changed := w.apply(changes, inMemory)
-	age, refuses := time.Since(w.verifiedAt), slices.ContainsFunc(changes, func(c ledgerChange) bool { return c.reply != nil })
+	age := time.Since(w.verifiedAt)
+	refuses := slices.ContainsFunc(changes, func(c ledgerChange) bool { return c.reply != nil })
 	switch {
 	case inMemory:
 	case changed:
@@ -236,6 +241,7 @@ func (w *ledgerWriter) apply(changes []ledgerChange, inMemory bool) (next ledger
 	if inMemory && !w.leads() { // only the invitations of that old leader keep the limit
 		next.Waiting = true
 	}
+
 	for i, c := range changes {
 		if c.waiting != nil {
 			next.Waiting = *c.waiting
@@ -260,6 +266,7 @@ func (w *ledgerWriter) freeDeparted(l *ledger.Ledger) bool {
 	if inspect.Of(w.node).Sealed.Load() == nil { // the members number their views differently, and restore their places after each change
 		return l.FreeDeparted(math.MaxUint64, inView)
 	}
+
 	changed := l.FreeDeparted(view.Epoch, inView)
 	if !serves {
 		w.strangers = ledger.Strangers{}
@@ -283,17 +290,20 @@ func (w *ledgerWriter) load(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
+
 	var l ledger.Ledger
 	if stored.Version == 0 {
 		l = w.ledger // it has only been in memory, if at all
 	} else if err := json.Unmarshal(stored.State.JSON, &l); err != nil {
 		l = ledger.Ledger{} // it has been edited or erased, and the members will restore their places
 	}
+
 	if !w.exists && w.limit.Interval() >= slowRate {
 		if started := w.loadRecord(ctx).LastStart; started.Sub(l.LastStart) > w.limit.Interval()/2 {
 			l.LastStart = started
 		}
 	}
+
 	w.ledger = l
 	w.version = stored.Version
 	w.verifiedAt = time.Now()
@@ -306,6 +316,7 @@ func (w *ledgerWriter) save(ctx context.Context, next ledger.Ledger) error {
 	if err != nil {
 		return fmt.Errorf("state: encode the limit's ledger: %w", err)
 	}
+
 	began := time.Now()
 	err = w.call(ctx, func(ctx context.Context) error {
 		return w.backend.Store.Save(ctx, &driver.Change{ID: w.ledgerID(), Writer: rand.Uint64() >> 1,
@@ -317,6 +328,7 @@ func (w *ledgerWriter) save(ctx context.Context, next ledger.Ledger) error {
 	if err != nil {
 		return err
 	}
+
 	w.version++
 	w.verifiedAt = time.Now()
 	w.exists = true
@@ -334,7 +346,9 @@ func (w *ledgerWriter) mayBeRejected(ctx context.Context, err error) bool {
 		w.rejections = 0
 		return false
 	}
-	if w.rejections++; w.rejections == maxRejections {
+
+	w.rejections++
+	if w.rejections == maxRejections {
 		w.node.System().Logger().Warn("state: the store rejects the kind "+RecordKind+", so a limit may be exceeded when members change; "+
 			"let it load and save that kind", "kind", w.kind, "method", w.name, "error", err)
 	}

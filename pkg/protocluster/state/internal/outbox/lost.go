@@ -75,9 +75,11 @@ func (s *sweeper) repeatLost(ctx context.Context) {
 			s.noteLost(cluster.Identity(n.To), maxRepeats, cluster.Identity(n.From))
 		}
 	}
+
 	if len(s.lost) == 0 || !s.reachesStore(ctx) {
 		return
 	}
+
 	deadline := time.Now().Add(sweepEvery / 2)
 	for id, lost := range s.lost {
 		if r := s.receivers[id]; r != nil && !r.isDue(time.Now()) {

@@ -32,6 +32,7 @@ func (p *Attempt) Record(record commit.Record, erases bool) (consumed string, pl
 	case record != commit.Begun || !needsPlaceholder || p.erased:
 		return "", nil
 	}
+
 	now := time.Now().Truncate(time.Millisecond)
 	placeholder = &driver.Message{ID: OriginalID(p.ID) + delivery.PlaceholderSeparator + rand.Text()[:8],
 		From: p.From, To: p.To, Method: p.Method, TraceParent: p.TraceParent,

@@ -69,10 +69,12 @@ func (r *running) nextToCheck(node *cluster.Cluster) (slow []*Attempt) {
 			slow = append(slow, p)
 		}
 	}
+
 	if len(slow) > maxDropChecks {
 		slices.SortFunc(slow, func(p, q *Attempt) int { return r.attempts[p].checked.Compare(r.attempts[q].checked) })
 		slow = slow[:maxDropChecks]
 	}
+
 	for _, p := range slow {
 		r.attempts[p] = progress{node: node, began: r.attempts[p].began, checked: now}
 	}
@@ -100,14 +102,17 @@ func interruptDropped(ctx context.Context, tables inspect.Tables, attempts []*At
 	placeholders := make([]string, len(attempts))
 	for i, p := range attempts {
 		ids = append(ids, p.ID)
-		if placeholders[i] = p.placeholderID(); placeholders[i] != "" {
+		placeholders[i] = p.placeholderID()
+		if placeholders[i] != "" {
 			ids = append(ids, placeholders[i])
 		}
 	}
+
 	existing, err := tables.Existing(ctx, ids)
 	if err != nil {
 		return err
 	}
+
 	for i, p := range attempts {
 		if !slices.Contains(existing, p.ID) && !slices.Contains(existing, placeholders[i]) {
 			p.interruptDropped(placeholders[i])

@@ -38,7 +38,8 @@ func (s *senderSet) add(senders ...cluster.Identity) {
 	}
 	for _, id := range senders {
 		if !s.has[id] {
-			s.has[id], s.order = true, append(s.order, id)
+			s.has[id] = true
+			s.order = append(s.order, id)
 		}
 	}
 }
@@ -59,6 +60,7 @@ func (s *senderSet) update(search *driver.InboxSearch, page driver.InboxPage, fu
 		*s = senderSet{}
 		return false
 	}
+
 	if narrowed {
 		if !search.Long {
 			s.foundLongAt = time.Now()
@@ -66,11 +68,13 @@ func (s *senderSet) update(search *driver.InboxSearch, page driver.InboxPage, fu
 		s.order = s.order[len(search.Senders):]
 		remain = len(s.order) > 0
 		for _, id := range search.Senders {
-			if delete(s.has, id); full {
+			delete(s.has, id)
+			if full {
 				s.add(id)
 			}
 		}
 	}
+
 	for i := range page.Messages { // the sender may have more, or this message may have to be read again
 		s.add(page.Messages[i].From)
 	}

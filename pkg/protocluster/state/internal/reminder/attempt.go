@@ -23,11 +23,14 @@ func (s *scheduler) send(ctx actor.Context, r driver.Reminder) {
 	s.perIdentity[r.ID] = append(s.perIdentity[r.ID], sentReminder{r, time.Now()})
 	s.recent[k] = ctx.System().Scheduler().SendOnce(recentFor, ctx.Self(), noLongerRecent{k})
 	m := &statepb.Reminder{Name: r.Name, Id: OccurrenceID(r), DueMs: r.At.UnixMilli(), EveryMs: r.Every.Milliseconds(), Each: r.Each}
-	node, done := cluster.FromContext(ctx), ctx.System().NewFuture(0)
-	lag, waited := time.Since(r.At), s.failed[k].waited
+	node := cluster.FromContext(ctx)
+	done := ctx.System().NewFuture(0)
+	lag := time.Since(r.At)
+	waited := s.failed[k].waited
 	if waited {
 		lag = time.Since(r.Wake)
 	}
+
 	s.tasks.Go("deliver a reminder", func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)
 		defer cancel()
@@ -40,6 +43,7 @@ func (s *scheduler) send(ctx actor.Context, r driver.Reminder) {
 		_, err := cluster.Request[any](ctx, node, r.ID, m, cluster.Idempotent())
 		done.Complete(outcome{err: err})
 	})
+
 	ctx.ReenterAfter(done, func(v any, _ error) {
 		o := v.(outcome)
 		if !errors.Is(o.err, ErrWaiting) { // waiting for a pause or an earlier call is not being late
@@ -68,7 +72,8 @@ func (s *scheduler) release(ctx actor.Context, k key) {
 	}
 	if excess := s.waitingForIdentity[k.id]; len(excess) > 0 {
 		// Go through the queue, so that a scheduler that is moving to another member starts nothing new.
-		s.queue, s.waitingForIdentity[k.id] = slices.Insert(s.queue, 0, excess[0]), excess[1:]
+		s.queue = slices.Insert(s.queue, 0, excess[0])
+		s.waitingForIdentity[k.id] = excess[1:]
 		s.skipped--
 		s.tickAfter(ctx, 0)
 	}
@@ -78,7 +83,8 @@ func (s *scheduler) release(ctx actor.Context, k key) {
 func (s *scheduler) advance(ctx actor.Context, r driver.Reminder) {
 	delete(s.failed, keyOf(r))
 	now := time.Now()
-	if r = Next(r, now); !r.At.IsZero() && !r.Wake.After(now) && !s.behind {
+	r = Next(r, now)
+	if !r.At.IsZero() && !r.Wake.After(now) && !s.behind {
 		s.behind = true
 		s.pollSoon(ctx)
 	}
@@ -89,7 +95,8 @@ func (s *scheduler) advance(ctx actor.Context, r driver.Reminder) {
 func (s *scheduler) retry(ctx actor.Context, r driver.Reminder, err error) {
 	k := keyOf(r)
 	f := s.failed[k]
-	f.retryAt, f.outdated = time.Now(), errors.Is(err, ErrOutdated)
+	f.retryAt = time.Now()
+	f.outdated = errors.Is(err, ErrOutdated)
 	f.waited = errors.Is(err, ErrWaiting)
 	switch {
 	case errors.Is(err, ErrWaiting):
@@ -110,6 +117,7 @@ func (s *scheduler) retry(ctx actor.Context, r driver.Reminder, err error) {
 				"identity", r.ID.String(), "name", Label(r.Name), "error", err)
 		}
 	}
+
 	s.failed[k] = f
 	if f.outdated { // r is stale, and writing it back could rewind the stored reminder
 		delete(s.unsettled, k)

@@ -90,10 +90,12 @@ func (s State) Due(now time.Time) bool { return !s.Rest.First.IsZero() && !s.Res
 
 // Tick makes a call if a time has come and the last call has finished.
 func (s State) Tick(now time.Time) (next State, call time.Time) {
-	if s = s.realign(); !s.Due(now) || s.Call != Finished {
+	s = s.realign()
+	if !s.Due(now) || s.Call != Finished {
 		return s, time.Time{}
 	}
-	s.Last, s.Call = s.Rest.Latest(now), Posted
+	s.Last = s.Rest.Latest(now)
+	s.Call = Posted
 	return s.from(s.Rest, s.Rest.after(now)), s.Last
 }
 
@@ -108,7 +110,8 @@ func (s State) realign() State {
 
 // Finish records that the last call has finished.
 func (s State) Finish(now time.Time) (next State, call time.Time) {
-	if s.Call = Finished; s.Rest.First.Equal(s.Last) { // a single call was canceled and set again while it ran
+	s.Call = Finished
+	if s.Rest.First.Equal(s.Last) { // a single call was canceled and set again while it ran
 		s.Rest = Rule{}
 	}
 	return s.Tick(now)
@@ -141,10 +144,12 @@ func (s State) replace(r Rule, now time.Time, called bool) State {
 	if !r.Repeats() {
 		return s.setSingle(r, now)
 	}
+
 	ahead := s.unusedFrom(now) // the earliest time that may get a call
 	if r.First.IsZero() {
 		r.First = ahead
 	}
+
 	switch {
 	case r.Calendar != Calendar{} && r.Calendar == s.Rest.Calendar: // it is unchanged, even if the zone's rules are not
 		return s

@@ -91,7 +91,8 @@ func (h *heldCall) round(ctx context.Context, p policy) (answered bool, err erro
 		began := time.Now()
 		err := h.attemptOnce(ctx)
 		h.timeInStore += time.Since(began)
-		if answered = isAnswer(err); answered { // the error of call may hide the answer behind an earlier unknown outcome
+		answered = isAnswer(err)
+		if answered { // the error of call may hide the answer behind an earlier unknown outcome
 			return err
 		}
 

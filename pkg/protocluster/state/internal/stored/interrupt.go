@@ -39,6 +39,7 @@ func (x *sealing) retryIfCanceled() {
 	if !dedupe.Interrupted(s.ctx) && !s.stranded() {
 		return
 	}
+
 	keepsChanges := !s.Traceless() || x.facts.Changed && !s.Undoable()
 	switch {
 	case s.arrival.Durable():

@@ -114,11 +114,13 @@ func (rp *replier) retract(s *step, n int, void bool) {
 func (rp *replier) endStep(s *step, end commit.End) []output {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
+
 	outputs := s.outputs
 	if end == commit.Saving {
 		s.outputs = slices.DeleteFunc(slices.Clone(outputs), func(o output) bool { return !s.isAnswer(o) })
 		return outputs
 	}
+
 	rp.current = nil
 	s.stashed = s.stashed || s.stashes
 	if i := s.answerIn(outputs); i >= 0 && rp.deferRejection(outputs[i]) {

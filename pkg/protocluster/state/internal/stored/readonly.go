@@ -101,7 +101,8 @@ func (x *sealing) compare() {
 	}
 
 	began := time.Now()
-	if x.encoded, x.unstorable = w.encode(); x.unstorable == nil {
+	x.encoded, x.unstorable = w.encode()
+	if x.unstorable == nil {
 		x.encoded = w.ignoringOrder(x.encoded)
 	}
 	x.auditor.pace.Checked(began, len(x.encoded.data))

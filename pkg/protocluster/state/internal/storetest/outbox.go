@@ -20,13 +20,16 @@ import (
 func TestOutbox(t testing.TB, s driver.Store) {
 	t.Helper()
 	const receivers = 60
-	now, random, model := time.Now().Truncate(time.Second), soak.Rand(t), memory.New()
+	now := time.Now().Truncate(time.Second)
+	random := soak.Rand(t)
+	model := memory.New()
 	for r := range receivers {
 		change, failed := randomInbox(random, account(r), now)
 		for _, store := range []driver.Store{s, model} {
 			must(t, store.Save(t.Context(), change))
 			for _, m := range failed {
-				if must(t, store.Postpone(t.Context(), m)); m.Delayed {
+				must(t, store.Postpone(t.Context(), m))
+				if m.Delayed {
 					must(t, second(store.RetryParked(t.Context(), m.ID)))
 				}
 			}
@@ -80,12 +83,14 @@ func randomInbox(random *rand.Rand, to cluster.Identity, now time.Time) (c *driv
 		m := driver.Message{ID: fmt.Sprint(to.Identity, "-", i), From: account(9 + random.IntN(4)), To: to,
 			Due: now, Wake: scan.Immediately()}
 		if random.IntN(4) == 0 {
-			m.Delayed, m.Wake = true, around()
+			m.Delayed = true
+			m.Wake = around()
 		}
 		c.Posted = append(c.Posted, m)
 
 		if fails := random.IntN(failures) == 0; fails {
-			m.Attempts, m.Wake = 1, around()
+			m.Attempts = 1
+			m.Wake = around()
 			if parked := random.IntN(5) == 0; parked {
 				m.Wake = time.Time{}
 			}
@@ -100,13 +105,16 @@ func pageFault(page, all []driver.Message, limit int) string {
 	if len(page) != min(limit, len(all)) {
 		return "has the wrong length"
 	}
+
 	got := ids(page)
 	if inOrder := slices.DeleteFunc(ids(all), func(id string) bool { return !slices.Contains(got, id) }); !slices.Equal(got, inOrder) {
 		return "is out of order, or has a message that must wait"
 	}
+
 	// Unless it has failed, no sender's message may be passed over for a later one, or it could starve.
 	hasRetry := slices.ContainsFunc(page, func(m driver.Message) bool { return m.Attempts > 0 })
-	skipped, starved := make(map[cluster.Identity]bool), ""
+	skipped := make(map[cluster.Identity]bool)
+	starved := ""
 	for _, m := range all {
 		switch {
 		case m.Delayed:
@@ -141,7 +149,8 @@ func heads(t testing.TB, f scan.Func, until time.Time) (all []string) {
 			return all
 		}
 		for _, h := range page {
-			all, after = append(all, fmt.Sprint(h.ID, " ", h.Blocked)), h.Key
+			all = append(all, fmt.Sprint(h.ID, " ", h.Blocked))
+			after = h.Key
 		}
 	}
 }

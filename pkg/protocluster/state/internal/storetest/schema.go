@@ -62,7 +62,8 @@ func TestMissingFiles(t *testing.T, db Bare) {
 		wantRefusal(t, s, name)
 		wantRefusal(t, struct{ driver.Store }{s}, name)
 
-		id, erased := account(2*i), account(2*i+1)
+		id := account(2 * i)
+		erased := account(2*i + 1)
 		saved[id] = s.Save(t.Context(), fullChange(id)) == nil
 		must(t, s.Save(t.Context(), &driver.Change{ID: erased, Version: 1, State: driver.Value{Type: 1, JSON: []byte(`1`)}}))
 		err := s.Erase(t.Context(), &driver.Change{ID: erased, Writer: 1, From: 1, Version: 2})

@@ -37,12 +37,14 @@ func (a *advisor) wrote(view []byte) {
 	if s.Override == "" {
 		return
 	}
+
 	self, _, _ := strings.Cut(a.node.Self().ID, ".") // rejoining adds a suffix
 	for _, m := range s.Members {
 		if strings.HasPrefix(m.ID+".", self+".") {
 			return
 		}
 	}
+
 	a.waiting.Do(func() {
 		a.log.Warn("membership: the database lists members that don't admit this node, as it does after a copy, a restore or a "+
 			"password change; if you are certain that no running member is configured with this database, "+
@@ -58,15 +60,18 @@ func (a *advisor) checkConnections(view []byte, c Connections) {
 	if c.Limit == 0 || a.node.Client() {
 		return
 	}
+
 	members := 0
 	for _, m := range summarize(view).Members {
 		if m.State == "up" {
 			members++
 		}
 	}
+
 	if members*c.PerMember <= c.Limit {
 		return
 	}
+
 	a.crowded.Do(func() {
 		a.log.Warn("membership: the members may open more connections than the database accepts; "+
 			"lower pool_max_conns in the URL, or raise the server's limit", "members", members, "each", c.PerMember, "limit", c.Limit)

@@ -41,7 +41,8 @@ func (p Provider) Run(ctx context.Context, node cluster.Node) error {
 		if !awaitUp(ctx, node) {
 			return
 		}
-		if refusal = store.rivals.check(ctx); refusal != nil {
+		refusal = store.rivals.check(ctx)
+		if refusal != nil {
 			stop()
 		}
 	})

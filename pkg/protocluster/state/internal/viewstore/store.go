@@ -116,6 +116,7 @@ func (s *Store) Read(ctx context.Context) (cluster.Record, error) {
 	if err != nil {
 		return cluster.Record{}, s.failed("read the view", err)
 	}
+
 	record := cluster.Record{Revision: revision(rows)}
 	for _, r := range rows {
 		switch {
@@ -126,7 +127,8 @@ func (s *Store) Read(ctx context.Context) (cluster.Record, error) {
 				"because it lacks its primary key; run %s; ALTER TABLE grain_view ADD PRIMARY KEY (cluster)",
 				deleteView(s.advisor.node.ClusterName())))
 		default:
-			record.Data, record.Version = append([]byte{}, r.Data...), uint64(r.Version)
+			record.Data = append([]byte{}, r.Data...)
+			record.Version = uint64(r.Version)
 		}
 	}
 	s.advisor.checkConnections(record.Data, s.config.Connections)

@@ -34,8 +34,10 @@ func (l *line) add(e *entry) {
 		l.available++
 		return
 	}
+
 	i, _ := slices.BinarySearchFunc(r.calls, e, inOrder)
-	if r.calls = slices.Insert(r.calls, i, e); r.index >= 0 {
+	r.calls = slices.Insert(r.calls, i, e)
+	if r.index >= 0 {
 		l.available++
 		heap.Fix(&l.open, r.index)
 	}

@@ -72,7 +72,8 @@ func (q *queue) isFull() bool { return len(q.entries) >= maxKnown }
 func (q *queue) first(hasRoom, available func(name string) bool) *group {
 	for seat := q.ring.Front(); seat != nil; {
 		g := seat.Value.(*group)
-		if seat = seat.Next(); !hasRoom(g.name) {
+		seat = seat.Next()
+		if !hasRoom(g.name) {
 			continue
 		}
 		q.takenOrPassed += g.line.passOver(available)
@@ -187,6 +188,7 @@ func (q *queue) prune(gone func(*entry) bool) {
 	for _, g := range q.groups {
 		g.line = line{}
 	}
+
 	for _, e := range q.entries {
 		switch {
 		case e.taken:

@@ -87,14 +87,18 @@ func (q *queue) plan(now time.Time, open bool, next *group) (_ Read, at time.Tim
 	read := func(p purpose, from time.Time, page int) Read { // a store may return only half
 		return Read{From: from, Limit: 2 * (q.duplicates + page), purpose: p, group: next}
 	}
+
 	switch {
 	case open && q.hasMissed():
 		return read(recheck, q.missed[0], minPage), now
 	case next != nil && next.line.empty():
 		return read(refill, next.knownUntil, max(next.refillPage, q.maxInMemory())), now
 	}
-	if at = q.extendAt(now, open && next == nil); !at.After(now) {
-		if q.poll(now); q.groupOf != nil {
+
+	at = q.extendAt(now, open && next == nil)
+	if !at.After(now) {
+		q.poll(now)
+		if q.groupOf != nil {
 			return read(extend, q.extendFrom, scanPage), now
 		}
 		page := q.takenOrPassed
@@ -103,12 +107,14 @@ func (q *queue) plan(now time.Time, open bool, next *group) (_ Read, at time.Tim
 		}
 		return read(extend, q.extendFrom, min(max(page, minPage), maxPage)), now
 	}
+
 	if !open {
 		return Read{}, at
 	}
 	if due := q.auditAt(); !q.auditing && now.Before(due) {
 		return Read{}, earlier(at, due)
 	}
+
 	if !q.auditing {
 		q.audits++
 		q.auditing = true
@@ -118,6 +124,7 @@ func (q *queue) plan(now time.Time, open bool, next *group) (_ Read, at time.Tim
 		q.departures = 0
 		q.overflowed = false
 	}
+
 	if q.groupOf != nil {
 		return read(audit, q.auditFrom, scanPage), now
 	}
@@ -156,9 +163,12 @@ func (q *queue) found(now time.Time, r Read, calls []Call) (stayed []*entry) {
 	if len(calls) > 0 {
 		last = later(last, calls[len(calls)-1].Queued)
 	}
-	if q.duplicates = slices.IndexFunc(calls, func(c Call) bool { return c.Queued.After(r.From) }); q.duplicates < 0 {
+
+	q.duplicates = slices.IndexFunc(calls, func(c Call) bool { return c.Queued.After(r.From) })
+	if q.duplicates < 0 {
 		q.duplicates = len(calls)
 	}
+
 	if r.purpose == extend {
 		q.horizon = later(q.horizon, last)
 		q.extendFrom = last
@@ -173,6 +183,7 @@ func (q *queue) found(now time.Time, r Read, calls []Call) (stayed []*entry) {
 			q.everAtEnd = true
 		}
 	}
+
 	stayed = q.addEntries(r, calls, last, whole)
 	q.missed = slices.DeleteFunc(q.missed, func(at time.Time) bool { return !at.Before(r.From) && (whole || at.Before(last)) })
 	switch g := r.group; {
@@ -193,7 +204,8 @@ func (q *queue) addEntries(r Read, calls []Call, last time.Time, whole bool) (st
 	overflowed := make(map[*group]bool)
 	for _, c := range calls {
 		if e := q.entries[c.ID]; e != nil {
-			if e.audit = q.audits; !e.taken {
+			e.audit = q.audits
+			if !e.taken {
 				e.Wake = c.Wake // it may have joined the queue again
 			}
 			continue
@@ -218,6 +230,7 @@ func (q *queue) addEntries(r Read, calls []Call, last time.Time, whole bool) (st
 			q.addToRing(g)
 		}
 	}
+
 	for g := range q.partial {
 		switch {
 		case overflowed[g], r.From.After(g.knownUntil):
@@ -235,7 +248,8 @@ func (q *queue) addEntries(r Read, calls []Call, last time.Time, whole bool) (st
 func (q *queue) advanceAudit(n int, last time.Time, whole bool) {
 	q.auditedCalls += n
 	q.auditFrom = last
-	if q.auditing = !whole && !last.After(q.horizon); q.auditing {
+	q.auditing = !whole && !last.After(q.horizon)
+	if q.auditing {
 		return
 	}
 	unseen := func(e *entry) bool { return e.audit < q.audits }

@@ -34,6 +34,7 @@ func Login(ctx context.Context, url string, password *PasswordFunc) (*pgxpool.Co
 	if err != nil {
 		return nil, fmt.Errorf("postgres: cannot parse the connection string: %s; %s", parseFailure(err), syntaxHint)
 	}
+
 	patient := config.ConnConfig.ConnectTimeout == 0
 	boundWaits(config)
 	config.BeforeConnect = (&credentials{url: url, env: environment(), password: password, last: config.ConnConfig.Config.Copy()}).apply
@@ -41,6 +42,7 @@ func Login(ctx context.Context, url string, password *PasswordFunc) (*pgxpool.Co
 	for patient && unanswered(err) && ctx.Err() == nil { // a server that starts on demand needs longer
 		pooled, err = behindPooler(ctx, config)
 	}
+
 	switch {
 	case err != nil && misparsed(config.ConnConfig):
 		return nil, errors.New("postgres: cannot connect, and the connection string looks malformed; " + syntaxHint)
@@ -144,6 +146,7 @@ func (c *credentials) apply(ctx context.Context, config *pgx.ConnConfig) error {
 	if c.password == nil {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, passwordTimeout)
 	defer cancel()
 	password, err := (*c.password)(ctx, net.JoinHostPort(config.Host, strconv.Itoa(int(config.Port))), config.User)

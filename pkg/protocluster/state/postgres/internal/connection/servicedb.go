@@ -39,6 +39,7 @@ func ServiceDB(login *pgxpool.Config) *sql.DB {
 	if login.AfterConnect != nil {
 		opts = append(opts, stdlib.OptionAfterConnect(login.AfterConnect))
 	}
+
 	db := sql.OpenDB(serviceConnector{stdlib.GetConnector(*login.ConnConfig, opts...)})
 	db.SetMaxOpenConns(servicedb.Connections)
 	db.SetMaxIdleConns(servicedb.Connections)

@@ -79,7 +79,8 @@ func acquire(ctx context.Context, pool *pgxpool.Pool) (*pgxpool.Conn, error) {
 // discard closes conn and frees its slot at once. The pool would first wait up to 15 seconds for a
 // silent server.
 func discard(ctx context.Context, pool *pgxpool.Pool, conn *pgxpool.Conn) {
-	taken, config := conn.Hijack(), pool.Config()
+	taken := conn.Hijack()
+	config := pool.Config()
 	if tracer, ok := config.ConnConfig.Tracer.(pgxpool.ReleaseTracer); ok {
 		tracer.TraceRelease(pool, pgxpool.TraceReleaseData{Conn: taken})
 	}
@@ -120,7 +121,9 @@ func (s *sparePool) relieve(ctx context.Context, main *pgxpool.Pool, err error) 
 	}
 	if s.pool == nil {
 		boundWaits(config)
-		config.MinConns, config.MinIdleConns, config.MaxConnIdleTime = 0, 0, time.Minute
+		config.MinConns = 0
+		config.MinIdleConns = 0
+		config.MaxConnIdleTime = time.Minute
 		s.pool, _ = pgxpool.NewWithConfig(context.WithoutCancel(ctx), config) // main was created from the same configuration
 	}
 	s.inUse = s.pool != nil

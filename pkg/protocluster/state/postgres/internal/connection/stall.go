@@ -83,6 +83,7 @@ func (g *stallGuard) acquire(ctx context.Context, pool *pgxpool.Pool, w Workload
 			return nil, c.err
 		}
 	}
+
 	conn, err := acquire(ctx, pool)
 	if err != nil { // a login may hang too, so let only the check attempt it
 		g.mu.Lock()
@@ -131,13 +132,15 @@ func (g *stallGuard) run(ctx context.Context, pool *pgxpool.Pool, c *stallCheck)
 	if stuck >= limit && background.Sleep(ctx, cancelTime) {
 		stuck = g.countStuck(ctx, conn)
 	}
+
 	switch {
 	case conn.Conn().IsClosed():
 		discard(ctx, pool, conn)
 		c.err = errNoResponse
 	case stuck >= limit:
 		pool.Reset() // only new connections can lead to a successor
-		c.err, c.expires = errStalled, time.Now().Add(stallPoll)
+		c.err = errStalled
+		c.expires = time.Now().Add(stallPoll)
 	}
 }
 
@@ -152,7 +155,8 @@ func (g *stallGuard) countStuck(ctx context.Context, conn *pgxpool.Conn) int {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.sessions = slices.Concat(stuck, g.sessions[len(asked):]); len(g.sessions) == 0 {
+	g.sessions = slices.Concat(stuck, g.sessions[len(asked):])
+	if len(g.sessions) == 0 {
 		g.suspects = [workloads]bool{}
 	}
 	return len(stuck)

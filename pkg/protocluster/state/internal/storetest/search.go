@@ -20,7 +20,8 @@ func TestQueuedFrom(t *testing.T, s driver.Store) {
 		m := driver.Message{ID: fmt.Sprint(i), From: posting.ID, To: account(1 + i), Method: "Credit", Due: now, Wake: scan.Immediately()}
 		posting.Posted = append(posting.Posted, m)
 
-		m.Attempts, m.Wake = 1, now.Add(time.Hour)
+		m.Attempts = 1
+		m.Wake = now.Add(time.Hour)
 		holds = append(holds, driver.Hold{Message: m, Queued: now.Add(queuedAfter)})
 	}
 	must(t, s.Save(t.Context(), posting))
