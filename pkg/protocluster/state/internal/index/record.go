@@ -60,9 +60,9 @@ func (r *record) save(ctx context.Context, store driver.Store, id driver.IndexID
 	return err
 }
 
-// follow makes the hosts those with the given IDs, which include self, and reports whether r has changed. It starts the scan
+// updateHosts makes the hosts those with the given IDs, which include self, and reports whether r has changed. It starts the scan
 // over if a host has left that may have had other keys, or if self is to scan and has another build.
-func (r *record) follow(ids []string, self host) (changed bool) {
+func (r *record) updateHosts(ids []string, self host) (changed bool) {
 	before := slices.Clone(r.Hosts)
 	r.Hosts = slices.DeleteFunc(r.Hosts, func(h host) bool { return !slices.Contains(ids, h.ID) })
 	for _, h := range before {

@@ -33,22 +33,22 @@ func TestRecord_ScansAgainWhenOtherCodeHasSaved(t *testing.T) {
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			r := record{Build: row.build, Done: true, Hosts: row.hosts}
-			changed := r.follow(row.view, a)
+			changed := r.updateHosts(row.view, a)
 			assert.Equal(t, row.scans, !r.Done)
 			if row.scans {
 				assert.True(t, changed)
 				assert.Equal(t, a.ID, r.scanner())
 				assert.Equal(t, a.Build, r.Build)
 			}
-			assert.False(t, r.follow(row.view, a), "a second call has changed the record")
+			assert.False(t, r.updateHosts(row.view, a), "a second call has changed the record")
 		})
 	}
 }
 
 func TestRecord_IsMixedWithAHostThatDoesNotRegister(t *testing.T) {
 	var r record
-	r.follow([]string{"a", "b"}, host{ID: "a", Build: "new"})
+	r.updateHosts([]string{"a", "b"}, host{ID: "a", Build: "new"})
 	assert.True(t, r.isMixed())
-	r.follow([]string{"a", "b"}, host{ID: "b", Build: "new"})
+	r.updateHosts([]string{"a", "b"}, host{ID: "b", Build: "new"})
 	assert.False(t, r.isMixed())
 }

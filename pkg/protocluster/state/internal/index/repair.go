@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// followEvery is how often each host compares the record with its view.
-	followEvery = 5 * time.Second
+	// checkHostsEvery is how often each host compares the record with its view.
+	checkHostsEvery = 5 * time.Second
 	// settleTime is how long the record must be unchanged before a scan. It outlasts the saves of a host that has left.
 	settleTime = 10 * time.Second
 	// mixedSettleTime replaces it while the hosts have different builds. A rolling update would only make the
@@ -32,11 +32,11 @@ type repairer struct {
 	build    string
 	failures logs.Throttle
 
-	sampled   bool
-	disagrees bool      // the sample has disagreed, which the record doesn't show yet
-	seen      uint64    // the version of the record
-	changed   time.Time // when this member saw it change, other than by its own scan
-	batches   indexPosition
+	sampled     bool
+	disagrees   bool      // the sample has disagreed, which the record doesn't show yet
+	seenVersion uint64    // the version of the record
+	changedAt   time.Time // when this member saw it change, other than by its own scan
+	batches     indexPosition
 }
 
 // run repairs the index whenever that is due, until ctx is done.
@@ -49,7 +49,7 @@ func (p *repairer) run(ctx context.Context) {
 			return err
 		})
 
-		wait := followEvery
+		wait := checkHostsEvery
 		switch {
 		case more:
 			wait = time.Since(began) // leave the store to the grains for half of the time
@@ -75,7 +75,7 @@ func (p *repairer) step(ctx context.Context) (more bool, _ error) {
 		return false, nil
 	}
 
-	if r.follow(ids, host{ID: self, Build: p.build}) || p.disagrees {
+	if r.updateHosts(ids, host{ID: self, Build: p.build}) || p.disagrees {
 		if p.disagrees {
 			r.distrust()
 		}
@@ -84,9 +84,9 @@ func (p *repairer) step(ctx context.Context) (more bool, _ error) {
 		}
 		p.disagrees = false
 	}
-	if r.version != p.seen {
-		p.seen = r.version
-		p.changed = time.Now()
+	if r.version != p.seenVersion {
+		p.seenVersion = r.version
+		p.changedAt = time.Now()
 	}
 
 	if !p.sampled {
@@ -94,7 +94,8 @@ func (p *repairer) step(ctx context.Context) (more bool, _ error) {
 		if errors.Is(err, driver.ErrIndexNotReady) { // it is still being built
 			return false, nil
 		}
-		p.sampled, p.disagrees = err == nil, err == nil && !agrees
+		p.sampled = err == nil
+		p.disagrees = p.sampled && !agrees
 		return p.disagrees, err
 	}
 	if r.Done || r.scanner() != self || !p.hasSettled(&r) {
@@ -120,9 +121,9 @@ func (p *repairer) hosts() (self string, all []string) {
 
 func (p *repairer) hasSettled(r *record) bool {
 	if r.isMixed() {
-		return time.Since(p.changed) >= mixedSettleTime
+		return time.Since(p.changedAt) >= mixedSettleTime
 	}
-	return time.Since(p.changed) >= settleTime
+	return time.Since(p.changedAt) >= settleTime
 }
 
 // scan rewrites the entries of the next batch of identities, and records that in r. The store skips an identity that changes
@@ -144,7 +145,7 @@ func (p *repairer) scan(ctx context.Context, r *record) (more bool, _ error) {
 	if err := r.save(ctx, p.store, p.id); err != nil {
 		return false, err
 	}
-	p.seen = r.version
+	p.seenVersion = r.version
 	if r.Done {
 		p.log.Info("state: an index is up to date with this build")
 	}

@@ -21,7 +21,7 @@ type interruption struct {
 	scope       *scope // nil before the handler runs, and after the attempt has ended; only the actor sets it
 	deferred    bool   // the actor is deciding what to save
 	placeholder string // the ID of the attempt's placeholder, if it has one
-	rowless     bool   // the actor itself has deleted the attempt's row
+	rowDeleted  bool   // the actor itself has deleted the attempt's row
 }
 
 // A scope is the cancellation of an attempt's context.
@@ -52,7 +52,7 @@ func (p *Attempt) AllowInterrupts() {
 }
 
 // outliveRow records that the step that is ending deletes the row of p, which must then not be taken for dropped.
-func (p *Attempt) outliveRow() { p.interruption.update(func(i *interruption) { i.rowless = true }) }
+func (p *Attempt) outliveRow() { p.interruption.update(func(i *interruption) { i.rowDeleted = true }) }
 
 // placeholderID returns the ID of the placeholder of p, which may not be saved yet, or "". Any goroutine may call it.
 func (p *Attempt) placeholderID() (id string) {
@@ -65,7 +65,8 @@ func (p *Attempt) placeholderID() (id string) {
 // It does nothing if the actor itself may have deleted or replaced those rows. Any goroutine may call it, and it doesn't block.
 func (p *Attempt) interruptDropped(placeholder string) {
 	p.interruption.update(func(i *interruption) {
-		if !i.rowless && i.placeholder == placeholder && !i.deferred && i.scope != nil {
+		actorMayHaveDeleted := i.rowDeleted || i.placeholder != placeholder || i.deferred
+		if isRunning := i.scope != nil; isRunning && !actorMayHaveDeleted {
 			i.happened.Store(true)
 			i.scope.cancel(errDropped)
 		}
@@ -105,8 +106,8 @@ func (in *Inbox) takeScope(ctx actor.Context) *scope {
 	return s
 }
 
-// release takes back the scope of p, which has ended.
-func (in *Inbox) release(p *Attempt) {
+// releaseScope takes back the scope of p, which has ended.
+func (in *Inbox) releaseScope(p *Attempt) {
 	if s := p.interruption.scope; s != nil {
 		p.interruption.update(func(i *interruption) { i.scope = nil })
 		in.scopes = append(in.scopes, s)
@@ -117,7 +118,7 @@ func (in *Inbox) release(p *Attempt) {
 // CancelContexts cancels the contexts of all attempts, because the activation has ended. A restart would not cancel them.
 func (in *Inbox) CancelContexts() {
 	for _, p := range in.unfinished {
-		in.release(p)
+		in.releaseScope(p)
 	}
 	for _, s := range in.scopes {
 		s.cancel(nil)

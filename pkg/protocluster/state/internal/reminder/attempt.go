@@ -70,10 +70,10 @@ func (s *scheduler) release(ctx actor.Context, k key) {
 	if len(s.perIdentity[k.id]) == 0 {
 		delete(s.perIdentity, k.id)
 	}
-	if excess := s.waitingForIdentity[k.id]; len(excess) > 0 {
+	if waiting := s.waitingForIdentity[k.id]; len(waiting) > 0 {
 		// Go through the queue, so that a scheduler that is moving to another member starts nothing new.
-		s.queue = slices.Insert(s.queue, 0, excess[0])
-		s.waitingForIdentity[k.id] = excess[1:]
+		s.queue = slices.Insert(s.queue, 0, waiting[0])
+		s.waitingForIdentity[k.id] = waiting[1:]
 		s.skipped--
 		s.tickAfter(ctx, 0)
 	}

@@ -17,7 +17,8 @@ import (
 //
 //   - The work of grain.Await returns an error after the cancellation. Its continuation is skipped; see runner.afterWork.
 //   - The attempt at a posted call was interrupted. Its handler is skipped, or its step is discarded whatever it returns.
-//   - A posted call, a reminder or the continuation of grain.Await answers with an error after the cancellation; see sealing.retryIfCanceled.
+//   - A posted call, a reminder or the continuation of grain.Await answers with an error after the cancellation; see
+//     sealing.retryIfCanceled.
 //
 // A call that is stranded by a shutdown of all hosts is treated as if its context had been canceled.
 

@@ -107,7 +107,8 @@ func (x *sealing) compare() {
 	}
 	x.auditor.pace.Checked(began, len(x.encoded.data))
 	failsAnyway := x.unstorable != nil || x.facts.Answer.Failure()
-	needsUndo := x.unstorable != nil || failsAnyway && w.differsFromBaseline(x.encoded) // which only a reader that hasChangedState prepares for
+	// Only a reader that is known to change the state gets a savepoint that can undo it.
+	needsUndo := x.unstorable != nil || failsAnyway && w.differsFromBaseline(x.encoded)
 	drafted := w.draft.erase || len(w.draft.events) > len(s.start.draft.events)
 	x.readMadeChange = needsUndo || drafted || w.changedBeyondAllocation(x.encoded)
 	if !x.readMadeChange {

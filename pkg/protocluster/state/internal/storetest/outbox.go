@@ -43,7 +43,8 @@ func TestOutbox(t testing.TB, s driver.Store) {
 			got, err := s.Inbox(t.Context(), driver.InboxQuery{To: account(r), Now: now, Limit: limit})
 			must(t, err)
 			if fault := pageFault(got.Messages, all.Messages, limit); fault != "" {
-				t.Errorf("Inbox(%v, limit %d) = %v %s; the deliverable messages are %v", account(r), limit, ids(got.Messages), fault, ids(all.Messages))
+				t.Errorf("Inbox(%v, limit %d) = %v %s; the deliverable messages are %v",
+					account(r), limit, ids(got.Messages), fault, ids(all.Messages))
 			}
 		}
 	}

@@ -131,7 +131,7 @@ func (q *queue) recall(name, receiver string) {
 	}
 }
 
-// groupFor returns the group of a receiver. Unless it gets an entry or becomes partial, it must be passed to tidy.
+// groupFor returns the group of a receiver. Unless it gets an entry or becomes partial, it must be passed to deleteIfEmpty.
 func (q *queue) groupFor(receiver string) *group {
 	name := ""
 	if q.groupOf != nil {

@@ -41,7 +41,7 @@ type reads struct {
 	extendFrom    time.Time   // where the next extension begins
 	atEnd         bool        // the last extension has reached the end of the queue, and no call has been reported since
 	everAtEnd     bool        // some extension has
-	missed        []time.Time // of reported calls before end, in order
+	missed        []time.Time // of reported calls before extendFrom, in order
 	polledAt      time.Time   // when the last poll began
 	extendedAt    time.Time   // when the last extension ended
 	reachedEndAt  time.Time   // when an extension last reached the end
