@@ -17,12 +17,9 @@ type pipe struct {
 
 // readFile is like [os.ReadFile], but repeats the contents of a pipe that it has read before. The caller must not modify the result.
 func readFile(name string) ([]byte, error) {
-	if !isPipe(name) {
-		return os.ReadFile(name)
-	}
 	info, err := os.Stat(name)
-	if err != nil {
-		return nil, err
+	if err != nil || info.Mode()&fs.ModeNamedPipe == 0 {
+		return os.ReadFile(name)
 	}
 
 	fresh := &pipe{info, sync.OnceValues(func() ([]byte, error) { return os.ReadFile(name) })}
@@ -32,9 +29,4 @@ func readFile(name string) ([]byte, error) {
 	}
 	pipes.CompareAndDelete(name, known) // a name such as /dev/fd/63 has been reused
 	return readFile(name)
-}
-
-func isPipe(name string) bool {
-	info, err := os.Stat(name)
-	return err == nil && info.Mode()&fs.ModeNamedPipe != 0
 }
