@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 
+	"golang.org/x/term"
+
 	"github.com/protocluster/workshop/cmd/workshop/internal/tty"
 	"github.com/protocluster/workshop/internal/console"
 )
@@ -35,8 +37,7 @@ func New(in io.Reader, out, stderr io.Writer) *Terminal {
 		t.IsScreen, t.HasColor = true, os.Getenv("NO_COLOR") == ""
 	}
 	if f, ok := in.(*os.File); ok && t.IsScreen {
-		info, err := f.Stat()
-		t.IsInteractive = err == nil && info.Mode()&os.ModeCharDevice != 0
+		t.IsInteractive = term.IsTerminal(int(f.Fd())) //nolint:gosec // file descriptors fit in an int
 		if keys := tty.New(f, screen); keys != nil {
 			t.Device = keys
 		}
@@ -48,7 +49,7 @@ func New(in io.Reader, out, stderr io.Writer) *Terminal {
 // Measure updates the terminal's size, which the learner can change at any time.
 func (t *Terminal) Measure() {
 	if f, ok := t.Out.(*os.File); ok && t.IsScreen {
-		t.Width, t.Height = screenSize(f)
+		t.Width, t.Height, _ = term.GetSize(int(f.Fd())) //nolint:gosec // it fits in an int; an error leaves zeros
 	}
 }
 
