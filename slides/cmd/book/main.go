@@ -16,14 +16,13 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"os/exec"
 	"os/signal"
 	"path/filepath"
-	"runtime"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/protocluster/workshop/internal/browse"
 	"github.com/protocluster/workshop/slides/book"
 )
 
@@ -83,7 +82,7 @@ func serve(ctx context.Context, clone *os.Root, o options) error {
 	}
 	first := url.URL{Scheme: "http", Host: listener.Addr().String(), Path: book.Address(filepath.ToSlash(o.page))}
 	fmt.Fprintf(os.Stdout, "The book is at %s\nLeave it running, and run the tests in another terminal. Press Ctrl+C to stop.\n", &first)
-	if o.open && browse(ctx, first.String()) != nil {
+	if o.open && browse.Open(ctx, first.String()) != nil {
 		fmt.Fprintln(os.Stdout, "No browser could be started, so open that address yourself.")
 	}
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}
@@ -120,18 +119,4 @@ func listen(ctx context.Context, address string) (net.Listener, error) {
 		return listener, nil
 	}
 	return config.Listen(ctx, "tcp", net.JoinHostPort(host, "0"))
-}
-
-// browse opens a page in $BROWSER, or else in the default browser. It does not wait for the browser.
-func browse(ctx context.Context, page string) error {
-	command := []string{"xdg-open", page}
-	switch {
-	case os.Getenv("BROWSER") != "":
-		command[0] = os.Getenv("BROWSER")
-	case runtime.GOOS == "darwin":
-		command[0] = "open"
-	case runtime.GOOS == "windows":
-		command = []string{"rundll32", "url.dll,FileProtocolHandler", page}
-	}
-	return exec.CommandContext(context.WithoutCancel(ctx), command[0], command[1:]...).Start()
 }

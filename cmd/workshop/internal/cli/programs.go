@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/gobuild"
@@ -28,7 +27,7 @@ func (a *App) RunProgram(ctx context.Context, dir, name string, args ...string) 
 	cmd.Dir = filepath.Join(a.Course.Root, dir)
 	cmd.Env = append(cmd.Environ(), gobuild.NoWorkspace)
 	cmd.Stdout, cmd.Stderr = a.Term.Out, a.Term.Stderr
-	const grace = 10 * time.Second // time for the demo to stop its members
+	const grace = time.Minute // for the demo to stop its members, or for verify to remove its containers
 	cmd.Cancel = func() error {
 		_ = cmd.Process.Signal(os.Interrupt) // fails on Windows, where Ctrl-C reaches the program directly
 		return nil
@@ -39,21 +38,7 @@ func (a *App) RunProgram(ctx context.Context, dir, name string, args ...string) 
 		return ctx.Err()
 	}
 	if _, failed := errors.AsType[*exec.ExitError](err); failed {
-		return ErrFailed // the program has printed its own error
+		return errors.Join(ErrFailed, err) // the program has printed its own error
 	}
 	return err
-}
-
-// Browse opens file in $BROWSER, or else in the default browser. It does not wait for the browser.
-func Browse(ctx context.Context, file string) error {
-	command := []string{"xdg-open"}
-	switch {
-	case os.Getenv("BROWSER") != "":
-		command = []string{os.Getenv("BROWSER")}
-	case runtime.GOOS == "darwin":
-		command = []string{"open"}
-	case runtime.GOOS == "windows":
-		command = []string{"rundll32", "url.dll,FileProtocolHandler"}
-	}
-	return exec.CommandContext(context.WithoutCancel(ctx), command[0], append(command[1:], file)...).Start()
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
+	"github.com/protocluster/workshop/internal/browse"
 	"github.com/protocluster/workshop/internal/verdict"
 )
 
@@ -81,7 +82,7 @@ func labWallet(ctx context.Context, a *cli.App, args []string) error {
 
 func openLabTrace(ctx context.Context, a *cli.App, file string) {
 	a.Term.Printf("\n%s\n", file)
-	if cli.Browse(ctx, file) != nil {
+	if browse.Open(ctx, file) != nil {
 		a.Term.Println("Open this file in a browser.")
 	}
 }

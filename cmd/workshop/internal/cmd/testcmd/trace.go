@@ -11,6 +11,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
+	"github.com/protocluster/workshop/internal/browse"
 )
 
 // Trace opens the trace of an exercise's failure in a browser. It runs the tests first, unless
@@ -64,7 +65,7 @@ func Trace(ctx context.Context, a *cli.App, args []string) error {
 	report.RoundStatusOf(r).PrintNews(a.Term)
 	report.PrintParts(a.Term, r)
 	a.Term.Printf("%s\n%s\n", a.Term.Paint(terminal.Bold, report.PhraseOf(t.Name)), t.TraceFile)
-	if !open || cli.Browse(ctx, t.TraceFile) != nil {
+	if !open || browse.Open(ctx, t.TraceFile) != nil {
 		a.Term.Println("Open this file in a browser.")
 	}
 	report.PrintSimulation(a.Term, r, t)
