@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/yuin/goldmark"
+
+	"github.com/protocluster/workshop/internal/markdown"
 )
 
 // listItem matches an item of a Markdown list, with its continuation lines.
@@ -21,8 +23,7 @@ func readIncluded(name string) ([]byte, error) {
 	if err != nil || !isDebrief {
 		return text, err
 	}
-	_, debrief, _ := strings.Cut(strings.ReplaceAll(string(text), "\r\n", "\n"), "\n## Debrief\n")
-	debrief, _, _ = strings.Cut(debrief, "\n## ")
+	debrief := markdown.SectionText(strings.ReplaceAll(string(text), "\r\n", "\n"), "Debrief") + "\n"
 	list := strings.Join(listItem.FindAllString(debrief, -1), "")
 	if list == "" {
 		return nil, fmt.Errorf("%s has no list under the heading Debrief", file)

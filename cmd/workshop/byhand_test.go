@@ -11,8 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/internal/markdown"
 	"github.com/protocluster/workshop/internal/ports"
 	"github.com/protocluster/workshop/internal/process"
 )
@@ -33,7 +33,7 @@ func TestByHand_TheOtherMemberTakesOver(t *testing.T) {
 		"/fakeconsul", "/fakeconsul -listen "+address(0),
 		"chapters/chapter4/18_scratch", "solutions/chapter4/18_scratch -consul "+address(0),
 		"127.0.0.1:8081", address(1), "127.0.0.1:8082", address(2), `"`, "",
-	).Replace(course.SectionText(fixture.Read(t, ".", "chapters/chapter4/18_scratch/README.md"), "## Run it by hand"))
+	).Replace(markdown.SectionText(fixture.Read(t, ".", "chapters/chapter4/18_scratch/README.md"), "Run it by hand"))
 	var commands []*exec.Cmd
 	for _, line := range regexp.MustCompile(`(?m)^(go run|curl) .*`).FindAllString(text, -1) {
 		words := strings.Fields(line)

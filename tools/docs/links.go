@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/protocluster/workshop/internal/markdown"
 )
 
 var (
@@ -133,12 +135,8 @@ func hasHeading(root fs.FS, file, anchor string) bool {
 	if err != nil {
 		return false
 	}
-	for _, line := range parse(file, string(text)).prose {
-		title, ok := strings.CutPrefix(strings.TrimLeft(line, "#"), " ")
-		if !ok || !strings.HasPrefix(line, "#") {
-			continue
-		}
-		slug := notInSlugs.ReplaceAllString(strings.ToLower(strings.TrimSpace(title)), "")
+	for _, s := range markdown.Sections(strings.Join(parse(file, string(text)).prose, "\n")) {
+		slug := notInSlugs.ReplaceAllString(strings.ToLower(s.Title), "")
 		if strings.ReplaceAll(slug, " ", "-") == anchor {
 			return true
 		}

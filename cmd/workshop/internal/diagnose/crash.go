@@ -3,13 +3,13 @@ package diagnose
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/internal/markdown"
 )
 
 // crashes maps the start of a line printed by a crashing test binary to its diagnosis. The
@@ -110,15 +110,16 @@ func leak(stack stack, dump []string) *Diagnosis {
 	return &Diagnosis{Kind: Leak, Where: providedPlaces(left), Message: "Goroutines were still blocked when the test ended." + advice}
 }
 
-// goroutineRule matches the first paragraph under a heading such as "No lasting goroutines".
-var goroutineRule = regexp.MustCompile(`(?m)^#+ No .*goroutines\s+((?:\S.*\n)+)`)
+// goroutineHeading matches a heading such as "No lasting goroutines". Its first paragraph is the rule.
+var goroutineHeading = regexp.MustCompile(`^No .*goroutines$`)
 
 // withGoroutineRule starts the message of v with the rule on goroutines in e's lesson, if that has one. The
 // rule replaces the advice to stop them, because such an exercise has no method that could.
 func withGoroutineRule(e *course.Exercise, v *Diagnosis) *Diagnosis {
-	lesson, _ := os.ReadFile(e.Path(e.Page())) // a missing lesson has no rule
-	if m := goroutineRule.FindSubmatch(lesson); m != nil {
-		rule := strings.Join(strings.Fields(strings.ReplaceAll(string(m[1]), "`", "")), " ")
+	sections := e.Sections()
+	if i := slices.IndexFunc(sections, func(s markdown.Section) bool { return goroutineHeading.MatchString(s.Title) }); i >= 0 {
+		paragraph, _, _ := strings.Cut(strings.TrimSpace(sections[i].Body), "\n\n")
+		rule := strings.Join(strings.Fields(strings.ReplaceAll(paragraph, "`", "")), " ")
 		v.Message = fmt.Sprintf("The lesson says: %q %s", rule, strings.TrimSuffix(v.Message, stopAdvice))
 	}
 	return v

@@ -13,6 +13,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
+	"github.com/protocluster/workshop/internal/markdown"
 )
 
 const levels = 3
@@ -115,7 +116,7 @@ func (t hintTopic) record(r *progress.Record, level int) {
 // print prints one hint from page, the text of HINTS.md, and how to get more help.
 func (t hintTopic) print(term *terminal.Terminal, page string, level int) {
 	name, unit := t.exercise.Name(), t.at.Unit
-	subject, args, text := t.exercise.Title, name, course.SectionText(page, fmt.Sprintf("## %d. ", level))
+	subject, args, text := t.exercise.Title, name, markdown.SectionText(page, fmt.Sprintf("%d. ", level))
 	if t.step > 0 {
 		subject += fmt.Sprintf(", %s %d", unit, t.step)
 		args = fmt.Sprintf("-%s %d %s", unit, t.step, name)

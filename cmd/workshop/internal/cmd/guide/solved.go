@@ -9,6 +9,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
+	"github.com/protocluster/workshop/internal/markdown"
 )
 
 // PrintSolved follows a pass with what there is to read about it, and introduces the next exercise.
@@ -70,7 +71,7 @@ func PrintRealRun(term *terminal.Terminal, e *course.Exercise) {
 func PrintDebriefs(term *terminal.Terminal, solved ...*course.Exercise) {
 	solved = slices.DeleteFunc(slices.Clone(solved), func(e *course.Exercise) bool {
 		text, err := os.ReadFile(e.Path(e.TextDir(), "README.md"))
-		return err != nil || course.SectionText(string(text), "## Debrief") == ""
+		return err != nil || markdown.SectionText(string(text), "Debrief") == ""
 	})
 	if len(solved) == 0 {
 		return
