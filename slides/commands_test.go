@@ -123,7 +123,7 @@ type clone struct{ root, program string }
 func newClone(t *testing.T) clone {
 	t.Helper()
 	c := clone{root: t.TempDir(), program: filepath.Join(t.TempDir(), "workshop.exe")}
-	for _, dir := range []string{"chapters", "exercises_test", "internal", "pkg", "solutions"} {
+	for _, dir := range []string{"chapters", "cmd", "exercises_test", "internal", "pkg", "solutions"} {
 		if err := os.CopyFS(filepath.Join(c.root, dir), os.DirFS(filepath.Join("..", dir))); err != nil {
 			t.Fatal(err)
 		}

@@ -2,8 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
-	"flag"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,8 +11,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 )
-
-func asksForHelp(arg string) bool { return slices.Contains([]string{"-h", "-help", "--help"}, arg) }
 
 // help prints the commands in groups.
 func help(term *terminal.Terminal) {
@@ -65,20 +61,5 @@ func explain(ctx context.Context, a *cli.App, c command, args []string) error {
 		a.Term.Println()
 		return c.run(ctx, a, nil) // lists the lab's subcommands
 	}
-	err := c.run(ctx, a, args)
-	if h, ok := errors.AsType[*cli.HelpError](err); ok {
-		h.Flags.VisitAll(func(f *flag.Flag) {
-			value, text := flag.UnquoteUsage(f)
-			if !slices.Contains([]string{"", "0", "false"}, f.DefValue) {
-				text += " (default " + f.DefValue + ")"
-			}
-			a.Term.Printf("\n  %s\n%s\n", strings.TrimSpace("-"+f.Name+" "+value), a.Term.Wrap(text, "      "))
-		})
-		return nil
-	}
-	if u, ok := errors.AsType[*cli.UsageError](err); ok { // the command has no flags; show its usage message
-		a.Term.Println(a.Term.Wrap(u.Error(), "  "))
-		return nil
-	}
-	return err
+	return a.PrintUsage(c.run(ctx, a, args))
 }

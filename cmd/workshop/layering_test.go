@@ -75,6 +75,7 @@ func TestLayering_FindsFaults(t *testing.T) {
 		{"a lower layer", "internal/runner", "report", ""},
 		{"an unlisted package", "internal/terminal", "tty", ""},
 		{"a command in main", ".", "cmd/watch", ""},
+		{"the authors' commands in main", ".", "cmd/author", "main may not import cmd/author"},
 		{"a higher layer", "internal/report", "runner", "report may not import runner"},
 		{"another command", "internal/cmd/code", "cmd/labs", "cmd/code may not import cmd/labs"},
 		{"a layer in an unlisted package", "internal/suite", "terminal", "suite may not import terminal"},
@@ -92,8 +93,10 @@ func importFault(dir, importPath string) string {
 	pkg, imported := strings.TrimPrefix(dir, "internal/"), strings.TrimPrefix(importPath, internal)
 	allowed, hasLayer := layers[pkg]
 	_, isRestricted := layers[imported]
-	isMain := dir == "."
+	isMain := dir == "." || dir == "author"
 	switch {
+	case dir == "." && imported == "cmd/author":
+		return "main may not import cmd/author, because a learner's first command would compile it; see cmd/start/author.go"
 	case !hasLayer && strings.HasPrefix(pkg, "cmd/"):
 		return pkg + " has no layer; decide what it may import, and add it to layers in layering_test.go"
 	case isRestricted && !isMain && !slices.Contains(strings.Fields(allowed), imported):

@@ -16,11 +16,30 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/scaffold"
 	"github.com/protocluster/workshop/cmd/workshop/internal/selfcheck"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
-// Run runs the subcommands for exercise authors.
-func Run(ctx context.Context, a *cli.App, args []string) error {
+// Dispatch runs the command in args, which is verify or author.
+func Dispatch(ctx context.Context, args []string, term *terminal.Terminal) error {
+	commands := map[string]func(context.Context, *cli.App, []string) error{"verify": verify, "author": author}
+	if len(args) == 0 || commands[args[0]] == nil {
+		return cli.Usagef(`run "go tool workshop verify" or "go tool workshop author"`)
+	}
+	a, err := cli.NewApp(ctx, term)
+	if err != nil {
+		return err
+	}
+
+	err = commands[args[0]](ctx, a, args[1:])
+	if slices.ContainsFunc(args, cli.AsksForHelp) {
+		return a.PrintUsage(err)
+	}
+	return err
+}
+
+// author runs the subcommands for exercise authors.
+func author(ctx context.Context, a *cli.App, args []string) error {
 	what := ""
 	if len(args) > 0 {
 		what, args = args[0], args[1:]
@@ -155,5 +174,5 @@ func authorCheck(ctx context.Context, a *cli.App, args []string) error {
 	if err != nil {
 		return err
 	}
-	return Verify(ctx, a, args)
+	return verify(ctx, a, args)
 }

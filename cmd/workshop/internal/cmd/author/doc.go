@@ -1,3 +1,3 @@
 // Package author implements the commands author and verify, which create and check the workshop's own exercises. Package
-// selfcheck has the checks.
+// selfcheck has the checks. Only the program in cmd/workshop/author imports it.
 package author

@@ -12,10 +12,10 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
-// Verify checks the workshop's own exercises, running the checks selected by flags or, by
+// verify checks the workshop's own exercises, running the checks selected by flags or, by
 // default, all but the slow ones. It is meant for authors and CI, and ignores the
 // learner's code.
-func Verify(ctx context.Context, a *cli.App, args []string) error {
+func verify(ctx context.Context, a *cli.App, args []string) error {
 	p := &selfcheck.Checker{Course: a.Course, Logf: func(format string, args ...any) { a.Term.Printf("      "+format+"\n", args...) }}
 	chosen := map[string]*bool{}
 	names, err := cli.ParseFlags("verify", args, func(f *flag.FlagSet) {
