@@ -10,10 +10,12 @@ import (
 // maxAttribute limits an attribute's value, in bytes, because go test -json splits a line of more than 1,024.
 const maxAttribute = 800
 
-// publish reports the parts of f as test attributes, so that the workshop command need not parse the report.
-// It does so only under go test -json, because they would repeat the report in the output of go test -v.
+// isReadByProgram reports whether the test runs under go test -json. Attributes would clutter the output of go test -v.
+func isReadByProgram() bool { return flag.Lookup("test.v").Value.String() == "test2json" }
+
+// publish reports the facts of f as test attributes, so that the workshop command need not parse the report.
 func (s *Story) publish(f Failure) {
-	if flag.Lookup("test.v").Value.String() != "test2json" {
+	if !isReadByProgram() {
 		return
 	}
 	s.attribute("claim", s.claim)

@@ -58,7 +58,7 @@ func TestRecall_DoesNotMisdateEarlierEvents(t *testing.T) {
 		s.Note("", "waits")
 		s.Recall("logged earlier")
 		s.DrawAt(began.Add(time.Second), trace.Event{Text: "logs"})
-		assert.Equal(t, []string{"60.000s  waits", "         logged earlier"}, s.timeline(5))
+		assert.Equal(t, []string{"60.000s  waits", "         logged earlier"}, s.timeline(5).lines())
 		require.Len(t, s.drawn, 2)
 		assert.Equal(t, trace.Event{At: time.Second, Text: "logs"}, s.drawn[0].Event)
 	})

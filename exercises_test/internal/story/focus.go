@@ -12,10 +12,10 @@ var identity = regexp.MustCompile(`\b[a-z]+/\w+`)
 
 // focused is like [Story.timeline]. If the latest events never mention the identity that happened is about,
 // it omits the events about other identities and, if that isn't enough, those about no identity.
-func (s *Story) focused(happened string, limit int) []string {
+func (s *Story) focused(happened string, limit int) parts {
 	latest, subject := s.timeline(limit), identity.FindString(happened)
 	mentions := mentioning(subject)
-	if subject == "" || slices.ContainsFunc(latest, mentions) {
+	if subject == "" || slices.ContainsFunc(latest.lines(), mentions) {
 		return latest
 	}
 	for _, omit := range []func(text string) bool{
@@ -23,8 +23,8 @@ func (s *Story) focused(happened string, limit int) []string {
 		func(text string) bool { return !mentions(text) },
 	} {
 		events := slices.DeleteFunc(s.current(), func(e event) bool { return omit(e.who + " " + e.what) })
-		if lines := s.latest(events, limit-1); mentions(strings.Join(lines, "\n")) {
-			return append([]string{"Selected steps, about " + subject + ":"}, lines...)
+		if table := s.latest(events, limit-1); mentions(table.String()) {
+			return append(parts{{role: "heading", lines: []string{"Selected steps, about " + subject + ":"}}}, table...)
 		}
 	}
 	return latest

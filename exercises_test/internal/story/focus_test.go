@@ -18,7 +18,7 @@ func TestFocused_ShowsStepsAboutTheIdentity(t *testing.T) {
 		"user/99 is still active.": {"stops user/98", "stops user/99"},
 		"cart/1 is still active.":  {"stops user/98", "withdraws"},
 	} {
-		got := strings.Join(s.focused(happened, 5), "\n")
+		got := strings.Join(s.focused(happened, 5).lines(), "\n")
 		for _, part := range want {
 			if !strings.Contains(got, part) {
 				t.Errorf("the steps for %q are\n%s\nwant %q among them", happened, got, part)

@@ -17,7 +17,7 @@ func (s *Story) reportPanic() {
 	if !panicking() {
 		return
 	}
-	table := s.timeline(lastSteps)
+	table := s.timeline(lastSteps).lines()
 	if len(table) == 0 {
 		return
 	}

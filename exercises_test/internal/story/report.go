@@ -3,6 +3,7 @@ package story
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -36,36 +37,48 @@ func proseWidth() int { return min(textWidth, tableWidth()) }
 func (s *Story) headline() string { return strings.Join(wrap(s.claim, proseWidth()), "\n") }
 
 // report formats the report for f. If page is not empty, it is the file that shows the trace.
-func (s *Story) report(f Failure, page string) string {
+func (s *Story) report(f Failure, page string) parts {
 	width := proseWidth()
-	head := wrap(s.claim, width)
-	head = append(head, wrap(f.Happened, width)...)
+	var values []string
 	if f.Got != nil || f.Want != nil {
-		head = append(append(append(head, ""), field("got", f.Got)...), field("want", f.Want)...)
+		values = slices.Concat([]string{""}, field("got", f.Got), field("want", f.Want))
 	}
-	head = append(head, wrap(f.difference, width)...)
-	tail := append([]string{""}, wrap(f.Lesson, width)...)
+	head := parts{
+		{role: "text", lines: wrap(s.claim, width)},
+		{role: "text", value: f.awaits, lines: wrap(f.Happened, width)},
+		{role: "text", lines: append(values, wrap(f.difference, width)...)},
+	}
+
+	tail := parts{{role: "advice", lines: append([]string{""}, wrap(f.Lesson, width)...)}}
 	if page != "" {
-		tail = append(tail, "trace:   "+page)
+		tail = append(tail, part{role: "trace", lines: []string{"trace:   " + page}})
 	}
-	tail = append(tail, "replay:  "+s.replay(), "read:    "+s.place.readme(f.Read))
+	tail = append(tail,
+		part{role: "replay", value: s.replayCommand(), lines: []string{"replay:  " + s.replay()}},
+		part{role: "read", lines: []string{"read:    " + s.place.readme(f.Read)}})
 	if !s.place.hintless {
-		tail = append(tail, "hint:    go tool workshop hint "+s.place.exercise)
+		tail = append(tail, part{role: "hint", lines: []string{"hint:    go tool workshop hint " + s.place.exercise}})
 	}
+
 	const around = 2 // a blank line, and the table's header or its "earlier" line
-	lines := head
-	if table := s.focused(f.Happened, maxLines-len(head)-len(tail)-around-1); len(table) > 0 {
-		lines = append(lines, "")
-		for _, row := range table {
-			lines = append(lines, "  "+row)
+	table := s.focused(f.Happened, maxLines-len(head.lines())-len(tail.lines())-around-1)
+	if len(table) > 0 {
+		head = append(head, part{role: "text", lines: []string{""}})
+	}
+	for _, row := range table {
+		for i := range row.lines {
+			row.lines[i] = "  " + row.lines[i]
 		}
 	}
-	return strings.Join(append(lines, tail...), "\n") + "\n"
+	return slices.Concat(head, table, tail)
 }
 
 // replay returns a command that reruns the test from any directory of the module. A test without a seed ignores the one that it is given.
-func (s *Story) replay() string {
-	return fmt.Sprintf("go tool workshop replay -run %s %d %s", s.t.Name(), max(s.seed, 1), s.place.exercise)
+func (s *Story) replay() string { return s.replayCommand() + " " + s.place.exercise }
+
+// replayCommand is like [Story.replay], without the exercise.
+func (s *Story) replayCommand() string {
+	return fmt.Sprintf("go tool workshop replay -run %s %d", s.t.Name(), max(s.seed, 1))
 }
 
 // field formats a labeled value, truncating it to a few lines.

@@ -113,7 +113,7 @@ func (s *Story) printTrace() {
 	if s.seed != 0 {
 		fmt.Fprintf(out, "seed %d\n", s.seed)
 	}
-	for _, line := range s.latest(s.all(), math.MaxInt) {
+	for _, line := range s.latest(s.all(), math.MaxInt).lines() {
 		fmt.Fprintln(out, line)
 	}
 }

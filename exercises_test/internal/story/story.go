@@ -53,6 +53,7 @@ type Failure struct {
 	Read          string // anchor of a heading in the exercise's README; "" for the top
 
 	difference string // how Got differs from Want, if they look alike
+	awaits     string // the exercise whose stub caused the failure, or ""
 }
 
 // Begin starts a [Story] for a test that does not depend on time. The claim is one
@@ -147,10 +148,11 @@ func (s *Story) Need(err error, f Failure) {
 	case err == nil:
 		return
 	case todo.Is(err):
+		f = Failure{Happened: s.place.unwritten(err), Read: f.Read}
 		if stub, ok := errors.AsType[*todo.UnwrittenError](err); ok {
 			s.t.Attr("awaits", stub.Exercise)
+			f.awaits = stub.Exercise
 		}
-		f = Failure{Happened: s.place.unwritten(err), Read: f.Read}
 	case panicked(err) != "":
 		f = Failure{Happened: panicked(err), Lesson: "A handler that panics never replies. Fix the panic first.", Read: f.Read}
 	case f.Got == nil && f.Want == nil:
@@ -206,7 +208,7 @@ func (s *Story) Fatal(f Failure) {
 		s.t.Attr("lesson", "true")
 	}
 	s.publish(f)
-	fmt.Fprint(s.t.Output(), s.report(f, s.savePage(&f)))
+	s.print(s.report(f, s.savePage(&f)))
 	s.t.FailNow()
 }
 

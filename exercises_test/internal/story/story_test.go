@@ -169,7 +169,7 @@ func TestReport_HasAtMost25Lines(t *testing.T) {
 		s.Note(fmt.Sprint("n", i%3), "does something %d that is rather long to tell", i)
 	}
 	f := Failure{Happened: strings.Repeat("It happened. ", 20), Got: "a\nb", Want: 2, Lesson: strings.Repeat("Think. ", 40)}
-	report := s.report(f, "trace.html")
+	report := s.report(f, "trace.html").String()
 	if lines := strings.Count(report, "\n"); lines > 25 {
 		t.Errorf("report has %d lines, want at most 25:\n%s", lines, report)
 	}
@@ -181,7 +181,7 @@ func TestReport_HasAtMost25Lines(t *testing.T) {
 	for i := range 10 {
 		s.Note(fmt.Sprint("many", i), "x")
 	}
-	if report := s.report(f, "trace.html"); strings.Count(report, "\n") > 25 || !strings.Contains(report, "many9: x") {
+	if report := s.report(f, "trace.html").String(); strings.Count(report, "\n") > 25 || !strings.Contains(report, "many9: x") {
 		t.Errorf("report with many members:\n%s", report)
 	}
 }
@@ -193,7 +193,7 @@ func TestReport_IsNotTruncated(t *testing.T) {
 		for i := range 3 {
 			s.Note(fmt.Sprint("m", i), "hears that n1 is up, then that it is leaving, then that n%d is down, and tells all who watch", i)
 		}
-		report := s.report(Failure{Happened: "It happened.", Got: strings.Repeat("n1 up at a, ", 7) + "the end", Want: 2}, "")
+		report := s.report(Failure{Happened: "It happened.", Got: strings.Repeat("n1 up at a, ", 7) + "the end", Want: 2}, "").String()
 		if strings.Contains(report, "…") || !strings.Contains(report, "the end") || strings.Count(report, "watch\n") == 0 {
 			t.Errorf("report was truncated at %q columns:\n%s", columns, report)
 		}
@@ -209,7 +209,7 @@ func TestReport_StepsWithoutTime(t *testing.T) {
 	s := &Story{t: t, place: placeOf("/w/exercises_test/chapter4/01_kinds"), claim: "A claim.", begin: time.Now()}
 	_ = s.Did(`Register("user")`, nil)
 	_ = s.Did(`Register("")`, errors.New("no name"))
-	if report := s.report(Failure{Happened: "It."}, ""); !strings.Contains(report, "  1  Register(\"user\")\n  2  Register(\"\"): no name\n") {
+	if report := s.report(Failure{Happened: "It."}, "").String(); !strings.Contains(report, "  1  Register(\"user\")\n  2  Register(\"\"): no name\n") {
 		t.Errorf("report does not list the steps:\n%s", report)
 	}
 }

@@ -58,32 +58,34 @@ func (s *Story) at(e event) time.Duration {
 
 // timeline formats the latest events as a table with no more than most lines, not
 // counting its header. Each participant gets a column.
-func (s *Story) timeline(limit int) []string { return s.latest(s.current(), limit) }
+func (s *Story) timeline(limit int) parts { return s.latest(s.current(), limit) }
 
 // latest formats as many of the last events as fit in limit lines.
-func (s *Story) latest(events []event, limit int) []string {
+func (s *Story) latest(events []event, limit int) parts {
 	for shown := min(len(events), limit); shown > 0; shown-- { // an event may wrap onto several lines
-		if lines, head := s.table(events, len(events)-shown); len(lines)-head <= limit {
-			return lines
+		if table, head := s.table(events, len(events)-shown); len(table.lines())-head <= limit {
+			return table
 		}
 	}
 	return nil
 }
 
-// table formats the events after the first skip, and also returns the number of header
-// lines.
-func (s *Story) table(all []event, skip int) (lines []string, head int) {
+// table formats the events after the first skip, with a part for each row. It also returns the number of rows before the first event.
+func (s *Story) table(all []event, skip int) (table parts, head int) {
 	events := slices.Clone(all)
 	columns := participants(events)
 	stamp, unit := stamp(s.at(events[len(events)-1]) > 0)
 	var rows [][]string
 	if len(columns) > 1 {
 		rows = append(rows, append([]string{unit}, columns...))
+		table = append(table, part{role: "heading"})
 	}
 	if skip > 0 {
 		rows = append(rows, []string{"…", fmt.Sprintf("%d earlier", skip)})
+		table = append(table, part{role: "earlier", value: fmt.Sprint(skip)})
 	}
 	head = len(rows)
+
 	for _, e := range events[skip:] {
 		row := make([]string, 1+max(len(columns), 1))
 		if !e.recalled {
@@ -91,8 +93,13 @@ func (s *Story) table(all []event, skip int) (lines []string, head int) {
 		}
 		row[1+max(slices.Index(columns, e.who), 0)] = e.what
 		rows = append(rows, row)
+		table = append(table, part{role: "step"})
 	}
-	return align(rows), head
+
+	for i, lines := range align(rows) {
+		table[i].lines = lines
+	}
+	return table, head
 }
 
 // stamp returns a function that labels events by time if any time has passed, and by step
@@ -125,8 +132,8 @@ func participants(events []event) []string {
 	return names
 }
 
-// align pads rows into columns, wrapping cells that are too wide.
-func align(rows [][]string) []string {
+// align pads rows into columns, wrapping cells that are too wide. It returns the lines of each row.
+func align(rows [][]string) [][]string {
 	var widths []int
 	widest := tableWidth()
 	for _, row := range rows {
@@ -145,8 +152,8 @@ func align(rows [][]string) []string {
 			cells[r] = append(cells[r], lines)
 		}
 	}
-	var lines []string
-	for _, row := range cells {
+	lines := make([][]string, len(rows))
+	for r, row := range cells {
 		for n, more := 0, true; more; n++ {
 			more = false
 			var b strings.Builder
@@ -158,7 +165,7 @@ func align(rows [][]string) []string {
 				more = more || n+1 < len(cell)
 				fmt.Fprintf(&b, "%-*s  ", widths[i], text)
 			}
-			lines = append(lines, strings.TrimRight(b.String(), " "))
+			lines[r] = append(lines[r], strings.TrimRight(b.String(), " "))
 		}
 	}
 	return lines
