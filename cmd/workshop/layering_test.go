@@ -24,7 +24,7 @@ var layers = map[string]string{
 	"learner":  "",
 	"report":   "terminal learner",
 	"runner":   "terminal learner report",
-	"cli":      "terminal learner runner",
+	"cli":      "terminal learner report runner",
 
 	"cmd/guide":   "terminal cli learner report",
 	"cmd/class":   "terminal cli cmd/guide",
@@ -37,7 +37,7 @@ var layers = map[string]string{
 
 	// These are only for tests.
 	"tooltest":    "",
-	"cli/clitest": "terminal cli tooltest",
+	"cli/clitest": "terminal report cli tooltest",
 }
 
 func TestLayering(t *testing.T) {

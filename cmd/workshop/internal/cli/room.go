@@ -6,27 +6,25 @@ import (
 	"fmt"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
-	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
-	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// NotifyRoom reports a test result to the room, if the learner has joined one. It ignores
+// NotifyRoom reports a verdict to the room, if the learner has joined one. It ignores
 // errors, which must not interrupt the learner's work.
-func (a *App) NotifyRoom(ctx context.Context, r *suite.Result) {
+func (a *App) NotifyRoom(ctx context.Context, v *report.Verdict) {
 	if !a.Room.Begin(ctx) {
 		return
 	}
-	where, err := a.RoomPosition(r.Exercise)
+	where, err := a.RoomPosition(v.Exercise)
 	if err != nil {
 		return
 	}
-	if v := diagnose.Of(r); v != nil {
-		where.Mistake = string(v.Kind)
-	} else if b, err := misconception.Match(r); err == nil && b != nil {
-		where.Mistake = b.Misconception
+	if v.Crash != nil {
+		where.Mistake = string(v.Crash.Kind)
+	} else if v.Misconception != nil {
+		where.Mistake = v.Misconception.Misconception
 	}
 	a.Room.Report(ctx, where)
 }

@@ -19,8 +19,8 @@ func RecordPass(record *progress.Record, e *course.Exercise, fingerprint string,
 }
 
 // RecordFailure notes which tests of an exercise fail, if it has passed before. A stage is no
-// longer done.
-func RecordFailure(record *progress.Record, r *suite.Result) {
+// longer done. If a test has failed, RecordFailure returns the [ChangeReasons].
+func RecordFailure(record *progress.Record, r *suite.Result) (changes []string) {
 	record.Inputs = ""
 	if record.Passed != "" {
 		record.Revision = max(record.Revision, 1) // earlier releases recorded none
@@ -31,18 +31,22 @@ func RecordFailure(record *progress.Record, r *suite.Result) {
 	if r.Exercise.IsStage() {
 		record.Passed = ""
 	}
+	if !hasFailure(r) {
+		return nil
+	}
+	return ChangeReasons(r.Exercise, *record)
 }
 
 // failures returns the names of the tests that have failed, or that of a lab's first failed scenario.
 func failures(r *suite.Result) []string {
-	if r.Lab != nil && HasFailure(r) {
+	if r.Lab != nil && hasFailure(r) {
 		return []string{r.Lab.Featured().Scenario.Name}
 	}
 	return misconception.FailedTests(r)
 }
 
-// HasFailure reports whether a test or a scenario has failed.
-func HasFailure(r *suite.Result) bool {
+// hasFailure reports whether a test or a scenario has failed.
+func hasFailure(r *suite.Result) bool {
 	return r.First() != nil || r.Lab != nil && r.Lab.Featured().Outcome == scratch.Failed
 }
 

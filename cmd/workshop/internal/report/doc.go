@@ -1,5 +1,6 @@
-// Package report describes the result of a test run, for the terminal and for the book. It runs nothing and saves nothing.
+// Package report decides what a test run means, and describes it for the terminal and for the book. It runs nothing and saves nothing.
 //
-// Start reading at [PrintResult] in result.go. [Explanation] builds the same report as a verdict for the book, and [Shorten] fits
-// a report on a screen. The scoreboard of From scratch is in stages.go and stages_screen.go.
+// Start reading at verdict.go, where [Of] builds the [Verdict] that every command reads. print.go lays out a verdict as a page
+// of ranked rows, page.go fits a page on a screen, and stored.go converts a verdict for the book.
+// The scoreboard of From scratch is in the files whose names begin with stages.
 package report

@@ -5,14 +5,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/internal/trace"
 )
 
 const (
-	reportIndent = "    " // of a test's output; go test doubles it after the first line of a log entry
-	maxRows      = 7      // steps of a run that are shown, unless it has more faults
-	rowWidth     = 110    // as in the tables of other reports
+	maxRows  = 7   // steps of a run that are shown, unless it has more faults
+	rowWidth = 110 // as in the tables of other reports
 )
 
 var (
@@ -20,24 +20,34 @@ var (
 	phase   = regexp.MustCompile(`^(Run|Check): `)
 )
 
-// An explored is a failure that testkit.Explore logged, and that the test then reported in its own words.
+// An explored is a failure that testkit.Explore logged, and that the test then reported in its own words. Explore is part
+// of the library and announces no parts, so its table of steps is read from its log.
 type explored struct {
-	before, log, report []string // the parts of the test's output
-	lesson              int      // the index of the blank line that precedes it in report
-	run                 *trace.Trace
+	log    []string     // Explore's entry in the test's output
+	rest   []suite.Part // the output without that entry
+	advice int          // the index in rest of the test's advice
+	run    *trace.Trace
 }
 
 // exploredIn returns the failure in the output of a test whose trace is in file, or nil.
-func exploredIn(output []string, file string) *explored {
-	x := &explored{lesson: -1}
-	x.before, x.log, x.report = cutExploreLog(output)
-	for i, line := range x.report {
-		if strings.TrimSpace(line) == "" {
-			x.lesson = i
+func exploredIn(output []suite.Part, file string) *explored {
+	x := &explored{advice: -1}
+	for _, part := range output {
+		if part.Role == suite.Other && x.log == nil {
+			x.log, part.Lines = cutExploreLog(part.Lines)
+		}
+		if part.Role == suite.Advice && x.log != nil {
+			x.advice = len(x.rest)
+		}
+		if len(part.Lines) > 0 {
+			x.rest = append(x.rest, part)
 		}
 	}
+	if x.advice < 0 {
+		return nil
+	}
 	var err error
-	if x.run, err = trace.ReadFile(file); x.lesson < 0 || err != nil || x.run.Schedule == "" || x.run.Failure == nil {
+	if x.run, err = trace.ReadFile(file); err != nil || x.run.Schedule == "" || x.run.Failure == nil {
 		return nil
 	}
 	return x
@@ -45,7 +55,7 @@ func exploredIn(output []string, file string) *explored {
 
 // unreported returns the mistakes that Explore found and the test doesn't look for.
 func (x *explored) unreported() (mistakes []string) {
-	said := terminal.SingleSpaced(strings.Join(x.report, " "))
+	said := terminal.SingleSpaced(strings.Join(suite.LinesOf(x.rest), " "))
 	for line := range strings.Lines(x.run.Failure.Happened) {
 		if !strings.Contains(said, terminal.SingleSpaced(phase.ReplaceAllString(line, ""))) {
 			mistakes = append(mistakes, strings.TrimSpace(line))
@@ -59,65 +69,74 @@ func (x *explored) faults() []string {
 	return []string{"Schedule: " + x.run.Schedule, x.run.Failure.Lesson}
 }
 
-// remarks returns what else Explore noticed. Each remark is a line, which may head a list.
-func (x *explored) remarks() (remarks []string) {
-	add := func(heading string, items []string) {
-		if len(items) > 0 {
-			remarks = append(remarks, heading+"\n- "+strings.Join(items, "\n- "))
-		}
+// A remark is something else that Explore noticed. Its text may head a list.
+type remark struct {
+	text  string
+	items []string
+}
+
+func (x *explored) remarks() (remarks []remark) {
+	if problems := x.run.Failure.Problems; len(problems) > 0 {
+		remarks = append(remarks, remark{"During the run:", problems})
 	}
-	add("During the run:", x.run.Failure.Problems)
-	add("These steps happen without faults, but not in this run:", x.run.Failure.Missing)
+	if missing := x.run.Failure.Missing; len(missing) > 0 {
+		remarks = append(remarks, remark{"These steps happen without faults, but not in this run:", missing})
+	}
 	if i := slices.IndexFunc(x.log, containing("The replay differed")); i >= 0 {
-		remarks = append(remarks, strings.TrimSpace(x.log[i]))
+		remarks = append(remarks, remark{text: strings.TrimSpace(x.log[i])})
 	}
 	return remarks
 }
 
+// notes returns the paragraphs that the book shows besides the test's report.
+func (x *explored) notes() []string {
+	notes := slices.Concat(x.unreported(), x.faults())
+	for _, r := range x.remarks() {
+		notes = append(notes, strings.Join(append([]string{r.text}, r.items...), "\n- "))
+	}
+	return notes
+}
+
 // steps returns the steps around the faults, without their alignment.
 func (x *explored) steps() (steps []string) {
-	for _, row := range nearFaults(&terminal.Terminal{}, x.log) {
-		steps = append(steps, terminal.SingleSpaced(row))
+	for _, r := range nearFaults(&terminal.Terminal{}, x.log) {
+		steps = append(steps, terminal.SingleSpaced(r.text))
 	}
 	return steps
 }
 
-// condense shortens the output of a test that has an [explored] failure. The log's faults move into the test's report, and
-// the rest of the log is left to the trace in file. Any other output is returned unchanged.
-func condense(term *terminal.Terminal, output []string, file string) []string {
-	x := exploredIn(output, file)
-	if x == nil {
-		return output
-	}
-	lines := slices.Concat(x.before, x.report[:x.lesson])
-	add := func(indent string, paragraphs ...string) {
+// rows returns what the test's report takes from Explore's log. The rest is left to the trace.
+func (x *explored) rows(term *terminal.Terminal) []row {
+	p := &page{term: term}
+	addParagraphs := func(paragraphs ...string) {
 		for _, text := range paragraphs {
-			lines = append(lines, strings.Split(term.Wrap(text, indent), "\n")...)
+			p.printf("%s\n", term.Wrap(text, reportIndent))
 		}
 	}
-	add(reportIndent, x.unreported()...)
-	lines = append(lines, "")
-	add(reportIndent, x.faults()...)
-	lines = append(append(lines, ""), nearFaults(term, x.log)...)
-	for _, remark := range x.remarks() {
-		heading, list, hasList := strings.Cut(remark, "\n")
-		if add(reportIndent, "\n"+heading); hasList {
-			add(reportIndent+"  ", list)
+	addParagraphs(x.unreported()...)
+	p.printf("\n")
+	addParagraphs(x.faults()...)
+	p.printf("\n")
+	p.rows = append(p.rows, nearFaults(term, x.log)...)
+	for _, r := range x.remarks() {
+		addParagraphs("\n" + r.text)
+		for _, item := range r.items {
+			p.add(list{margin: tableIndent, noun: "item"}.row(term.Wrap("- "+item, tableIndent), 1))
 		}
 	}
-	return append(lines, x.report[x.lesson:]...)
+	return p.rows
 }
 
 func containing(text string) func(line string) bool {
 	return func(line string) bool { return strings.Contains(line, text) }
 }
 
-// cutExploreLog splits output around the log entry in which Explore reports a failure, if there is one.
-func cutExploreLog(output []string) (before, log, after []string) {
+// cutExploreLog separates the log entry in which Explore reports a failure, if there is one, from the rest of output.
+func cutExploreLog(output []string) (log, rest []string) {
 	continues := func(line string) bool { return strings.HasPrefix(line, reportIndent+reportIndent) || line == "" }
 	start := slices.IndexFunc(output, containing("testkit: the scenario failed "))
 	if start < 0 {
-		return output, nil, nil
+		return nil, output
 	}
 	end := start + 1
 	for start > 0 && continues(output[start]) {
@@ -126,39 +145,41 @@ func cutExploreLog(output []string) (before, log, after []string) {
 	for end < len(output) && continues(output[end]) {
 		end++
 	}
-	return output[:start], output[start:end], output[end:]
+	return output[start:end], slices.Concat(output[:start], output[end:])
 }
 
 // nearFaults returns the rows of the log's table that are around a fault, or the last rows if there is none.
-func nearFaults(term *terminal.Terminal, log []string) (lines []string) {
-	rows := slices.DeleteFunc(slices.Clone(log), func(line string) bool { return !stepRow.MatchString(line) })
+func nearFaults(term *terminal.Terminal, log []string) (near []row) {
+	steps := slices.DeleteFunc(slices.Clone(log), func(line string) bool { return !stepRow.MatchString(line) })
 	var faults []int
-	for i, row := range rows {
-		if strings.Contains(row, "  FAULT  ") {
+	for i, step := range steps {
+		if strings.Contains(step, "  FAULT  ") {
 			faults = append(faults, i)
 		}
 	}
 	reach := (maxRows/max(len(faults), 1) - 1) / 2
 	if len(faults) == 0 {
-		faults = []int{len(rows) - 1 - reach}
+		faults = []int{len(steps) - 1 - reach}
 	}
 	width := rowWidth
 	if term.Width > 0 {
 		width = min(width, max(term.Width-1, terminal.MinWidth))
 	}
 	last := -1
-	for i, row := range rows {
+	for i, step := range steps {
 		if !slices.ContainsFunc(faults, func(fault int) bool { return fault-reach <= i && i <= fault+reach }) {
 			continue
 		}
 		if last >= 0 && i > last+1 {
-			lines = append(lines, reportIndent+"  …")
+			near = append(near, stepList().row(tableIndent+"…", i-1-last))
+			last = i - 1
 		}
-		letters := []rune(strings.TrimRight(strings.TrimPrefix(row, reportIndent), " "))
+		letters := []rune(strings.TrimRight(strings.TrimPrefix(step, reportIndent), " "))
 		if len(letters) > width {
 			letters = append(letters[:width-1], '…')
 		}
-		lines, last = append(lines, string(letters)), i
+		near = append(near, stepList().row(string(letters), i-last)) // the first row also stands for the steps before it
+		last = i
 	}
-	return lines
+	return near
 }

@@ -10,11 +10,10 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
-	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/internal/trace"
 )
 
-func TestCondense(t *testing.T) {
+func TestExplored_MovesIntoTheTestsReport(t *testing.T) {
 	step := "          0.007s  member 1  receive   Wallet/ann  " + strings.Repeat("Deposit ", 30)
 	log := slices.Concat([]string{
 		"    p_test.go:60: Credit is refunded.",
@@ -27,7 +26,12 @@ func TestCondense(t *testing.T) {
 		"        ",
 		"        The replay differed: the schedule failed again in only 2 of 5 replays.",
 	})
-	report := []string{"    Credit is refunded.", "    Credit is", "    missing.", "    ", "    Which step was lost?", "    read:    README.md"}
+	report := []suite.Part{
+		{Role: suite.Text, Lines: []string{"    Credit is refunded.", "    Credit is", "    missing."}},
+		{Role: suite.Advice, Lines: []string{"    ", "    Which step was lost?"}},
+		{Role: suite.Read, Lines: []string{"    read:    README.md"}},
+	}
+	logged := []suite.Part{{Role: suite.Other, Lines: log}}
 	file, term := filepath.Join(t.TempDir(), "trace.html"), &terminal.Terminal{Width: 80}
 	run := trace.Trace{Schedule: "kill@saved:Wallet/ann#3", Failure: &trace.Failure{
 		Happened: "Check: Credit is missing.\nA goroutine leaked.", Lesson: "A member was killed.", Missing: []string{"Wallet/ann receives Refund"},
@@ -35,8 +39,10 @@ func TestCondense(t *testing.T) {
 	if err := run.WriteFile(file); err != nil {
 		t.Fatal(err)
 	}
-	lines := condense(term, slices.Concat(log, report), file)
-	text := strings.Join(lines, "\n")
+	p := &page{term: term}
+	new(Verdict).addLog(p, slices.Concat(logged, report), file)
+	text := p.String()
+	lines := strings.Split(text, "\n")
 	if len(lines) > 25 || slices.ContainsFunc(lines, func(line string) bool { return len([]rune(line)) >= term.Width }) {
 		t.Errorf("the report doesn't fit in 25 lines of %d columns:\n%s", term.Width, text)
 	}
@@ -48,18 +54,15 @@ func TestCondense(t *testing.T) {
 			t.Errorf("%q appears %d times, want once:\n%s", want, n, text)
 		}
 	}
-	failed := &suite.Test{Name: "TestDo_RejectsNegative", Ended: suite.Failed, Output: slices.Concat(log, report), TraceFile: file}
-	failed.Report.Happened = "Credit is missing."
-	tooltest.Workshop(t)
-	e := tooltest.Course(t).Exercises()[0]
-	v := Explanation(&suite.Result{Exercise: e, Ended: suite.Failed, Tests: []*suite.Test{failed}})
+
+	x := exploredIn(slices.Concat(logged, report), file)
 	for _, want := range []string{"A goroutine leaked.", "kill@saved", "A member was killed.", "receives Refund", "only 2 of 5"} {
-		assert.Contains(t, strings.Join(v.Notes, "\n"), want, "the book explains less than the terminal")
+		assert.Contains(t, strings.Join(x.notes(), "\n"), want, "the book explains less than the terminal")
 	}
-	assert.Contains(t, v.Steps, "0.010s member 1 FAULT Wallet/ann killed")
-	for _, output := range [][]string{log, report} {
-		if got := condense(term, output, file); !slices.Equal(got, output) {
-			t.Errorf("condense = %q, want it unchanged: %q", got, output)
-		}
-	}
+	assert.Contains(t, x.steps(), "0.010s member 1 FAULT Wallet/ann killed")
+	assert.Nil(t, exploredIn(logged, file))
+	assert.Nil(t, exploredIn(report, file))
+
+	p.shorten(1, "More")
+	assert.Contains(t, p.String(), "… 52 earlier steps")
 }

@@ -2,54 +2,55 @@ package report
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
-	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/internal/verdict"
 )
 
-// A RoundStatus places a failed run among the rounds of its exercise. It is zero if the exercise has no [learner.Standing] in rounds.
-type RoundStatus struct {
-	Rounds  int // how many the exercise has
-	current int // the one that the learner is working on
-	failing int // the first that fails; at most current
-
-	Heading string // of the current round in the lesson, or ""
-	IsNew   bool   // the round before the failing one has just passed for the first time
-	lab     string // what the lab shows after that round, or ""
+// A roundStatus places a failed run among the rounds of its exercise. It is zero if the exercise has no [learner.Standing] in rounds.
+type roundStatus struct {
+	rounds  int    // how many the exercise has
+	current int    // the one that the learner is working on
+	failing int    // the first that fails; at most current
+	anchor  string // of the current round's heading in the lesson, or ""
 }
 
-// RoundStatusOf returns the place of r among the rounds of its exercise.
-func RoundStatusOf(r *suite.Result) RoundStatus {
-	first := r.First()
-	if first == nil || r.Partial || course.RoundOf(first.Name) == 0 {
-		return RoundStatus{}
+func roundStatusOf(v *Verdict) roundStatus {
+	first, at := v.First(), v.Standing
+	if first == nil || v.Partial || at.Steps == 0 || course.RoundOf(first.Name) == 0 {
+		return roundStatus{}
 	}
-	at, _ := learner.StandingIn(r.Exercise) // hint and diff report the error
-	if at.Steps == 0 {
-		return RoundStatus{}
-	}
-	s := RoundStatus{Rounds: at.Steps, failing: course.RoundOf(first.Name)}
-	if s.current = s.failing; !at.Finished() && !IsUnwritten(r) {
+	s := roundStatus{rounds: at.Steps, failing: course.RoundOf(first.Name)}
+	s.current = s.failing
+	if !at.Finished() && !v.stoppedAtStub {
 		s.current = max(s.failing, at.Furthest)
 	}
-	all := r.Exercise.Headings()
-	if i := slices.IndexFunc(all, opensRound(s.current)); i >= 0 {
-		s.Heading = all[i]
+	for _, heading := range v.Exercise.Headings() {
+		if strings.HasPrefix(heading, fmt.Sprintf("Round %d:", s.current)) {
+			s.anchor = course.Anchor(heading)
+			break
+		}
 	}
-	s.IsNew = r.Advanced
-	s.lab = labAfter(r.Exercise, s.failing-1)
 	return s
 }
 
-// Advances reports whether r gets further than the saved verdicts have.
-func Advances(r *suite.Result) bool {
-	at, _ := learner.StandingIn(r.Exercise) // hint and diff report the error
-	return RoundStatusOf(r).failing > at.Furthest
+// prefix returns the start of a summary, such as "round 4 of 6, ", or "".
+func (s roundStatus) prefix() string {
+	if s.rounds == 0 {
+		return ""
+	}
+	return fmt.Sprintf("round %d of %d, ", s.current, s.rounds)
+}
+
+// setback returns a warning if a round before the learner's has stopped passing, or "". The test's report can't lead to
+// the learner's round, because the tests don't know how far the learner has come.
+func (s roundStatus) setback() string {
+	if s.failing == s.current {
+		return ""
+	}
+	return fmt.Sprintf("Round %d passed before. Any changes for round %d are the likely cause.", s.failing, s.current)
 }
 
 // Whole cluster leads to its lab after each of its last three rounds.
@@ -66,58 +67,34 @@ func labAfter(e *course.Exercise, round int) string {
 	return map[int]string{4: "Now see a zombie", 5: "See your lease stop the zombie"}[round]
 }
 
-func opensRound(round int) func(heading string) bool {
-	return func(heading string) bool { return strings.HasPrefix(heading, fmt.Sprintf("Round %d:", round)) }
-}
-
-// Prefix returns the start of a summary, such as "round 4 of 6, ", or "".
-func (s RoundStatus) Prefix() string {
-	if s.Rounds == 0 {
-		return ""
-	}
-	return fmt.Sprintf("round %d of %d, ", s.current, s.Rounds)
-}
-
-// IsBroken reports whether a round before the learner's has stopped passing. The report itself can't lead to
-// the learner's round, because the tests don't know how far the learner has come.
-func (s RoundStatus) IsBroken() bool { return s.failing < s.current }
-
-// News returns the announcement of the round that has just passed, or nil. No later run repeats it.
-func (s RoundStatus) News() *verdict.News {
-	switch {
-	case !s.IsNew:
+// News returns the announcement of a round that has just passed for the first time, or nil.
+func (v *Verdict) News() *verdict.News {
+	if !v.IsSaved || v.round.failing <= v.Standing.Furthest {
 		return nil
-	case s.lab == "":
-		return &verdict.News{Text: fmt.Sprintf("Round %d passes.", s.failing-1)}
 	}
-	return &verdict.News{Text: fmt.Sprintf("Round %d passes. %s:", s.failing-1, s.lab), Command: WholeClusterLab}
+	passed := v.round.failing - 1
+	if lab := labAfter(v.Exercise, passed); lab != "" {
+		return &verdict.News{Text: fmt.Sprintf("Round %d passes. %s:", passed, lab), Command: WholeClusterLab}
+	}
+	return &verdict.News{Text: fmt.Sprintf("Round %d passes.", passed)}
 }
 
 // PrintNews prints the news, if there is any. It belongs before the next round's failure.
-func (s RoundStatus) PrintNews(term *terminal.Terminal) {
-	if s.IsNew {
-		term.Printf("%s\n\n", term.Paint(terminal.Green, s.News().String()))
+func (v *Verdict) PrintNews(term *terminal.Terminal) {
+	p := &page{term: term}
+	v.addNews(p)
+	p.print()
+}
+
+func (v *Verdict) addNews(p *page) {
+	if news := v.News(); news != nil {
+		p.printf("%s\n\n", p.term.Paint(terminal.Green, news.String()))
 	}
 }
 
-// PrintNewsWithoutReport prints any news of r under the title of its exercise, for a command that doesn't explain r's failure.
-func PrintNewsWithoutReport(term *terminal.Terminal, r *suite.Result) {
-	if news := RoundStatusOf(r).News(); news != nil {
-		term.Printf("\n%s\n%s\n", term.Paint(terminal.Bold, r.Exercise.Title+":"), term.Paint(terminal.Green, news.String()))
-	}
-}
-
-// Notice returns a warning if an earlier round has stopped passing, or "".
-func (s RoundStatus) Notice() string {
-	if !s.IsBroken() {
-		return ""
-	}
-	return fmt.Sprintf("Round %d passed before. Any changes for round %d are the likely cause.", s.failing, s.current)
-}
-
-// PrintNotice prints the notice, if there is one, and the address of the current round in e's lesson.
-func (s RoundStatus) PrintNotice(term *terminal.Terminal, e *course.Exercise) {
-	if s.IsBroken() {
-		term.Printf("\n%s\nReread %s#%s\n", term.Wrap(s.Notice(), ""), e.Page(), course.Anchor(s.Heading))
+// RepeatRound prints the round and the score again, if v has a round, because its report may be longer than the screen.
+func (v *Verdict) RepeatRound(term *terminal.Terminal) {
+	if v.round.rounds > 0 && !v.stoppedAtStub {
+		term.Printf("\n%s\n", v.scoreLine(term))
 	}
 }

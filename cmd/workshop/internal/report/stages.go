@@ -26,9 +26,9 @@ func countPasses(results []scratch.Result) int {
 	return len(slices.DeleteFunc(slices.Clone(results), func(r scratch.Result) bool { return !r.Outcome.Passes() }))
 }
 
-// PrintStages prints the scoreboard of From scratch, and explains its first failure. Until all stages pass, it lists the
+// printStages prints the scoreboard of From scratch, and explains its first failure. Until all stages pass, it lists the
 // scenarios of only one.
-func PrintStages(term *terminal.Terminal, r *suite.Result) {
+func printStages(term *terminal.Terminal, r *suite.Result) {
 	run, summary := r.Lab, stagesSummary(r)
 	if r.Solved() {
 		summary = term.Paint(terminal.Green, summary)
@@ -80,9 +80,9 @@ func outcomeMark(term *terminal.Terminal, o scratch.Outcome) string {
 	return term.Paint(terminal.Faint, "-   ")
 }
 
-// Setback returns a sentence if work on a later stage has broken the one that fails, and otherwise "". After a whole pass, a stricter
+// setback returns a sentence if work on a later stage has broken the one that fails, and otherwise "". After a whole pass, a stricter
 // lab may be the cause.
-func Setback(run *scratch.Run) string {
+func setback(run *scratch.Run) string {
 	stage := run.Featured().Scenario.Stage
 	if best := run.Options.Best; stage > best || best == len(scratch.Stages) {
 		return ""
@@ -93,13 +93,13 @@ func Setback(run *scratch.Run) string {
 // explainScenario prints what happened in the first scenario that has failed.
 func explainScenario(term *terminal.Terminal, run *scratch.Run) {
 	s := run.Featured()
-	if text := Setback(run); text != "" {
+	if text := setback(run); text != "" {
 		term.Println(term.Wrap(text, ""))
 	}
 	PrintStory(term, s.Scenario.Name, s.Scenario.Story)
 	term.PrintField("result", s.Detail)
 	term.PrintField("ask", s.Question)
-	term.Printf("  watch    %s\n", run.Options.Replay(s.Trial))
+	term.Printf("  watch    %s\n", term.Suggest(terminal.TraceKey, run.Options.Replay(s.Trial)))
 }
 
 func printDetails(term *terminal.Terminal, s scratch.Result) {

@@ -10,28 +10,29 @@ import (
 // PromptRows is the room that the shell's prompt takes after a command.
 const PromptRows = 2
 
-// PassLine returns one line that says that From scratch passes.
-func PassLine(term *terminal.Terminal, r *suite.Result) string {
-	return term.Paint(terminal.Bold, r.Exercise.Title+":") + " " + term.Paint(terminal.Green, stagesSummary(r))
+// PrintFailedStage prints a failure of From scratch so that the shell's prompt doesn't push its cause off the screen.
+func (v *Verdict) PrintFailedStage(term *terminal.Terminal) {
+	term.Printf("%s", v.Fit(term, term.Height-PromptRows))
 }
 
-// FitStages returns the report of a run of From scratch, shortened if it needs more than the given number of rows. It keeps the stage,
-// the result and the question of a failure, and as much of its timeline as fits. The postscript follows in any case.
-func FitStages(term *terminal.Terminal, r *suite.Result, rows int, postscript string) string {
+// fitStages returns the report of a run of From scratch, shortened if it needs more than the given number of rows. It keeps the stage,
+// the result and the question of a failure, and as much of its timeline as fits. Any change notice follows in any case.
+func (v *Verdict) fitStages(term *terminal.Terminal, rows int) string {
+	r := v.Result
 	render := func(write func()) (text string, spare int) {
 		text, _ = term.Capture(func() error {
 			write()
-			term.Printf("%s", postscript)
+			term.Printf("%s", ChangeNotice(term, v.Exercise, v.Changes, ""))
 			return nil
 		})
 		return text, rows - terminal.RowsOf(text, max(term.Width, 1))
 	}
-	report, spare := render(func() { PrintStages(term, r) })
+	report, spare := render(func() { printStages(term, r) })
 	switch {
 	case spare >= 0, term.Height == 0, term.Width == 0:
 		return report
-	case r.Solved():
-		return PassLine(term, r) + "\n"
+	case v.Kind == Passed:
+		return v.PassLine(term) + "\n"
 	}
 	_, spare = render(func() { printBriefly(term, r, 0) })
 	report, _ = render(func() { printBriefly(term, r, spare) })

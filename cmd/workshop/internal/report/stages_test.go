@@ -17,7 +17,7 @@ import (
 func showStages(t *testing.T, r *suite.Result) tooltest.Output {
 	t.Helper()
 	var text strings.Builder
-	require.NoError(t, PrintResult(&terminal.Terminal{Out: &text, Width: 200}, r, RoundStatus{}))
+	(&Verdict{Result: r}).Print(&terminal.Terminal{Out: &text, Width: 200})
 	return tooltest.NewOutput(t, "the scoreboard", text.String())
 }
 
@@ -35,7 +35,7 @@ func TestStages_KeepTheCauseOnASmallScreen(t *testing.T) {
 	long := scratch.Step{Text: "0.2s n1: PUT " + strings.Repeat("x", 150) + " -> ok, but the index is unchanged", Importance: scratch.Cause}
 	r.Lab.Results[2].Timeline = append(scratch.Timeline{long}, slices.Repeat(scratch.Timeline{{Text: "0.3s a renewal"}}, 21)...)
 	for _, size := range [][2]int{{80, 17}, {110, 38}} {
-		text := FitStages(&terminal.Terminal{Width: size[0], Height: size[1]}, r, size[1], "A notice.\n")
+		text := (&Verdict{Result: r, Changes: []string{"A notice."}}).Fit(&terminal.Terminal{Width: size[0], Height: size[1]}, size[1])
 		assert.LessOrEqual(t, terminal.RowsOfLines(strings.Split(strings.TrimSpace(text), "\n"), size[0]), size[1])
 		tooltest.NewOutput(t, "the screen", text).Has("0 of 4 stages pass", "FAIL  Stage 1", "Stage 1 passed earlier", "Detail of kill.",
 			"Are the balance and", "… -> ok, but the index is unchanged", "a renewal", "A notice.")

@@ -1,20 +1,19 @@
 package report
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/internal/trace"
 )
 
-// TracedTest returns a test that has a trace, or nil. It prefers the one whose report the test command
-// shows, then the first failed one, then the first passing one.
-func TracedTest(r *suite.Result) (passing *suite.Test) {
-	if t := misconception.Evidence(r); t != nil && t.TraceFile != "" {
-		return t
+// tracedTest returns a test that has a trace, or nil. It prefers the explained one, then the first failed one, then the first passing one.
+func tracedTest(r *suite.Result, explained *suite.Test) (passing *suite.Test) {
+	if explained != nil && explained.TraceFile != "" {
+		return explained
 	}
 	for _, name := range r.Exercise.Tests {
 		switch t := r.Test(name); {
@@ -28,8 +27,28 @@ func TracedTest(r *suite.Result) (passing *suite.Test) {
 	return passing
 }
 
-// FailedSimulation reports whether t has the trace of a seeded run that failed.
-func FailedSimulation(t *suite.Test) bool {
+// HasFailureTrace reports whether v.Traced is a failure that is worth stepping through.
+func (v *Verdict) HasFailureTrace() bool {
+	return v.Traced != nil && v.Traced.Ended != suite.Passed && !v.stoppedAtStub
+}
+
+func (v *Verdict) traceCommand(term *terminal.Terminal) string {
+	return term.Suggest(terminal.TraceKey, "go tool workshop trace "+v.Exercise.Name())
+}
+
+// SeededFailure returns the simulation whose failure or crash the report shows, or nil. A timeout may be due to the machine.
+func (v *Verdict) SeededFailure() *suite.Test {
+	if crash := v.Crash; crash != nil && crash.In != nil && crash.In.Seed != 0 && !crash.TimedOut {
+		return crash.In
+	}
+	if failedSimulation(v.Traced) && v.Traced.Ended != suite.Passed {
+		return v.Traced
+	}
+	return nil
+}
+
+// failedSimulation reports whether t has the trace of a seeded run that failed.
+func failedSimulation(t *suite.Test) bool {
 	if t == nil || t.TraceFile == "" {
 		return false
 	}
@@ -39,14 +58,21 @@ func FailedSimulation(t *suite.Test) bool {
 
 // PrintSimulation points to the trace of a failed simulation, unless shown is one. A test of a single
 // function names a mistake best, but only a simulation shows what the mistake does to a whole system.
-func PrintSimulation(term *terminal.Terminal, r *suite.Result, shown *suite.Test) {
-	if FailedSimulation(shown) {
+func (v *Verdict) PrintSimulation(term *terminal.Terminal, shown *suite.Test) {
+	p := &page{term: term}
+	v.addSimulation(p, shown)
+	p.print()
+}
+
+func (v *Verdict) addSimulation(p *page, shown *suite.Test) {
+	if failedSimulation(shown) {
 		return
 	}
-	for _, name := range slices.Backward(r.Exercise.Tests) { // later tests cover more
+	for _, name := range slices.Backward(v.Exercise.Tests) { // later tests cover more
 		// A TestLimitation demonstrates what even a correct solution can't prevent.
-		if !strings.HasPrefix(name, "TestLimitation") && FailedSimulation(r.Test(name)) {
-			term.Printf("Step through a simulation that fails too:\n  go tool workshop trace -run %s %s\n", name, r.Exercise.Name())
+		if !strings.HasPrefix(name, "TestLimitation") && failedSimulation(v.Test(name)) {
+			command := p.term.Suggest(terminal.SimulationKey, fmt.Sprintf("go tool workshop trace -run %s %s", name, v.Exercise.Name()))
+			p.add(row{text: "Step through a simulation that fails too:\n  " + command, rank: optional})
 			return
 		}
 	}

@@ -2,9 +2,10 @@ package runner
 
 import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-func (rn *Runner) RecordAttempt(r *suite.Result, o suite.Options, intact bool, tested learner.Fingerprints) {
-	rn.recordAttempt(r, o, intact, tested)
+func (rn *Runner) RecordAttempt(v *report.Verdict, o suite.Options, tested learner.Fingerprints) {
+	rn.recordAttempt(v, o, tested)
 }

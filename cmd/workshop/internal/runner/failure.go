@@ -6,7 +6,6 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
@@ -17,20 +16,9 @@ import (
 // A seed fixes a simulation's faults, but not the choices of select or the order of goroutines. The same code may therefore fail
 // differently, or pass, when it runs again, so the tool remembers the failure that the learner has seen.
 
-// failedSeededTest returns the simulation whose failure or crash r's report shows, or nil. A timeout may be due to the machine.
-func failedSeededTest(r *suite.Result) *suite.Test {
-	if crash := diagnose.Of(r); crash != nil && crash.In != nil && crash.In.Seed != 0 && !crash.TimedOut {
-		return crash.In
-	}
-	if t := report.TracedTest(r); report.FailedSimulation(t) && t.Ended != suite.Passed {
-		return t
-	}
-	return nil
-}
-
-// recordSimulation remembers the failure that r's report shows, if it is that of a simulation and only the tested code can have caused it.
-func (rn *Runner) recordSimulation(record *progress.Record, r *suite.Result, o suite.Options, tested learner.Fingerprints) {
-	t, hasOtherInputs := failedSeededTest(r), len(r.Exercise.Parts) > 0 || o.Faults != ""
+// recordSimulation remembers the failure that v's report shows, if it is that of a simulation and only the tested code can have caused it.
+func (rn *Runner) recordSimulation(record *progress.Record, v *report.Verdict, o suite.Options, tested learner.Fingerprints) {
+	t, hasOtherInputs := v.SeededFailure(), len(v.Exercise.Parts) > 0 || o.Faults != ""
 	if t == nil || hasOtherInputs {
 		record.Seen.Page = "" // the learner has now seen another failure
 		return
@@ -82,10 +70,10 @@ func (rn *Runner) failedTest(f progress.Failure, now learner.Fingerprints) *suit
 	return t
 }
 
-// PrintLuckNotices prints the [report.LuckNotice] of each run so far. It ends every command, so it doesn't matter which one ran the tests.
+// PrintLuckNotices prints the luck notice of each run so far. It ends every command, so it doesn't matter which one ran the tests.
 func (rn *Runner) PrintLuckNotices() {
-	for _, r := range rn.lucky {
-		report.PrintLuckNotice(rn.term, r)
+	for _, v := range rn.lucky {
+		v.PrintLuckNotice(rn.term)
 	}
 }
 

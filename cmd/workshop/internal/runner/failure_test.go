@@ -26,7 +26,7 @@ func TestSeenFailure_AfterAnyTwoRuns(t *testing.T) {
 	page := filepath.Join(t.TempDir(), "failure.html")
 	require.NoError(t, (&trace.Trace{Seed: 3, Failure: &trace.Failure{}}).WriteFile(page))
 	const noRound, crashingRound, unseededRound = 7, 3, 1
-	play := func(round int) *suite.Result {
+	play := func(round int) *report.Verdict {
 		r := tooltest.ResultInRound(e, round)
 		switch round {
 		case noRound:
@@ -38,15 +38,16 @@ func TestSeenFailure_AfterAnyTwoRuns(t *testing.T) {
 		default:
 			r.First().TraceFile = page
 		}
-		rn.recordAttempt(r, suite.Options{}, true, tested)
-		return r
+		v := rn.Judge(r, "")
+		rn.recordAttempt(v, suite.Options{}, tested)
+		return v
 	}
 	rounds := []int{unseededRound, 2, crashingRound, 5, noRound}
 	for _, first := range rounds {
 		for _, second := range rounds {
 			rn.tracker.Update(e, func(record *progress.Record) { *record = progress.Record{} })
 			before, after := play(first), play(second)
-			assert.Equal(t, first < second && first != unseededRound, report.LuckNotice(after) != "", "rounds %d and %d", first, second)
+			assert.Equal(t, first < second && first != unseededRound, after.Earlier != nil, "rounds %d and %d", first, second)
 			var want, opens string
 			if latest := cmp.Or(after.First(), before.First()); latest != nil && latest.TraceFile != "" {
 				want = latest.Name

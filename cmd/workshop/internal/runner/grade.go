@@ -8,10 +8,9 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/checksum"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
-	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
@@ -82,7 +81,12 @@ func (rn *Runner) Grade(ctx context.Context, exercises []*course.Exercise, note 
 				return nil, err
 			}
 		}
-		g, err := gradeOf(r, p.Exercises[r.Exercise.ID])
+		modified, err := modifiedTests(r.Exercise)
+		if err != nil {
+			return nil, err
+		}
+		v := rn.Judge(r, modified)
+		g, err := gradeOf(v, p.Exercises[r.Exercise.ID])
 		if err != nil {
 			return nil, err
 		}
@@ -90,56 +94,56 @@ func (rn *Runner) Grade(ctx context.Context, exercises []*course.Exercise, note 
 			g.Solved, g.Problem = false, "Failed to generate Go code from the .proto file."
 		}
 		if g.Solved || !g.Unjudged && p.Exercises[g.ID].Passed != "" {
-			rn.recordGrade(r, g.Solved, before[r.Exercise])
-			rn.saveVerdict(r, len(g.Tampered) == 0)
+			rn.recordGrade(v, g.Solved, before[r.Exercise])
+			rn.WarnUnsaved(rn.Save(v))
 		}
 		all = append(all, g)
 	}
 	return all, nil
 }
 
-// recordGrade saves the outcome of r in the learner's progress.
-func (rn *Runner) recordGrade(r *suite.Result, solved bool, tested learner.Fingerprints) {
-	rn.tracker.Update(r.Exercise, func(record *progress.Record) {
+// recordGrade saves the outcome of v in the learner's progress.
+func (rn *Runner) recordGrade(v *report.Verdict, solved bool, tested learner.Fingerprints) {
+	rn.tracker.Update(v.Exercise, func(record *progress.Record) {
 		record.Tests = tested.Tests
 		if solved {
-			learner.RecordPass(record, r.Exercise, tested.Code, r.RaceSkipReason != "")
+			learner.RecordPass(record, v.Exercise, tested.Code, v.RaceSkipReason != "")
 			record.Inputs = tested.Inputs
 		} else {
-			learner.RecordFailure(record, r)
+			v.Changes = learner.RecordFailure(record, v.Result)
 		}
 	})
 }
 
-func gradeOf(r *suite.Result, record progress.Record) (Grade, error) {
-	e := r.Exercise
-	g := Grade{Exercise: e, ID: e.ID, Title: e.Title, Level: string(e.Level), Passed: r.Count(),
-		Hints: record.Hints, Runs: record.Runs, ActiveMinutes: int(record.Active.Minutes()), RaceSkipReason: r.RaceSkipReason}
+func gradeOf(v *report.Verdict, record progress.Record) (Grade, error) {
+	e := v.Exercise
+	g := Grade{Exercise: e, ID: e.ID, Title: e.Title, Level: string(e.Level), Passed: v.Count(),
+		Hints: record.Hints, Runs: record.Runs, ActiveMinutes: int(record.Active.Minutes()), RaceSkipReason: v.RaceSkipReason}
 	var err error
 	if g.Tampered, err = checksum.Changes(e); err != nil {
 		return g, err
 	}
-	g.Solved = r.Solved() && len(g.Tampered) == 0
+	g.Solved = v.Counts()
 	for _, name := range e.Tests {
 		outcome := ""
-		if t := r.Test(name); t != nil {
+		if t := v.Test(name); t != nil {
 			outcome = string(t.Ended)
 		}
 		g.Tests = append(g.Tests, GradedTest{name, outcome})
 	}
 	if e.Judged {
-		g.Tests, g.Passed = gradeStages(r.Lab)
+		g.Tests, g.Passed = gradeStages(v.Lab)
 	}
-	if err := r.Unjudged(); err != nil {
+	switch err := v.Unjudged(); {
+	case err != nil:
 		g.Unjudged, g.Problem = true, err.Error()
-	} else if v := diagnose.Of(r); v != nil {
-		g.Problem = v.Message
-	} else if len(r.Unsolved) > 0 {
-		g.Problem = fmt.Sprintf("It runs %s, which has not passed.", r.Unsolved[0].Title)
+	case v.Kind == report.BuildsOnUnsolved:
+		g.Problem = fmt.Sprintf("It runs %s, which has not passed.", v.Base)
+	case v.Kind == report.Crashed:
+		g.Problem = v.Crash.Message
 	}
-	b, err := misconception.Match(r)
-	if b != nil {
-		g.Misconception = b.Misconception
+	if v.Misconception != nil {
+		g.Misconception = v.Misconception.Misconception
 	}
-	return g, err
+	return g, nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
@@ -27,8 +28,8 @@ type Runner struct {
 	HasRaceDetector func() bool                        // reports whether the race detector is available
 	Compile         func(context.Context, Build) error // fills Go's build cache; tests replace it
 
-	failing *course.Exercise // the exercise of the last attempt if its causes were looked for, or nil
-	lucky   []*suite.Result  // the recorded runs that have an earlier failure
+	failing *course.Exercise  // the exercise of the last attempt if its causes were looked for, or nil
+	lucky   []*report.Verdict // the recorded runs that have an earlier failure
 }
 
 // New returns a runner that records outcomes in tr, and calls detector to learn whether the race detector is available.
@@ -38,26 +39,33 @@ func New(c *course.Course, tr *learner.Tracker, term *terminal.Terminal, reporte
 
 // Try runs an exercise's tests and records the attempt, marking the exercise as passed if
 // it is solved. A run without a verdict is not recorded, and returns a [*suite.UnjudgedError].
-func (rn *Runner) Try(ctx context.Context, e *course.Exercise, o suite.Options) (*suite.Result, error) {
-	whole, err := rn.TestsIntact(e)
+func (rn *Runner) Try(ctx context.Context, e *course.Exercise, o suite.Options) (*report.Verdict, error) {
+	if err := rn.WarnModified(e); err != nil {
+		return nil, err
+	}
+	return rn.Attempt(ctx, e, o, func(*report.Verdict) bool { return true })
+}
+
+// Attempt is like [Runner.Try], but does not warn about modified tests, and counts the run as work on
+// e only if isWork returns true. A pass is recorded only if the tests are intact.
+func (rn *Runner) Attempt(ctx context.Context, e *course.Exercise, o suite.Options,
+	isWork func(*report.Verdict) bool,
+) (*report.Verdict, error) {
+	defer rn.MarkRunning(ctx, e.ID)()
+	modified, err := modifiedTests(e)
 	if err != nil {
 		return nil, err
 	}
-	return rn.Attempt(ctx, e, o, whole, func(*suite.Result) bool { return true })
-}
-
-// Attempt is like [Runner.Try], but does not check for modified tests, and counts the run as work on
-// e only if counts returns true. A pass is recorded only if the tests are intact.
-func (rn *Runner) Attempt(ctx context.Context, e *course.Exercise, o suite.Options, intact bool,
-	counts func(*suite.Result) bool,
-) (*suite.Result, error) {
-	defer rn.MarkRunning(ctx, e.ID)()
-	if broken, err := rn.regenerate(ctx, e); broken != nil || err != nil {
-		if broken != nil {
-			rn.saveVerdict(broken, intact)
-		}
-		return broken, err
+	broken, err := rn.regenerate(ctx, e)
+	if err != nil {
+		return nil, err
 	}
+	if broken != nil {
+		v := rn.Judge(broken, modified)
+		rn.WarnUnsaved(rn.Save(v))
+		return v, nil
+	}
+
 	tested, err := learner.TakeFingerprints(e)
 	if err != nil {
 		return nil, err
@@ -78,18 +86,20 @@ func (rn *Runner) Attempt(ctx context.Context, e *course.Exercise, o suite.Optio
 			return nil, err
 		}
 	}
-	if counts(r) {
+
+	v := rn.Judge(r, modified)
+	if isWork(v) {
 		if diagnose.FailedOnOwnCode(r) {
 			rn.term.ShowStatus("Looking for the cause in your code…")
-			r.Causes, rn.failing = causes(), e
+			v.Causes, rn.failing = causes(), e
 			rn.term.EraseStatus()
 		}
-		rn.recordAttempt(r, o, intact, tested)
+		rn.recordAttempt(v, o, tested)
 	}
-	if o.Seed == 0 && (o.Run == "" || r.Solved()) {
-		rn.saveVerdict(r, intact)
+	if o.Seed == 0 && (o.Run == "" || v.Kind == report.Passed) {
+		rn.WarnUnsaved(rn.Save(v))
 	}
-	return r, nil
+	return v, nil
 }
 
 // lookForCauses returns a function with the result of [diagnose.Pointers]. If e has just failed, the search begins at once, because
@@ -127,45 +137,43 @@ func (rn *Runner) Run(ctx context.Context, e *course.Exercise, o suite.Options) 
 	}
 	r := results[0]
 	r.Partial = r.Partial || o.Run != ""
-	nameCommands(rn.course, r)
 	if err := r.Unjudged(); err != nil {
 		return nil, err
 	}
 	return r, nil
 }
 
-// recordAttempt saves the outcome of r, a run with options o, in the learner's progress.
-func (rn *Runner) recordAttempt(r *suite.Result, o suite.Options, intact bool, tested learner.Fingerprints) {
-	rn.tracker.Update(r.Exercise, func(record *progress.Record) {
-		r.Earlier = rn.earlierFailure(r, record.Seen, tested)
+// recordAttempt saves the outcome of a run with options o in the learner's progress, and adds to v what the progress says about it.
+func (rn *Runner) recordAttempt(v *report.Verdict, o suite.Options, tested learner.Fingerprints) {
+	rn.tracker.Update(v.Exercise, func(record *progress.Record) {
+		v.Earlier = rn.earlierFailure(v.Result, record.Seen, tested)
 		record.Runs++
 		record.Tests = tested.Tests
-		if r.Solved() && intact && o.Seed == 0 {
-			learner.RecordPass(record, r.Exercise, tested.Code, r.RaceSkipReason != "")
+		if v.Counts() && o.Seed == 0 {
+			learner.RecordPass(record, v.Exercise, tested.Code, v.RaceSkipReason != "")
 			if o.Seeds == 0 {
 				record.Inputs = tested.Inputs
 			}
-		} else if r.Ended != suite.Passed {
-			learner.RecordFailure(record, r)
-			rn.recordSimulation(record, r, o, tested)
+		} else if v.Ended != suite.Passed {
+			v.Changes = learner.RecordFailure(record, v.Result)
+			rn.recordSimulation(record, v, o, tested)
 			if o.Run == "" && o.Seed == 0 {
 				record.Failed = tested.Code
 			}
 		}
 	})
-	if r.Earlier != nil {
-		rn.lucky = append(rn.lucky, r)
+	if v.Earlier != nil {
+		rn.lucky = append(rn.lucky, v)
 	}
 }
 
-// TestsIntact reports whether e's tests are unmodified, and prints a warning if they are
-// not.
-func (rn *Runner) TestsIntact(e *course.Exercise) (bool, error) {
+// WarnModified prints a warning if e's tests were modified.
+func (rn *Runner) WarnModified(e *course.Exercise) error {
 	warning, err := modifiedTests(e)
 	if warning != "" {
 		rn.term.Printf("%s\n\n", rn.term.Wrap(warning, ""))
 	}
-	return warning == "" && err == nil, err
+	return err
 }
 
 // modifiedTests returns a paragraph on how e's tests were modified and how to restore them, or "" if they are intact.

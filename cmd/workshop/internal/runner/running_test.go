@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
@@ -39,7 +40,7 @@ func TestAttempt_IsMarkedAsRunning(t *testing.T) {
 	fixture.Write(t, root, tooltest.One, "not Go\n") // fails before anything is compiled
 	rn := quietRunner(t)
 	rn.room = room.NewReporter(root, room.NewClient(nil))
-	_, err := rn.Attempt(t.Context(), rn.course.Exercises()[0], suite.Options{}, true, func(*suite.Result) bool {
+	_, err := rn.Attempt(t.Context(), rn.course.Exercises()[0], suite.Options{}, func(*report.Verdict) bool {
 		return assert.EventuallyWithT(t, func(t *assert.CollectT) { assert.FileExists(t, marker) }, 10*time.Second, time.Millisecond)
 	})
 	require.NoError(t, err)

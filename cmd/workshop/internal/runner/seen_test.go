@@ -30,11 +30,10 @@ func TestSeenFailure_OutlastsALuckyPass(t *testing.T) {
 	finish := func(r *suite.Result) string {
 		tested, err := learner.TakeFingerprints(e)
 		require.NoError(t, err)
-		rn.RecordAttempt(r, suite.Options{}, true, tested)
-		require.NoError(t, rn.WriteVerdict(r, true))
-		text, err := a.Term.Capture(func() error { return rn.PrintReport(r) })
-		require.NoError(t, err)
-		return text
+		v := rn.Judge(r, "")
+		rn.RecordAttempt(v, suite.Options{}, tested)
+		require.NoError(t, rn.Save(v))
+		return v.Fit(a.Term, 0)
 	}
 	showTrace := func(succeeds bool, args ...string) tooltest.Output {
 		a := clitest.App(t)

@@ -6,30 +6,36 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
-	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
-	"github.com/protocluster/workshop/internal/verdict"
 )
 
 func TestStages_InTheBook_APassedStageHasOneLine(t *testing.T) {
+	root := tooltest.FromScratch(t)
+	fixture.Write(t, root, "chapters/chapter4/18_scratch/main.go", "package main\n")
+	rn := quietRunner(t)
+	e, err := rn.course.Exercise(scratch.Exercise)
+	require.NoError(t, err)
+	save := func(r *suite.Result) {
+		r.Exercise = e
+		require.NoError(t, rn.Save(rn.Judge(r, "")))
+	}
+
 	r := tooltest.StagesWith(map[string]scratch.Outcome{scratch.Sweep: scratch.Failed})
 	r.Lab.Results[len(r.Lab.Results)-1].Trial = "sweep.all.ended"
-	rn, v := &Runner{course: &course.Course{Root: t.TempDir()}, term: new(terminal.Terminal)}, new(verdict.Verdict)
-	require.NoError(t, rn.explainStages(v, r))
+	save(r)
 	var names []string
-	for _, s := range v.Scenarios {
+	for _, s := range learner.SavedVerdict(root, e.ID).Scenarios {
 		names = append(names, s.Name)
 	}
 	assert.Equal(t, []string{"Stage 1", "Stage 2", "Stage 3", "fence", "late-load", "sweep"}, names)
-	require.NoError(t, rn.StoreVerdict(scratch.Exercise, v, func() error { return nil }))
 	assert.Equal(t, "sweep.all.ended", rn.ScratchOptions().Previous, "the next run must start with that trial")
 
-	v = &verdict.Verdict{BestStages: rn.ScratchOptions().Best}
-	require.NoError(t, rn.explainStages(v, tooltest.StagesWith(map[string]scratch.Outcome{"kill": scratch.Failed})))
-	require.NoError(t, rn.StoreVerdict(scratch.Exercise, v, func() error { return nil }))
+	save(tooltest.StagesWith(map[string]scratch.Outcome{"kill": scratch.Failed}))
 	assert.Equal(t, 3, rn.ScratchOptions().Best, "breaking an earlier stage must not change the diff")
 }
 

@@ -7,25 +7,41 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/atomicfile"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
-	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
-	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/internal/verdict"
 )
 
-// saveVerdict saves r for the book. A pass counts only if the tests are intact. A failure to save is only a warning.
-func (rn *Runner) saveVerdict(r *suite.Result, intact bool) {
-	rn.WarnUnsaved(rn.WriteVerdict(r, intact))
+// Judge returns the verdict on r, which must not be recorded yet. See [report.History] for modified.
+func (rn *Runner) Judge(r *suite.Result, modified string) *report.Verdict {
+	at, _ := learner.StandingIn(r.Exercise) // hint and diff report the error
+	return report.Of(rn.course, r, report.History{Modified: modified, Untouched: rn.isUntouched(r.Exercise), Standing: at})
+}
+
+func (rn *Runner) isUntouched(e *course.Exercise) bool {
+	s, err := rn.tracker.LoadState(e)
+	return err == nil && s == learner.Untouched
+}
+
+// Save saves v for the book.
+func (rn *Runner) Save(v *report.Verdict) error {
+	v.IsSaved = true
+	stored, traces := v.Stored(rn.isUntouched(v.Exercise)) // a stage counts as started once a run of it is recorded
+	for id, file := range traces {                         // first, because a new verdict makes the book load them
+		if err := rn.CopyTrace(id, file); err != nil {
+			return err
+		}
+	}
+	return rn.StoreVerdict(v.Exercise.ID, stored, func() error {
+		v.Print(rn.term)
+		return nil
+	})
 }
 
 // WarnUnsaved warns the learner that saving a verdict has failed, unless err is nil.
@@ -35,86 +51,9 @@ func (rn *Runner) WarnUnsaved(err error) {
 	}
 }
 
-// WriteVerdict saves r for the book. A pass counts only if the tests are intact. It also sets r.Advanced, which depends on the
-// verdict that it replaces.
-func (rn *Runner) WriteVerdict(r *suite.Result, intact bool) error {
-	r.Advanced = report.Advances(r)
-	e, round := r.Exercise, report.RoundStatusOf(r)
-	v := report.Explanation(r)
-	v.News = round.News()
-	v.Passed, v.Summary, v.Notes = r.Solved() && intact, report.SummarizeInRound(r, intact, round), append(v.Notes, rn.notes(r, round)...)
-	if warning, _ := modifiedTests(e); warning != "" { // the caller has reported any error
-		v.Notes = slices.Insert(v.Notes, 0, warning)
-	}
-	if s, err := rn.tracker.LoadState(e); err == nil && intact && !v.Passed {
-		v.Untouched = s == learner.Untouched && (e.HasCode() || r.Count() == 0)
-	}
-	var trace string
-	if t := report.TracedTest(r); t != nil && t.Ended != suite.Passed && !report.IsUnwritten(r) {
-		trace = t.TraceFile
-	}
-	if at, _ := learner.StandingIn(e); at.Steps > 0 && !v.Untouched { // hint and diff report the error
-		v.BestStages = max(at.Furthest-1, learner.PassedRounds(v))
-	}
-	if round.IsBroken() && v.Report != nil {
-		report := *v.Report
-		report.Section, v.Report = course.Anchor(round.Heading), &report
-	}
-	if v.Passed {
-		v.RealRun = e.RealRunAnchor()
-	}
-	if r.Lab != nil {
-		if err := rn.explainStages(v, r); err != nil {
-			return err
-		}
-		if !r.Solved() {
-			trace = r.Lab.Featured().Trace
-		}
-	}
-	if err := rn.CopyTrace(e.ID, trace); err != nil { // first, because a new verdict makes the book load it
-		return err
-	}
-	return rn.StoreVerdict(e.ID, v, func() error { return rn.printReportInRound(r, round) })
-}
-
-// notes returns what the learner should know about r besides its first failure.
-func (rn *Runner) notes(r *suite.Result, round report.RoundStatus) (notes []string) {
-	if round.IsNew {
-		notes = append(notes, round.News().String())
-	}
-	for _, e := range r.Unsolved {
-		notes = append(notes, "This exercise runs your code from "+e.Title+", which has not passed its own tests.")
-	}
-	for _, cause := range r.Causes {
-		notes = append(notes, "In your code: "+cause)
-	}
-	if m, _ := misconception.Match(r); m != nil && len(r.Unsolved) == 0 && diagnose.Of(r) == nil { // printing the report returns the error
-		notes = append(notes, "Ask yourself: "+strings.ReplaceAll(m.Question, "`", ""))
-	}
-	if notice := round.Notice(); notice != "" {
-		notes = append(notes, notice)
-	}
-	if notice := report.LuckNotice(r); notice != "" {
-		notes = append(notes, notice)
-	}
-	if notice := rn.ChangeNotice(r.Exercise, ""); notice != "" && learner.HasFailure(r) {
-		notes = append(notes, terminal.SingleSpaced(notice))
-	}
-	if len(r.StandIns) > 0 {
-		parts := terminal.Series(course.Titles(r.StandIns), "and")
-		notes = append(notes, "The reference solution stands in for "+parts+" until yours passes.")
-	}
-	if r.Solved() && r.Exercise.HasUntrackedLab() {
-		notes = append(notes, "The tests are only the start of "+r.Exercise.Title+". Run the lab as the lesson describes.")
-	}
-	if r.Solved() && r.RaceSkipReason != "" {
-		notes = append(notes, "Not checked for data races: "+r.RaceSkipReason)
-	}
-	return notes
-}
-
 // StoreVerdict completes v with the time and with what write prints, and writes it.
 func (rn *Runner) StoreVerdict(id string, v *verdict.Verdict, write func() error) error {
+	defer rn.term.OfferKeys(nil)() // the book has no keys
 	output, err := rn.term.Capture(write)
 	if err != nil {
 		return err

@@ -67,7 +67,7 @@ func TestReport_ClaimsOnlyWhatTheRunShows(t *testing.T) {
 			require.NotNil(t, got, "the test did not run")
 			assert.Equal(t, suite.Failed, got.Ended)
 			assert.Equal(t, test.misconception, got.Misconception)
-			assert.Contains(t, strings.Join(strings.Fields(strings.Join(got.Story(), " ")), " "), test.want)
+			assert.Contains(t, strings.Join(strings.Fields(strings.Join(suite.LinesOf(got.Story()), " ")), " "), test.want)
 		})
 	}
 }

@@ -35,8 +35,8 @@ type collector struct {
 	builds  map[string][]string // compiler output, keyed by import path
 }
 
-// collect parses go test -json output into one result per exercise.
-func collect(exercises []*course.Exercise, in io.Reader) ([]*Result, error) {
+// Collect parses go test -json output into one result per exercise.
+func Collect(exercises []*course.Exercise, in io.Reader) ([]*Result, error) {
 	c := collector{builds: make(map[string][]string)}
 	for _, e := range exercises {
 		c.results = append(c.results, &Result{Exercise: e})
@@ -111,7 +111,7 @@ func (r *Result) addTest(e event) {
 	name, _, sub := strings.Cut(e.Test, "/")
 	t := r.Test(name)
 	if t == nil {
-		t = &Test{Name: name, Ended: Unfinished}
+		t = &Test{Name: name, Ended: Unfinished, announced: map[int]*Part{}}
 		r.Tests = append(r.Tests, t)
 	}
 	switch e.Action {
@@ -153,6 +153,8 @@ func (t *Test) attribute(key, value string) {
 			t.failedRun = len(t.runStarts)
 		}
 		t.reports++
+	case "part":
+		t.beginPart(value)
 	case "misconception":
 		t.Misconception = value
 	case "lesson":
@@ -170,20 +172,20 @@ func (t *Test) attribute(key, value string) {
 		t.Trace = value
 	}
 	if t.reports == 1 {
-		setPart(&t.Report, key, value)
+		setField(&t.Report, key, value)
 		if key == "step" {
 			t.ReportSteps = append(t.ReportSteps, value)
 		}
 	}
 }
 
-// setPart sets the part of r that an attribute names, if there is one.
-func setPart(r *verdict.Report, key, value string) {
-	parts := map[string]*string{
+// setField sets the field of r that an attribute names, if there is one.
+func setField(r *verdict.Report, key, value string) {
+	fields := map[string]*string{
 		"claim": &r.Claim, "happened": &r.Happened, "got": &r.Got, "want": &r.Want, "advice": &r.Advice, "section": &r.Section,
 	}
-	if part := parts[key]; part != nil {
-		*part = value
+	if field := fields[key]; field != nil {
+		*field = value
 	}
 }
 

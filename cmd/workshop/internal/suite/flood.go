@@ -91,5 +91,5 @@ func runAbridged(ctx context.Context, root string, e *course.Exercise, o Options
 	if err != nil {
 		return nil, cmp.Or(ctx.Err(), fmt.Errorf("suite: go tool test2json: %w", err))
 	}
-	return collect([]*course.Exercise{e}, bytes.NewReader(events))
+	return Collect([]*course.Exercise{e}, bytes.NewReader(events))
 }

@@ -32,13 +32,13 @@ func (t *Test) Printed() []string {
 	return printed(t.unlogged[t.runStarts[t.failedRun-1]:end])
 }
 
-// WithoutPrints returns lines, which are part of t.Output, without what the code printed in any run.
-func (t *Test) WithoutPrints(lines []string) []string {
-	isPrinted := map[string]bool{}
+// printedSet returns the lines that the code printed in any run.
+func (t *Test) printedSet() map[string]bool {
+	set := map[string]bool{}
 	for _, line := range printed(t.unlogged) {
-		isPrinted[line] = true
+		set[line] = true
 	}
-	return slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return isPrinted[line] })
+	return set
 }
 
 // Printed is like [Test.Printed], for the lines that were written outside any test.
@@ -59,6 +59,8 @@ func (t *Test) addOutput(line string) {
 	t.printing = !strings.HasPrefix(line, logIndent) || continuesPrint
 	if t.printing {
 		t.unlogged = append(t.unlogged, line)
+	} else if t.part != nil {
+		t.announced[len(t.Output)-1] = t.part
 	}
 }
 
@@ -78,7 +80,11 @@ func separateCrash(lines []string) []string {
 }
 
 func printed(output []string) (lines []string) {
-	for _, line := range withoutRaces(output) {
+	isRace := inRaceReport(output)
+	for i, line := range output {
+		if isRace[i] {
+			continue
+		}
 		if crashStart.MatchString(line) {
 			break
 		}

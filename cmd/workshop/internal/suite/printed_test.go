@@ -56,5 +56,5 @@ func TestPrinted_IsOnlyTheRunThatFailed(t *testing.T) {
 	test.attribute("claim", "A later failure doesn't count.")
 
 	assert.Equal(t, []string{"seed 2", "another goroutine"}, test.Printed())
-	assert.Equal(t, []string{"    It holds."}, test.WithoutPrints(test.Output))
+	assert.Equal(t, []string{"    It holds."}, LinesOf(test.Log()))
 }

@@ -2,7 +2,6 @@ package suite
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
@@ -21,9 +20,6 @@ type Result struct {
 	Elapsed  time.Duration // running time of the test binary
 	Cached   bool          // the result came from the go test cache
 	Partial  bool          // only the tests that match a pattern were run; [Run] leaves it to the caller
-	Causes   []string      // mistakes found in the source of a failing exercise; [Run] leaves it to the caller
-	Earlier  *Test         // a failure, with the same code, of a test that has now passed; [Run] leaves it to the caller
-	Advanced bool          // more rounds pass than ever before; [Run] leaves it to the caller
 
 	Lab      *scratch.Run // instead of Tests, if the exercise's lab judges it and has run
 	labError error        // why the lab could not run, although the build succeeded
@@ -58,36 +54,9 @@ type Test struct {
 	reports       int      // how many reports it has begun
 	runStarts     []int    // for each seed or subtest that it has started, the length of unlogged then
 	failedRun     int      // the length of runStarts at its first report
-}
 
-// Story returns the test's failure report without the race detector's reports or any crash
-// output that follows it. It returns nil if the test printed no report.
-func (t *Test) Story() []string {
-	for i, line := range slices.Backward(t.Output) {
-		if strings.HasPrefix(line, "    hint:    ") || strings.HasPrefix(line, "    read:    ") {
-			return withoutRaces(t.Output[:i+1])
-		}
-	}
-	return nil
-}
-
-// raceRule begins and ends a report of the race detector.
-const raceRule = "=================="
-
-// withoutRaces returns the lines that are not part of a report of the race detector.
-func withoutRaces(lines []string) (rest []string) {
-	inReport := false
-	for i, line := range lines {
-		switch {
-		case inReport:
-			inReport = line != raceRule
-		case line == raceRule && i+1 < len(lines) && lines[i+1] == "WARNING: DATA RACE":
-			inReport = true
-		default:
-			rest = append(rest, line)
-		}
-	}
-	return rest
+	part      *Part         // the one that the test is printing, or nil
+	announced map[int]*Part // the part of each line of a report, by its index in Output; the parts have no Lines
 }
 
 // Outcome is the result of a test or of an entire exercise.

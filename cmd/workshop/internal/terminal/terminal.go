@@ -27,6 +27,8 @@ type Terminal struct {
 	Height        int       // in rows; 0 if unknown
 	status        statusLine
 	Device        Device // nil unless it can read single keys
+
+	offer func(key Key, command string) string // see [Terminal.OfferKeys]
 }
 
 // New returns a Terminal that reads from in and prints to out. It uses colors and single keys only if those are a terminal.

@@ -9,6 +9,8 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
@@ -24,5 +26,14 @@ func App(t *testing.T) *cli.App {
 // FailRound saves the verdict of a [tooltest.ResultInRound] in the working directory's workshop.
 func FailRound(t *testing.T, e *course.Exercise, round int) {
 	t.Helper()
-	require.NoError(t, App(t).Runner.WriteVerdict(tooltest.ResultInRound(e, round), true))
+	Save(t, tooltest.ResultInRound(e, round))
+}
+
+// Save judges r, and saves the verdict in the working directory's workshop.
+func Save(t *testing.T, r *suite.Result) *report.Verdict {
+	t.Helper()
+	rn := App(t).Runner
+	v := rn.Judge(r, "")
+	require.NoError(t, rn.Save(v))
+	return v
 }

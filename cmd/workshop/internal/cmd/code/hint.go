@@ -126,9 +126,11 @@ func (t hintTopic) print(term *terminal.Terminal, page string, level int) {
 	heading := term.Paint(terminal.Bold, fmt.Sprintf("%s, hint %d of %d", subject, level, levels))
 	term.Printf("%s\n\n%s\n\n", heading, term.Wrap(strings.TrimSpace(text), ""))
 	if level < levels {
-		term.Printf("Give it some thought. If you're still stuck, get the next hint:\n  go tool workshop hint %s\n", args)
+		term.Printf("Give it some thought. If you're still stuck, get the next hint:\n  %s\n",
+			term.Suggest(terminal.HintKey, "go tool workshop hint "+args))
 	} else {
-		term.Printf("That was the last hint. If you're still stuck, compare with the solution:\n  go tool workshop diff %s\n", name)
+		term.Printf("That was the last hint. If you're still stuck, compare with the solution:\n  %s\n",
+			term.Suggest(terminal.DiffKey, "go tool workshop diff "+name))
 	}
 	switch {
 	case t.step == 0:

@@ -104,7 +104,7 @@ func printRow(a *cli.App, at *learner.Position, e *course.Exercise, here bool) {
 	line := fmt.Sprintf(listRow, e.Title, at.Agenda.MinutesOf(e), level, beside)
 	a.Term.Printf("%s%s  %s\n%s", arrow, mark, strings.TrimRight(line, " "), below)
 	if s != learner.Passed {
-		a.Term.Printf("%s", a.Runner.ChangeNotice(e, "           "))
+		a.Term.Printf("%s", changeNotice(a.Term, at, e, "           "))
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/route"
 	"github.com/protocluster/workshop/internal/textfile"
@@ -174,13 +175,18 @@ func introduce(a *cli.App, e *course.Exercise, at *learner.Position) {
 	where := a.Term.Wrap(fmt.Sprintf("You are on %s.", e.Title), "")
 	a.Term.Println(strings.Replace(where, e.Title, a.Term.Paint(terminal.Bold, e.Title), 1))
 	a.Term.Println(a.Term.Wrap(fmt.Sprintf("%s About %d minutes.", e.Objective, at.Agenda.MinutesOf(e)), ""))
-	if notice := a.Runner.ChangeNotice(e, "  "); notice != "" {
+	if notice := changeNotice(a.Term, at, e, "  "); notice != "" {
 		a.Term.Printf("%s", notice)
 	} else if s, err := a.Tracker.LoadState(e); err == nil && s == learner.Changed {
 		a.Term.Println(a.Term.Wrap("This exercise passed before, but its code or tests have changed. Run \"go tool "+
 			"workshop test "+e.Name()+
 			"\" to recheck it, or \"go tool workshop report\" to recheck everything.", "  "))
 	}
+}
+
+// changeNotice returns lines that explain how an update changed the tests that e fails, or "".
+func changeNotice(term *terminal.Terminal, at *learner.Position, e *course.Exercise, indent string) string {
+	return report.ChangeNotice(term, e, learner.ChangeReasons(e, at.Exercises[e.ID]), indent)
 }
 
 // announce introduces an exercise and lists the steps to start it.

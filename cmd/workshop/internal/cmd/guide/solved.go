@@ -7,7 +7,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
-	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/internal/markdown"
 )
@@ -30,15 +29,15 @@ func PrintSolved(a *cli.App, e *course.Exercise) error {
 }
 
 // PrintPassedStages prints a pass of From scratch, and what follows it. If the verdict scrolls off the screen, it is repeated at the end.
-func PrintPassedStages(a *cli.App, r *suite.Result) error {
+func PrintPassedStages(a *cli.App, v *report.Verdict) error {
 	term := a.Term
 	text, err := term.Capture(func() error {
-		report.PrintStages(term, r)
-		return PrintSolved(a, r.Exercise)
+		v.Print(term)
+		return PrintSolved(a, v.Exercise)
 	})
 	term.Printf("%s", text)
 	if term.Width > 0 && term.Height > 0 && terminal.RowsOf(text, term.Width) > term.Height-report.PromptRows {
-		term.Printf("\n%s\n", report.PassLine(term, r))
+		term.Printf("\n%s\n", v.PassLine(term))
 	}
 	return err
 }
@@ -49,11 +48,11 @@ func PrintAfterword(term *terminal.Terminal, e *course.Exercise) {
 	printScene(term, e)
 	PrintDebriefs(term, e)
 	if e.HasCode() {
-		term.Printf("\nCompare with the reference solution: go tool workshop diff %s\n", e.Name())
+		term.Printf("\nCompare with the reference solution: %s\n", term.Suggest(terminal.DiffKey, "go tool workshop diff "+e.Name()))
 		term.Printf("Read the reference solution: %s\n", e.MainFile(e.ReferenceDir()))
 	}
 	if e.HasCostMetrics() {
-		term.Printf("See your solution's cost metrics: go tool workshop price %s\n", e.Name())
+		term.Printf("See your solution's cost metrics: %s\n", term.Suggest(terminal.PriceKey, "go tool workshop price "+e.Name()))
 	}
 }
 

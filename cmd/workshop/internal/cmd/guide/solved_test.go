@@ -19,7 +19,7 @@ func TestPass_LeadsToTheRealRun(t *testing.T) {
 	var out strings.Builder
 	PrintAfterword(&terminal.Terminal{Out: &out}, e)
 	assert.Contains(t, out.String(), "Now run it for real:\n  read   "+e.Page()+"#run-it-for-real\n  run    go tool workshop lab whole\n")
-	require.NoError(t, clitest.App(t).Runner.WriteVerdict(tooltest.PassingResult(e), true))
+	clitest.Save(t, tooltest.PassingResult(e))
 	assert.Equal(t, "run-it-for-real", learner.SavedVerdict(root, e.ID).RealRun)
 	assert.Empty(t, e.Chapter().Exercises[0].RealRunAnchor())
 }
@@ -32,7 +32,7 @@ func TestStages_APassStaysOnTheScreen(t *testing.T) {
 	require.NoError(t, err)
 	for rows, want := range map[int]int{0: 1, 24: 2, 200: 1} {
 		a.Term.Width, a.Term.Height = 80, rows
-		text, err := a.Term.Capture(func() error { return PrintPassedStages(a, r) })
+		text, err := a.Term.Capture(func() error { return PrintPassedStages(a, a.Runner.Judge(r, "")) })
 		require.NoError(t, err)
 		assert.Equal(t, want, strings.Count(text, "all 4 stages pass"), "%d rows", rows)
 		assert.Equal(t, want == 2, strings.HasSuffix(text, "all 4 stages pass\n"), "%d rows", rows)

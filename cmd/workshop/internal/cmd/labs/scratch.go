@@ -11,6 +11,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/guide"
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
@@ -30,37 +31,43 @@ func labScratch(ctx context.Context, a *cli.App, args []string) error {
 		return err
 	}
 	counts := o.Program == "" && len(o.Scenarios) == 0
-	var r *suite.Result
-	if counts {
-		a.Tracker.MoveTo(e)
-		r, err = a.Runner.Try(ctx, e, suite.Options{Lab: o})
-	} else {
-		r, err = a.Runner.Run(ctx, e, suite.Options{Lab: o})
-	}
+	v, err := judgeScratch(ctx, a, e, o, counts)
 	if err != nil {
 		return err
 	}
 	switch {
-	case !counts || r.Lab == nil:
-		err = report.PrintResult(a.Term, r, report.RoundStatus{})
-	case r.Solved():
-		err = guide.PrintPassedStages(a, r)
+	case !counts || v.Lab == nil:
+		v.Print(a.Term)
+	case v.Kind == report.Passed:
+		if err := guide.PrintPassedStages(a, v); err != nil {
+			return err
+		}
 	default:
-		a.Runner.PrintFailedStage(r)
+		v.PrintFailedStage(a.Term)
 	}
-	if err != nil {
-		return err
-	}
-	if showTrace && r.Lab != nil && r.Lab.Featured().Trace != "" {
-		openLabTrace(ctx, a, r.Lab.Featured().Trace)
+	if showTrace && v.Lab != nil && v.Lab.Featured().Trace != "" {
+		openLabTrace(ctx, a, v.Lab.Featured().Trace)
 	}
 	if counts {
-		a.NotifyRoom(ctx, r)
+		a.NotifyRoom(ctx, v)
 	}
-	if !r.Solved() {
+	if v.Kind != report.Passed {
 		return cli.ErrFailed
 	}
 	return nil
+}
+
+// judgeScratch runs the lab, and records the run as an attempt at e if it counts.
+func judgeScratch(ctx context.Context, a *cli.App, e *course.Exercise, o *scratch.Options, counts bool) (*report.Verdict, error) {
+	if counts {
+		a.Tracker.MoveTo(e)
+		return a.Runner.Try(ctx, e, suite.Options{Lab: o})
+	}
+	r, err := a.Runner.Run(ctx, e, suite.Options{Lab: o})
+	if err != nil {
+		return nil, err
+	}
+	return report.Of(a.Course, r, report.History{}), nil
 }
 
 func parseScratchOptions(o *scratch.Options, args []string) (showTrace bool, err error) {

@@ -11,9 +11,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/guide"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
-	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
@@ -68,9 +66,9 @@ func concludeChapter(ctx context.Context, a *cli.App, run *chapterRun) error {
 	guide.PrintDebriefs(a.Term, slices.DeleteFunc(slices.Clone(run.solved), at.LacksOwnLab)...)
 
 	explained := run.toExplain(at.FinishedAgenda())
-	for _, r := range run.failures {
-		if r != explained {
-			report.PrintNewsWithoutReport(a.Term, r)
+	for _, v := range run.failures {
+		if news := v.News(); news != nil && v != explained {
+			a.Term.Printf("\n%s\n%s\n", a.Term.Paint(terminal.Bold, v.Exercise.Title+":"), a.Term.Paint(terminal.Green, news.String()))
 		}
 	}
 	if explained != nil {
@@ -79,14 +77,14 @@ func concludeChapter(ctx context.Context, a *cli.App, run *chapterRun) error {
 		return chapterFailed(a, run, explained)
 	}
 
-	for _, r := range run.failures {
-		if e := r.Exercise; run.isStarted(e) {
+	for _, v := range run.failures {
+		if e := v.Exercise; run.isStarted(e) {
 			a.Term.Printf("\nTo see why %s fails, run: go tool workshop test %s\n", e.Title, e.Name())
 		}
 	}
 	for _, e := range run.route {
 		if slices.Contains(run.solved, e) {
-			report.PrintRestOfLab(a.Term, e)
+			a.Term.Printf("%s", report.RestOfLab(e))
 		}
 	}
 	chapterPassed(a, run, at)
@@ -125,25 +123,25 @@ func testInChapter(ctx context.Context, a *cli.App, run *chapterRun, e *course.E
 	}
 
 	stopClock := a.Term.ShowElapsed(ctx)
-	r, err := a.Runner.Attempt(ctx, e, o, len(modified) == 0, func(r *suite.Result) bool { return r.Solved() || mayBeExplained })
+	v, err := a.Runner.Attempt(ctx, e, o, func(v *report.Verdict) bool { return v.Kind == report.Passed || mayBeExplained })
 	stopClock()
 	if err != nil {
 		return err
 	}
 
-	solved := printVerdict(a, r, before, label, len(modified) > 0)
-	if !solved {
-		run.failures = append(run.failures, r)
+	printVerdict(a.Term, v, label)
+	if !v.Counts() {
+		run.failures = append(run.failures, v)
+		if run.requires(e) {
+			run.unsolved = append(run.unsolved, e)
+		}
 	}
-	if !solved && run.requires(e) {
-		run.unsolved = append(run.unsolved, e)
-	}
-	if r.Solved() && before != learner.Passed {
+	if v.Kind == report.Passed && before != learner.Passed {
 		run.solved = append(run.solved, e)
 		a.Tracker.MoveTo(e)
-		a.NotifyRoom(ctx, r)
+		a.NotifyRoom(ctx, v)
 	}
-	run.unraced = cmp.Or(run.unraced, r.RaceSkipReason)
+	run.unraced = cmp.Or(run.unraced, v.RaceSkipReason)
 	return nil
 }
 
@@ -157,64 +155,44 @@ func buildsOn(e *course.Exercise, unsolved []*course.Exercise) *course.Exercise 
 	return nil
 }
 
-// printVerdict prints the line for r and reports whether its exercise counts as solved.
-func printVerdict(a *cli.App, r *suite.Result, s learner.State, label string, modified bool) (solved bool) {
-	e := r.Exercise
-	color, mark, remark := terminal.Red, "FAIL", report.RoundStatusOf(r).Prefix()+report.CountSummary(r)
-	switch v := diagnose.Of(r); {
-	case modified:
-		remark = "the tests were modified"
-	case r.Solved():
-		color, mark, solved = terminal.Green, "ok", true
-		if r.Count() < len(e.Tests) {
-			remark = report.PassSummary(r)
+// printVerdict prints the line for v.
+func printVerdict(term *terminal.Terminal, v *report.Verdict, label string) {
+	color, mark, remark := terminal.Red, "FAIL", v.Summary()
+	switch {
+	case v.Modified != "":
+	case v.Kind == report.Passed:
+		color, mark = terminal.Green, "ok"
+		if v.Count() == len(v.Exercise.Tests) {
+			remark = v.Score()
 		}
-	case len(r.Unsolved) > 0:
-		color, mark, remark = terminal.Faint, "-", "builds on "+r.Unsolved[0].Title
-	case v != nil:
-		remark = v.Kind.Title()
-	case r.First() != nil && r.First().Awaits != "" && r.First().Awaits != e.ID && !e.IsStage():
-		color, mark, remark = terminal.Faint, "-", "builds on "+a.Course.TitleOf(r.First().Awaits)
-	case s == learner.Untouched && e.HasCode() && r.Count() == 0:
+	case v.Kind == report.BuildsOnUnsolved, v.Kind == report.AwaitsStub:
+		color, mark, remark = terminal.Faint, "-", "builds on "+v.Base
+	case v.Kind == report.NotStarted:
 		color, mark, remark = terminal.Faint, "todo", "not started"
 	}
-	if n := len(r.StandIns); n > 0 {
+	if n := len(v.StandIns); n > 0 {
 		remark += fmt.Sprintf(", with stand-ins for %d of its parts", n)
 	}
-	printVerdictLine(a.Term, e, color, mark, remark+label)
-	return solved
+	printVerdictLine(term, v.Exercise, color, mark, remark+label)
 }
 
 func printVerdictLine(term *terminal.Terminal, e *course.Exercise, color, mark, remark string) {
 	term.Printf("  %s %-15s %s\n", term.Paint(color, fmt.Sprintf("%-5s", mark)), e.Title, remark)
 }
 
-// chapterFailed explains r, one of run's failures, and returns cli.ErrFailed. It also points to the lab of an exercise
+// chapterFailed explains v, one of run's failures, and returns cli.ErrFailed. It also points to the lab of an exercise
 // that has just passed, if the learner's route awaits that lab.
-func chapterFailed(a *cli.App, run *chapterRun, r *suite.Result) error {
-	e := r.Exercise
+func chapterFailed(a *cli.App, run *chapterRun, v *report.Verdict) error {
+	e := v.Exercise
 	a.Term.Println()
-	if _, err := a.Runner.TestsIntact(e); err != nil {
+	if err := a.Runner.WarnModified(e); err != nil {
 		return err
 	}
-	if v := diagnose.Of(r); v != nil {
-		report.PrintInterrupted(a.Term, r, v)
-	} else if r.First() != nil {
-		report.ShowPrints(a.Term, r, misconception.Evidence(r))
-		report.RoundStatusOf(r).PrintNews(a.Term)
-		opening := "The first failure is in"
-		if run.isStarted(e) && r != run.failures[0] {
-			opening = "You are working on"
-		}
-		a.Term.Printf("%s %s.\n", opening, a.Term.Paint(terminal.Bold, e.Title))
-		failure, err := a.Term.Capture(func() error { return report.PrintFirstFailure(a.Term, r) })
-		if err != nil {
-			return err
-		}
-		a.Term.Printf("%s", report.FitReplay(failure, a.Term.Width))
+	opening := "The first failure is in"
+	if run.isStarted(e) && v != run.failures[0] {
+		opening = "You are working on"
 	}
-	report.RoundStatusOf(r).PrintNotice(a.Term, e)
-	a.Runner.PrintChanges(r)
+	v.PrintFailure(a.Term, fmt.Sprintf("%s %s.", opening, a.Term.Paint(terminal.Bold, e.Title)))
 
 	at, err := a.Tracker.Position() // with the passes of this run
 	if err != nil {

@@ -42,7 +42,7 @@ func TestConcludeChapter_LeadsOnlyToALabOnTheRoute(t *testing.T) {
 	for next, wantsLab := range map[string]bool{lease: false, wallet: true} {
 		run := runOfChapter4(t, a, adversary, next)
 		run.solved = []*course.Exercise{e}
-		run.failures = []*suite.Result{{Exercise: run.route[1], Ended: suite.Broken}}
+		run.failures = []*report.Verdict{a.Runner.Judge(&suite.Result{Exercise: run.route[1], Ended: suite.Broken}, "")}
 
 		screen, err := a.Term.Capture(func() error { return concludeChapter(t.Context(), a, run) })
 		require.ErrorIs(t, err, cli.ErrFailed)
@@ -81,8 +81,7 @@ func TestConcludeChapter_AnnouncesARoundOnce(t *testing.T) {
 	require.NoError(t, err)
 	fixture.Replace(t, root, e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
 
-	r := tooltest.ResultInRound(e, 5)
-	require.NoError(t, a.Runner.WriteVerdict(r, true))
+	v := clitest.Save(t, tooltest.ResultInRound(e, 5))
 	news := &verdict.News{Text: "Round 4 passes. Now see a zombie:", Command: report.WholeClusterLab}
 	assert.Equal(t, news, learner.SavedVerdict(root, e.ID).News)
 
@@ -98,9 +97,9 @@ func TestConcludeChapter_AnnouncesARoundOnce(t *testing.T) {
 		run := runOfChapter4(t, a, tt.required)
 		if tt.anotherFails {
 			run.at.States[run.route[0]] = learner.Started
-			run.failures = []*suite.Result{{Exercise: run.route[0], Ended: suite.Broken}}
+			run.failures = []*report.Verdict{a.Runner.Judge(&suite.Result{Exercise: run.route[0], Ended: suite.Broken}, "")}
 		}
-		run.failures = append(run.failures, r)
+		run.failures = append(run.failures, v)
 
 		screen, err := a.Term.Capture(func() error { return concludeChapter(t.Context(), a, run) })
 		require.ErrorIs(t, err, tt.want, tt.name)
@@ -114,11 +113,11 @@ func TestConcludeChapter_FollowsTheRounds(t *testing.T) {
 	e, err := a.Course.Exercise(report.WholeClusterID)
 	require.NoError(t, err)
 	fixture.Replace(t, root, e.LearnerDir()+"/whole.go", "// Add your code here.", "_ = r")
-	require.NoError(t, a.Runner.WriteVerdict(tooltest.ResultInRound(e, 6), true))
+	clitest.Save(t, tooltest.ResultInRound(e, 6))
 	run := runOfChapter4(t, a, e.ID)
 	conclude := func() error { return concludeChapter(t.Context(), a, run) }
 
-	run.failures = []*suite.Result{tooltest.ResultInRound(e, 4)}
+	run.failures = []*report.Verdict{a.Runner.Judge(tooltest.ResultInRound(e, 4), "")}
 	screen, err := a.Term.Capture(conclude)
 	require.ErrorIs(t, err, cli.ErrFailed)
 	assert.Contains(t, screen, "Round 4 passed before")
@@ -138,10 +137,9 @@ func TestChapterFailed_AnnouncesTheRoundBeforeTheFailure(t *testing.T) {
 		"Round 4 passes. Now see a zombie: go tool workshop lab whole",
 		"Round 5 passes. See your lease stop the zombie: go tool workshop lab whole",
 	} {
-		a, r := clitest.App(t), tooltest.ResultInRound(e, 4+i)
-		require.NoError(t, a.Runner.WriteVerdict(r, true))
+		a, v := clitest.App(t), clitest.Save(t, tooltest.ResultInRound(e, 4+i))
 		screen, err := a.Term.Capture(func() error {
-			return chapterFailed(a, &chapterRun{at: &learner.Position{}, failures: []*suite.Result{r}}, r)
+			return chapterFailed(a, &chapterRun{at: &learner.Position{}, failures: []*report.Verdict{v}}, v)
 		})
 		require.ErrorIs(t, err, cli.ErrFailed)
 		assert.Contains(t, screen, news+"\n\nThe first failure")

@@ -5,7 +5,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
-	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 )
 
 // chapterRun holds the results of a chapter's exercises so far.
@@ -14,7 +14,7 @@ type chapterRun struct {
 	exercises []*course.Exercise // all of the chapter's
 	route     []*course.Exercise // those that are on the learner's route
 
-	failures []*suite.Result    // in the order of the chapter
+	failures []*report.Verdict  // in the order of the chapter
 	solved   []*course.Exercise // those that have only just passed
 	unsolved []*course.Exercise // required exercises that fail, and those of a track that are not started
 	unraced  string             // why an exercise was not checked for data races, or ""
@@ -71,16 +71,16 @@ func (cr *chapterRun) attentionTo(e *course.Exercise) attention {
 
 // toExplain returns the failure that the learner is most likely working on, or nil if the chapter passes.
 // Once the agenda is finished, it no longer excuses an exercise that the learner has started.
-func (cr *chapterRun) toExplain(agendaFinished bool) *suite.Result {
-	var required, optional *suite.Result
-	for _, r := range cr.failures {
-		e := r.Exercise
+func (cr *chapterRun) toExplain(agendaFinished bool) *report.Verdict {
+	var required, optional *report.Verdict
+	for _, v := range cr.failures {
+		e := v.Exercise
 		continuesCourse := agendaFinished && cr.omits(e) && cr.isStarted(e)
 		switch {
 		case cr.requires(e) || continuesCourse:
-			required = cr.likelier(required, r)
+			required = cr.likelier(required, v)
 		case cr.attentionTo(e) > setAside:
-			optional = cr.likelier(optional, r)
+			optional = cr.likelier(optional, v)
 		}
 	}
 
@@ -91,7 +91,7 @@ func (cr *chapterRun) toExplain(agendaFinished bool) *suite.Result {
 }
 
 // likelier returns the failure that has more of the learner's attention. The earlier one wins a tie, and may be nil.
-func (cr *chapterRun) likelier(earlier, later *suite.Result) *suite.Result {
+func (cr *chapterRun) likelier(earlier, later *report.Verdict) *report.Verdict {
 	if earlier == nil || cr.attentionTo(later.Exercise) > cr.attentionTo(earlier.Exercise) {
 		return later
 	}
@@ -100,5 +100,5 @@ func (cr *chapterRun) likelier(earlier, later *suite.Result) *suite.Result {
 
 // hasFailed reports whether a required exercise has failed so far.
 func (cr *chapterRun) hasFailed() bool {
-	return slices.ContainsFunc(cr.failures, func(r *suite.Result) bool { return cr.requires(r.Exercise) })
+	return slices.ContainsFunc(cr.failures, func(v *report.Verdict) bool { return cr.requires(v.Exercise) })
 }

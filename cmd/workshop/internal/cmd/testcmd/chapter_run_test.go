@@ -10,6 +10,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
@@ -44,7 +45,7 @@ func TestChapterRun_ChoosesTheFailureToExplain(t *testing.T) {
 			for _, e := range run.exercises {
 				if sign, fails := tt.failures[e.Name()]; fails {
 					giveAttention(at, e, sign)
-					run.failures = append(run.failures, &suite.Result{Exercise: e})
+					run.failures = append(run.failures, &report.Verdict{Result: &suite.Result{Exercise: e}})
 				}
 			}
 			require.Len(t, run.failures, len(tt.failures))

@@ -39,17 +39,17 @@ func Predict(ctx context.Context, a *cli.App, args []string) error {
 	}
 	a.Term.Println()
 	a.Tracker.MoveTo(e)
-	r, err := a.Runner.Try(ctx, e, suite.Options{})
+	v, err := a.Runner.Try(ctx, e, suite.Options{})
 	if err != nil {
 		return err
 	}
-	a.NotifyRoom(ctx, r)
-	report.RoundStatusOf(r).PrintNews(a.Term)
+	a.NotifyRoom(ctx, v)
+	v.PrintNews(a.Term)
 
 	score := 0.0
 	for i, name := range e.Tests {
 		outcome, actual := "FAIL", 0.0
-		if t := r.Test(name); t != nil && t.Ended == suite.Passed {
+		if t := v.Test(name); t != nil && t.Ended == suite.Passed {
 			outcome, actual = "ok", 1
 		}
 		off := sure[i] - actual

@@ -41,8 +41,8 @@ func Price(ctx context.Context, a *cli.App, args []string) error {
 	if s, err := a.Tracker.LoadState(e); err != nil {
 		return err
 	} else if s != learner.Passed {
-		a.Term.Printf("%s must pass its tests before its cost can be measured.\nRun: go tool workshop test %s\n",
-			e.Title, e.Name())
+		a.Term.Printf("%s must pass its tests before its cost can be measured.\nRun: %s\n",
+			e.Title, a.Term.Suggest(terminal.RunKey, "go tool workshop test "+e.Name()))
 		return cli.ErrFailed
 	}
 	yours, err := a.Runner.Price(ctx, e, new(variant.Plan))

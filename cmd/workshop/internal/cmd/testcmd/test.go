@@ -11,7 +11,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/guide"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
@@ -43,28 +42,25 @@ func Test(ctx context.Context, a *cli.App, args []string) error {
 		return err
 	}
 	a.Tracker.MoveTo(e)
-	r, err := a.Runner.Try(ctx, e, o)
+	v, err := a.Runner.Try(ctx, e, o)
 	if err != nil {
 		return err
 	}
-	a.NotifyRoom(ctx, r)
-	if o.Run != "" && r.Ended == suite.Passed && !r.Solved() && len(r.Unsolved) == 0 {
-		report.ShowPrints(a.Term, r, nil)
-		a.Term.Printf("%s %s\n", a.Term.Paint(terminal.Bold, e.Title+":"), report.CountSummary(r))
-		a.Term.Printf("To finish the exercise, run them all: go tool workshop test %s\n", e.Name())
-		return nil
-	}
-	if r.Lab != nil {
-		if r.Solved() {
-			return guide.PrintPassedStages(a, r)
-		}
-		a.Runner.PrintFailedStage(r)
+	a.NotifyRoom(ctx, v)
+	switch {
+	case v.Lab != nil && v.Kind == report.Passed:
+		return guide.PrintPassedStages(a, v)
+	case v.Lab != nil:
+		v.PrintFailedStage(a.Term)
 		return cli.ErrFailed
 	}
-	if err := a.Runner.PrintFullReport(r); err != nil {
-		return err
+
+	v.Print(a.Term)
+	v.RepeatRound(a.Term)
+	if v.Kind == report.SelectedPassed {
+		return nil
 	}
-	if !r.Solved() {
+	if v.Kind != report.Passed {
 		return cli.ErrFailed
 	}
 	if err := recheckStages(ctx, a, e); err != nil {
@@ -134,45 +130,44 @@ func Replay(ctx context.Context, a *cli.App, args []string) error {
 	if err != nil {
 		return err
 	}
-	r, err := a.Runner.Try(ctx, e, o)
+	v, err := a.Runner.Try(ctx, e, o)
 	if err != nil {
 		return err
 	}
-	told, shown := 0, r.Tests
+	told, shown := 0, v.Tests
 	if o.Run == "" {
-		shown = examples(r)
+		shown = examples(v)
 	}
 	for _, t := range shown {
 		if text := strings.TrimSpace(strings.Join(t.Output, "\n")); text != "" {
 			if told == 0 {
-				report.PrintParts(a.Term, r)
+				report.PrintParts(a.Term, v.Result)
 			}
-			a.Term.Printf("%s\n%s\n\n", a.Term.Paint(terminal.Bold, report.PhraseOf(t.Name)), strings.Join(t.Output, "\n"))
+			v.PrintOutput(a.Term, t)
+			a.Term.Println()
 			told++
 		}
 	}
 	if told == 0 {
-		if err := report.PrintResult(a.Term, r, report.RoundStatusOf(r)); err != nil {
-			return err
-		}
+		v.Print(a.Term)
 	}
-	if r.Ended != suite.Passed {
+	if v.Ended != suite.Passed {
 		return cli.ErrFailed
 	}
 	return nil
 }
 
-// examples returns the test that best explains the failures in r, or else the tests that demonstrate a
+// examples returns the test that best explains the failures in v, or else the tests that demonstrate a
 // limitation. If there are none, it returns all tests.
-func examples(r *suite.Result) []*suite.Test {
-	if first := misconception.Evidence(r); first != nil {
-		return []*suite.Test{first}
+func examples(v *report.Verdict) []*suite.Test {
+	if v.Failure != nil {
+		return []*suite.Test{v.Failure}
 	}
-	limitations := slices.DeleteFunc(slices.Clone(r.Tests), func(t *suite.Test) bool {
+	limitations := slices.DeleteFunc(slices.Clone(v.Tests), func(t *suite.Test) bool {
 		return !strings.HasPrefix(t.Name, "TestLimitation")
 	})
 	if len(limitations) == 0 {
-		return r.Tests
+		return v.Tests
 	}
 	return limitations
 }

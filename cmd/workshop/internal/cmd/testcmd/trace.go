@@ -40,34 +40,35 @@ func Trace(ctx context.Context, a *cli.App, args []string) error {
 	if err != nil {
 		return err
 	}
-	r, t := &suite.Result{Exercise: e}, a.Runner.SeenFailure(e)
+	v := report.Of(a.Course, &suite.Result{Exercise: e}, report.History{}) // of no run, if the learner has seen the failure
+	t := a.Runner.SeenFailure(e)
 	if t == nil || t.TraceFile == "" || o.Run != "" || o.Seed != 0 {
 		o.Trace = o.Run != ""
-		if r, err = a.Runner.Try(ctx, e, o); err != nil {
+		if v, err = a.Runner.Try(ctx, e, o); err != nil {
 			return err
 		}
-		t = report.TracedTest(r)
+		t = v.Traced
 	} else if err := runner.RemoveReference(t.TraceFile); err != nil {
 		return err
 	}
 	switch {
-	case t == nil && r.Ended == suite.Passed:
+	case t == nil && v.Ended == suite.Passed:
 		return fmt.Errorf("no test of %s failed; to see a passing test that has a timeline, name it with -run", e.Title)
 	case t == nil:
-		return errors.Join(report.PrintResult(a.Term, r, report.RoundStatusOf(r)),
-			errors.New("there is no trace, because the tests stopped before they recorded a step"))
+		v.Print(a.Term)
+		return errors.New("there is no trace, because the tests stopped before they recorded a step")
 	}
 	if compare && e.HasCode() && (!e.Puzzle || cli.WasGiven(parsed, "compare")) {
 		if err := a.Runner.AddReference(ctx, e, t); err != nil {
 			fmt.Fprintf(a.Term.Stderr, "The trace omits the reference solution: %v\n", err)
 		}
 	}
-	report.RoundStatusOf(r).PrintNews(a.Term)
-	report.PrintParts(a.Term, r)
+	v.PrintNews(a.Term)
+	report.PrintParts(a.Term, v.Result)
 	a.Term.Printf("%s\n%s\n", a.Term.Paint(terminal.Bold, report.PhraseOf(t.Name)), t.TraceFile)
 	if !open || browse.Open(ctx, t.TraceFile) != nil {
 		a.Term.Println("Open this file in a browser.")
 	}
-	report.PrintSimulation(a.Term, r, t)
+	v.PrintSimulation(a.Term, t)
 	return ctx.Err()
 }

@@ -27,7 +27,7 @@ func TestPrintSimulation(t *testing.T) {
 	}
 	printed := func(shown *suite.Test) string {
 		var out strings.Builder
-		report.PrintSimulation(&terminal.Terminal{Out: &out}, r, shown)
+		(&report.Verdict{Result: r}).PrintSimulation(&terminal.Terminal{Out: &out}, shown)
 		return out.String()
 	}
 	failed := trace.Trace{Seed: 2, Failure: &trace.Failure{}}

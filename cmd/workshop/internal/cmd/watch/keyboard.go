@@ -20,7 +20,7 @@ type keyboard struct {
 
 	last      time.Time // when the latest input arrived
 	midLine   bool      // that input didn't end with Enter
-	mayAnswer bool      // nothing but Enter has arrived since the diffKey, which may ask a question
+	mayAnswer bool      // nothing but Enter has arrived since the string(terminal.DiffKey), which may ask a question
 }
 
 const (
@@ -41,7 +41,7 @@ func (k *keyboard) key(input string) (key string, ok bool) {
 	isAnswer := k.mayAnswer && (text == "y" || text == "n")
 	continuesWord := pause < keyPause && !isAnswer
 	if text != "" {
-		k.mayAnswer = text == diffKey && !continuesWord
+		k.mayAnswer = text == string(terminal.DiffKey) && !continuesWord
 	}
 
 	switch letters := []rune(text); {

@@ -9,14 +9,14 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/code"
 	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/guide"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
 const (
-	runKey  = "r" // also stands for an empty line
+	runKey  = string(terminal.RunKey) // also stands for an empty line
 	quitKey = "q"
-	diffKey = "d"
 
 	keysAfterPass = "n next, d diff" // they always work, but are offered only then
 	usualKeys     = "e edit, h hint, r run, l list, q quit"
@@ -52,36 +52,38 @@ func (w *watcher) press(ctx context.Context, key string) error {
 		}
 		return code.Diff(ctx, w.App, []string{"-yes", w.work.shown.ID})
 	}
-	switch e := w.work.shown; key {
+	e := w.work.shown
+	offered := w.screen.offered[terminal.Key(key)]
+	switch terminal.Key(key) {
 	case "n":
 		at, err := w.Tracker.Position()
 		if err != nil {
 			return err
 		}
 		if following := at.Current(); at.IsOpen(following) {
-			if r := w.screen.result; following == e && r != nil && !r.Solved() {
+			if v := w.screen.verdict; following == e && v != nil && v.Kind != report.Passed {
 				w.heading = append(w.heading, "This exercise has to pass before you move on.")
 			}
 			w.work = w.work.show(following)
 		} else {
 			guide.Proceed(w.App, at) // nothing is left
 		}
-	case runKey:
+	case terminal.RunKey:
 		w.work = w.work.show(e)
 	case "e":
 		if err := w.edit(ctx, e); err != nil {
 			w.Term.Println(w.Term.Wrap(fmt.Sprintf("Could not edit the file: %v.", err), "")) // keep watching
 		}
-	case diffKey:
+	case terminal.DiffKey:
 		return w.showSolution(ctx, e)
-	case "h":
+	case terminal.HintKey:
 		w.showHint(ctx, e)
-	case "t":
-		w.runLine(ctx, cmp.Or(w.screen.offered[key], "trace "+e.ID)) // a lab has its own
-	case "p":
+	case terminal.TraceKey:
+		w.runLine(ctx, cmp.Or(offered, "trace "+e.ID)) // a lab has its own
+	case terminal.PriceKey:
 		w.runLine(ctx, "price "+e.ID)
-	case "f":
-		return w.showFullReport()
+	case terminal.FullReportKey:
+		w.showFullReport()
 	case "l":
 		return guide.List(ctx, w.App, []string{e.Chapter().ID}) // the full list would not fit on one screen
 	case "?":
@@ -91,8 +93,8 @@ func (w *watcher) press(ctx context.Context, key string) error {
 			w.Term.Println(err) // keep watching
 		}
 	default:
-		if command := w.screen.offered[key]; command != "" {
-			w.runLine(ctx, command)
+		if offered != "" {
+			w.runLine(ctx, offered)
 		} else {
 			w.Term.Printf("Unknown key %q.\n%s\n", key, allKeys)
 		}
@@ -126,14 +128,14 @@ func (w *watcher) showHint(ctx context.Context, e *course.Exercise) {
 }
 
 // showFullReport prints the report on the screen again, without shortening it.
-func (w *watcher) showFullReport() error {
-	if w.screen.result == nil {
+func (w *watcher) showFullReport() {
+	v := w.screen.verdict
+	if v == nil {
 		w.Term.Println("There is no report.")
-		return nil
+		return
 	}
-	text, err := w.Term.Capture(func() error { return w.Runner.PrintReport(w.screen.result) })
-	w.Term.Printf("%s", w.withKeys(text))
-	return err
+	v.Print(w.Term)
+	v.PrintLuckNotice(w.Term)
 }
 
 // showSolution is like the diff command, but doesn't wait for the answer to its question, so that saves are still noticed.

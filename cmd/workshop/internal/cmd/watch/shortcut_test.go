@@ -7,45 +7,48 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/internal/quick"
 )
 
 func TestShortcuts_ReplaceOnlyTheCommandsForTheExerciseOnTheScreen(t *testing.T) {
 	w := watcherAtTerminal(t)
-	for _, c := range []struct{ label, command, key string }{
-		{"Step through this failure: ", "trace one", "t"},
-		{"  watch    ", "lab scratch -trace memory", "t"},
-		{"  ", "trace -run TestX one", "s"},
-		{"    replay:  ", "replay -run TestX 7 one", "a"},
-		{"    replay:  ", "test -race -run TestX one", "a"},
-		{"To finish the exercise, run them all: ", "test one", "r"},
-		{"    hint:    ", "hint one", "h"},
-		{"get the next hint:\n  ", "hint -round 2 one", "h"},
-		{"Compare: ", "diff one", "d"},
-		{"get those hints:\n  ", "hint -round 3 one", ""},
-		{"Compare: ", "diff -stub one", ""},
-		{"Compare: ", "diff two", ""},
-		{"Compare: ", "diff one-more", ""},
-	} {
-		text := c.label + "go tool workshop " + c.command + "\n"
-		if c.key == "" {
-			assert.Equal(t, text, w.withKeys(text))
-			continue
-		}
-		assert.Equal(t, c.label+"press "+c.key+"\n", w.withKeys(text))
-		assert.Equal(t, c.command, w.screen.offered[c.key])
+	e, other := w.work.shown, w.Course.Exercises()[1]
+	screen := func(r *suite.Result) tooltest.Output {
+		return tooltest.NewOutput(t, "watch", w.Runner.Judge(r, "").Fit(w.Term, 0))
 	}
-	w.Term.IsInteractive = false
-	assert.Equal(t, "go tool workshop diff one", w.withKeys("go tool workshop diff one"), "a pipe gets the command")
+	crashed := func(output string) *suite.Result {
+		test := &suite.Test{Name: "TestX", Ended: suite.Failed, Seed: 7, Output: []string{output}}
+		return &suite.Result{Exercise: e, Ended: suite.Failed, Tests: []*suite.Test{test}}
+	}
+
+	screen(crashed("panic: 1")).Has("replay:  press a\n")
+	assert.Equal(t, "replay -run TestX 7 one", w.screen.offered[terminal.ReplayKey])
+	screen(crashed("WARNING: DATA RACE")).Has("replay:  press a\n")
+	assert.Equal(t, "test -race -run TestX one", w.screen.offered[terminal.ReplayKey])
+	screen(&suite.Result{Exercise: e, Ended: suite.Passed, Partial: true}).Has("run them all: press r\n")
+
+	stages := tooltest.StagesWith(map[string]scratch.Outcome{"memory": scratch.Failed})
+	stages.Exercise = e
+	screen(stages).Has("watch    press t\n")
+	assert.Equal(t, "lab scratch -trace memory", w.screen.offered[terminal.TraceKey])
+
+	screen(&suite.Result{Exercise: e, Ended: suite.Failed, Unsolved: []*course.Exercise{other}}).Has("go tool workshop test " + other.Name())
+
+	w.Term.IsInteractive = false // a pipe gets the command
+	screen(crashed("panic: 1")).Has("replay:  go tool workshop replay -run TestX 7 one\n")
 }
 
 func TestShortcuts_RunTheirCommandUntilTheScreenIsCleared(t *testing.T) {
 	w := watcherAtTerminal(t)
-	w.withKeys("replay:  go tool workshop replay 0 one")
+	w.Term.Suggest(terminal.ReplayKey, "go tool workshop replay 0 one")
 	pressKey(t, w, "a").Has(`invalid seed "0"`)
 	w.takeScreen()
 	pressKey(t, w, "a").Has("Unknown key")

@@ -46,6 +46,7 @@ func RunFrom(ctx context.Context, a *cli.App, e *course.Exercise, address string
 		defer restore()
 		watching = context.WithValue(watching, terminal.RestoreKey{}, restore)
 	}
+	defer a.Term.OfferKeys(w.offerKey)()
 	defer a.Runner.MarkRunning(watching, verdict.Watch)()
 	err := w.loop(watching, e)
 	if watching.Err() != nil {
@@ -106,10 +107,10 @@ type watcher struct {
 
 // screenState describes what watch has printed since it last cleared the screen.
 type screenState struct {
-	result  *suite.Result     // nil if there is no verdict
-	offered map[string]string // the command line of each [shortcut]
-	hinted  bool              // there is a hint
-	asking  bool              // it asks whether to show the solution, so the next key is the answer
+	verdict *report.Verdict         // nil if there is none
+	offered map[terminal.Key]string // the command that each key stands for
+	hinted  bool                    // there is a hint
+	asking  bool                    // it asks whether to show the solution, so the next key is the answer
 }
 
 // step runs the tests that are next. If there are none, it compiles what the learner will need, until ctx is done.
@@ -124,7 +125,7 @@ func (w *watcher) step(ctx context.Context, at *learner.Position) error {
 	if wasShown {
 		w.takeScreen()
 	}
-	r, err := w.Runner.Try(ctx, e, suite.Options{})
+	v, err := w.Runner.Try(ctx, e, suite.Options{})
 	if _, unjudged := errors.AsType[*suite.UnjudgedError](err); unjudged {
 		w.work = w.work.judged(at, e, testsNotRun, nil)
 		retry := " by pressing Enter."
@@ -137,19 +138,19 @@ func (w *watcher) step(ctx context.Context, at *learner.Position) error {
 	if err != nil {
 		return err
 	}
-	w.work = w.work.judged(at, e, outcomeOf(r), w.Tracker.StagesToRecheck(at, e))
+	w.work = w.work.judged(at, e, outcomeOf(v), w.Tracker.StagesToRecheck(at, e))
 	switch isShown := e == w.work.shown; {
 	case !isShown && wasShown:
-		w.NotifyRoom(ctx, r)
-		w.heading = append(w.heading, w.brief(r))
+		w.NotifyRoom(ctx, v)
+		w.heading = append(w.heading, w.brief(v))
 		return nil
 	case !isShown:
-		if at.IsOpen(e) || !r.Solved() { // a stage that still passes is no news
-			w.Term.Println(w.brief(r))
-			report.RoundStatusOf(r).PrintNews(w.Term)
+		if at.IsOpen(e) || v.Kind != report.Passed { // a stage that still passes is no news
+			w.Term.Println(w.brief(v))
+			v.PrintNews(w.Term)
 		}
-		if at.IsOpen(e) && r.Solved() {
-			w.NotifyRoom(ctx, r) // the next verdict on the screen tells it where the learner is
+		if at.IsOpen(e) && v.Kind == report.Passed {
+			w.NotifyRoom(ctx, v) // the next verdict on the screen tells it where the learner is
 		}
 		return nil
 	case !wasShown:
@@ -157,15 +158,15 @@ func (w *watcher) step(ctx context.Context, at *learner.Position) error {
 		w.takeScreen()
 	}
 	w.notePlace()
-	w.NotifyRoom(ctx, r)
-	return w.printScreen(ctx, r)
+	w.NotifyRoom(ctx, v)
+	return w.printScreen(ctx, v)
 }
 
-func outcomeOf(r *suite.Result) outcome {
+func outcomeOf(v *report.Verdict) outcome {
 	switch {
-	case r.Solved():
+	case v.Kind == report.Passed:
 		return testsPassed
-	case r.Ended == suite.Broken:
+	case v.Ended == suite.Broken:
 		return testsNotRun
 	}
 	return testsFailed
@@ -189,24 +190,24 @@ func (w *watcher) takeScreen() {
 	}
 }
 
-// brief returns one line about r, whose exercise doesn't have the screen.
-func (w *watcher) brief(r *suite.Result) string {
-	name, summary := w.Term.Paint(terminal.Bold, r.Exercise.Title+":"), report.Summarize(r, true)
-	if r.Solved() {
+// brief returns one line about v, whose exercise doesn't have the screen.
+func (w *watcher) brief(v *report.Verdict) string {
+	name, summary := w.Term.Paint(terminal.Bold, v.Exercise.Title+":"), v.Summary()
+	if v.Counts() {
 		return name + " " + w.Term.Paint(terminal.Green, summary)
 	}
-	return fmt.Sprintf("%s %s. Run: go tool workshop test %s", name, w.Term.Paint(terminal.Red, summary), r.Exercise.Name())
+	return fmt.Sprintf("%s %s. Run: go tool workshop test %s", name, w.Term.Paint(terminal.Red, summary), v.Exercise.Name())
 }
 
-// printScreen prints the report of r, shortened to fit, and what the learner can do next.
-func (w *watcher) printScreen(ctx context.Context, r *suite.Result) error {
-	e := r.Exercise
+// printScreen prints the report of v, shortened to fit, and what the learner can do next.
+func (w *watcher) printScreen(ctx context.Context, v *report.Verdict) error {
+	e := v.Exercise
 	at, err := w.Tracker.Position()
 	if err != nil {
 		return err
 	}
-	w.screen.result = r
-	footer := w.footer(ctx, at, r)
+	w.screen.verdict = v
+	footer := w.footer(ctx, at, v)
 	broken := slices.DeleteFunc(slices.Clone(at.All), func(other *course.Exercise) bool {
 		return other == e || at.States[other] != learner.Changed || w.work.owes(other)
 	})
@@ -214,16 +215,13 @@ func (w *watcher) printScreen(ctx context.Context, r *suite.Result) error {
 	columns := max(w.Term.Width, 1)
 	rows := w.Term.Height - cursorRow - terminal.RowsOfLines(w.heading, columns) - min(len(w.work.queue), rowsForOthers)
 	w.heading = nil
-	text, err := w.fitReport(r, rows-terminal.RowsOf(footer, columns)-min(len(broken), 1))
-	if err != nil {
-		return err
-	}
+	text := v.Fit(w.Term, rows-terminal.RowsOf(footer, columns)-min(len(broken), 1))
 	if len(broken) > 0 {
 		text += fmt.Sprintf("%s Run: go tool workshop test %s\n", w.Term.Paint(terminal.Red, noLongerPass(broken)), broken[0].Name())
 	}
-	if r.Solved() {
+	if v.Kind == report.Passed {
 		afterword, _ := w.Term.Capture(func() error { w.printAfterPass(at, e); return nil })
-		text += w.withKeys(afterword)
+		text += afterword
 	}
 	if text += "\n" + footer; w.Term.Height > 0 && terminal.RowsOf(text, columns) > rows {
 		text = strings.Replace(text, "\n\n", "\n", terminal.RowsOf(text, columns)-rows)
@@ -233,30 +231,20 @@ func (w *watcher) printScreen(ctx context.Context, r *suite.Result) error {
 }
 
 // footer returns the lines that end the screen: what to read, the progress after a pass or else the file to edit, and the keys.
-func (w *watcher) footer(ctx context.Context, at *learner.Position, r *suite.Result) string {
-	lines, moves := w.whatToRead(at, r.Exercise), usualKeys
-	if r.Solved() {
+func (w *watcher) footer(ctx context.Context, at *learner.Position, v *report.Verdict) string {
+	lines, moves := w.whatToRead(at, v.Exercise), usualKeys
+	if v.Kind == report.Passed {
 		lines, moves = append(lines, w.Term.Wrap(guide.ProgressSummary(at), "")), keysAfterPass+", "+moves
 	} else {
-		lines = append(lines, "File: "+fileToEdit(r.Exercise))
+		lines = append(lines, "File: "+fileToEdit(v.Exercise))
 	}
-	if t := report.TracedTest(r); t != nil && t.Ended != suite.Passed && !report.IsUnwritten(r) {
+	if v.HasFailureTrace() {
 		moves = "t trace, " + moves
 	}
 	if w.Room.Begin(ctx) {
 		moves += ", ? raise your hand"
 	}
 	return fmt.Sprintf("%s\nSave, or %s a key: %s\n", strings.Join(lines, "\n"), w.keyVerb(), moves)
-}
-
-// fitReport returns the report of r, shortened to the given number of rows.
-func (w *watcher) fitReport(r *suite.Result, rows int) (string, error) {
-	if r.Lab != nil {
-		return w.withKeys(report.FitStages(w.Term, r, rows, w.Runner.ChangeNotice(r.Exercise, ""))), nil
-	}
-	text, err := w.Term.Capture(func() error { return w.Runner.PrintReport(r) })
-	notice := w.withKeys("See the full report: go tool workshop test " + r.Exercise.Name())
-	return report.Shorten(w.withKeys(text), w.Term.Width, rows, w.Term.Paint(terminal.Faint, notice)), err
 }
 
 // printAfterPass prints what there is to read about e, and what follows it.

@@ -125,7 +125,7 @@ func TestWatch_SaysWhyNextStays(t *testing.T) {
 	tooltest.Workshop(t)
 	w := &watcher{App: clitest.App(t)}
 	w.work.shown = w.Course.Exercises()[0]
-	w.screen.result = &suite.Result{Exercise: w.work.shown, Ended: suite.Broken}
+	w.screen.verdict = w.Runner.Judge(&suite.Result{Exercise: w.work.shown, Ended: suite.Broken}, "")
 	require.NoError(t, w.press(t.Context(), "n"))
 	assert.Equal(t, []string{"This exercise has to pass before you move on."}, w.heading)
 }
@@ -149,6 +149,7 @@ func watcherAtTerminal(t *testing.T) *watcher {
 		commands := map[string]func(context.Context, *cli.App, []string) error{"hint": code.Hint, "replay": testcmd.Replay, "trace": testcmd.Trace}
 		return commands[args[0]](ctx, w.App, args[1:])
 	}
+	w.Term.OfferKeys(w.offerKey)
 	return w
 }
 
@@ -182,7 +183,7 @@ func TestWatch_QuitsWhileAnotherKeyWaits(t *testing.T) {
 
 func TestWatch_TraceKeyRunsTheOfferedCommand(t *testing.T) {
 	w := watcherAtTerminal(t)
-	w.screen.offered = map[string]string{"t": "trace no-such-exercise"}
+	w.screen.offered = map[terminal.Key]string{"t": "trace no-such-exercise"}
 	pressKey(t, w, "t").Has("no-such-exercise")
 }
 
@@ -211,7 +212,7 @@ func TestWatch_ScreenFitsAndEndsWithTheFileOrTheProgress(t *testing.T) {
 	e := w.work.shown
 	screen := func(r *suite.Result, rows int) tooltest.Output {
 		w.Term.Width, w.Term.Height = 120, rows
-		text, err := w.Term.Capture(func() error { return w.printScreen(t.Context(), r) })
+		text, err := w.Term.Capture(func() error { return w.printScreen(t.Context(), w.Runner.Judge(r, "")) })
 		require.NoError(t, err)
 		assert.Less(t, terminal.RowsOf(text, 120), rows, text)
 		return tooltest.NewOutput(t, "watch", text)
@@ -295,13 +296,13 @@ func TestWatch_NamesTheRound(t *testing.T) {
 	w := &watcher{App: clitest.App(t)}
 	w.Term.Width = 100
 	r := tooltest.ResultInRound(e, 1)
-	r.Earlier = &suite.Test{Name: e.Tests[1]}
-	text, err := w.fitReport(r, 100)
-	require.NoError(t, err)
+	v := w.Runner.Judge(r, "")
+	v.Earlier = &suite.Test{Name: e.Tests[1]}
+	text := v.Fit(w.Term, 100)
 	tooltest.NewOutput(t, "watch", text).Has("round 4 of 6, ", "Round 1 passed before", "still counts")
 
 	r.Partial = true
-	assert.NotContains(t, report.Summarize(r, true), "round", "a pattern may have left out earlier rounds")
+	assert.NotContains(t, w.Runner.Judge(r, "").Summary(), "round", "a pattern may have left out earlier rounds")
 }
 
 func TestVerdict_AnnouncesEachRoundOnce(t *testing.T) {
@@ -315,11 +316,9 @@ func TestVerdict_AnnouncesEachRoundOnce(t *testing.T) {
 		"Round 4 passes. Now see a zombie: go tool workshop lab whole",
 		"Round 5 passes. See your lease stop the zombie: go tool workshop lab whole",
 	} {
-		r := tooltest.ResultInRound(e, 4+i)
-		require.NoError(t, clitest.App(t).Runner.WriteVerdict(r, true))
+		v := clitest.Save(t, tooltest.ResultInRound(e, 4+i))
 		assert.Contains(t, learner.SavedVerdict(root, e.ID).Notes, news)
-		screen, err := (&watcher{App: clitest.App(t)}).fitReport(r, 100)
-		require.NoError(t, err)
+		screen := v.Fit(new(terminal.Terminal), 100)
 		assert.Contains(t, screen, news+"\n\nWhole cluster: round")
 
 		clitest.FailRound(t, e, 4+i)
@@ -339,10 +338,9 @@ func TestStages_WatchKeepsTheCause(t *testing.T) {
 		`(?s)FAIL  Stage 1.*Detail of kill.*Are the balance.*a log line`: r, `all 4 stages pass\n$`: tooltest.StagesWith(nil),
 	} {
 		r.Exercise = e
-		text, err := w.fitReport(r, 21)
-		require.NoError(t, err)
+		text := w.Runner.Judge(r, "").Fit(w.Term, 21)
 		assert.Regexp(t, want, text)
 		assert.LessOrEqual(t, terminal.RowsOfLines(strings.Split(strings.TrimSpace(text), "\n"), 80), 21)
 	}
-	assert.Contains(t, report.FitStages(new(terminal.Terminal), r, 0, ""), "What led to it", "a pipe gets the whole report")
+	assert.Contains(t, w.Runner.Judge(r, "").Fit(new(terminal.Terminal), 0), "What led to it", "a pipe gets the whole report")
 }

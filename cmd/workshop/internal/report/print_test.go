@@ -13,7 +13,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
-func TestPrintTests_FoldsWhatDoesNotFit(t *testing.T) {
+func TestAddTests_FoldsWhatDoesNotFit(t *testing.T) {
 	r := &suite.Result{Exercise: &course.Exercise{}, Ended: suite.Failed}
 	for i, outcome := range "ppffffffps--" {
 		name := fmt.Sprint("TestCase", i)
@@ -31,9 +31,9 @@ func TestPrintTests_FoldsWhatDoesNotFit(t *testing.T) {
 		{5, 5, "…     2 more failed, 3 passed, 1 skipped, 2 not run"},
 		{-9, 4, "…     3 more failed, 3 passed, 1 skipped, 2 not run"},
 	} {
-		var out strings.Builder
-		printTests(&terminal.Terminal{Out: &out}, r, r.Test("TestCase7"), test.room)
-		if got := out.String(); strings.Count(got, "\n") != test.lines || !strings.HasSuffix(got, test.last+"\n") ||
+		p := &page{term: new(terminal.Terminal)}
+		(&Verdict{Result: r, Failure: r.Test("TestCase7")}).addTests(p, test.room)
+		if got := p.String(); strings.Count(got, "\n") != test.lines || !strings.HasSuffix(got, test.last+"\n") ||
 			!strings.Contains(got, "FAIL  case7") {
 			t.Errorf("with room for %d lines, got\n%swant %d lines that include case7 and end with %q", test.room, got, test.lines, test.last)
 		}
@@ -58,18 +58,18 @@ func TestWords(t *testing.T) {
 	}
 }
 
-func TestCountSummary_LeavesOutTheLearnersOwnTests(t *testing.T) {
+func TestScore_LeavesOutTheLearnersOwnTests(t *testing.T) {
 	r := tooltest.PassingResult(&course.Exercise{Tests: []string{"TestA", "TestB"}})
 	r.Tests[0].Ended = suite.Failed
 	r.Tests = append(r.Tests, &suite.Test{Name: "TestMine", Ended: suite.Passed})
-	assert.Equal(t, "1 of 2 tests pass", CountSummary(r))
+	assert.Equal(t, "1 of 2 tests pass", (&Verdict{Result: r}).Score())
 
 	r.Partial = true
-	assert.Equal(t, "1 of 2 selected tests pass", CountSummary(r))
+	assert.Equal(t, "1 of 2 selected tests pass", (&Verdict{Result: r}).Score())
 }
 
-func TestIsUnwritten_LeavesOutTheLearnersOwnTests(t *testing.T) {
-	assert.True(t, IsUnwritten(&suite.Result{
+func TestStoppedAtStub_LeavesOutTheLearnersOwnTests(t *testing.T) {
+	assert.True(t, stoppedAtStub(&suite.Result{
 		Exercise: &course.Exercise{ID: "9.1", Tests: []string{"TestA"}},
 		Tests:    []*suite.Test{{Name: "TestA", Ended: suite.Failed, Awaits: "9.1"}, {Name: "TestMine", Ended: suite.Passed}},
 	}))
