@@ -73,7 +73,7 @@ func (w *watcher) loop(ctx context.Context, e *course.Exercise) error {
 		if seen == nil {
 			w.work = newWorklist(at, now, e)
 		} else {
-			w.work = w.work.saved(at, now.ChangedSince(seen, at.All))
+			w.work = w.work.afterSave(at, now.ChangedSince(seen, at.All))
 		}
 		seen = now
 		keys := w.keys
@@ -127,7 +127,7 @@ func (w *watcher) step(ctx context.Context, at *learner.Position) error {
 	}
 	v, err := w.Runner.Try(ctx, e, suite.Options{})
 	if _, unjudged := errors.AsType[*suite.UnjudgedError](err); unjudged {
-		w.work = w.work.judged(at, e, testsNotRun, nil)
+		w.work = w.work.afterRun(at, e, testsNotRun, nil)
 		retry := " by pressing Enter."
 		if e != w.work.shown {
 			retry = ": go tool workshop test " + e.Name()
@@ -138,7 +138,7 @@ func (w *watcher) step(ctx context.Context, at *learner.Position) error {
 	if err != nil {
 		return err
 	}
-	w.work = w.work.judged(at, e, outcomeOf(v), w.Tracker.StagesToRecheck(at, e))
+	w.work = w.work.afterRun(at, e, outcomeOf(v), w.Tracker.StagesToRecheck(at, e))
 	switch isShown := e == w.work.shown; {
 	case !isShown && wasShown:
 		w.NotifyRoom(ctx, v)
@@ -172,9 +172,9 @@ func outcomeOf(v *report.Verdict) outcome {
 	return testsFailed
 }
 
-// notePlace records that the learner is working on the exercise on the screen, unless they are only visiting it.
+// notePlace records that the learner is working on the exercise on the screen, unless the worklist keeps their place.
 func (w *watcher) notePlace() {
-	if !w.work.visiting {
+	if !w.work.keepsPlace {
 		w.Tracker.MoveTo(w.work.shown)
 	}
 }
@@ -209,7 +209,7 @@ func (w *watcher) printScreen(ctx context.Context, v *report.Verdict) error {
 	w.screen.verdict = v
 	footer := w.footer(ctx, at, v)
 	broken := slices.DeleteFunc(slices.Clone(at.All), func(other *course.Exercise) bool {
-		return other == e || at.States[other] != learner.Changed || w.work.owes(other)
+		return other == e || at.States[other] != learner.Changed || w.work.isQueued(other)
 	})
 	const cursorRow, rowsForOthers = 1, 3 // the results that are yet to come
 	columns := max(w.Term.Width, 1)

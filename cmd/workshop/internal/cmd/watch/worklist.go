@@ -13,15 +13,17 @@ import (
 // An exercise stays in the queue until it gets a verdict, so a run can be canceled at any time without losing a pass.
 type worklist struct {
 	shown *course.Exercise   // the exercise whose verdict fills the screen; never nil
-	queue []*course.Exercise // the exercises that are owed a verdict on their current code, each once
+	queue []*course.Exercise // the exercises whose current code has no verdict, each once
 
-	// visiting is set if only a save has led to shown, out of order. That exercise becomes the learner's place if it fails,
-	// but not if it passes at once, as a pasted answer does. For an exception, see WouldSkipWork.
-	visiting bool
+	// keepsPlace is set if shown doesn't count as the learner's place in the course. That is so after a save of an exercise
+	// that is out of order, until it fails: one that passes at once may be a pasted answer. For an exception, see WouldSkipWork.
+	keepsPlace bool
 
-	// The stages of a project share their code, so a save doesn't tell which stage it is for.
-	stage *course.Exercise // the one that was being worked on, or nil
-	saves int              // the saves of that code since its latest verdict; each may have been for one stage further
+	// The stages of a project share their code, so a save doesn't tell which stage it is for. A learner who works faster than
+	// the tests run may save the code for one stage, and then for the next. Each pass is therefore matched with one save, and
+	// the following stage is tested for as long as saves are left. A failure accounts for all of them.
+	stage          *course.Exercise // the one that is being worked on, or nil
+	unmatchedSaves int              // of the project's code
 }
 
 // newWorklist returns a worklist that shows first, and then catches up on the code that was saved while nothing was watching.
@@ -38,9 +40,9 @@ func newWorklist(at *learner.Position, now learner.Snapshot, first *course.Exerc
 // next returns the exercise to test, or nil if every verdict is up to date.
 func (w worklist) next() *course.Exercise {
 	switch {
-	case w.owes(w.shown):
+	case w.isQueued(w.shown):
 		return w.shown
-	case w.owes(w.stage): // before the other stages, which are not tested if the code doesn't build
+	case w.isQueued(w.stage): // before the other stages, which are not tested if the code doesn't build
 		return w.stage
 	case len(w.queue) > 0:
 		return w.queue[0]
@@ -50,40 +52,35 @@ func (w worklist) next() *course.Exercise {
 
 // show makes e the next exercise to test, and gives it the screen.
 func (w worklist) show(e *course.Exercise) worklist {
-	if w.shown, w.visiting = e, false; e.SharesCode() {
+	w.shown = e
+	w.keepsPlace = false
+	if e.SharesCode() {
 		w.stage = e
 	}
-	return w.owe(e)
+	return w.enqueue(e)
 }
 
-// saved handles a save that has changed the fingerprints of some exercises, which are in the order of the course.
-func (w worklist) saved(at *learner.Position, changed []*course.Exercise) worklist {
+// afterSave handles a save that has changed the fingerprints of some exercises, which are in the order of the course.
+func (w worklist) afterSave(at *learner.Position, changed []*course.Exercise) worklist {
 	var edited, stages []*course.Exercise
 	for _, e := range changed {
-		if e.SharesCode() {
+		isNewStub := at.States[e] == learner.Untouched && e != w.shown // which update or reset has written
+		switch {
+		case e.SharesCode():
 			stages = append(stages, e)
-			continue
-		}
-		if at.States[e] != learner.Untouched || e == w.shown { // otherwise update or reset has written its stub
-			if w = w.owe(e); e.HasCode() {
-				edited = append(edited, e)
-			}
+		case isNewStub:
+		case e.HasCode():
+			w = w.enqueue(e)
+			edited = append(edited, e)
+		default:
+			w = w.enqueue(e)
 		}
 	}
 	if len(stages) > 0 && (at.States[stages[0]] != learner.Untouched || w.shown.SharesCode()) {
-		w.stage = w.savedStage(at, stages)
-		if w.owes(w.stage) { // the code that was being tested counts too, even if a key started that run
-			w.saves = max(w.saves, 1)
-		}
-		w.saves++
-		w = w.withoutStagesAfter(w.stage).owe(w.stage)
+		w = w.afterProjectSave(at, stages)
 		edited = append(edited, w.stage)
-		for _, e := range stages[:max(0, slices.Index(stages, w.stage))] {
-			if at.IsOpen(e) && at.Exercises[e.ID].Failed != "" { // the save may have repaired it
-				w = w.owe(e)
-			}
-		}
 	}
+
 	// A lab has no code of its own, so it is repaired by editing exercises that have passed.
 	repairsLab := !w.shown.HasCode() && slices.Contains(changed, w.shown) &&
 		!slices.ContainsFunc(edited, func(e *course.Exercise) bool { return at.Exercises[e.ID].Passed == "" })
@@ -91,7 +88,24 @@ func (w worklist) saved(at *learner.Position, changed []*course.Exercise) workli
 		return w
 	}
 	w = w.show(edited[len(edited)-1])
-	w.visiting = !w.shown.SharesCode() && w.shown != at.Current() && !at.WouldSkipWork(w.shown)
+	w.keepsPlace = !w.shown.SharesCode() && w.shown != at.Current() && !at.WouldSkipWork(w.shown)
+	return w
+}
+
+// afterProjectSave handles a save of the code that stages share.
+func (w worklist) afterProjectSave(at *learner.Position, stages []*course.Exercise) worklist {
+	w.stage = w.savedStage(at, stages)
+	if w.isQueued(w.stage) { // the code that was being tested counts too, even if a key started that run
+		w.unmatchedSaves = max(w.unmatchedSaves, 1)
+	}
+	w.unmatchedSaves++
+	w = w.withoutStagesAfter(w.stage).enqueue(w.stage)
+
+	for _, earlier := range stages[:max(0, slices.Index(stages, w.stage))] {
+		if at.IsOpen(earlier) && at.Exercises[earlier.ID].Failed != "" { // the save may have repaired it
+			w = w.enqueue(earlier)
+		}
+	}
 	return w
 }
 
@@ -117,62 +131,70 @@ const (
 	testsNotRun // the code doesn't build, or the run has no verdict
 )
 
-// judged handles the end of a run of e, which began at the position at. If a stage has passed, recheck lists the earlier
+// afterRun handles the end of a run of e, which began at the position at. If a stage has passed, recheck lists the earlier
 // stages, and the later ones that count as passed, unless they have passed with the same code.
-func (w worklist) judged(at *learner.Position, e *course.Exercise, o outcome, recheck []*course.Exercise) worklist {
+func (w worklist) afterRun(at *learner.Position, e *course.Exercise, o outcome, recheck []*course.Exercise) worklist {
 	w.queue = slices.DeleteFunc(slices.Clone(w.queue), func(other *course.Exercise) bool { return other == e })
 	isRecheck := e.SharesCode() && e != w.stage // it asks for no others, so the runs end even if no pass can be recorded
 	if o == testsPassed && !isRecheck {
 		for _, other := range recheck {
-			w = w.owe(other)
+			w = w.enqueue(other)
 		}
 	} else if o != testsPassed && e == w.shown {
-		w.visiting = false
+		w.keepsPlace = false
 	}
+
 	switch {
-	case !e.SharesCode():
-		return w
-	case o == testsPassed && isRecheck:
+	case !e.SharesCode(), o == testsPassed && isRecheck:
 		return w
 	case o == testsPassed:
-		return w.stagePassed(at)
-	case o == testsFailed:
-		w.saves = 0
-	default:
-		if w.queue = slices.DeleteFunc(w.queue, (*course.Exercise).SharesCode); !e.IsExperiment() {
-			w.saves = max(w.saves-1, 0)
+		return w.afterStagePass(at)
+	}
+	return w.afterStageFailure(at, e, o)
+}
+
+// afterStageFailure handles a run of the stage e that didn't pass. The learner now works on that stage.
+func (w worklist) afterStageFailure(at *learner.Position, e *course.Exercise, o outcome) worklist {
+	if o == testsFailed {
+		w.unmatchedSaves = 0
+	} else {
+		w.queue = slices.DeleteFunc(w.queue, (*course.Exercise).SharesCode) // no other stage would run either
+		if !e.IsExperiment() {
+			w.unmatchedSaves = max(w.unmatchedSaves-1, 0)
 		}
 	}
+
 	w = w.withoutStagesAfter(e)
 	w.stage = e
 	if w.shown.IsStage() && !at.IsOpen(w.shown) { // a stage isn't finished while it breaks another
-		w.shown, w.visiting = e, false
+		w.shown = e
+		w.keepsPlace = false
 	}
 	return w
 }
 
-// stagePassed handles a pass of w.stage. It continues with the next stage if the learner may already have saved code for it.
-func (w worklist) stagePassed(at *learner.Position) worklist {
+// afterStagePass handles a pass of w.stage. It continues with the next stage if the learner may already have saved code for it.
+func (w worklist) afterStagePass(at *learner.Position) worklist {
 	neededNoSave := w.stage.IsExperiment() && !at.IsUnfinished(w.stage)
 	if !neededNoSave {
-		w.saves--
+		w.unmatchedSaves--
 	}
 	following := at.StageAfter(w.stage)
-	if w.saves <= 0 || following == nil {
-		w.saves = 0
+	if w.unmatchedSaves <= 0 || following == nil {
+		w.unmatchedSaves = 0
 		return w
 	}
 	if w.shown == w.stage {
 		w.shown = following
 	}
 	w.stage = following
-	return w.owe(following)
+	return w.enqueue(following)
 }
 
-func (w worklist) owes(e *course.Exercise) bool { return slices.Contains(w.queue, e) }
+func (w worklist) isQueued(e *course.Exercise) bool { return slices.Contains(w.queue, e) }
 
-func (w worklist) owe(e *course.Exercise) worklist {
-	if !w.owes(e) {
+func (w worklist) enqueue(e *course.Exercise) worklist {
+	if !w.isQueued(e) {
 		w.queue = append(slices.Clone(w.queue), e)
 	}
 	return w

@@ -69,7 +69,7 @@ func (s *session) watch(first *course.Exercise) {
 }
 
 func (s *session) update(w worklist, format string, args ...any) {
-	if s.work = w; !w.visiting {
+	if s.work = w; !w.keepsPlace {
 		s.progress.MoveTo(w.shown.ID)
 	}
 	s.history = append(s.history, fmt.Sprintf(format, args...))
@@ -121,7 +121,7 @@ func (s *session) save(d draft, exercises ...*course.Exercise) {
 		s.latest = nil
 	}
 	changed := slices.DeleteFunc(s.course.Exercises(), func(e *course.Exercise) bool { return s.draft(e) != d })
-	s.update(s.work.saved(s.position(), changed), "save %v %+v", course.Names(exercises), d)
+	s.update(s.work.afterSave(s.position(), changed), "save %v %+v", course.Names(exercises), d)
 }
 
 // finishRun ends the run that is in progress. It returns false if there is none.
@@ -146,7 +146,7 @@ func (s *session) finishRun() bool {
 	earlier, later := e.Stages()
 	later = slices.DeleteFunc(later, func(other *course.Exercise) bool { return !e.SharesCode() || !other.SharesCode() || at.IsOpen(other) })
 	recheck := slices.DeleteFunc(slices.Concat(earlier, later), func(e *course.Exercise) bool { return s.progress.Exercises[e.ID].Passed == s.fingerprint(e) })
-	s.update(s.work.judged(at, e, o, recheck), "  %s passes: %v", e.Name(), o == testsPassed)
+	s.update(s.work.afterRun(at, e, o, recheck), "  %s passes: %v", e.Name(), o == testsPassed)
 	return true
 }
 
@@ -382,7 +382,7 @@ func TestWorklist_EndsIfNoPassIsRecorded(t *testing.T) {
 		w, runs := worklist{}.show(first), 0
 		for e := first; e != nil; e = w.next() {
 			others := slices.DeleteFunc(slices.Clone(s.stages), func(other *course.Exercise) bool { return other == e })
-			w = w.judged(s.position(), e, testsPassed, others)
+			w = w.afterRun(s.position(), e, testsPassed, others)
 			runs++
 			require.LessOrEqual(t, runs, len(s.stages), "from %s", first.Name())
 		}
@@ -400,7 +400,7 @@ func TestWorklist_KeepsThePlace(t *testing.T) {
 	s.progress.Agenda = class
 	s.settle()
 
-	s.update(s.work.saved(s.position(), []*course.Exercise{counter, start}), "update changes two stubs")
+	s.update(s.work.afterSave(s.position(), []*course.Exercise{counter, start}), "update changes two stubs")
 	require.Equal(t, mailbox, s.work.shown)
 
 	s.save(draft{passes: 1}, adversary)
@@ -487,6 +487,6 @@ func TestWorklist_LabKeepsTheScreenOnlyForARepair(t *testing.T) {
 	at := learner.NewPosition(c, progress.Progress{Exercises: map[string]progress.Record{lookup.ID: {Passed: "old"}}},
 		learner.States{lookup: learner.Changed, drain: learner.Started, lab: learner.Untouched})
 	w := worklist{shown: lab}
-	require.Equal(t, worklist{shown: lab, queue: []*course.Exercise{lookup, lab}}, w.saved(at, []*course.Exercise{lookup, lab}))
-	require.Equal(t, worklist{shown: drain, queue: []*course.Exercise{drain, lab}, visiting: true}, w.saved(at, []*course.Exercise{drain, lab}))
+	require.Equal(t, worklist{shown: lab, queue: []*course.Exercise{lookup, lab}}, w.afterSave(at, []*course.Exercise{lookup, lab}))
+	require.Equal(t, worklist{shown: drain, queue: []*course.Exercise{drain, lab}, keepsPlace: true}, w.afterSave(at, []*course.Exercise{drain, lab}))
 }
