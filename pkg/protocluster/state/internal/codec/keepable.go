@@ -81,20 +81,17 @@ func (r route) filled(v any) []int {
 	return counts
 }
 
-// filledFields counts the exported fields of v and its nested structs that are not zero. Any other value that is not zero counts as one.
-func filledFields(v reflect.Value) int {
-	if !v.IsValid() || v.IsZero() {
+// filledFields counts the fields of the struct v that are not zero. The zero Value has none.
+func filledFields(v reflect.Value) (n int) {
+	if !v.IsValid() {
 		return 0
 	}
-	n := 0
-	if v = reflect.Indirect(v); v.Kind() == reflect.Struct {
-		for field, value := range v.Fields() {
-			if field.IsExported() {
-				n += filledFields(value)
-			}
+	for _, field := range v.Fields() {
+		if !field.IsZero() {
+			n++
 		}
 	}
-	return max(n, 1)
+	return n
 }
 
 // routes returns the routes to the structs of s, which is the codec's shape, by their paths. It leaves out those in a list, a map
