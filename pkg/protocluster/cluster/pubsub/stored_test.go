@@ -316,3 +316,26 @@ func TestErase_DependsOnAnotherMemberOnlyForItsSubscriptions(t *testing.T) {
 		})
 	}
 }
+
+func TestErase_OfManySubscribersIsKnownToTheirTopicAtOnce(t *testing.T) {
+	store := memory.New()
+	r := newReaders(store)
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		node := c.Node(0)
+		all := func(command string) {
+			var calls sync.WaitGroup
+			for i := range 300 {
+				calls.Go(func() {
+					_, err := cluster.Request[string](t.Context(), node.Cluster, r.ID(fmt.Sprint(i)), command)
+					assert.NoError(t, err)
+				})
+			}
+			calls.Wait()
+		}
+		all("subscribe")
+		store.Slow(10 * time.Millisecond)
+
+		all("erase")
+		r.expectOf(t, node, "0")
+	}, hosting, testkit.WithKinds(r.Kind))
+}

@@ -36,24 +36,19 @@ func Erase(ctx context.Context, node *cluster.Cluster, store driver.Store, id cl
 		delete(topics, topic)
 	}
 
-	notice := &clusterpb.Subscriptions{Control: &clusterpb.Subscriptions_Change{Change: change}}
-	tell := func(topic string) *actor.Future {
-		return node.RequestFuture(cluster.Identity{Kind: RegistryKind, Identity: topic}, notice, 0)
-	}
-	patience, cancel := context.WithTimeout(ctx, MaxNotice)
-	defer cancel()
+	// A registry that has the store only needs to hear of the change, so the erasures of many subscribers share their commits.
+	notice := &clusterpb.Subscriptions{Control: &clusterpb.Subscriptions_Change{
+		Change: &clusterpb.IdentityChange{Removed: change.GetRemoved(), Stored: len(others) == 0}}}
 	return ForEach(slices.Collect(maps.Keys(topics)), func(topic string) error {
-		hasRegistry := node != nil && len(node.View().Hosts(RegistryKind)) > 0
-		if hasRegistry && len(others) > 0 { // it may not read store, which has to lead the next attempt to it
-			if _, err := tell(topic).Wait(ctx); err != nil {
+		if err := subscribersOf(topic).set(ctx, store, nameOf(id), false); err != nil {
+			return err
+		}
+		if hasRegistry := node != nil && len(node.View().Hosts(RegistryKind)) > 0; hasRegistry {
+			if _, err := node.RequestFuture(cluster.Identity{Kind: RegistryKind, Identity: topic}, notice, 0).Wait(ctx); err != nil {
 				return err
 			}
 		}
-		err := remove(ctx, store, topic, id)
-		if err == nil && hasRegistry && len(others) == 0 {
-			_, _ = tell(topic).Wait(patience)
-		}
-		return err
+		return topicsOf(id).set(ctx, store, topic, false) // until now, this record has led another attempt to the topic
 	})
 }
 
