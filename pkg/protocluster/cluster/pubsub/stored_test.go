@@ -123,6 +123,7 @@ func TestTopic_SparesAStoreThatIsDown(t *testing.T) {
 		for k := range 30 {
 			publish(t, c.Node(0), fmt.Sprint(k), "news")
 		}
+		testkit.Advance(0) // the first loads end
 		before := store.queries.Load()
 		testkit.Advance(10 * time.Second)
 		assert.LessOrEqual(t, store.queries.Load()-before, int64(41))
