@@ -37,6 +37,17 @@ type Failure struct {
 	Lesson   string        `json:"lesson,omitempty"`
 	Problems []string      `json:"problems,omitempty"` // panics and errors that no caller need have seen
 	Missing  []string      `json:"missing,omitempty"`  // the first steps of the run without faults that this run lacks
+
+	// The remaining fields are those of testkit.Explore.
+	Mistakes []string `json:"mistakes,omitempty"` // the lines of Happened, without the names of the functions that returned them
+	Table    []Row    `json:"table,omitempty"`    // the steps of the run, as they are logged
+	Caveat   string   `json:"caveat,omitempty"`   // says that the schedule doesn't always fail
+}
+
+// A Row is one step of a table whose columns are aligned.
+type Row struct {
+	Text    string `json:"text"`
+	IsFault bool   `json:"isFault,omitempty"`
 }
 
 // An Event is one step of a run. Its times are measured from the start of the run.

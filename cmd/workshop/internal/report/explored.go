@@ -1,7 +1,6 @@
 package report
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
@@ -15,16 +14,9 @@ const (
 	rowWidth = 110 // as in the tables of other reports
 )
 
-var (
-	stepRow = regexp.MustCompile(`^ +\d+\.\d{3}s  `)
-	phase   = regexp.MustCompile(`^(Run|Check): `)
-)
-
-// An explored is a failure that testkit.Explore logged, and that the test then reported in its own words. Explore is part
-// of the library and announces no parts, so its table of steps is read from its log.
+// An explored is a failure that testkit.Explore logged, and that the test then reported in its own words. Its trace replaces the log.
 type explored struct {
-	log    []string     // Explore's entry in the test's output
-	rest   []suite.Part // the output without that entry
+	rest   []suite.Part // the test's output without Explore's entry
 	advice int          // the index in rest of the test's advice
 	run    *trace.Trace
 }
@@ -32,16 +24,16 @@ type explored struct {
 // exploredIn returns the failure in the output of a test whose trace is in file, or nil.
 func exploredIn(output []suite.Part, file string) *explored {
 	x := &explored{advice: -1}
+	isLogged := false
 	for _, part := range output {
-		if part.Role == suite.Other && x.log == nil {
-			x.log, part.Lines = cutExploreLog(part.Lines)
+		if part.Role == suite.Explored {
+			isLogged = true
+			continue
 		}
-		if part.Role == suite.Advice && x.log != nil {
+		if part.Role == suite.Advice && isLogged {
 			x.advice = len(x.rest)
 		}
-		if len(part.Lines) > 0 {
-			x.rest = append(x.rest, part)
-		}
+		x.rest = append(x.rest, part)
 	}
 	if x.advice < 0 {
 		return nil
@@ -56,8 +48,8 @@ func exploredIn(output []suite.Part, file string) *explored {
 // unreported returns the mistakes that Explore found and the test doesn't look for.
 func (x *explored) unreported() (mistakes []string) {
 	said := terminal.SingleSpaced(strings.Join(suite.LinesOf(x.rest), " "))
-	for line := range strings.Lines(x.run.Failure.Happened) {
-		if !strings.Contains(said, terminal.SingleSpaced(phase.ReplaceAllString(line, ""))) {
+	for _, line := range x.run.Failure.Mistakes {
+		if !strings.Contains(said, terminal.SingleSpaced(line)) {
 			mistakes = append(mistakes, strings.TrimSpace(line))
 		}
 	}
@@ -82,8 +74,8 @@ func (x *explored) remarks() (remarks []remark) {
 	if missing := x.run.Failure.Missing; len(missing) > 0 {
 		remarks = append(remarks, remark{"These steps happen without faults, but not in this run:", missing})
 	}
-	if i := slices.IndexFunc(x.log, containing("The replay differed")); i >= 0 {
-		remarks = append(remarks, remark{text: strings.TrimSpace(x.log[i])})
+	if caveat := x.run.Failure.Caveat; caveat != "" {
+		remarks = append(remarks, remark{text: caveat})
 	}
 	return remarks
 }
@@ -99,13 +91,13 @@ func (x *explored) notes() []string {
 
 // steps returns the steps around the faults, without their alignment.
 func (x *explored) steps() (steps []string) {
-	for _, r := range nearFaults(&terminal.Terminal{}, x.log) {
+	for _, r := range nearFaults(&terminal.Terminal{}, x.run.Failure.Table) {
 		steps = append(steps, terminal.SingleSpaced(r.text))
 	}
 	return steps
 }
 
-// rows returns what the test's report takes from Explore's log. The rest is left to the trace.
+// rows returns what the test's report takes from the trace. The rest is left to its page.
 func (x *explored) rows(term *terminal.Terminal) []row {
 	p := &page{term: term}
 	addParagraphs := func(paragraphs ...string) {
@@ -117,7 +109,7 @@ func (x *explored) rows(term *terminal.Terminal) []row {
 	p.printf("\n")
 	addParagraphs(x.faults()...)
 	p.printf("\n")
-	p.rows = append(p.rows, nearFaults(term, x.log)...)
+	p.rows = append(p.rows, nearFaults(term, x.run.Failure.Table)...)
 	for _, r := range x.remarks() {
 		addParagraphs("\n" + r.text)
 		for _, item := range r.items {
@@ -127,33 +119,11 @@ func (x *explored) rows(term *terminal.Terminal) []row {
 	return p.rows
 }
 
-func containing(text string) func(line string) bool {
-	return func(line string) bool { return strings.Contains(line, text) }
-}
-
-// cutExploreLog separates the log entry in which Explore reports a failure, if there is one, from the rest of output.
-func cutExploreLog(output []string) (log, rest []string) {
-	continues := func(line string) bool { return strings.HasPrefix(line, reportIndent+reportIndent) || line == "" }
-	start := slices.IndexFunc(output, containing("testkit: the scenario failed "))
-	if start < 0 {
-		return nil, output
-	}
-	end := start + 1
-	for start > 0 && continues(output[start]) {
-		start--
-	}
-	for end < len(output) && continues(output[end]) {
-		end++
-	}
-	return output[start:end], slices.Concat(output[:start], output[end:])
-}
-
-// nearFaults returns the rows of the log's table that are around a fault, or the last rows if there is none.
-func nearFaults(term *terminal.Terminal, log []string) (near []row) {
-	steps := slices.DeleteFunc(slices.Clone(log), func(line string) bool { return !stepRow.MatchString(line) })
+// nearFaults returns the steps that are around a fault, or the last ones if there is none.
+func nearFaults(term *terminal.Terminal, steps []trace.Row) (near []row) {
 	var faults []int
 	for i, step := range steps {
-		if strings.Contains(step, "  FAULT  ") {
+		if step.IsFault {
 			faults = append(faults, i)
 		}
 	}
@@ -174,7 +144,7 @@ func nearFaults(term *terminal.Terminal, log []string) (near []row) {
 			near = append(near, stepList().row(tableIndent+"…", i-1-last))
 			last = i - 1
 		}
-		letters := []rune(strings.TrimRight(strings.TrimPrefix(step, reportIndent), " "))
+		letters := []rune(reportIndent + strings.TrimRight(step.Text, " "))
 		if len(letters) > width {
 			letters = append(letters[:width-1], '…')
 		}

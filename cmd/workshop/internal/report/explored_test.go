@@ -14,27 +14,21 @@ import (
 )
 
 func TestExplored_MovesIntoTheTestsReport(t *testing.T) {
-	step := "          0.007s  member 1  receive   Wallet/ann  " + strings.Repeat("Deposit ", 30)
-	log := slices.Concat([]string{
-		"    p_test.go:60: Credit is refunded.",
-		"        testkit: the scenario failed under schedule kill@saved:Wallet/ann#3",
-		"        Check: Credit is missing.",
-		"        ",
-	}, slices.Repeat([]string{step}, 50), []string{
-		"          0.010s  member 1  FAULT     Wallet/ann  killed",
-		"          6.095s  member 1  recover               restarted",
-		"        ",
-		"        The replay differed: the schedule failed again in only 2 of 5 replays.",
-	})
+	step := trace.Row{Text: "  0.007s  member 1  receive   Wallet/ann  " + strings.Repeat("Deposit ", 30)}
+	table := append(slices.Repeat([]trace.Row{step}, 50),
+		trace.Row{Text: "  0.010s  member 1  FAULT     Wallet/ann  killed", IsFault: true},
+		trace.Row{Text: "  6.095s  member 1  recover               restarted"})
+	log := []string{"    p_test.go:60: Credit is refunded.", "        testkit: the scenario failed under schedule kill@saved:Wallet/ann#3"}
 	report := []suite.Part{
 		{Role: suite.Text, Lines: []string{"    Credit is refunded.", "    Credit is", "    missing."}},
 		{Role: suite.Advice, Lines: []string{"    ", "    Which step was lost?"}},
 		{Role: suite.Read, Lines: []string{"    read:    README.md"}},
 	}
-	logged := []suite.Part{{Role: suite.Other, Lines: log}}
+	logged := []suite.Part{{Role: suite.Explored, Lines: log}}
 	file, term := filepath.Join(t.TempDir(), "trace.html"), &terminal.Terminal{Width: 80}
 	run := trace.Trace{Schedule: "kill@saved:Wallet/ann#3", Failure: &trace.Failure{
-		Happened: "Check: Credit is missing.\nA goroutine leaked.", Lesson: "A member was killed.", Missing: []string{"Wallet/ann receives Refund"},
+		Mistakes: []string{"Credit is missing.", "A goroutine leaked."}, Lesson: "A member was killed.", Table: table,
+		Missing: []string{"Wallet/ann receives Refund"}, Caveat: "The replay differed: the schedule failed again in only 2 of 5 replays.",
 	}}
 	if err := run.WriteFile(file); err != nil {
 		t.Fatal(err)

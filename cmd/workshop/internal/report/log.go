@@ -78,14 +78,15 @@ func (v *Verdict) rowsOf(term *terminal.Terminal, part suite.Part) (rows []row) 
 	case suite.Hint:
 		hint := term.Suggest(terminal.HintKey, "go tool workshop hint "+v.Exercise.Name())
 		return []row{{text: reportIndent + "hint:    " + hint, rank: optional}}
-	case suite.Text, suite.Advice, suite.Other:
+	case suite.Text, suite.Advice, suite.Other, suite.Explored:
 	}
 
 	if id := part.Value; id != "" {
 		text = strings.NewReplacer("exercise "+id, v.course.TitleOf(id), id, v.course.NameOf(id)).Replace(text)
 	}
+	isLog := part.Role == suite.Other || part.Role == suite.Explored
 	for line := range strings.SplitSeq(text, "\n") {
-		if continuesEntry := part.Role == suite.Other && strings.HasPrefix(line, tableIndent); continuesEntry { // as go test indents it
+		if continuesEntry := isLog && strings.HasPrefix(line, tableIndent); continuesEntry { // as go test indents it
 			rows = append(rows, detailList().row(line, 1))
 		} else {
 			rows = append(rows, row{text: line, rank: essential})

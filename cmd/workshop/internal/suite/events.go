@@ -155,6 +155,10 @@ func (t *Test) attribute(key, value string) {
 		t.reports++
 	case "part":
 		t.beginPart(value)
+	case trace.LogAttr:
+		if t.part = nil; value == "begin" {
+			t.part = &Part{Role: Explored}
+		}
 	case "misconception":
 		t.Misconception = value
 	case "lesson":

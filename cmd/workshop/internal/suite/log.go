@@ -29,6 +29,9 @@ const (
 	Hint    Role = "hint"
 )
 
+// Explored is the role of the log entry in which testkit.Explore reports a failure. It is not part of a report.
+const Explored Role = "explored"
+
 // Parts returns all of t's output.
 func (t *Test) Parts() []Part { return t.partsOf(func(int) bool { return true }) }
 
@@ -42,8 +45,10 @@ func (t *Test) Log() []Part {
 // the test's last report. It returns nil if the test printed no report.
 func (t *Test) Story() []Part {
 	end := 0
-	for i := range t.announced {
-		end = max(end, i+1)
+	for i, part := range t.announced {
+		if part.Role != Explored {
+			end = max(end, i+1)
+		}
 	}
 	isPrinted, isRace := t.printedSet(), inRaceReport(t.Output)
 	return t.partsOf(func(i int) bool { return i < end && !isRace[i] && !isPrinted[t.Output[i]] })

@@ -35,6 +35,7 @@ func (o outcome) savePage(t *testing.T) string {
 	}
 	if o.err != nil {
 		p.Failure = &page.Failure{Happened: o.err.Error(), Lesson: "The scenario failed without any fault.", Problems: o.trace.problems()}
+		p.Failure.Mistakes, p.Failure.Table, p.Failure.Caveat = mistakesIn(o.err), o.trace.rows(), o.caveat
 		if p.Failure.Missing = o.missing; len(o.injected) > 0 {
 			p.Failure.Lesson = o.injected[len(o.injected)-1].consequence()
 		} else if o.race {
@@ -53,6 +54,20 @@ func (o outcome) savePage(t *testing.T) string {
 	}
 	t.Attr(page.Attr, file)
 	return "\n\nTo step through the run, open this file in a browser:\n\n\t" + file
+}
+
+// mistakesIn returns the lines of the errors that err joins, without the names of the steps that returned them.
+func mistakesIn(err error) (lines []string) {
+	switch err := err.(type) { //nolint:errorlint // only the outer errors are those of the trial
+	case interface{ Unwrap() []error }:
+		for _, joined := range err.Unwrap() {
+			lines = append(lines, mistakesIn(joined)...)
+		}
+		return lines
+	case *stepError:
+		return strings.Split(err.err.Error(), "\n")
+	}
+	return strings.Split(err.Error(), "\n")
 }
 
 // consequence explains what a service must expect from the fault f.

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	page "github.com/protocluster/workshop/internal/trace"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit/internal/rig"
@@ -49,7 +50,11 @@ func Test(t *testing.T, s Scenario) {
 	t.Helper()
 	replay := os.Getenv(replayVariable)
 	switch r := Search(t, s, replay); {
-	case r.Failed, r.Incomplete && s.MustFinish && replay == "":
+	case r.Failed:
+		t.Attr(page.LogAttr, "begin")
+		t.Error(r.Text)
+		t.Attr(page.LogAttr, "end")
+	case r.Incomplete && s.MustFinish && replay == "":
 		t.Error(r.Text)
 	case r.Incomplete:
 		if replay == "" {

@@ -199,6 +199,7 @@ func (e *search) report() Report {
 		if e.reproduced < confirmations {
 			verdict = fmt.Sprintf("The replay differed: the schedule failed again in only %d of %d replays. The failure also depends on "+
 				"something that Explore does not control, such as random numbers or the goroutine scheduler.", e.reproduced, confirmations)
+			e.failure.caveat = verdict
 		}
 		return Report{Failed: true, Text: fmt.Sprintf(
 			"%v\n\nBefore stopping, Explore %s\n%s\nTo replay it, run:\n\n\t%s%s",

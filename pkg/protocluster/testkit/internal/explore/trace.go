@@ -7,6 +7,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	page "github.com/protocluster/workshop/internal/trace"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
@@ -81,6 +82,23 @@ type trace []event
 // String formats the trace as a table. It omits the reads of Check, and the middle of a long trace
 // except for the faults.
 func (t trace) String() string {
+	text, _ := t.table()
+	return text
+}
+
+// rows returns the steps of the table that String prints.
+func (t trace) rows() (rows []page.Row) {
+	text, kinds := t.table()
+	for i, line := range strings.SplitN(text, "\n", len(kinds)) {
+		if kinds[i] != "" {
+			rows = append(rows, page.Row{Text: line, IsFault: kinds[i] == eventFault})
+		}
+	}
+	return rows
+}
+
+// table prints t. It also returns the kind of each line's event, which is "" for a line that stands for omitted ones.
+func (t trace) table() (text string, kinds []eventKind) {
 	var b strings.Builder
 	w, omitted := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0), 0
 	t = slices.DeleteFunc(t.withoutReads(), func(e event) bool { return e.kind == eventLease })
@@ -91,16 +109,17 @@ func (t trace) String() string {
 		}
 		if omitted > 0 {
 			_, _ = fmt.Fprintf(w, "\t\t\t\t(%d events omitted)\n", omitted) // a Builder never fails
-			omitted = 0
+			omitted, kinds = 0, append(kinds, "")
 		}
 		id := ""
 		if e.identity.Kind != "" {
 			id = e.identity.String()
 		}
 		_, _ = fmt.Fprintf(w, "%7.3fs\t%s\t%s\t%s\t%s\n", e.at.Seconds(), e.lane, e.kind, id, oneLine(e.label()))
+		kinds = append(kinds, e.kind)
 	}
 	_ = w.Flush()
-	return strings.TrimRight(b.String(), " \n")
+	return strings.TrimRight(b.String(), " \n"), kinds
 }
 
 // withoutReads returns a copy of t without the calls of Check that succeeded. A Check that polls

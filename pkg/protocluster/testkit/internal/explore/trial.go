@@ -59,6 +59,7 @@ type outcome struct {
 	timers    timers
 	race      bool     // the order of calls alone is known to cause the failure
 	missing   []string // steps that happen only without the faults
+	caveat    string   // says that the failure doesn't always recur
 	trace     trace
 }
 
@@ -152,10 +153,19 @@ func (r *trial) step(ctx context.Context, name string, f func(context.Context, *
 		}
 	}()
 	if err := f(ctx, client.Cluster); err != nil {
-		return fmt.Errorf("%s: %w", name, err)
+		return &stepError{name, err}
 	}
 	return nil
 }
+
+// A stepError is the error that Scenario.Run or Scenario.Check has returned.
+type stepError struct {
+	step string
+	err  error
+}
+
+func (e *stepError) Error() string { return e.step + ": " + e.err.Error() }
+func (e *stepError) Unwrap() error { return e.err }
 
 // settle waits until there has been no fault for Scenario.Settle, and disarms the trial.
 // Faults are still injected in the meantime, because background work has fault points too.
