@@ -29,12 +29,12 @@ func Chart(r Record) []string {
 		return nil
 	}
 	end := r.Events.Last().At
-	c := newChart(r.Acts[0].Began, end)
+	c := newChart(r.Phases[0].Began, end)
 
 	// Each state lasts until the end, unless a later one is drawn over it.
-	for _, act := range r.Acts {
-		if mark, ok := map[Scene]byte{Kill: 'x', Restart: '.'}[act.Scene]; ok {
-			c.draw(act.Target, mark, act.Began, end)
+	for _, phase := range r.Phases {
+		if mark, ok := map[PhaseName]byte{Kill: 'x', Restart: '.'}[phase.Name]; ok {
+			c.draw(phase.Target, mark, phase.Began, end)
 		}
 	}
 	for _, e := range r.Events {

@@ -29,9 +29,9 @@ var Members = []string{"n1", "n2", "n3"}
 
 // Options describe one run of the lab.
 type Options struct {
-	Consul labproc.Source // "" means the first of [labproc.Sources] that is available
-	Images []string       // Consul's Docker images, in order of preference
-	Plays  []Play         // the scenes of the parts lab, or nil for those of Whole cluster
+	Consul     labproc.Source // "" means the first of [labproc.Sources] that is available
+	Images     []string       // Consul's Docker images, in order of preference
+	PartScenes []PartScene    // the scenes of the parts lab, or nil for those of Whole cluster
 }
 
 // Programs is the directory of the lab's two programs.
@@ -53,7 +53,7 @@ func (p Programs) BuildParts(ctx context.Context, root, overlay string) error {
 }
 
 // Start starts the director. It reports the record so far after each of the [Scenes], up to the first that doesn't pass.
-// In the parts lab, it reports the record of each of o.Plays instead, in that order.
+// In the parts lab, it reports the record of each of o.PartScenes instead, in that order.
 func (p Programs) Start(ctx context.Context, o Options) (*labproc.Judge[Record], error) {
 	return labproc.Start[Record](ctx, filepath.Join(string(p), "director"), o)
 }

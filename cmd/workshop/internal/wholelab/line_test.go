@@ -19,10 +19,10 @@ func scene(reports ...events) wholelab.Record {
 	all := slices.Concat(reports...)
 	slices.SortStableFunc(all, func(a, b wholewire.Event) int { return a.At.Compare(b.At) })
 	first := func(second int) int { return len(all) - len(all.After(at(second).Add(-1))) }
-	return wholelab.Record{Events: all, Acts: []wholelab.Act{
-		{Scene: wholelab.Join, Began: at(0)},
-		{Scene: wholelab.WarmUp, Began: at(1), First: first(1)},
-		{Scene: wholelab.Trial, Began: at(10), First: first(10), Target: "n1"},
+	return wholelab.Record{Events: all, Phases: []wholelab.Phase{
+		{Name: wholelab.Join, Began: at(0)},
+		{Name: wholelab.WarmUp, Began: at(1), First: first(1)},
+		{Name: wholelab.Trial, Began: at(10), First: first(10), Target: "n1"},
 	}}
 }
 

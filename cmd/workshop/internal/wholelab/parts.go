@@ -30,18 +30,18 @@ var Parts = []Part{Kinds, Placement, Lookup, Lease, Failover, Eviction}
 // Request is no part, but the scene that follows one request through all of them.
 const Request Part = "request"
 
-// A Play is a scene of the parts lab, with the member that plays it.
-type Play struct {
+// A PartScene is a scene of the parts lab, with the program of its members.
+type PartScene struct {
 	Part     Part
 	Programs Programs
 }
 
-// The acts of a part's scene. Only Lookup's has the last.
+// The phases of a part's scene. Only Lookup's has the last.
 const (
-	Join      Scene = "join"      // the members start, and get the same view
-	WarmUp    Scene = "warm-up"   // they wait for their gates, and start some actors
-	Trial     Scene = "trial"     // they meet what the part is for
-	Aftermath Scene = "aftermath" // an actor stops, and is called again
+	Join      PhaseName = "join"      // the members start, and get the same view
+	WarmUp    PhaseName = "warm-up"   // they wait for their gates, and start some actors
+	Trial     PhaseName = "trial"     // they meet what the part is for
+	Aftermath PhaseName = "aftermath" // an actor stops, and is called again
 )
 
 const (

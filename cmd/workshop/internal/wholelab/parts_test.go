@@ -188,7 +188,7 @@ func (l *partsLab) play(t *testing.T, part wholelab.Part, choose code, consul la
 	l.building.Unlock()
 	require.NoError(t, err)
 
-	lab, err := l.director.Start(t.Context(), wholelab.Options{Consul: consul, Plays: []wholelab.Play{{Part: part, Programs: member}}})
+	lab, err := l.director.Start(t.Context(), wholelab.Options{Consul: consul, PartScenes: []wholelab.PartScene{{Part: part, Programs: member}}})
 	require.NoError(t, err)
 	record, err := lab.Next(t.Context())
 	lab.Close()

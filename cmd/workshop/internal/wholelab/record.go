@@ -7,57 +7,57 @@ import (
 	"github.com/protocluster/workshop/internal/wholewire"
 )
 
-// A Scene is one line of the lab's result.
-type Scene string
+// A PhaseName identifies a [Phase].
+type PhaseName string
 
-// The scenes.
+// The scenes of Whole cluster. Each is one phase of a single run, and one line of its result.
 const (
-	Start   Scene = "start"
-	Kill    Scene = "kill"
-	Restart Scene = "restart"
-	Pause   Scene = "pause"
+	Start   PhaseName = "start"
+	Kill    PhaseName = "kill"
+	Restart PhaseName = "restart"
+	Pause   PhaseName = "pause"
 )
 
 // Scenes lists the scenes in the order in which one cluster plays them.
-var Scenes = []Scene{Start, Kill, Restart, Pause}
+var Scenes = []PhaseName{Start, Kill, Restart, Pause}
 
 // A Record is all that is known about a run.
 type Record struct {
-	Acts   []Act // never empty; the last is the current one
+	Phases []Phase // never empty; the last is the current one
 	Events Events
 
 	Addresses map[string]string // of the members, by name
 
 	Crash   string // a sentence on how the learner's code ended a process, or ""
 	Place   string // the file and line of that crash
-	Trouble string // a sentence on anything else that cut the current act short, or ""
+	Trouble string // a sentence on anything else that cut the current phase short, or ""
 	Exited  bool   // the trouble is that a process has exited by itself, without a panic
 }
 
-// An Act is a scene as it was played.
-type Act struct {
-	Scene  Scene
+// A Phase is a period of a run, which lasts until the next one begins.
+type Phase struct {
+	Name   PhaseName
 	Target string // the member that was killed, restarted or paused
 	Began  time.Time
 	First  int // the index of its first event
 }
 
-// Current returns the latest act and its events.
-func (r Record) Current() (Act, Events) {
-	act := r.Acts[len(r.Acts)-1]
-	return act, r.Events[act.First:]
+// Current returns the latest phase and its events.
+func (r Record) Current() (Phase, Events) {
+	phase := r.Phases[len(r.Phases)-1]
+	return phase, r.Events[phase.First:]
 }
 
-// during returns the first act with the given scene and its events, which are nil if it wasn't played.
-func (r Record) during(scene Scene) (Act, Events) {
-	i := slices.IndexFunc(r.Acts, func(a Act) bool { return a.Scene == scene })
+// during returns the first phase with the given name and its events, which are nil if it wasn't played.
+func (r Record) during(name PhaseName) (Phase, Events) {
+	i := slices.IndexFunc(r.Phases, func(p Phase) bool { return p.Name == name })
 	switch {
 	case i < 0:
-		return Act{}, nil
-	case i == len(r.Acts)-1:
+		return Phase{}, nil
+	case i == len(r.Phases)-1:
 		return r.Current()
 	}
-	return r.Acts[i], r.Events[r.Acts[i].First:r.Acts[i+1].First]
+	return r.Phases[i], r.Events[r.Phases[i].First:r.Phases[i+1].First]
 }
 
 // Events are in the order in which they reached the lab. Only those of one member are sure to have happened in that order.

@@ -7,7 +7,7 @@ import (
 	"github.com/protocluster/workshop/internal/wholewire"
 )
 
-// An Outcome is the verdict on an act, in the words that the learner sees.
+// An Outcome is the verdict on a phase, in the words that the learner sees.
 type Outcome string
 
 // The outcomes. Only Once passes.
@@ -32,7 +32,7 @@ type Verdict struct {
 // longestWait bounds the wait of a correct new host, by rule 4 of the lesson.
 const longestWait = 15 * time.Second
 
-// Judge returns the verdict on the current act of r.
+// Judge returns the verdict on the current phase of r.
 //
 // An identity is active twice if one activation answers after a younger one has. A late Stop doesn't count, because no
 // paused member can be on time. Silence is never held against a member, and neither is an overlap that its stalls explain.
@@ -49,13 +49,13 @@ func Judge(r Record) Verdict {
 	if r.Trouble != "" {
 		return Verdict{Outcome: Unjudged, Why: r.Trouble}
 	}
-	if act, _ := r.Current(); act.Scene == Pause {
+	if phase, _ := r.Current(); phase.Name == Pause {
 		return judgeWaking(r)
 	}
 	return Verdict{Outcome: Once}
 }
 
-// judgeOverlaps compares each activation's last answer in the current act with the first answers of the younger ones.
+// judgeOverlaps compares each activation's last answer in the current phase with the first answers of the younger ones.
 func judgeOverlaps(r Record) Verdict {
 	_, current := r.Current()
 	firsts := r.Events.FirstAnswers()
@@ -67,25 +67,32 @@ func judgeOverlaps(r Record) Verdict {
 			if !last.At.After(young.At) {
 				continue
 			}
-			switch {
-			case stallsExplain(r.Events, old, young):
-				v = tooSlow(old.Member)
-			case stallsExplain(r.Events, young, old): // it only seems younger, because its first answer was held up
-				v = tooSlow(young.Member)
-			default:
+			member := delayedMember(r.Events, old, young)
+			if member == "" {
 				return twice(r, old, young)
 			}
+			v = tooSlow(member)
 		}
 	}
 	return v
 }
 
-// stallsExplain reports whether the late activation could have ended before the next, had its process lost no time.
-// It takes the first answer of each.
-func stallsExplain(events Events, late, next wholewire.Event) bool {
-	end := events.answersOf(late.Activation).Last().At
-	lost := events.On(late.Member).lost(next.At.Add(-longestWait), end)
-	return end.Sub(next.At) <= lost
+// delayedMember returns the member whose stalls explain why two activations overlap, or "". It takes the first answer of each.
+func delayedMember(events Events, old, young wholewire.Event) string {
+	if couldHaveEndedBy(events, old, young.At) {
+		return old.Member
+	}
+	if couldHaveEndedBy(events, young, old.At) { // it only seems younger, because its first answer was held up
+		return young.Member
+	}
+	return ""
+}
+
+// couldHaveEndedBy reports whether the activation that gave an answer could have ended by the deadline, had its process lost no time.
+func couldHaveEndedBy(events Events, answer wholewire.Event, deadline time.Time) bool {
+	end := events.answersOf(answer.Activation).Last().At
+	lost := events.On(answer.Member).lost(deadline.Add(-longestWait), end)
+	return end.Sub(deadline) <= lost
 }
 
 // twice returns the verdict on two overlapping activations, given their first answers.
@@ -95,31 +102,31 @@ func twice(r Record, old, young wholewire.Event) Verdict {
 	v.Young = r.Events.answersOf(young.Activation).until(v.Old.Last().At)
 	v.Why = fmt.Sprintf("%s's activation still answered after another had started on %s.", old.Member, young.Member)
 
-	act, current := r.Current()
-	paused := current.On(act.Target)
+	phase, current := r.Current()
+	paused := current.On(phase.Target)
 	resumed := paused.Of(wholewire.Resumed).Last().At
 	reconnected := paused.Of(wholewire.Reconnected).Last().At
 	answeredUnaware := len(paused.Of(wholewire.Answered).After(resumed).until(reconnected)) > 0
-	if answeredUnaware && (old.Member == act.Target || young.Member == act.Target) {
+	if answeredUnaware && (old.Member == phase.Target || young.Member == phase.Target) {
 		v.IsZombie = true
-		v.Why = act.Target + " is a zombie: it was replaced during its pause, and then answered again."
+		v.Why = phase.Target + " is a zombie: it was replaced during its pause, and then answered again."
 	}
 	return v
 }
 
 // judgeWaking passes a pause without an overlap only if a zombie would have shown itself.
 func judgeWaking(r Record) Verdict {
-	act, current := r.Current()
-	own := current.On(act.Target)
+	phase, current := r.Current()
+	own := current.On(phase.Target)
 	paused := own.Of(wholewire.Paused).Last().At
 	resumed := own.Of(wholewire.Resumed).Last().At
 	reconnected := own.Of(wholewire.Reconnected).Last().At
 
-	if host := r.Events.Of(wholewire.Answered).until(paused).Last().Member; host != act.Target {
-		return Verdict{Outcome: Unjudged, Why: "user/123 left " + act.Target + " just before the pause."}
+	if host := r.Events.Of(wholewire.Answered).until(paused).Last().Member; host != phase.Target {
+		return Verdict{Outcome: Unjudged, Why: "user/123 left " + phase.Target + " just before the pause."}
 	}
 	if own.lost(resumed, reconnected) > reconnected.Sub(resumed)/2 {
-		return tooSlow(act.Target)
+		return tooSlow(phase.Target)
 	}
 	return Verdict{Outcome: Once}
 }

@@ -32,7 +32,7 @@ func stall(member string, from, to int) events {
 // pause returns a record in which n1 is paused at 30 s, resumes at 40 s, and is reconnected at 44 s.
 func pause(reports ...events) wholelab.Record {
 	return wholelab.Record{
-		Acts: []wholelab.Act{{Scene: wholelab.Pause, Target: "n1", Began: at(0)}},
+		Phases: []wholelab.Phase{{Name: wholelab.Pause, Target: "n1", Began: at(0)}},
 		Events: append(slices.Concat(reports...), events{
 			{Kind: wholewire.Paused, Member: "n1", At: at(30)},
 			{Kind: wholewire.Resumed, Member: "n1", At: at(40)},
@@ -42,7 +42,7 @@ func pause(reports ...events) wholelab.Record {
 }
 
 func start(reports ...events) wholelab.Record {
-	return wholelab.Record{Acts: []wholelab.Act{{Scene: wholelab.Start, Began: at(0)}}, Events: slices.Concat(reports...)}
+	return wholelab.Record{Phases: []wholelab.Phase{{Name: wholelab.Start, Began: at(0)}}, Events: slices.Concat(reports...)}
 }
 
 func TestJudge(t *testing.T) {

@@ -186,7 +186,7 @@ func (r *partsRun) cast(scene wholelab.Part) wholelab.Cast {
 // runsTogether reports whether every scene has the same players.
 func (r *partsRun) runsTogether() bool { return maps.Equal(r.own, r.elsewhere) }
 
-// buildParts compiles the director, and a member for each scene. It adds the scenes that compile to run.Plays,
+// buildParts compiles the director, and a member for each scene. It adds the scenes that compile to run.PartScenes,
 // and the others to run.uncompiled.
 func buildParts(ctx context.Context, a *cli.App, run *partsRun) (director wholelab.Programs, err error) {
 	a.Term.ShowStatus("Compiling the lab, which can take a minute the first time…")
@@ -201,7 +201,7 @@ func buildParts(ctx context.Context, a *cli.App, run *partsRun) (director wholel
 	if run.playsAll() && run.runsTogether() {
 		scenes = append(scenes, wholelab.Request)
 	}
-	run.Plays = []wholelab.Play{}
+	run.PartScenes = []wholelab.PartScene{}
 	run.uncompiled = map[wholelab.Part]string{}
 	built := map[string]wholelab.Programs{} // by overlay, because scenes often have the same players
 	for _, scene := range scenes {
@@ -225,7 +225,7 @@ func buildParts(ctx context.Context, a *cli.App, run *partsRun) (director wholel
 			}
 			built[overlay] = member
 		}
-		run.Plays = append(run.Plays, wholelab.Play{Part: scene, Programs: built[overlay]})
+		run.PartScenes = append(run.PartScenes, wholelab.PartScene{Part: scene, Programs: built[overlay]})
 	}
 	return director, nil
 }

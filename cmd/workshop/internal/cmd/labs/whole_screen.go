@@ -22,7 +22,7 @@ type wholeScreen struct {
 }
 
 // sceneWords has the status line of each scene, and what happens to its target.
-var sceneWords = map[wholelab.Scene]struct{ status, fault string }{
+var sceneWords = map[wholelab.PhaseName]struct{ status, fault string }{
 	wholelab.Start:   {"Starting the members. The four scenes take about a minute…", "all three start"},
 	wholelab.Kill:    {"Killing the host, and waiting for the takeover…", "is killed"},
 	wholelab.Restart: {"Restarting that member…", "is restarted"},
@@ -55,7 +55,7 @@ func (s wholeScreen) follow(ctx context.Context, next func(context.Context) (who
 		s.printScene(record, v.Outcome)
 		if v.Outcome != wholelab.Once {
 			s.printChart(record)
-			s.printFailure(v, record.Acts[0].Began)
+			s.printFailure(v, record.Phases[0].Began)
 			return cli.ErrFailed
 		}
 	}
@@ -69,10 +69,10 @@ func (s wholeScreen) follow(ctx context.Context, next func(context.Context) (who
 }
 
 func (s wholeScreen) printScene(r wholelab.Record, outcome wholelab.Outcome) {
-	act, events := r.Current()
-	story := strings.TrimSpace(act.Target + " " + sceneWords[act.Scene].fault)
+	phase, events := r.Current()
+	story := strings.TrimSpace(phase.Target + " " + sceneWords[phase.Name].fault)
 	if firsts := events.FirstAnswers(); len(firsts) > 0 {
-		story += fmt.Sprintf(", and %s answers %.1f s later", firsts[0].Member, firsts[0].At.Sub(act.Began).Seconds())
+		story += fmt.Sprintf(", and %s answers %.1f s later", firsts[0].Member, firsts[0].At.Sub(phase.Began).Seconds())
 	}
 
 	color := terminal.Bold
@@ -83,7 +83,7 @@ func (s wholeScreen) printScene(r wholelab.Record, outcome wholelab.Outcome) {
 		color = terminal.Red
 	case wholelab.Unwritten, wholelab.Unjudged:
 	}
-	s.term.Printf("  %-8s %s  %s\n", act.Scene, s.term.Paint(color, fmt.Sprintf("%-12s", outcome)), story)
+	s.term.Printf("  %-8s %s  %s\n", phase.Name, s.term.Paint(color, fmt.Sprintf("%-12s", outcome)), story)
 }
 
 func (s wholeScreen) printChart(r wholelab.Record) {

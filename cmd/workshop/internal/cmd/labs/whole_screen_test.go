@@ -32,8 +32,8 @@ func wholeRecords(hasLease bool) (records []wholelab.Record) {
 	phase := func(kind wholewire.Kind, second int64) {
 		r.Events = append(r.Events, wholewire.Event{Kind: kind, Member: "n1", At: time.Unix(second, 0)})
 	}
-	play := func(scene wholelab.Scene, target string, second int64, events func()) {
-		r.Acts = append(r.Acts, wholelab.Act{Scene: scene, Target: target, Began: time.Unix(second, 0), First: len(r.Events)})
+	play := func(scene wholelab.PhaseName, target string, second int64, events func()) {
+		r.Phases = append(r.Phases, wholelab.Phase{Name: scene, Target: target, Began: time.Unix(second, 0), First: len(r.Events)})
 		events()
 		records = append(records, r)
 	}
@@ -106,7 +106,7 @@ func TestWholeScreen_ExplainsARunThatEndsEarly(t *testing.T) {
 		"n1 crashed at whole.go:7.":       {Crash: "n1 crashed at whole.go:7."},
 		"n1 ended early. If round 4 pass": {Trouble: "n1 ended early."},
 	} {
-		r.Acts = []wholelab.Act{{Scene: wholelab.Start}}
+		r.Phases = []wholelab.Phase{{Name: wholelab.Start}}
 		out, err := showWhole(t, []wholelab.Record{r}, false)
 		require.ErrorIs(t, err, cli.ErrFailed)
 		assert.Contains(t, strings.Join(strings.Fields(out), " "), want)

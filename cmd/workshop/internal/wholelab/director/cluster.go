@@ -19,8 +19,8 @@ const (
 	maxEvents    = 10_000           // a run has a few hundred, unless a member calls its actor in a loop
 )
 
-// errCutShort means that an act can't continue, for a reason that is in the record.
-var errCutShort = errors.New("the act was cut short")
+// errCutShort means that a phase can't continue, for a reason that is in the record.
+var errCutShort = errors.New("the phase was cut short")
 
 // A cluster is the members' processes, and the record of what they have done.
 type cluster struct {
@@ -83,7 +83,7 @@ func (c *cluster) receive(e wholewire.Event) {
 	}
 }
 
-// await waits until the events of the current act satisfy done. The goal completes the words "waited for".
+// await waits until the events of the current phase satisfy done. The goal completes the words "waited for".
 func (c *cluster) await(ctx context.Context, goal string, done func(wholelab.Events) bool) error {
 	if reached, err := c.watch(ctx, patience, done); reached || err != nil {
 		return err
@@ -96,7 +96,7 @@ func (c *cluster) await(ctx context.Context, goal string, done func(wholelab.Eve
 	return errCutShort
 }
 
-// watch waits for at most limit, and reports whether the events of the current act have satisfied done.
+// watch waits for at most limit, and reports whether the events of the current phase have satisfied done.
 func (c *cluster) watch(ctx context.Context, limit time.Duration, done func(wholelab.Events) bool) (bool, error) {
 	for range limit / pollInterval { // counting polls leaves out the time in which the machine is stalled
 		select {

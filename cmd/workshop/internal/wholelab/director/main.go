@@ -28,8 +28,8 @@ func run(ctx context.Context, o wholelab.Options, output *json.Encoder) error {
 		return err
 	}
 
-	if o.Plays != nil {
-		return playParts(ctx, server.Address, o.Plays, output)
+	if o.PartScenes != nil {
+		return playParts(ctx, server.Address, o.PartScenes, output)
 	}
 	return playWhole(ctx, server.Address, output)
 }

@@ -20,8 +20,8 @@ const (
 // first may have begun before the pause.
 const awake = 4 * time.Second
 
-// play adds an act to the record. It returns an error only if the lab itself has failed.
-func (c *cluster) play(ctx context.Context, scene wholelab.Scene) (err error) {
+// play adds a phase to the record. It returns an error only if the lab itself has failed.
+func (c *cluster) play(ctx context.Context, scene wholelab.PhaseName) (err error) {
 	host := c.record.Events.Of(wholewire.Answered).Last().Member
 
 	switch scene {
@@ -47,9 +47,9 @@ func (c *cluster) play(ctx context.Context, scene wholelab.Scene) (err error) {
 	return err
 }
 
-func (c *cluster) begin(scene wholelab.Scene, target string) {
-	act := wholelab.Act{Scene: scene, Target: target, Began: time.Now(), First: len(c.record.Events)}
-	c.record.Acts = append(c.record.Acts, act)
+func (c *cluster) begin(scene wholelab.PhaseName, target string) {
+	phase := wholelab.Phase{Name: scene, Target: target, Began: time.Now(), First: len(c.record.Events)}
+	c.record.Phases = append(c.record.Phases, phase)
 }
 
 // join starts the members that are missing from the cluster, and lets it settle.

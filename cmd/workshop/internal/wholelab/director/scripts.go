@@ -12,7 +12,7 @@ import (
 type script struct {
 	kinds [3][]string // that each member hosts
 	setup wholewire.Setup
-	play  func(*stage)
+	play  func(*driver)
 }
 
 const (
@@ -64,131 +64,131 @@ func numbered(kind string, n int) (ids []string) {
 }
 
 // warmUp starts members, and calls the given identities. With a few dozen, it also waits for every member's gate.
-func (s *stage) warmUp(members []string, ids ...string) {
-	s.launch(members...)
-	s.act(wholelab.WarmUp, "")
+func (d *driver) warmUp(members []string, ids ...string) {
+	d.launch(members...)
+	d.nextPhase(wholelab.WarmUp, "")
 
 	// The first call goes alone, because a hundred calls in an endless loop would leave a member no time to report it.
 	for _, batch := range [][]string{ids[:1], ids[1:]} {
-		s.call(n1, batch...)
-		s.finishCalls()
+		d.call(n1, batch...)
+		d.finishCalls()
 	}
 }
 
 // playKinds makes each member call every kind, and one that no member hosts.
-func playKinds(s *stage) {
-	s.launch(wholelab.Members...)
-	s.act(wholelab.WarmUp, "")
-	s.act(wholelab.Trial, "")
+func playKinds(d *driver) {
+	d.launch(wholelab.Members...)
+	d.nextPhase(wholelab.WarmUp, "")
+	d.nextPhase(wholelab.Trial, "")
 	for _, name := range wholelab.Members {
-		s.call(name, "order/1", "room/1", "user/1", wholewire.Ghost)
+		d.call(name, "order/1", "room/1", "user/1", wholewire.Ghost)
 	}
-	s.finishCalls()
+	d.finishCalls()
 }
 
 // playPlacement calls the same identities before and after a join, from different members.
-func playPlacement(s *stage) {
+func playPlacement(d *driver) {
 	ids := append(numbered("user", 100), numbered("order", 10)...)
-	s.warmUp([]string{n1, n2}, ids...)
+	d.warmUp([]string{n1, n2}, ids...)
 
-	s.act(wholelab.Trial, n3)
-	s.launch(n3)
-	s.call(n2, ids...)
-	s.finishCalls()
+	d.nextPhase(wholelab.Trial, n3)
+	d.launch(n3)
+	d.call(n2, ids...)
+	d.finishCalls()
 }
 
 // playLookup sends 20 calls during one slow start, whose first caller gives up. It calls again once the actor has stopped.
-func playLookup(s *stage) {
-	s.warmUp(wholelab.Members, append(numbered("user", 15), numbered("order", 15)...)...)
+func playLookup(d *driver) {
+	d.warmUp(wholelab.Members, append(numbered("user", 15), numbered("order", 15)...)...)
 
-	s.act(wholelab.Trial, "")
-	s.stream(n1, []string{watched}, 1, 0, slowStep/2)
-	s.allow(slowStep, has(wholewire.Starting))
+	d.nextPhase(wholelab.Trial, "")
+	d.stream(n1, []string{watched}, 1, 0, slowStep/2)
+	d.waitUpTo(slowStep, has(wholewire.Starting))
 	for i := range 19 {
-		s.call(wholelab.Members[i%len(wholelab.Members)], watched)
+		d.call(wholelab.Members[i%len(wholelab.Members)], watched)
 	}
-	s.finishCalls()
+	d.finishCalls()
 
-	s.act(wholelab.Aftermath, "")
-	s.allow(wholelab.Overdue, has(wholewire.Stopping))
-	s.call(n1, watched)
-	s.finishCalls()
+	d.nextPhase(wholelab.Aftermath, "")
+	d.waitUpTo(wholelab.Overdue, has(wholewire.Stopping))
+	d.call(n1, watched)
+	d.finishCalls()
 }
 
 // playLease pauses the host until it has been replaced. It then wakes up to an old answer from the registry, and to its own callers.
-func playLease(s *stage) {
+func playLease(d *driver) {
 	const calls = 10
-	s.warmUp(wholelab.Members, watched)
+	d.warmUp(wholelab.Members, watched)
 
-	host, others := s.host()
-	s.act(wholelab.Trial, host)
-	s.strike(host, wholewire.Pause, wholewire.Paused)
-	s.drop(others[0], host, 2)
-	s.call(others[0], watched)
-	s.finishCalls()
+	host, others := d.host()
+	d.nextPhase(wholelab.Trial, host)
+	d.injectFault(host, wholewire.Pause, wholewire.Paused)
+	d.drop(others[0], host, 2)
+	d.call(others[0], watched)
+	d.finishCalls()
 
-	s.strike(host, wholewire.Resume, wholewire.Resumed)
-	s.stream(host, []string{watched}, calls, 0, time.Second)
-	s.allow(2*time.Second, func(events wholelab.Events) bool { return len(events.On(host).Of(wholewire.Called)) == calls })
+	d.injectFault(host, wholewire.Resume, wholewire.Resumed)
+	d.stream(host, []string{watched}, calls, 0, time.Second)
+	d.waitUpTo(2*time.Second, func(events wholelab.Events) bool { return len(events.On(host).Of(wholewire.Called)) == calls })
 }
 
 // playFailover drops the host from the view while its own callers still reach it. Another member is killed just afterward, so that
 // the last one takes over from both, in two views.
-func playFailover(s *stage) {
+func playFailover(d *driver) {
 	users := append(numbered("user", 59), watched) // enough that each of the others is the next owner of some
-	s.warmUp(wholelab.Members, users...)
+	d.warmUp(wholelab.Members, users...)
 
-	host, others := s.host()
+	host, others := d.host()
 	survivor, victim := others[0], others[1]
-	s.act(wholelab.Trial, host)
-	s.strike(host, wholewire.Cut, wholewire.CutOff)
-	s.stream(host, s.hostedBy(host), 500, 20*time.Millisecond, 200*time.Millisecond)
-	s.drop(survivor, host, 2)
-	if s.err == nil {
-		s.kill(victim)
+	d.nextPhase(wholelab.Trial, host)
+	d.injectFault(host, wholewire.Cut, wholewire.CutOff)
+	d.stream(host, d.hostedBy(host), 500, 20*time.Millisecond, 200*time.Millisecond)
+	d.drop(survivor, host, 2)
+	if d.err == nil {
+		d.kill(victim)
 	}
-	s.drop(survivor, victim, 1)
-	s.call(survivor, users...)
-	s.finishCalls()
+	d.drop(survivor, victim, 1)
+	d.call(survivor, users...)
+	d.finishCalls()
 
 	// Let an overlap run its course, which is one lease if the old host checks its own.
 	for range 8 {
-		before := len(s.record.Events.On(host).Of(wholewire.Answered))
-		s.allow(400*time.Millisecond, func(wholelab.Events) bool { return false })
-		if len(s.record.Events.On(host).Of(wholewire.Answered)) == before {
+		before := len(d.record.Events.On(host).Of(wholewire.Answered))
+		d.waitUpTo(400*time.Millisecond, func(wholelab.Events) bool { return false })
+		if len(d.record.Events.On(host).Of(wholewire.Answered)) == before {
 			break
 		}
 	}
 }
 
 // playEviction lets all users but one go idle, and calls one of them while it is stopping.
-func playEviction(s *stage) {
+func playEviction(d *driver) {
 	const sweepSlack = 500 * time.Millisecond
-	s.warmUp(wholelab.Members, numbered("user", 29)...)
-	s.call(n1, watched)
-	s.finishCalls()
+	d.warmUp(wholelab.Members, numbered("user", 29)...)
+	d.call(n1, watched)
+	d.finishCalls()
 
-	s.act(wholelab.Trial, "")
-	s.stream(n1, []string{wholelab.Regular}, 15, 200*time.Millisecond, time.Second)
-	if !s.allow(wholelab.Overdue+sweepSlack, has(wholewire.Stopping)) {
+	d.nextPhase(wholelab.Trial, "")
+	d.stream(n1, []string{wholelab.Regular}, 15, 200*time.Millisecond, time.Second)
+	if !d.waitUpTo(wholelab.Overdue+sweepSlack, has(wholewire.Stopping)) {
 		return
 	}
 	for _, name := range wholelab.Members {
-		s.call(name, watched)
+		d.call(name, watched)
 	}
-	s.finishCalls()
+	d.finishCalls()
 
-	s.allow(wholelab.Overdue+sweepSlack, func(wholelab.Events) bool {
-		return len(s.record.Events.Of(wholewire.Stopping)) == len(s.record.Events.Of(wholewire.Starting))
+	d.waitUpTo(wholelab.Overdue+sweepSlack, func(wholelab.Events) bool {
+		return len(d.record.Events.Of(wholewire.Stopping)) == len(d.record.Events.Of(wholewire.Starting))
 	})
 }
 
 // playRequest makes a first call from a member that hosts no users.
-func playRequest(s *stage) {
-	s.warmUp(wholelab.Members, numbered("user", 30)...)
-	s.act(wholelab.Trial, n1)
-	s.call(n1, watched)
-	s.finishCalls()
+func playRequest(d *driver) {
+	d.warmUp(wholelab.Members, numbered("user", 30)...)
+	d.nextPhase(wholelab.Trial, n1)
+	d.call(n1, watched)
+	d.finishCalls()
 }
 
 // has returns the condition that the watched identity has an event of the given kind.

@@ -1,0 +1,106 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
+	"github.com/protocluster/workshop/internal/wholewire"
+)
+
+// attempts is how often a scene is played while it can't be judged.
+const attempts = 3
+
+// playParts plays all scenes at once, and reports their records in order.
+func playParts(ctx context.Context, consul string, scenes []wholelab.PartScene, output *json.Encoder) error {
+	var playing sync.WaitGroup
+	defer playing.Wait()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+
+	records := make([]chan wholelab.Record, len(scenes))
+	for i, scene := range scenes {
+		records[i] = make(chan wholelab.Record, 1)
+		playing.Go(func() {
+			if record, err := playUntilJudged(ctx, consul, scene); err != nil {
+				cancel(err)
+			} else {
+				records[i] <- record
+			}
+		})
+	}
+
+	for _, next := range records {
+		select {
+		case record := <-next:
+			if err := output.Encode(record); err != nil {
+				return err
+			}
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+	return nil
+}
+
+func playUntilJudged(ctx context.Context, consul string, scene wholelab.PartScene) (record wholelab.Record, err error) {
+	for attempt := range attempts {
+		record, err = playOnce(ctx, consul, scene, fmt.Sprint(scene.Part, "/", attempt))
+		if err != nil || wholelab.JudgePart(scene.Part, record).Color != wholelab.Gray {
+			break
+		}
+	}
+	return record, err
+}
+
+// playOnce plays a scene on a new cluster with the given name. It returns an error only if the lab itself has failed.
+func playOnce(ctx context.Context, consul string, scene wholelab.PartScene, name string) (wholelab.Record, error) {
+	script := scripts[scene.Part]
+	command := func(member string) (wholelab.Programs, []string) {
+		setup := script.setup
+		setup.Cluster = name
+		setup.Kinds = script.kinds[slices.Index(wholelab.Members, member)]
+		text, _ := json.Marshal(setup) //nolint:errchkjson // it has only strings and numbers
+		return scene.Programs, []string{"-scene", string(text)}
+	}
+	c, err := newCluster(ctx, consul, command, partsPlace)
+	if err != nil {
+		return wholelab.Record{}, err
+	}
+	defer c.close()
+
+	ctx, cancel := context.WithCancel(ctx)
+	var watching sync.WaitGroup
+	watching.Go(func() { reportStalls(ctx, c.receive) })
+	defer watching.Wait()
+	defer cancel()
+
+	d := &driver{cluster: c, ctx: ctx}
+	d.begin(wholelab.Join, "")
+	script.play(d)
+	d.inspect()
+	if errors.Is(d.err, errCutShort) {
+		d.err = nil
+	}
+	return c.record, d.err
+}
+
+// reportStalls reports the time that the director loses, as a member does. A command that comes late can change what correct code does.
+func reportStalls(ctx context.Context, report func(wholewire.Event)) {
+	for {
+		due := time.Now().Round(0).Add(pollInterval / 2) // the monotonic clock would hide a laptop's sleep
+		select {
+		case <-time.After(pollInterval / 2):
+		case <-ctx.Done():
+			return
+		}
+		if now := time.Now().Round(0); now.Sub(due).Abs() >= pollInterval {
+			report(wholewire.Event{Kind: wholewire.Stalled, Member: "the lab", At: now, Length: now.Sub(due).Abs()})
+		}
+	}
+}
