@@ -3,13 +3,11 @@ package main
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
+	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/labs"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
-	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
-	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 )
 
 // help prints the commands in groups.
@@ -35,23 +33,8 @@ func help(term *terminal.Terminal) {
 
 // explain prints a command's usage and flags.
 func explain(ctx context.Context, a *cli.App, c command, args []string) error {
-	if c.name == "lab" && slices.Index(args, "wallet") == 0 {
-		c.args = "wallet [SCENARIO...]"
-		c.brief = "score your lease, wallet and balance on Consul; the scenarios are " +
-			terminal.Series(wallet.Scenarios, "and") + ", and all run by default"
-	}
-	if c.name == "lab" && slices.Index(args, "scratch") == 0 {
-		c.args = "scratch [SCENARIO...]"
-		c.brief = "judge your member of From scratch on Consul; all scenarios run by default"
-	}
-	if c.name == "lab" && slices.Index(args, "parts") == 0 {
-		c.args = "parts [PART...]"
-		c.brief = "run a cluster that is made of your six parts, and show the harm that each prevents; the parts are " +
-			terminal.Series(wholelab.Parts, "and") + ", and all run by default"
-	}
-	if c.name == "lab" && slices.Index(args, "whole") == 0 {
-		c.args = "whole"
-		c.brief = "run your member of Whole cluster as three processes, and kill, restart and pause the host of user/123"
+	if usage, description, ok := labs.Usage(args[0]); c.name == "lab" && ok {
+		c.args, c.brief = usage, description
 	}
 	a.Term.Printf("%s\n%s\n", strings.TrimSpace("go tool workshop "+c.name+" "+c.args), a.Term.Wrap(c.brief, "  "))
 	if c.args == "" {

@@ -28,7 +28,7 @@ const (
 // The kinds of events that only the parts lab gets.
 const (
 	Unstarted Kind = "unstarted" // the member could not start, because of an Error
-	Aborted   Kind = "aborted"   // the process is exiting for a reason of its own, which no part has caused
+	Aborted   Kind = "aborted"   // the process is exiting for a reason of its own, and not from the learner's code
 	Calling   Kind = "calling"   // this member has begun a call to ID
 	Starting  Kind = "starting"  // an Activation of ID has begun to start
 	Stopping  Kind = "stopping"  // an Activation of ID has begun to stop

@@ -37,6 +37,19 @@ type Finding struct {
 	Early bool `json:",omitempty"` // OK, but only because it is too early to tell
 }
 
+// Outcome returns the outcome that the fields of f stand for. Those are the format of the JSON report.
+func (f Finding) Outcome() labproc.Outcome {
+	switch {
+	case !f.OK:
+		return labproc.Failed
+	case f.Warn:
+		return labproc.Warned
+	case f.Early:
+		return labproc.Pending
+	}
+	return labproc.Passed
+}
+
 // OK reports whether every guarantee held.
 func (c *Checked) OK() bool {
 	return !slices.ContainsFunc(c.Findings, func(f Finding) bool { return !f.OK })

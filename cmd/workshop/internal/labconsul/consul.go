@@ -4,6 +4,7 @@ package labconsul
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -47,6 +48,25 @@ type Consul struct {
 	client *api.Client
 	agent  *process.Process // nil for the fake
 	stop   func()
+}
+
+// Serve is the outer part of a judge. It starts a server as [Start] does, reports it to output, and stops it when play returns.
+// The context of play ends if the server exits.
+func Serve(ctx context.Context, source labproc.Source, images []string, output *json.Encoder, play func(context.Context, *Consul) error,
+) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	c, err := Start(ctx, source, images)
+	if err != nil {
+		return err
+	}
+	defer c.Stop()
+	go func() { cancel(c.Watch(ctx)) }() // ends with the server
+
+	if err := output.Encode(c.Server); err != nil {
+		return err
+	}
+	return play(ctx, c)
 }
 
 // Start starts a server from the given source, or if that is "", from the best one that is available. The images are

@@ -2,6 +2,8 @@
 //
 // A judge reads its options from its standard input, starts Consul, and writes a [Server] and then its reports, all as JSON. It cleans up
 // and exits when its standard input is closed, so nothing outlives the workshop command, however that ends.
+//
+// The package also has what the labs share: a scene ends in an [Outcome], and a [Member] runs the learner's code and explains its end.
 package labproc
 
 import (

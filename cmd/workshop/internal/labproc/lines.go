@@ -1,20 +1,15 @@
 package labproc
 
-import (
-	"bytes"
-	"io"
-)
+import "bytes"
 
 // maxLine is longer than any event of a member.
 const maxLine = 64 << 10
 
+// A lineWriter passes each complete line to deliver. A line of more than maxLine bytes may lose its beginning.
 type lineWriter struct {
 	deliver func(line string)
 	partial []byte // the end of the line that is being written
 }
-
-// Lines returns a writer that passes each complete line to deliver. A line of more than 64 KiB may lose its beginning.
-func Lines(deliver func(line string)) io.Writer { return &lineWriter{deliver: deliver} }
 
 func (w *lineWriter) Write(p []byte) (int, error) {
 	for line := range bytes.Lines(p) {

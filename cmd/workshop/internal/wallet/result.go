@@ -1,5 +1,11 @@
 package wallet
 
+import (
+	"strings"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+)
+
 // A Result is the outcome of a scenario.
 type Result struct {
 	Scenario Scenario
@@ -9,11 +15,23 @@ type Result struct {
 	Trace    string    // the path of the trace; empty if traces are disabled
 }
 
-// Failed reports whether the learner's code did any harm.
-func (r Result) Failed() bool { return len(r.Findings) > 0 }
+// Outcome returns the outcome of [Result.Line].
+func (r Result) Outcome() labproc.Outcome { return r.Line().Outcome }
 
-// Passed reports whether the scenario ran to its end without harm.
-func (r Result) Passed() bool { return !r.Failed() && r.Unjudged == "" }
+// Line summarizes r. It fails if the learner's code did any harm, and passes if the scenario ran to its end without harm.
+func (r Result) Line() labproc.Line {
+	var harms []string
+	for _, f := range r.Findings {
+		harms = append(harms, f.Summary)
+	}
+	switch {
+	case len(harms) > 0:
+		return labproc.Line{Outcome: labproc.Failed, Summary: strings.Join(harms, ", ")}
+	case r.Unjudged != "":
+		return labproc.NotJudged(r.Unjudged)
+	}
+	return labproc.Line{Outcome: labproc.Passed, Summary: r.Success}
+}
 
 // A Finding is something that correct code never does, however slow the machine is.
 type Finding struct {

@@ -90,7 +90,7 @@ func check(t *testing.T, programs wallet.Programs, o wallet.Options, want ...str
 		if os.Getenv(trace.DirVariable) == "" {
 			page, err := trace.ReadFile(r.Trace)
 			require.NoError(t, err)
-			assert.Equal(t, r.Failed(), page.Failure != nil, "the trace of %s has a failure", r.Scenario)
+			assert.Equal(t, r.Outcome() == labproc.Failed, page.Failure != nil, "the trace of %s has a failure", r.Scenario)
 			assert.NotEmpty(t, page.Events)
 		}
 	}
@@ -111,7 +111,7 @@ func run(t *testing.T, programs wallet.Programs, o wallet.Options) []wallet.Resu
 
 // outcome lists r's harms, each with the exercises and rounds that repair it.
 func outcome(r wallet.Result) string {
-	if r.Passed() {
+	if r.Outcome().Passes() {
 		return "ok"
 	}
 	var harms []string

@@ -6,21 +6,22 @@ import (
 	"strings"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/internal/wholewire"
 )
 
 // measures has a function for each scene, which looks for the harm that its part prevents. The scene may have been cut short.
-var measures = map[Part]func(Record) Line{
+var measures = map[Part]func(Record) labproc.Line{
 	Kinds:     measureKinds,
 	Placement: measurePlacement,
 	Lookup:    measureLookup,
 	Lease:     measureLease,
 	Failover:  measureFailover,
 	Eviction:  measureEviction,
-	Request:   func(Record) Line { return Line{Color: Green} },
+	Request:   func(Record) labproc.Line { return labproc.Line{Outcome: labproc.Passed} },
 }
 
-func measureKinds(r Record) Line {
+func measureKinds(r Record) labproc.Line {
 	waiting := map[string]int{} // the calls that haven't succeeded, by kind
 	for _, e := range r.Events.Of(wholewire.Calling) {
 		waiting[kindOf(e.ID)]++
@@ -37,11 +38,11 @@ func measureKinds(r Record) Line {
 	}
 	switch {
 	case unreached > 0:
-		return red("%d of %d kinds could not be reached", unreached, len(waiting))
+		return failure("%d of %d kinds could not be reached", unreached, len(waiting))
 	case unrejected > 0:
-		return red("%d calls to an unknown kind were not rejected", unrejected)
+		return failure("%d calls to an unknown kind were not rejected", unrejected)
 	}
-	return green("%d of %[1]d kinds were reached from every member", len(waiting))
+	return success("%d of %[1]d kinds were reached from every member", len(waiting))
 }
 
 func kindOf(id string) string {
@@ -49,7 +50,7 @@ func kindOf(id string) string {
 	return kind
 }
 
-func measurePlacement(r Record) Line {
+func measurePlacement(r Record) labproc.Line {
 	const fewest, most = 5, 70 // of 100 users; a fair hash gives a third member another share about once in a trillion runs
 	_, warmUp := r.during(WarmUp)
 	join, trial := r.during(Trial)
@@ -67,11 +68,11 @@ func measurePlacement(r Record) Line {
 	}
 	isComplete := len(after) > 0 && len(after) == len(before)
 	if isComplete && moved == 0 && (taken < fewest || taken > most) {
-		return red("the third member got %d of %d users", taken, len(before))
+		return failure("the third member got %d of %d users", taken, len(before))
 	}
-	line := green("%d of %d users moved between members that stayed", moved, len(before))
+	line := success("%d of %d users moved between members that stayed", moved, len(before))
 	if moved > 0 {
-		line.Color = Red
+		line.Outcome = labproc.Failed
 	}
 	return line
 }
@@ -87,21 +88,21 @@ func hostsOfUsers(events Events) map[string]string {
 	return hosts
 }
 
-func measureLookup(r Record) Line {
+func measureLookup(r Record) labproc.Line {
 	_, trial := r.during(Trial)
 	calls, starts := len(trial.Of(wholewire.Calling)), len(trial.About(wholewire.Watched).Of(wholewire.Starting))
 	lookups := trial.Of(wholewire.Traced).Where(func(e wholewire.Event) bool { return e.Function == "lookup.Locate" })
 
 	switch {
 	case starts > 1:
-		return red("%d first calls started %s %d times", calls, wholewire.Watched, starts)
+		return failure("%d first calls started %s %d times", calls, wholewire.Watched, starts)
 	case len(lookups) > calls && len(trial.Successes()) > 0: // the member's retries must not hide that Lookup refused to wait
-		return red("%d first calls were refused %d times", calls, len(lookups)-calls)
+		return failure("%d first calls were refused %d times", calls, len(lookups)-calls)
 	}
-	return green("%d first calls started %s once", calls, wholewire.Watched)
+	return success("%d first calls started %s once", calls, wholewire.Watched)
 }
 
-func measureLease(r Record) Line {
+func measureLease(r Record) labproc.Line {
 	pause, trial := r.during(Trial)
 	replaced := trial.On(pause.Target)
 	calls := len(replaced.Of(wholewire.Calling))
@@ -111,37 +112,37 @@ func measureLease(r Record) Line {
 	}
 
 	if answers == 0 {
-		return green("the replaced host answered 0 of %d calls", calls)
+		return success("the replaced host answered 0 of %d calls", calls)
 	}
-	line := red("a zombie answered %d of %d calls", answers, calls)
+	line := failure("a zombie answered %d of %d calls", answers, calls)
 	line.Detail = fmt.Sprintf("%s was paused before it handled the answer to a heartbeat. It woke up after another member had "+
 		"taken over, and answered for %s again.", pause.Target, wholewire.Watched)
 	return line
 }
 
-func measureFailover(r Record) Line {
+func measureFailover(r Record) labproc.Line {
 	drop, trial := r.during(Trial)
 	_, warmUp := r.during(WarmUp)
 	hosts := hostsOfUsers(warmUp)
 	inherited := trial.FirstAnswers().Where(func(e wholewire.Event) bool { return hosts[e.ID] == drop.Target && e.Member != drop.Target })
 	if len(inherited) == 0 {
-		return Line{Color: Green} // no call has reached a new host, which is reported as a failed call
+		return labproc.Line{Outcome: labproc.Passed} // no call has reached a new host, which is reported as a failed call
 	}
 	takeover := inherited[0]
 
 	if late := staleAnswers(r.Events).On(drop.Target); len(late) > 0 {
-		line := red("two hosts answered at once, for %.1f s", max(late.Last().At.Sub(takeover.At).Seconds(), 0.1))
+		line := failure("two hosts answered at once, for %.1f s", max(late.Last().At.Sub(takeover.At).Seconds(), 0.1))
 		line.Detail = fmt.Sprintf("The registry dropped %s, whose lease was still valid. %s started %s while %[1]s still answered for it.",
 			drop.Target, takeover.Member, late[0].ID)
 		return line
 	}
 	if stopped := trial.On(takeover.Member).Of(wholewire.Stopping); len(stopped) > 0 {
-		return red("%d users were stopped whose host had not failed", len(stopped))
+		return failure("%d users were stopped whose host had not failed", len(stopped))
 	}
-	return green("one host at a time, with a takeover after %.1f s", takeover.At.Sub(drop.Began).Seconds())
+	return success("one host at a time, with a takeover after %.1f s", takeover.At.Sub(drop.Began).Seconds())
 }
 
-func measureEviction(r Record) Line {
+func measureEviction(r Record) labproc.Line {
 	const clockError = 250 * time.Millisecond
 	users, early, stayed := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for _, start := range r.Events.Of(wholewire.Starting) {
@@ -166,13 +167,13 @@ func measureEviction(r Record) Line {
 	lost := sent - len(trial.Successes())
 	switch {
 	case len(early) > 0:
-		return red("%d of %d users were evicted too early", len(early), len(users))
+		return failure("%d of %d users were evicted too early", len(early), len(users))
 	case lost > 0:
-		return red("%d of %d messages were lost during a slow stop", lost, sent)
+		return failure("%d of %d messages were lost during a slow stop", lost, sent)
 	case len(stayed) > 0:
-		return red("%d of %d idle users stayed in memory", len(stayed), len(users))
+		return failure("%d of %d idle users stayed in memory", len(stayed), len(users))
 	}
-	return green("%d of %[1]d idle users evicted, 0 of %d messages lost", len(users), sent)
+	return success("%d of %[1]d idle users evicted, 0 of %d messages lost", len(users), sent)
 }
 
 // A Step is something that a function of a part did for a request.

@@ -7,26 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/internal/wholewire"
 )
-
-// A Color is the verdict on a part's scene.
-type Color string
-
-// The colors, in the words that the learner sees. Only Green passes.
-const (
-	Green Color = "ok"
-	Red   Color = "FAIL"
-	Gray  Color = "?" // not judged
-)
-
-// A Line is the result of a part's scene.
-type Line struct {
-	Color  Color
-	Text   string // what a user of the cluster saw, in at most 50 columns
-	Detail string // sentences with further evidence, or ""
-	Place  string // the file and line of a crash or a hang, or ""
-}
 
 // A correct member keeps its lease and its place in the view, and meets every margin of a scene, unless one of its heartbeats is late or
 // it loses tolerableStall within stallWindow.
@@ -37,29 +20,29 @@ const (
 
 // JudgePart returns the line for the record of a part's scene.
 //
-// A crash, an exit or a hang is always red. Any other result counts only if the machine held no process up in the whole scene,
+// A crash, an exit or a hang always fails. Any other result counts only if the machine held no process up in the whole scene,
 // because a delay can cause harm as well as hide it.
-func JudgePart(part Part, r Record) Line {
+func JudgePart(part Part, r Record) labproc.Line {
 	if unstarted := r.Events.Of(wholewire.Unstarted).Last(); unstarted.Error != "" {
-		return Line{Color: Red, Text: "a member could not start", Detail: fmt.Sprintf("Its error was %#q.", unstarted.Error)}
+		return labproc.Line{Outcome: labproc.Failed, Summary: "a member could not start", Detail: fmt.Sprintf("Its error was %#q.", unstarted.Error)}
 	}
 	if r.Crash != "" {
-		return Line{Color: Red, Text: "a member crashed", Detail: r.Crash, Place: r.Place}
+		return labproc.Line{Outcome: labproc.Failed, Summary: "a member crashed", Detail: r.Crash, Place: r.Place}
 	}
-	if r.Exited && len(r.Events.Of(wholewire.Aborted)) == 0 {
-		return Line{Color: Red, Text: "a member exited", Detail: r.Trouble}
+	if r.exitedInLearnersCode() {
+		return labproc.Line{Outcome: labproc.Failed, Summary: "a member exited", Detail: r.Trouble}
 	}
 
 	line := measure(part, r)
-	if stuck := stuckCall(part, r.Events); stuck.Member != "" && (line.Color == Red || r.Trouble != "") {
+	if stuck := stuckCall(part, r.Events); stuck.Member != "" && (line.Outcome == labproc.Failed || r.Trouble != "") {
 		detail := fmt.Sprintf("On %s, a call of %s never returned from %s.", stuck.Member, stuck.Function, stuck.Text)
-		return Line{Color: Red, Text: "a member hung", Detail: detail, Place: stuck.Text}
+		return labproc.Line{Outcome: labproc.Failed, Summary: "a member hung", Detail: detail, Place: stuck.Text}
 	}
 	if r.Trouble != "" {
-		return Line{Color: Gray, Text: "not judged", Detail: r.Trouble}
+		return labproc.NotJudged(r.Trouble)
 	}
 	if member := heldUp(r.Events); member != "" {
-		return Line{Color: Gray, Text: "not judged", Detail: tooSlow(member).Why}
+		return tooSlow(member).Line
 	}
 	return line
 }
@@ -91,30 +74,30 @@ func heldUp(events Events) string {
 	return ""
 }
 
-// measure returns the harm that the part is there to prevent, or else any other harm, or else a green line.
-func measure(part Part, r Record) Line {
+// measure returns the harm that the part is there to prevent, or else any other harm, or else a line that passes.
+func measure(part Part, r Record) labproc.Line {
 	line := measures[part](r)
 	failed, reason := failedCalls(r)
 	switch {
-	case line.Color == Red:
+	case line.Outcome == labproc.Failed:
 		line.Detail = cmp.Or(line.Detail, reason)
 	case failed > 0:
-		line = red("%d of %d calls failed", failed, len(r.Events.Of(wholewire.Calling).Required()))
+		line = failure("%d of %d calls failed", failed, len(r.Events.Of(wholewire.Calling).Required()))
 		line.Detail = reason
 	case len(staleAnswers(r.Events)) > 0:
-		line = red("%s was active twice", staleAnswers(r.Events)[0].ID)
+		line = failure("%s was active twice", staleAnswers(r.Events)[0].ID)
 	case isRepeated(r.Events):
-		line = red("a message was handled twice")
+		line = failure("a message was handled twice")
 	}
 	return line
 }
 
-func red(format string, args ...any) Line {
-	return Line{Color: Red, Text: fmt.Sprintf(format, args...)}
+func failure(format string, args ...any) labproc.Line {
+	return labproc.Line{Outcome: labproc.Failed, Summary: fmt.Sprintf(format, args...)}
 }
 
-func green(format string, args ...any) Line {
-	return Line{Color: Green, Text: fmt.Sprintf(format, args...)}
+func success(format string, args ...any) labproc.Line {
+	return labproc.Line{Outcome: labproc.Passed, Summary: fmt.Sprintf(format, args...)}
 }
 
 // failedCalls counts the required calls that haven't succeeded, and describes one of them.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 	"github.com/protocluster/workshop/internal/wholewire"
 )
@@ -82,41 +83,41 @@ func TestJudgePart_MeasuresTheHarm(t *testing.T) {
 		record wholelab.Record
 		want   string
 	}{
-		{wholelab.Kinds, scene(call("user/1", 11, ""), call(wholewire.Ghost, 11, "")), "ok 1 of 1 kinds were reached from every member"},
-		{wholelab.Kinds, scene(call("user/1", 11, ""), call("room/1", 11, "no")), "FAIL 1 of 2 kinds could not be reached"},
-		{wholelab.Kinds, scene(call("user/1", 11, ""), call("user/1", 11, "")[:1]), "FAIL 1 of 1 kinds could not be reached"},
-		{wholelab.Kinds, scene(call("user/1", 11, ""), call(wholewire.Ghost, 11, "no")), "FAIL 1 calls to an unknown kind were not rejected"},
+		{wholelab.Kinds, scene(call("user/1", 11, ""), call(wholewire.Ghost, 11, "")), "passed 1 of 1 kinds were reached from every member"},
+		{wholelab.Kinds, scene(call("user/1", 11, ""), call("room/1", 11, "no")), "failed 1 of 2 kinds could not be reached"},
+		{wholelab.Kinds, scene(call("user/1", 11, ""), call("user/1", 11, "")[:1]), "failed 1 of 1 kinds could not be reached"},
+		{wholelab.Kinds, scene(call("user/1", 11, ""), call(wholewire.Ghost, 11, "no")), "failed 1 calls to an unknown kind were not rejected"},
 
-		{wholelab.Placement, scene(before, users(15, among("n2", "n3", "n1", "n1"))), "ok 0 of 100 users moved between members that stayed"},
-		{wholelab.Placement, scene(before, users(15, among("n2", "n2", "n1", "n1"))), "FAIL 25 of 100 users moved between members that stayed"},
-		{wholelab.Placement, scene(before, users(15, among("n2", "n3"))), "FAIL the third member got 0 of 100 users"},
-		{wholelab.Placement, scene(before, users(15, among("n1"))), "FAIL the third member got 100 of 100 users"},
-		{wholelab.Placement, scene(call("user/1", 5, ""), call("user/2", 5, "no")), "FAIL 1 of 2 calls failed"},
+		{wholelab.Placement, scene(before, users(15, among("n2", "n3", "n1", "n1"))), "passed 0 of 100 users moved between members that stayed"},
+		{wholelab.Placement, scene(before, users(15, among("n2", "n2", "n1", "n1"))), "failed 25 of 100 users moved between members that stayed"},
+		{wholelab.Placement, scene(before, users(15, among("n2", "n3"))), "failed the third member got 0 of 100 users"},
+		{wholelab.Placement, scene(before, users(15, among("n1"))), "failed the third member got 100 of 100 users"},
+		{wholelab.Placement, scene(call("user/1", 5, ""), call("user/2", 5, "no")), "failed 1 of 2 calls failed"},
 
-		{wholelab.Lookup, scene(call(watched, 11, ""), call(watched, 11, ""), once), "ok 2 first calls started user/123 once"},
-		{wholelab.Lookup, scene(call(watched, 11, ""), once, life("n1", watched, 0, 12)), "FAIL 1 first calls started user/123 2 times"},
-		{wholelab.Lookup, scene(once, life("n1", "user/1", 0, 2, 4), life("n2", "user/1", 0, 3)), "FAIL user/1 was active twice"},
-		{wholelab.Lookup, scene(once, once[1:]), "FAIL a message was handled twice"},
+		{wholelab.Lookup, scene(call(watched, 11, ""), call(watched, 11, ""), once), "passed 2 first calls started user/123 once"},
+		{wholelab.Lookup, scene(call(watched, 11, ""), once, life("n1", watched, 0, 12)), "failed 1 first calls started user/123 2 times"},
+		{wholelab.Lookup, scene(once, life("n1", "user/1", 0, 2, 4), life("n2", "user/1", 0, 3)), "failed user/1 was active twice"},
+		{wholelab.Lookup, scene(once, once[1:]), "failed a message was handled twice"},
 
-		{wholelab.Lease, scene(life("n1", watched, 17, 5, 11), life("n2", watched, 0, 16), resumed), "ok the replaced host answered 0 of 0 calls"},
-		{wholelab.Lease, scene(life("n1", watched, 0, 5, 18), life("n2", watched, 0, 16), resumed), "FAIL a zombie answered 1 of 0 calls"},
-		{wholelab.Lease, scene(life("n1", watched, 0, 18), life("n2", watched, 0, 16), resumed), "FAIL a zombie answered 1 of 0 calls"},
+		{wholelab.Lease, scene(life("n1", watched, 17, 5, 11), life("n2", watched, 0, 16), resumed), "passed the replaced host answered 0 of 0 calls"},
+		{wholelab.Lease, scene(life("n1", watched, 0, 5, 18), life("n2", watched, 0, 16), resumed), "failed a zombie answered 1 of 0 calls"},
+		{wholelab.Lease, scene(life("n1", watched, 0, 18), life("n2", watched, 0, 16), resumed), "failed a zombie answered 1 of 0 calls"},
 
-		{wholelab.Failover, scene(life("n1", watched, 13, 5, 12), life("n2", watched, 0, 16)), "ok one host at a time, with a takeover after 6.0 s"},
-		{wholelab.Failover, scene(life("n1", watched, 13, 5, 13), life("n2", watched, 0, 11)), "FAIL two hosts answered at once, for 2.0 s"},
-		{wholelab.Failover, scene(life("n1", watched, 13, 5), life("n2", "user/1", 11, 5), life("n2", watched, 0, 16)), "FAIL 1 users were stopped whose host had not failed"},
-		{wholelab.Failover, scene(life("n1", watched, 13, 5), call(watched, 11, "no")), "FAIL 1 of 1 calls failed"},
+		{wholelab.Failover, scene(life("n1", watched, 13, 5, 12), life("n2", watched, 0, 16)), "passed one host at a time, with a takeover after 6.0 s"},
+		{wholelab.Failover, scene(life("n1", watched, 13, 5, 13), life("n2", watched, 0, 11)), "failed two hosts answered at once, for 2.0 s"},
+		{wholelab.Failover, scene(life("n1", watched, 13, 5), life("n2", "user/1", 11, 5), life("n2", watched, 0, 16)), "failed 1 users were stopped whose host had not failed"},
+		{wholelab.Failover, scene(life("n1", watched, 13, 5), call(watched, 11, "no")), "failed 1 of 1 calls failed"},
 
 		{
 			wholelab.Eviction, scene(life("n1", watched, 11, 9), call(watched, 11, ""), life("n1", wholelab.Regular, 0, 11), end),
-			"ok 1 of 1 idle users evicted, 0 of 1 messages lost",
+			"passed 1 of 1 idle users evicted, 0 of 1 messages lost",
 		},
-		{wholelab.Eviction, scene(life("n1", watched, 0, 9), life("n1", "user/1", 11, 9), end), "FAIL 1 of 2 idle users stayed in memory"},
-		{wholelab.Eviction, scene(life("n1", wholelab.Regular, 13, 11, 12), end), "FAIL 1 of 1 users were evicted too early"},
-		{wholelab.Eviction, scene(life("n1", watched, 11, 9), call(watched, 11, "no")), "FAIL 1 of 1 messages were lost during a slow stop"},
+		{wholelab.Eviction, scene(life("n1", watched, 0, 9), life("n1", "user/1", 11, 9), end), "failed 1 of 2 idle users stayed in memory"},
+		{wholelab.Eviction, scene(life("n1", wholelab.Regular, 13, 11, 12), end), "failed 1 of 1 users were evicted too early"},
+		{wholelab.Eviction, scene(life("n1", watched, 11, 9), call(watched, 11, "no")), "failed 1 of 1 messages were lost during a slow stop"},
 	} {
 		line := wholelab.JudgePart(c.part, c.record)
-		assert.Equal(t, c.want, string(line.Color)+" "+line.Text)
+		assert.Equal(t, c.want, string(line.Outcome)+" "+line.Summary)
 	}
 }
 
@@ -134,29 +135,29 @@ func TestJudgePart_BlamesNoCodeForTheMachine(t *testing.T) {
 		record         wholelab.Record
 		crash, trouble string
 		exited         bool
-		want           wholelab.Color
+		want           labproc.Outcome
 		wantPlace      string
 	}{
-		{name: "harm after a stall", record: scene(unreached, stall("n3", 4, 5)), want: wholelab.Gray},
-		{name: "harm after a late heartbeat", record: scene(unreached, event("n3", wholewire.Late, 5)), want: wholelab.Gray},
-		{name: "harm after a slow launch", record: scene(unreached, stall("n3", -1, 0)), want: wholelab.Gray},
-		{name: "short stalls add up", record: scene(unreached, shortStalls(time.Second)), want: wholelab.Gray},
-		{name: "short stalls far apart", record: scene(unreached, shortStalls(2*time.Second)), want: wholelab.Red},
-		{name: "no harm after short stalls", record: scene(reached, shortStalls(2*time.Second)), want: wholelab.Green},
-		{name: "an early stall may hide harm", record: scene(reached, stall("n3", 4, 5)), want: wholelab.Gray},
-		{name: "a stall may hide harm", record: scene(reached, stall("n3", 11, 12)), want: wholelab.Gray},
-		{name: "a member doesn't respond", record: scene(unreached), trouble: "Stuck.", want: wholelab.Gray},
-		{name: "the process gives up", record: scene(event("n1", wholewire.Aborted, 0)), trouble: "n1 ended.", exited: true, want: wholelab.Gray},
+		{name: "harm after a stall", record: scene(unreached, stall("n3", 4, 5)), want: labproc.Unjudged},
+		{name: "harm after a late heartbeat", record: scene(unreached, event("n3", wholewire.Late, 5)), want: labproc.Unjudged},
+		{name: "harm after a slow launch", record: scene(unreached, stall("n3", -1, 0)), want: labproc.Unjudged},
+		{name: "short stalls add up", record: scene(unreached, shortStalls(time.Second)), want: labproc.Unjudged},
+		{name: "short stalls far apart", record: scene(unreached, shortStalls(2*time.Second)), want: labproc.Failed},
+		{name: "no harm after short stalls", record: scene(reached, shortStalls(2*time.Second)), want: labproc.Passed},
+		{name: "an early stall may hide harm", record: scene(reached, stall("n3", 4, 5)), want: labproc.Unjudged},
+		{name: "a stall may hide harm", record: scene(reached, stall("n3", 11, 12)), want: labproc.Unjudged},
+		{name: "a member doesn't respond", record: scene(unreached), trouble: "Stuck.", want: labproc.Unjudged},
+		{name: "the process gives up", record: scene(event("n1", wholewire.Aborted, 0)), trouble: "n1 ended.", exited: true, want: labproc.Unjudged},
 
-		{name: "a part exits", record: scene(), trouble: "n1 ended.", exited: true, want: wholelab.Red},
-		{name: "a crash after a stall", record: scene(stall("n3", 4, 5)), crash: "n1 crashed.", want: wholelab.Red},
+		{name: "a part exits", record: scene(), trouble: "n1 ended.", exited: true, want: labproc.Failed},
+		{name: "a crash after a stall", record: scene(stall("n3", 4, 5)), crash: "n1 crashed.", want: labproc.Failed},
 		{
 			name: "a busy loop causes stalls", record: scene(stall("n1", 4, 5), stuck("06_failover/a.go:1")), trouble: "Stuck.",
-			want: wholelab.Red, wantPlace: "chapters/chapter4/06_failover/a.go:1",
+			want: labproc.Failed, wantPlace: "chapters/chapter4/06_failover/a.go:1",
 		},
 		{
 			name: "Lookup waits for the hung part", record: scene(unreached, stuck("04_lookup/a.go:1"), stuck("15_lease/a.go:1")),
-			want: wholelab.Red, wantPlace: "chapters/chapter4/15_lease/a.go:1",
+			want: labproc.Failed, wantPlace: "chapters/chapter4/15_lease/a.go:1",
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -165,7 +166,7 @@ func TestJudgePart_BlamesNoCodeForTheMachine(t *testing.T) {
 			c.record.Exited = c.exited
 
 			line := wholelab.JudgePart(wholelab.Kinds, c.record)
-			assert.Equal(t, c.want, line.Color)
+			assert.Equal(t, c.want, line.Outcome)
 			assert.Equal(t, c.wantPlace, line.Place)
 		})
 	}

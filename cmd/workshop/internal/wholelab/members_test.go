@@ -48,7 +48,11 @@ func serving(t *testing.T, statement string) code {
 			return err
 		}
 		p.File(e, "whole.go", file)
-		return os.WriteFile(file, []byte(strings.Replace(string(text), signature, signature+statement+"\n", 1)), 0o600)
+		edited := strings.Replace(string(text), signature, signature+statement+"\n", 1)
+		if strings.HasPrefix(statement, "os.") {
+			edited = strings.Replace(edited, "import (\n", "import (\n\t\"os\"\n", 1)
+		}
+		return os.WriteFile(file, []byte(edited), 0o600)
 	}
 }
 
@@ -72,6 +76,7 @@ func TestMembers(t *testing.T) {
 		{"round 1", round(1), labproc.Fake, `^start: active twice`},
 		{"stub", (*variant.Plan).Stub, labproc.Fake, `^start: not written`},
 		{"panics", serving(t, `panic("oops")`), labproc.Fake, `^start: crashed: .*19_whole/whole.go:\d+ with "panic: oops"`},
+		{"exits", serving(t, "os.Exit(3)"), labproc.Fake, `^start: exited: n\d ended early \(exit status 3\)`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -116,8 +121,8 @@ func play(t *testing.T, programs wholelab.Programs, consul labproc.Source) (endi
 		require.NoError(t, err)
 
 		v := wholelab.Judge(record)
-		ending = string(scene) + ": " + string(v.Outcome) + ": " + v.Why
-		if v.Outcome != wholelab.Once {
+		ending = string(scene) + ": " + v.Summary + ": " + v.Detail
+		if !v.Outcome.Passes() {
 			t.Log("\n" + strings.Join(wholelab.Chart(record), "\n"))
 			break
 		}

@@ -48,7 +48,7 @@ func (l *partsLab) testStandIns(t *testing.T) {
 		t.Run(string(part), func(t *testing.T) {
 			t.Parallel()
 			standIn := func(p *variant.Plan, e *course.Exercise) error { return p.Use(e, part.StandInDir()) }
-			assert.Regexp(t, "^FAIL: "+want, l.play(t, part, standIn, labproc.Installed))
+			assert.Regexp(t, "^failed: "+want, l.play(t, part, standIn, labproc.Installed))
 		})
 	}
 
@@ -69,12 +69,12 @@ func (l *partsLab) testCorrect(t *testing.T) {
 
 		t.Run(string(part)+"/reference", func(t *testing.T) {
 			t.Parallel()
-			assert.Regexp(t, "^ok: ", l.play(t, part, (*variant.Plan).Solution, labproc.Installed))
+			assert.Regexp(t, "^passed: ", l.play(t, part, (*variant.Plan).Solution, labproc.Installed))
 		})
 		for _, name := range names {
 			t.Run(string(part)+"/"+name, func(t *testing.T) {
 				t.Parallel()
-				assert.Regexp(t, "^ok: ", l.play(t, part, alternative(name), labproc.Fake))
+				assert.Regexp(t, "^passed: ", l.play(t, part, alternative(name), labproc.Fake))
 			})
 		}
 	}
@@ -88,26 +88,26 @@ func (l *partsLab) testBroken(t *testing.T) {
 		code func(*testing.T) code
 		want string
 	}{
-		{"the longest lease", wholelab.Lease, edit("3 * time.Second", "4900 * time.Millisecond"), `^ok`},
-		{"prints", wholelab.Failover, insert(admit, `print("panic: not really")`), `^ok`},
+		{"the longest lease", wholelab.Lease, edit("3 * time.Second", "4900 * time.Millisecond"), `^passed`},
+		{"prints", wholelab.Failover, insert(admit, `print("panic: not really")`), `^passed`},
 
-		{"design 4", wholelab.Lease, edit("l.asked + Term", "now + Term"), `^FAIL: a zombie`},
-		{"no expiry", wholelab.Failover, edit(" && now.Before(lease.Until)", ""), `^FAIL: two hosts`},
-		{"only the previous view", wholelab.Failover, edit("append(unexpired,", "append(unexpired[:0],"), `^FAIL: two hosts`},
-		{"ignores the name", wholelab.Placement, edit(", id.Identity}", "}"), `^FAIL: the third member got (0|100) of`},
-		{"no filter", wholelab.Kinds, edit(" && slices.Contains(m.Kinds, kind)", ""), `^FAIL: 3 calls to an unknown kind`},
-		{"no props", wholelab.Kinds, edit("= k\n", "= cluster.Kind{Name: k.Name}\n"), `^FAIL: 3 of 3 kinds.*no props`},
-		{"ends with its caller", wholelab.Lookup, edit("context.WithoutCancel(ctx)", "ctx"), `^FAIL: .* 2 times`},
-		{"refuses to wait", wholelab.Lookup, edit("this caller\n\t}", "this caller\n} else if a.pid == nil { l.mu.Unlock(); return nil, actor.ErrNotDelivered }"), `^FAIL: .* refused`},
-		{"holds nothing", wholelab.Eviction, edit("message)\n\t\treturn true", "message)[:0]\n\t\treturn false"), `^FAIL: 3 of 3 messages were lost`},
+		{"design 4", wholelab.Lease, edit("l.asked + Term", "now + Term"), `^failed: a zombie`},
+		{"no expiry", wholelab.Failover, edit(" && now.Before(lease.Until)", ""), `^failed: two hosts`},
+		{"only the previous view", wholelab.Failover, edit("append(unexpired,", "append(unexpired[:0],"), `^failed: two hosts`},
+		{"ignores the name", wholelab.Placement, edit(", id.Identity}", "}"), `^failed: the third member got (0|100) of`},
+		{"no filter", wholelab.Kinds, edit(" && slices.Contains(m.Kinds, kind)", ""), `^failed: 3 calls to an unknown kind`},
+		{"no props", wholelab.Kinds, edit("= k\n", "= cluster.Kind{Name: k.Name}\n"), `^failed: 3 of 3 kinds.*no props`},
+		{"ends with its caller", wholelab.Lookup, edit("context.WithoutCancel(ctx)", "ctx"), `^failed: .* 2 times`},
+		{"refuses to wait", wholelab.Lookup, edit("this caller\n\t}", "this caller\n} else if a.pid == nil { l.mu.Unlock(); return nil, actor.ErrNotDelivered }"), `^failed: .* refused`},
+		{"holds nothing", wholelab.Eviction, edit("message)\n\t\treturn true", "message)[:0]\n\t\treturn false"), `^failed: 3 of 3 messages were lost`},
 
-		{"panics", wholelab.Placement, insert(owner, `panic("oops")`), `^FAIL: a member crashed.*03_placement/placement.go:\d+ with "panic: oops"`},
-		{"exits", wholelab.Placement, edit("import (\n", "import (\n\"log\"\n", owner, owner+`log.Fatal("oops")`+"\n"), `^FAIL: a member exited.*oops`},
-		{"recurses", wholelab.Placement, insert(owner, "return Owner(id, members)"), `^FAIL: a member crashed.*03_placement.*stack overflow`},
-		{"spins", wholelab.Placement, insert(owner, "for {}"), `^FAIL: a member hung.*Owner.*03_placement/placement.go:\d+`},
-		{"deadlocks", wholelab.Failover, insert(admit, "g.mu.Lock()"), `^FAIL: a member hung.*06_failover/failover.go:\d+`},
-		{"hangs at the start", wholelab.Kinds, insert("func New() *Registry {\n", "select {}"), `^FAIL: a member hung.*New.*01_kinds`},
-		{"rejects a kind", wholelab.Kinds, edit(`k.Name == ""`, `k.Name != ""`), `^FAIL: a member could not start.*name is empty`},
+		{"panics", wholelab.Placement, insert(owner, `panic("oops")`), `^failed: a member crashed.*03_placement/placement.go:\d+ with "panic: oops"`},
+		{"exits", wholelab.Placement, edit("import (\n", "import (\n\"log\"\n", owner, owner+`log.Fatal("oops")`+"\n"), `^failed: a member exited.*oops`},
+		{"recurses", wholelab.Placement, insert(owner, "return Owner(id, members)"), `^failed: a member crashed.*03_placement.*stack overflow`},
+		{"spins", wholelab.Placement, insert(owner, "for {}"), `^failed: a member hung.*Owner.*03_placement/placement.go:\d+`},
+		{"deadlocks", wholelab.Failover, insert(admit, "g.mu.Lock()"), `^failed: a member hung.*06_failover/failover.go:\d+`},
+		{"hangs at the start", wholelab.Kinds, insert("func New() *Registry {\n", "select {}"), `^failed: a member hung.*New.*01_kinds`},
+		{"rejects a kind", wholelab.Kinds, edit(`k.Name == ""`, `k.Name != ""`), `^failed: a member could not start.*name is empty`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -128,8 +128,8 @@ func (l *partsLab) testIncorrect(t *testing.T) {
 				t.Run(name, func(t *testing.T) {
 					t.Parallel()
 					line := l.play(t, part, func(p *variant.Plan, e *course.Exercise) error { return p.Wrong(e, name) }, labproc.Fake)
-					assert.Regexp(t, "^(ok|FAIL): ", line)
-					if strings.HasPrefix(line, "FAIL") {
+					assert.Regexp(t, "^(passed|failed): ", line)
+					if strings.HasPrefix(line, "failed") {
 						reds.Store(name, true)
 					}
 				})
@@ -196,8 +196,8 @@ func (l *partsLab) play(t *testing.T, part wholelab.Part, choose code, consul la
 	assert.Empty(t, running(member), "processes were left behind")
 
 	line := wholelab.JudgePart(part, record)
-	assert.LessOrEqual(t, len(line.Text), 50)
-	description := string(line.Color) + ": " + line.Text + ". " + line.Detail
+	assert.LessOrEqual(t, len(line.Summary), 50)
+	description := string(line.Outcome) + ": " + line.Summary + ". " + line.Detail
 	t.Log(description)
 	return description
 }

@@ -48,6 +48,11 @@ func (r Record) Current() (Phase, Events) {
 	return phase, r.Events[phase.First:]
 }
 
+// exitedInLearnersCode reports whether the learner's code has ended a process, as by os.Exit. The lab's own code reports its exits.
+func (r Record) exitedInLearnersCode() bool {
+	return r.Exited && len(r.Events.Of(wholewire.Aborted)) == 0
+}
+
 // during returns the first phase with the given name and its events, which are nil if it wasn't played.
 func (r Record) during(name PhaseName) (Phase, Events) {
 	i := slices.IndexFunc(r.Phases, func(p Phase) bool { return p.Name == name })

@@ -4,27 +4,24 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/internal/wholewire"
 )
 
-// An Outcome is the verdict on a phase, in the words that the learner sees.
-type Outcome string
-
-// The outcomes. Only Once passes.
+// The summaries of a verdict that has been judged, in the words that the learner sees.
 const (
-	Once      Outcome = "active once"
-	Twice     Outcome = "active twice"
-	Crashed   Outcome = "crashed"
-	Unwritten Outcome = "not written"
-	Unjudged  Outcome = "not judged"
+	Once      = "active once"
+	Twice     = "active twice"
+	Crashed   = "crashed"
+	Exited    = "exited"
+	Unwritten = "not written"
 )
 
-// A Verdict is an outcome with its evidence.
+// A Verdict is the line of a scene, with its evidence. Its detail is a sentence, unless it passes.
 type Verdict struct {
-	Outcome Outcome
-	Why     string // a sentence, unless the outcome is Once
+	labproc.Line
 
-	// If the outcome is Twice, these are the answers of the two activations, while both existed. Neither is empty.
+	// If the summary is Twice, these are the answers of the two activations, while both existed. Neither is empty.
 	Old, Young Events
 	IsZombie   bool // one of them answered on the paused member, after it had been replaced and before it could know
 }
@@ -38,21 +35,24 @@ const longestWait = 15 * time.Second
 // paused member can be on time. Silence is never held against a member, and neither is an overlap that its stalls explain.
 func Judge(r Record) Verdict {
 	if len(r.Events.Of(wholewire.Unwritten)) > 0 {
-		return Verdict{Outcome: Unwritten, Why: "Your member isn't written yet. The lab needs one that passes round 4."}
+		return verdict(labproc.Unjudged, Unwritten, "Your member isn't written yet. The lab needs one that passes round 4.")
 	}
 	if r.Crash != "" {
-		return Verdict{Outcome: Crashed, Why: r.Crash}
+		return verdict(labproc.Failed, Crashed, r.Crash)
 	}
-	if v := judgeOverlaps(r); v.Outcome != Once {
+	if r.exitedInLearnersCode() {
+		return verdict(labproc.Failed, Exited, r.Trouble+" Look for os.Exit or log.Fatal in your code.")
+	}
+	if v := judgeOverlaps(r); !v.Outcome.Passes() {
 		return v
 	}
 	if r.Trouble != "" {
-		return Verdict{Outcome: Unjudged, Why: r.Trouble}
+		return Verdict{Line: labproc.NotJudged(r.Trouble)}
 	}
 	if phase, _ := r.Current(); phase.Name == Pause {
 		return judgeWaking(r)
 	}
-	return Verdict{Outcome: Once}
+	return verdict(labproc.Passed, Once, "")
 }
 
 // judgeOverlaps compares each activation's last answer in the current phase with the first answers of the younger ones.
@@ -60,7 +60,7 @@ func judgeOverlaps(r Record) Verdict {
 	_, current := r.Current()
 	firsts := r.Events.FirstAnswers()
 
-	v := Verdict{Outcome: Once}
+	v := verdict(labproc.Passed, Once, "")
 	for _, old := range firsts {
 		last := current.answersOf(old.Activation).Last()
 		for _, young := range firsts.After(old.At) {
@@ -97,10 +97,10 @@ func couldHaveEndedBy(events Events, answer wholewire.Event, deadline time.Time)
 
 // twice returns the verdict on two overlapping activations, given their first answers.
 func twice(r Record, old, young wholewire.Event) Verdict {
-	v := Verdict{Outcome: Twice}
+	v := verdict(labproc.Failed, Twice, "")
 	v.Old = r.Events.answersOf(old.Activation).After(young.At)
 	v.Young = r.Events.answersOf(young.Activation).until(v.Old.Last().At)
-	v.Why = fmt.Sprintf("%s's activation still answered after another had started on %s.", old.Member, young.Member)
+	v.Detail = fmt.Sprintf("%s's activation still answered after another had started on %s.", old.Member, young.Member)
 
 	phase, current := r.Current()
 	paused := current.On(phase.Target)
@@ -109,7 +109,7 @@ func twice(r Record, old, young wholewire.Event) Verdict {
 	answeredUnaware := len(paused.Of(wholewire.Answered).After(resumed).until(reconnected)) > 0
 	if answeredUnaware && (old.Member == phase.Target || young.Member == phase.Target) {
 		v.IsZombie = true
-		v.Why = phase.Target + " is a zombie: it was replaced during its pause, and then answered again."
+		v.Detail = phase.Target + " is a zombie: it was replaced during its pause, and then answered again."
 	}
 	return v
 }
@@ -123,14 +123,18 @@ func judgeWaking(r Record) Verdict {
 	reconnected := own.Of(wholewire.Reconnected).Last().At
 
 	if host := r.Events.Of(wholewire.Answered).until(paused).Last().Member; host != phase.Target {
-		return Verdict{Outcome: Unjudged, Why: "user/123 left " + phase.Target + " just before the pause."}
+		return Verdict{Line: labproc.NotJudged("user/123 left " + phase.Target + " just before the pause.")}
 	}
 	if own.lost(resumed, reconnected) > reconnected.Sub(resumed)/2 {
 		return tooSlow(phase.Target)
 	}
-	return Verdict{Outcome: Once}
+	return verdict(labproc.Passed, Once, "")
+}
+
+func verdict(outcome labproc.Outcome, summary, detail string) Verdict {
+	return Verdict{Line: labproc.Line{Outcome: outcome, Summary: summary, Detail: detail}}
 }
 
 func tooSlow(member string) Verdict {
-	return Verdict{Outcome: Unjudged, Why: "The machine held " + member + " up for too long."}
+	return Verdict{Line: labproc.NotJudged("The machine held " + member + " up for too long.")}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 	"github.com/protocluster/workshop/internal/wholewire"
 )
@@ -46,6 +47,7 @@ func start(reports ...events) wholelab.Record {
 }
 
 func TestJudge(t *testing.T) {
+	const notJudged = "not judged"
 	leased := answers("n1", 28, 29)
 	zombie := answers("n1", 28, 29, 41, 43)
 	heir := answers("n2", 37, 39, 41, 43, 44)
@@ -54,7 +56,7 @@ func TestJudge(t *testing.T) {
 		name           string
 		record         wholelab.Record
 		crash, trouble string
-		want           wholelab.Outcome
+		want           string
 		wantZombie     bool
 	}{
 		{name: "a lease", record: pause(leased, heir), want: wholelab.Once},
@@ -76,20 +78,20 @@ func TestJudge(t *testing.T) {
 		{name: "twice on one member", record: start(answers("n1", 1, 3), answers("n1", 2)), want: wholelab.Twice},
 
 		{
-			name: "a stall between the check and the answer", want: wholelab.Unjudged,
+			name: "a stall between the check and the answer", want: notJudged,
 			record: start(answers("n1", 1, 12), stall("n1", 2, 12), answers("n2", 9, 13)),
 		},
 		{
-			name: "a stall before the first answer", want: wholelab.Unjudged,
+			name: "a stall before the first answer", want: notJudged,
 			record: start(answers("n1", 12), stall("n1", 2, 12), answers("n2", 9, 30)),
 		},
 		{
-			name: "stalls add up", want: wholelab.Unjudged,
+			name: "stalls add up", want: notJudged,
 			record: start(answers("n1", 1, 12), stall("n1", 2, 4), stall("n1", 5, 7), answers("n2", 9)),
 		},
-		{name: "no time to be a zombie", record: pause(leased, heir, stall("n1", 40, 43)), want: wholelab.Unjudged},
-		{name: "the wrong member was paused", record: pause(answers("n1", 20), answers("n2", 29)), want: wholelab.Unjudged},
-		{name: "silence", record: start(), trouble: "Stuck.", want: wholelab.Unjudged},
+		{name: "no time to be a zombie", record: pause(leased, heir, stall("n1", 40, 43)), want: notJudged},
+		{name: "the wrong member was paused", record: pause(answers("n1", 20), answers("n2", 29)), want: notJudged},
+		{name: "silence", record: start(), trouble: "Stuck.", want: notJudged},
 
 		{name: "a panic", record: pause(zombie, heir), crash: "n1 crashed.", want: wholelab.Crashed},
 		{name: "a stub", record: start(events{{Kind: wholewire.Unwritten}}), trouble: "n1 ended.", want: wholelab.Unwritten},
@@ -99,12 +101,22 @@ func TestJudge(t *testing.T) {
 			c.record.Trouble = c.trouble
 
 			v := wholelab.Judge(c.record)
-			assert.Equal(t, c.want, v.Outcome)
+			assert.Equal(t, c.want, v.Summary)
+			assert.Equal(t, c.want == wholelab.Once, v.Outcome.Passes())
 			assert.Equal(t, c.wantZombie, v.IsZombie)
-			assert.Equal(t, c.want != wholelab.Once, v.Why != "", "has a reason")
+			assert.Equal(t, c.want != wholelab.Once, v.Detail != "", "has a reason")
 			assert.Equal(t, c.want == wholelab.Twice, len(v.Old) > 0 && len(v.Young) > 0, "has both hosts' answers")
 		})
 	}
+}
+
+func TestJudge_FailsAMemberThatExits(t *testing.T) {
+	r := start()
+	r.Trouble, r.Exited = "n1 ended early.", true
+	assert.Equal(t, labproc.Failed, wholelab.Judge(r).Outcome)
+
+	r.Events = events{{Kind: wholewire.Aborted}}
+	assert.Equal(t, labproc.Unjudged, wholelab.Judge(r).Outcome, "the lab's own code gave up")
 }
 
 func TestChart_FitsHoweverLongTheRun(t *testing.T) {

@@ -54,9 +54,7 @@ func labParts(ctx context.Context, a *cli.App, args []string) error {
 		return err
 	}
 
-	a.Term.ShowStatus("Starting Consul…")
-	running, err := director.Start(ctx, run.Options)
-	a.Term.EraseStatus()
+	running, err := startJudge(ctx, a, director.Start, run.Options)
 	if err != nil {
 		return err
 	}
@@ -84,14 +82,9 @@ func parsePartsOptions(args []string) (partsOptions, error) {
 		return o, err
 	}
 
-	for _, name := range names {
-		if !slices.Contains(wholelab.Parts, wholelab.Part(name)) {
-			return o, cli.Usagef("unknown part %q; use %s", name, terminal.Series(wholelab.Parts, "or"))
-		}
+	if o.lines, err = selectNamed("part", wholelab.Parts, names); err != nil {
+		return o, err
 	}
-	unnamed := func(p wholelab.Part) bool { return len(names) > 0 && !slices.Contains(names, string(p)) }
-	o.lines = slices.DeleteFunc(slices.Clone(wholelab.Parts), unnamed)
-
 	if o.without != "" && !slices.Contains(o.lines, o.without) {
 		return o, cli.Usagef("-without %s changes only that part's own line; run %q", o.without, o.command(o.without))
 	}
@@ -106,12 +99,7 @@ func (o partsOptions) command(line wholelab.Part) string {
 	if line != "" {
 		command += " " + string(line)
 	}
-	if o.code != labproc.Mine {
-		command += " -code " + string(o.code)
-	}
-	if o.Consul != "" {
-		command += " -consul " + string(o.Consul)
-	}
+	command += repeatFlags(o.code, o.Consul)
 	if o.without != "" && (line == "" || line == o.without) {
 		command += " -without " + string(o.without)
 	}
@@ -189,7 +177,7 @@ func (r *partsRun) runsTogether() bool { return maps.Equal(r.own, r.elsewhere) }
 // buildParts compiles the director, and a member for each scene. It adds the scenes that compile to run.PartScenes,
 // and the others to run.uncompiled.
 func buildParts(ctx context.Context, a *cli.App, run *partsRun) (director wholelab.Programs, err error) {
-	a.Term.ShowStatus("Compiling the lab, which can take a minute the first time…")
+	a.Term.ShowStatus(compiling)
 	defer a.Term.EraseStatus()
 	root := a.Course.Root
 	director = wholelab.Programs(filepath.Join(root, variant.Cache, "parts"))

@@ -44,31 +44,31 @@ func (s partsScreen) printSetup(server labproc.Server) {
 	s.term.Println()
 }
 
-// follow prints a line for each record that next reports, and then explains them. It returns cli.ErrFailed unless all are green.
+// follow prints a line for each record that next reports, and then explains them. It returns cli.ErrFailed unless all pass.
 func (s partsScreen) follow(ctx context.Context, next func(context.Context) (wholelab.Record, error)) error {
-	play := func(scene wholelab.Part) (wholelab.Record, wholelab.Line, error) {
+	play := func(scene wholelab.Part) (wholelab.Record, labproc.Line, error) {
 		if _, failed := s.uncompiled[scene]; failed {
-			return wholelab.Record{}, wholelab.Line{Color: wholelab.Red, Text: "your code does not compile"}, nil
+			return wholelab.Record{}, labproc.Line{Outcome: labproc.Failed, Summary: "your code does not compile"}, nil
 		}
 		s.term.ShowStatus("Playing, which takes about 15 seconds…")
 		defer s.term.EraseStatus()
 		record, err := next(ctx)
 		if err != nil {
-			return record, wholelab.Line{}, err
+			return record, labproc.Line{}, err
 		}
 		return record, wholelab.JudgePart(scene, record), nil
 	}
 
-	lines := map[wholelab.Part]wholelab.Line{}
+	lines := map[wholelab.Part]labproc.Line{}
 	for _, part := range s.lines {
 		_, line, err := play(part)
 		if err != nil {
 			return err
 		}
-		s.printLine(part, line)
+		report.PrintLabLine(s.term, 0, line.Outcome, fmt.Sprintf("%-9s  %-9s  %s", part, s.own[part], line.Summary))
 		lines[part] = line
 	}
-	if part := s.featured(lines); part != "" {
+	if part := s.featured(lines); !lines[part].Outcome.Passes() {
 		s.printPlayers()
 		s.printFailure(part, lines[part])
 		return cli.ErrFailed
@@ -83,8 +83,8 @@ func (s partsScreen) follow(ctx context.Context, next func(context.Context) (who
 	if err != nil {
 		return err
 	}
-	if line.Color != wholelab.Green {
-		s.explain("The lab could not follow a request: " + line.Text + ". " + line.Detail)
+	if line.Outcome != labproc.Passed {
+		printParagraph(s.term, "The lab could not follow a request: " + line.Summary + ". " + line.Detail)
 		s.term.PrintField("again", s.command(""))
 		return cli.ErrFailed
 	}
@@ -93,24 +93,14 @@ func (s partsScreen) follow(ctx context.Context, next func(context.Context) (who
 	return nil
 }
 
-func (s partsScreen) printLine(part wholelab.Part, line wholelab.Line) {
-	color := map[wholelab.Color]string{wholelab.Green: terminal.Green, wholelab.Red: terminal.Red, wholelab.Gray: terminal.Bold}[line.Color]
-	s.term.Printf("  %s  %-9s  %-9s  %s\n", s.term.Paint(color, fmt.Sprintf("%-4s", line.Color)), part, s.own[part], line.Text)
-}
-
-// featured returns the line to explain, or "" if all are green. The learner's own bug comes before a stand-in's.
-func (s partsScreen) featured(lines map[wholelab.Part]wholelab.Line) wholelab.Part {
-	failed := slices.DeleteFunc(slices.Clone(s.lines), func(p wholelab.Part) bool { return lines[p].Color == wholelab.Green })
-	for _, comesFirst := range []func(wholelab.Part) bool{
-		func(p wholelab.Part) bool { return lines[p].Color == wholelab.Red && s.own[p] != wholelab.StandIn },
-		func(p wholelab.Part) bool { return lines[p].Color == wholelab.Gray },
-		func(wholelab.Part) bool { return true },
-	} {
-		if i := slices.IndexFunc(failed, comesFirst); i >= 0 {
-			return failed[i]
+// featured returns the part whose line to explain. Any other trouble comes before the failure of a stand-in, which is expected.
+func (s partsScreen) featured(lines map[wholelab.Part]labproc.Line) wholelab.Part {
+	return labproc.Worst(s.lines, func(p wholelab.Part) labproc.Outcome {
+		if lines[p].Outcome == labproc.Failed && s.own[p] == wholelab.StandIn {
+			return labproc.Skipped // ranks after Unjudged
 		}
-	}
-	return ""
+		return lines[p].Outcome
+	})
 }
 
 // printPlayers says whose code ran, beyond what the lines show.
@@ -138,17 +128,17 @@ func (s partsScreen) printPlayers() {
 		sentences = append(sentences, "In the other parts' scenes, the reference solution played "+terminal.Series(replaced, "and")+".")
 	}
 	if len(sentences) > 0 {
-		s.explain(strings.Join(sentences, " "))
+		printParagraph(s.term, strings.Join(sentences, " "))
 	}
 }
 
-func (s partsScreen) printFailure(part wholelab.Part, line wholelab.Line) {
+func (s partsScreen) printFailure(part wholelab.Part, line labproc.Line) {
 	s.term.Println()
 	if text := s.explanation(part, line); text != "" {
 		report.PrintStory(s.term, string(part), text)
 	}
 	s.printCompilerOutput(s.uncompiled[part])
-	if line.Color == wholelab.Gray {
+	if line.Outcome == labproc.Unjudged {
 		s.term.PrintField("again", s.command(part))
 		return
 	}
@@ -167,8 +157,8 @@ func (s partsScreen) printFailure(part wholelab.Part, line wholelab.Line) {
 	}
 }
 
-// explanation returns the sentences on a line that isn't green, or "" if the heading has said it all.
-func (s partsScreen) explanation(part wholelab.Part, line wholelab.Line) string {
+// explanation returns the sentences on a line that doesn't pass, or "" if the heading has said it all.
+func (s partsScreen) explanation(part wholelab.Part, line labproc.Line) string {
 	story := partStories[part]
 	if len(s.lines) == 1 {
 		story = ""
@@ -179,7 +169,7 @@ func (s partsScreen) explanation(part wholelab.Part, line wholelab.Line) string 
 	switch {
 	case s.uncompiled[part] != "":
 		return "The compiler reported:"
-	case line.Color == wholelab.Gray:
+	case line.Outcome == labproc.Unjudged:
 		return line.Detail + " The lab tried three times. If the machine is busy, stop other programs."
 	case s.own[part] == wholelab.StandIn:
 		return story
@@ -190,7 +180,7 @@ func (s partsScreen) explanation(part wholelab.Part, line wholelab.Line) string 
 }
 
 // culprit returns the part of the learner's in which a member crashed or hung, or else the scene's own part.
-func (s partsScreen) culprit(scene wholelab.Part, line wholelab.Line) wholelab.Part {
+func (s partsScreen) culprit(scene wholelab.Part, line labproc.Line) wholelab.Part {
 	for part, player := range s.cast(scene) {
 		if player == wholelab.Yours && part.Contains(line.Place) {
 			return part
@@ -234,5 +224,3 @@ func (s partsScreen) printNext() {
 		s.term.PrintField("next", "go tool workshop")
 	}
 }
-
-func (s partsScreen) explain(text string) { s.term.Println("\n" + s.term.Wrap(text, "")) }

@@ -3,7 +3,6 @@ package labs
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
@@ -25,17 +24,14 @@ func saveScore(rn *runner.Runner, b *scoreboard, results []wallet.Result) {
 
 func writeScore(rn *runner.Runner, b *scoreboard, results []wallet.Result) error {
 	var v verdict.Verdict
-	passed := 0
 	for _, r := range results {
 		s := b.scenario(r)
 		if err := rn.CopyTrace(s.ID(verdict.WalletLab), r.Trace); err != nil {
 			return err
 		}
 		v.Scenarios = append(v.Scenarios, s)
-		if r.Passed() {
-			passed++
-		}
 	}
+	passed := len(scenariosWith(labproc.Passed, results))
 	v.Passed, v.Awaits = passed == len(results), b.awaited(results)
 	v.Summary = fmt.Sprintf("%d of %d scenarios pass", passed, len(results))
 	return rn.StoreVerdict(verdict.WalletLab, &v, func() error {
@@ -54,7 +50,7 @@ func (b *scoreboard) awaited(results []wallet.Result) []string {
 		return !slices.ContainsFunc(f.Tasks, func(t wallet.Task) bool { return slices.Contains(unsolved, t.Exercise) })
 	}
 	hasUnexpected := func(r wallet.Result) bool { return slices.ContainsFunc(r.Findings, isUnexpected) }
-	if !slices.ContainsFunc(results, wallet.Result.Failed) || slices.ContainsFunc(results, hasUnexpected) {
+	if len(scenariosWith(labproc.Failed, results)) == 0 || slices.ContainsFunc(results, hasUnexpected) {
 		return nil
 	}
 	return unsolved
@@ -62,21 +58,20 @@ func (b *scoreboard) awaited(results []wallet.Result) []string {
 
 // scenario describes r for the book.
 func (b *scoreboard) scenario(r wallet.Result) verdict.Scenario {
-	s := verdict.Scenario{Name: string(r.Scenario), Details: []string{r.Scenario.Story()}}
-	switch {
-	case r.Passed():
-		s.State, s.Summary = verdict.Passed, r.Success
-	case r.Failed():
-		var harms []string
+	s := verdict.Scenario{Name: string(r.Scenario), Summary: r.Line().Summary, Details: []string{r.Scenario.Story()}}
+	switch r.Outcome() {
+	case labproc.Passed:
+		s.State = verdict.Passed
+	case labproc.Failed:
+		s.State = verdict.Failing
 		for _, f := range r.Findings {
-			harms, s.Details = append(harms, f.Summary), append(s.Details, f.Detail)
+			s.Details = append(s.Details, f.Detail)
 		}
-		s.State, s.Summary = verdict.Failing, strings.Join(harms, ", ")
 		if rounds := roundsToRepair(r); len(rounds) > 0 {
 			s.Details = append(s.Details, "To repair it, see "+b.repairText(rounds)+".")
 		}
 	default:
-		s.Summary = "not judged: " + r.Unjudged
+		s.Summary += ": " + r.Unjudged
 	}
 	return s
 }

@@ -40,8 +40,12 @@ func (b *scoreboard) askPrediction(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
+		names := strings.Fields(strings.NewReplacer(",", " ", " and ", " ").Replace(answer))
 		var err error
-		if b.predicted, err = walletScenarios(strings.Fields(strings.NewReplacer(",", " ", " and ", " ").Replace(answer))); err == nil {
+		if len(names) > 0 {
+			b.predicted, err = selectNamed("scenario", wallet.Scenarios, names)
+		}
+		if err == nil {
 			b.term.Println()
 			return nil
 		}
@@ -74,16 +78,10 @@ func (b *scoreboard) printSetup(server labproc.Server) {
 
 // print prints a line for each result, and explains the first one that didn't pass.
 func (b *scoreboard) print(results []wallet.Result) {
-	var failed []wallet.Scenario
-	passed := 0
 	for _, r := range results {
 		b.printLine(r)
-		if r.Failed() {
-			failed = append(failed, r.Scenario)
-		} else if r.Passed() {
-			passed++
-		}
 	}
+	passed, failed := len(scenariosWith(labproc.Passed, results)), scenariosWith(labproc.Failed, results)
 	if len(results) > 1 {
 		b.term.Printf("\n%d of %d scenarios pass.", passed, len(results))
 		if passed == len(results) && len(b.unsolved) == 0 {
@@ -99,7 +97,7 @@ func (b *scoreboard) print(results []wallet.Result) {
 		b.say("That differs from your prediction, which was %s.", terminal.Series(b.predicted, "and"))
 	}
 
-	if r := featured(results); !r.Passed() {
+	if r := labproc.Worst(results, wallet.Result.Outcome); !r.Outcome().Passes() {
 		b.explain(r)
 	} else if len(b.unsolved) > 0 {
 		b.term.Println()
@@ -115,29 +113,17 @@ func (b *scoreboard) print(results []wallet.Result) {
 }
 
 func (b *scoreboard) printLine(r wallet.Result) {
-	mark, outcome := b.term.Paint(terminal.Green, "ok  "), r.Success
-	switch {
-	case r.Failed():
-		var harms []string
-		for _, f := range r.Findings {
-			harms = append(harms, f.Summary)
-		}
-		mark = b.term.Paint(terminal.Red, "FAIL")
-		outcome = strings.Join(harms, ", ")
-		if rounds := roundsToRepair(r); len(rounds) > 0 {
-			outcome = fmt.Sprintf("%-24s  %s", outcome, b.term.Paint(terminal.Faint, "see "+b.repairText(rounds)))
-		}
-	case !r.Passed():
-		mark = b.term.Paint(terminal.Bold, "?   ")
-		outcome = "not judged"
+	summary := r.Line().Summary
+	if rounds := roundsToRepair(r); len(rounds) > 0 {
+		summary = fmt.Sprintf("%-24s  %s", summary, b.term.Paint(terminal.Faint, "see "+b.repairText(rounds)))
 	}
-	b.term.Printf("  %s  %-11s  %s\n", mark, r.Scenario, outcome)
+	report.PrintLabLine(b.term, 0, r.Outcome(), fmt.Sprintf("%-11s  %s", r.Scenario, summary))
 }
 
 // explain describes a result that didn't pass, and what to do about it.
 func (b *scoreboard) explain(r wallet.Result) {
 	b.term.Println()
-	if !r.Failed() {
+	if r.Outcome() == labproc.Unjudged {
 		b.say("%s was not judged: %s. That says nothing about your code. Run the lab again.", r.Scenario, r.Unjudged)
 		return
 	}
@@ -172,12 +158,13 @@ func (b *scoreboard) say(format string, args ...any) {
 	b.term.Println(b.term.Wrap(fmt.Sprintf(format, args...), ""))
 }
 
-// featured returns the first result that failed, or else the first that wasn't judged, or else the first.
-func featured(results []wallet.Result) wallet.Result {
-	if i := slices.IndexFunc(results, wallet.Result.Failed); i >= 0 {
-		return results[i]
+func scenariosWith(o labproc.Outcome, results []wallet.Result) (found []wallet.Scenario) {
+	for _, r := range results {
+		if r.Outcome() == o {
+			found = append(found, r.Scenario)
+		}
 	}
-	return results[max(0, slices.IndexFunc(results, func(r wallet.Result) bool { return !r.Passed() }))]
+	return found
 }
 
 // roundsToRepair returns the IDs of the exercises that repair r, each with its rounds if they are known.

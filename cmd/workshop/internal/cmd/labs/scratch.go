@@ -96,16 +96,8 @@ func parseScratchOptions(o *scratch.Options, args []string) (showTrace bool, err
 		o.Previous, o.Best = "", 0
 		o.Command += " -program " + strconv.Quote(o.Program)
 	}
-	if o.Consul != "" {
-		o.Command += " -consul " + string(o.Consul)
-	}
+	o.Command += repeatFlags(labproc.Mine, o.Consul)
 	return showTrace, nil
-}
-
-// consulFlag defines the flag that chooses a lab's Consul.
-func consulFlag(f *flag.FlagSet, source *labproc.Source) {
-	f.Func("consul", "use this `source` of Consul: "+terminal.Series(labproc.Sources, "or")+"; the default is the first that is available",
-		cli.OneOf(source, labproc.Sources))
 }
 
 // executable returns the absolute path of a program.

@@ -3,9 +3,7 @@ package labs
 import (
 	"context"
 	"flag"
-	"fmt"
 	"path/filepath"
-	"slices"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
@@ -46,9 +44,7 @@ func labWallet(ctx context.Context, a *cli.App, args []string) error {
 	if err := board.askPrediction(ctx); err != nil {
 		return err
 	}
-	a.Term.ShowStatus("Starting Consul…")
-	running, err := programs.Start(ctx, o.Options)
-	a.Term.EraseStatus()
+	running, err := startJudge(ctx, a, programs.Start, o.Options)
 	if err != nil {
 		return err
 	}
@@ -67,14 +63,15 @@ func labWallet(ctx context.Context, a *cli.App, args []string) error {
 	if o.code == labproc.Mine {
 		a.Tracker.RecordLabRun("wallet")
 	}
-	if file := featured(results).Trace; o.trace && file != "" {
-		openLabTrace(ctx, a, file)
+	worst := labproc.Worst(results, wallet.Result.Outcome)
+	if o.trace && worst.Trace != "" {
+		openLabTrace(ctx, a, worst.Trace)
 	}
 	if o.keep {
 		board.printAddresses(running.Server)
 		<-ctx.Done()
 	}
-	if slices.ContainsFunc(results, func(r wallet.Result) bool { return !r.Passed() }) {
+	if !worst.Outcome().Passes() {
 		return cli.ErrFailed
 	}
 	return nil
@@ -101,44 +98,12 @@ func parseWalletOptions(args []string) (walletOptions, error) {
 	if err != nil {
 		return o, err
 	}
-	if o.Scenarios, err = walletScenarios(names); err != nil {
-		return o, cli.Usagef("%v", err)
-	}
-	if len(names) == 0 {
-		o.Scenarios = wallet.Scenarios
-	}
-	o.Command = o.command()
-	return o, nil
-}
-
-// command returns the value of [wallet.Options.Command].
-func (o walletOptions) command() string {
-	command := "go tool workshop lab wallet"
-	if o.code != labproc.Mine {
-		command += " -code " + string(o.code)
-	}
-	if o.Consul != "" {
-		command += " -consul " + string(o.Consul)
-	}
+	o.Command = "go tool workshop lab wallet" + repeatFlags(o.code, o.Consul)
 	if o.Expire {
-		command += " -expire"
+		o.Command += " -expire"
 	}
-	return command
-}
-
-// walletScenarios returns the named scenarios, in the order of the scoreboard.
-func walletScenarios(names []string) ([]wallet.Scenario, error) {
-	for _, name := range names {
-		if !slices.Contains(wallet.Scenarios, wallet.Scenario(name)) {
-			return nil, fmt.Errorf("unknown scenario %q; use %s", name, terminal.Series(wallet.Scenarios, "or"))
-		}
-	}
-	unnamed := func(s wallet.Scenario) bool { return !slices.Contains(names, string(s)) }
-	return slices.DeleteFunc(slices.Clone(wallet.Scenarios), unnamed), nil
-}
-
-func codeFlag(f *flag.FlagSet, code *labproc.Code) {
-	f.Func("code", "`whose` code to run: mine (the default) or solutions", cli.OneOf(code, []labproc.Code{labproc.Mine, labproc.Solutions}))
+	o.Scenarios, err = selectNamed("scenario", wallet.Scenarios, names)
+	return o, err
 }
 
 // PrepareWallet compiles the wallet lab, with the learner's code as it is now.
@@ -174,12 +139,5 @@ func buildWallet(ctx context.Context, a *cli.App, board *scoreboard) (wallet.Pro
 			}
 		}
 	}
-	overlay, err := plan.Write(a.Course.Root)
-	if err != nil {
-		return "", err
-	}
-	a.Term.ShowStatus("Compiling the lab, which can take a minute the first time…")
-	defer a.Term.EraseStatus()
-	programs := wallet.Programs(filepath.Join(a.Course.Root, variant.Cache, "wallet-"+string(board.options.code)))
-	return programs, programs.Build(ctx, a.Course.Root, overlay)
+	return build[wallet.Programs](ctx, a, "wallet", board.options.code, &plan)
 }

@@ -3,7 +3,6 @@ package labs
 import (
 	"context"
 	"flag"
-	"path/filepath"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
@@ -34,9 +33,7 @@ func labWhole(ctx context.Context, a *cli.App, args []string) error {
 		return err
 	}
 
-	a.Term.ShowStatus("Starting Consul…")
-	running, err := programs.Start(ctx, o.Options)
-	a.Term.EraseStatus()
+	running, err := startJudge(ctx, a, programs.Start, o.Options)
 	if err != nil {
 		return err
 	}
@@ -67,13 +64,5 @@ func buildWhole(ctx context.Context, a *cli.App, e *course.Exercise, code labpro
 			return "", err
 		}
 	}
-	overlay, err := plan.Write(a.Course.Root)
-	if err != nil {
-		return "", err
-	}
-
-	a.Term.ShowStatus("Compiling the lab, which can take a minute the first time…")
-	defer a.Term.EraseStatus()
-	programs := wholelab.Programs(filepath.Join(a.Course.Root, variant.Cache, "whole-"+string(code)))
-	return programs, programs.Build(ctx, a.Course.Root, overlay)
+	return build[wholelab.Programs](ctx, a, "whole", code, &plan)
 }

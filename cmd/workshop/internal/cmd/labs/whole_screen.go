@@ -52,8 +52,8 @@ func (s wholeScreen) follow(ctx context.Context, next func(context.Context) (who
 		}
 
 		v := wholelab.Judge(record)
-		s.printScene(record, v.Outcome)
-		if v.Outcome != wholelab.Once {
+		s.printScene(record, v.Line)
+		if !v.Outcome.Passes() {
 			s.printChart(record)
 			s.printFailure(v, record.Phases[0].Began)
 			return cli.ErrFailed
@@ -62,28 +62,20 @@ func (s wholeScreen) follow(ctx context.Context, next func(context.Context) (who
 
 	s.printChart(record)
 	pause, _ := record.Current()
-	s.explain("No zombie: " + pause.Target + " woke up with its old view, but didn't answer in its successor's place. " +
+	printParagraph(s.term, "No zombie: " + pause.Target + " woke up with its old view, but didn't answer in its successor's place. " +
 		"Each new activation counted from 1, because nothing is saved.")
 	s.term.PrintField("next", "go tool workshop")
 	return nil
 }
 
-func (s wholeScreen) printScene(r wholelab.Record, outcome wholelab.Outcome) {
+func (s wholeScreen) printScene(r wholelab.Record, line labproc.Line) {
 	phase, events := r.Current()
 	story := strings.TrimSpace(phase.Target + " " + sceneWords[phase.Name].fault)
 	if firsts := events.FirstAnswers(); len(firsts) > 0 {
 		story += fmt.Sprintf(", and %s answers %.1f s later", firsts[0].Member, firsts[0].At.Sub(phase.Began).Seconds())
 	}
 
-	color := terminal.Bold
-	switch outcome {
-	case wholelab.Once:
-		color = terminal.Green
-	case wholelab.Twice, wholelab.Crashed:
-		color = terminal.Red
-	case wholelab.Unwritten, wholelab.Unjudged:
-	}
-	s.term.Printf("  %-8s %s  %s\n", phase.Name, s.term.Paint(color, fmt.Sprintf("%-12s", outcome)), story)
+	s.term.Printf("  %-8s %s  %s\n", phase.Name, report.PaintOutcome(s.term, line.Outcome, fmt.Sprintf("%-12s", line.Summary)), story)
 }
 
 func (s wholeScreen) printChart(r wholelab.Record) {
@@ -93,25 +85,23 @@ func (s wholeScreen) printChart(r wholelab.Record) {
 }
 
 func (s wholeScreen) printFailure(v wholelab.Verdict, began time.Time) {
-	const test = "go tool workshop test whole-cluster"
-	if v.Outcome == wholelab.Twice {
+	if v.Summary == wholelab.Twice {
 		s.printReplies(v, began)
 	}
 
 	switch {
 	case v.IsZombie:
-		s.explain(v.Why + " It needs a lease that expires before another member takes over.")
+		printParagraph(s.term, v.Detail + " It needs a lease that expires before another member takes over.")
 		s.term.PrintField("read", s.lesson+"#round-5-survive")
-	case v.Outcome == wholelab.Unjudged:
-		s.explain(v.Why + " If round 4 passes, run the lab again.")
-		s.term.PrintField("test", test)
-	case v.Outcome == wholelab.Unwritten:
-		s.explain(v.Why + " To watch ours, add -code solutions.")
-		s.term.PrintField("test", test)
+		return
+	case v.Summary == wholelab.Unwritten:
+		printParagraph(s.term, v.Detail + " To watch ours, add -code solutions.")
+	case v.Outcome == labproc.Unjudged:
+		printParagraph(s.term, v.Detail + " If round 4 passes, run the lab again.")
 	default:
-		s.explain(v.Why)
-		s.term.PrintField("test", test)
+		printParagraph(s.term, v.Detail)
 	}
+	s.term.PrintField("test", "go tool workshop test whole-cluster")
 }
 
 // printReplies prints the last replies of two activations side by side.
@@ -126,5 +116,3 @@ func (s wholeScreen) printReplies(v wholelab.Verdict, began time.Time) {
 		s.term.Println("  " + s.term.Paint(terminal.Red, row))
 	}
 }
-
-func (s wholeScreen) explain(text string) { s.term.Println("\n" + s.term.Wrap(text, "")) }

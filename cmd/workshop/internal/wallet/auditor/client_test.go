@@ -35,7 +35,7 @@ func refusedBy(t *testing.T, healthy ...bool) (err error) {
 		c := &client{cluster: newCluster(nil, wallet.Kill, wallet.Options{})}
 		for i, healthy := range healthy {
 			m := &member{name: names[i], replies: map[int]wire.Event{}}
-			m.input = json.NewEncoder(refuser{m, healthy})
+			m.Input = refuser{m, healthy}
 			c.live = append(c.live, m)
 		}
 		kill(ctx, c)

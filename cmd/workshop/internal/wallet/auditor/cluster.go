@@ -67,7 +67,7 @@ func (c *cluster) start(ctx context.Context) {
 			return
 		}
 		c.watching.Go(func() {
-			<-m.process.Done()
+			<-m.Process.Done()
 			deliver(wire.Event{Kind: wire.Exited})
 		})
 		c.members = append(c.members, m)
@@ -79,7 +79,7 @@ func (c *cluster) start(ctx context.Context) {
 // close kills the members. The scenario must have finished.
 func (c *cluster) close() {
 	for _, m := range c.members {
-		m.process.Kill()
+		m.Process.Kill()
 	}
 	c.watching.Wait()
 }
@@ -136,21 +136,15 @@ func (c *cluster) handle(m *member, e wire.Event) {
 		m.paused = true
 	case wire.Reply:
 		m.replies[e.Number] = e
-	case wire.Hung:
-		m.ending.hang = e.Text
-	case wire.Printed:
-		m.ending.read(e.Text)
 	case wire.Aborted:
 		c.fail(fmt.Errorf("%s could not join: %s", m.name, e.Error))
 	case wire.Exited:
 		if !m.killed {
 			c.record.add(trace.Event{Lane: m.name, Kind: trace.Kill, Text: "stops"})
-			c.fail(m.ending.explain(m.name, m.process.Wait()))
+			c.fail(explainEnd(m.name, m.End()))
 		}
 	}
-	if isStack := e.Kind == wire.Printed && m.ending.begun(); !isStack {
-		c.record.observe(m.name, e)
-	}
+	c.record.observe(m.name, e)
 }
 
 // post sends a command to m, and returns the number of the call.
@@ -158,7 +152,7 @@ func (c *cluster) post(m *member, command wire.Command) int {
 	c.calls++
 	command.Call = c.calls
 	if c.err == nil {
-		_ = m.input.Encode(command) // if the process has ended, its output explains why
+		m.Send(command)
 	}
 	return command.Call
 }
@@ -197,8 +191,8 @@ func (c *cluster) kill(ctx context.Context, m *member) {
 		return
 	}
 	m.killed = true
-	c.fail(m.process.Signal(os.Kill))
-	c.await(ctx, m.process.Exited)
+	c.fail(m.Process.Signal(os.Kill))
+	c.await(ctx, m.Process.Exited)
 	c.note(trace.Event{Lane: m.name, Kind: trace.Kill, Text: "killed"})
 }
 

@@ -21,18 +21,12 @@ const exitTimeout = 2 * time.Second
 func main() { labproc.Main(run) }
 
 func run(ctx context.Context, o wallet.Options, output *json.Encoder) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	server, err := labconsul.Start(ctx, o.Consul, o.Images)
-	if err != nil {
-		return err
-	}
-	defer server.Stop()
-	go func() { cancel(server.Watch(ctx)) }() // ends with the server
-	if err := output.Encode(server.Server); err != nil {
-		return err
-	}
+	return labconsul.Serve(ctx, o.Consul, o.Images, output, func(ctx context.Context, consul *labconsul.Consul) error {
+		return playScenarios(ctx, consul, o, output)
+	})
+}
 
+func playScenarios(ctx context.Context, server *labconsul.Consul, o wallet.Options, output *json.Encoder) error {
 	// A member of exercise 4.17 can't rejoin safely, so each scenario has a cluster of its own.
 	results := make([]wallet.Result, len(o.Scenarios))
 	errs := make([]error, len(o.Scenarios))

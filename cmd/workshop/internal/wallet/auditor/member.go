@@ -2,30 +2,25 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet/wire"
-	"github.com/protocluster/workshop/internal/process"
 )
 
 // A member is a member's process, and what the auditor has received from it.
 type member struct {
-	name    string
-	process *process.Process
-	input   *json.Encoder
+	labproc.Member[wire.Event]
 
+	name    string
 	session string
 	view    []string
 	paused  bool // it has reached its pause, and may have resumed since
 	renewed bool // one of its heartbeats has been answered
 	killed  bool
 	replies map[int]wire.Event // by call
-	ending  ending
 }
 
 // start starts the process, and passes its events to deliver.
@@ -35,33 +30,24 @@ func (m *member) start(ctx context.Context, config wire.Config, deliver func(wir
 		return err
 	}
 	cmd := exec.CommandContext(context.WithoutCancel(ctx), filepath.Join(filepath.Dir(self), "member"))
-	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOTRACEBACK=single") // for the member's watchdog, and for ending
-	cmd.Stdout = labproc.Lines(func(line string) { readEvents(line, deliver) })
-	stdin, err := cmd.StdinPipe()
-	if err != nil {
+	cmd.Env = append(os.Environ(), "GOMAXPROCS=1") // for the member's watchdog
+
+	m.Marker, m.Places = wire.Marker, learnerFrame
+	m.OnPrint = func(line string) { deliver(wire.Event{Kind: wire.Printed, Text: line}) }
+	m.OnEvent = func(e wire.Event) {
+		if e.Kind == wire.Hung {
+			m.NoteHang(e.Text)
+		}
+		deliver(e)
+	}
+	if err := m.Start(cmd); err != nil {
 		return err
 	}
-	if m.process, err = process.Start(cmd); err != nil {
-		return err
-	}
-	m.input = json.NewEncoder(stdin)
-	_ = m.input.Encode(config) // if the process has ended, its output explains why
+	m.Send(config)
 	return nil
 }
 
 func (m *member) hasReplied(call int) bool {
 	_, ok := m.replies[call]
 	return ok
-}
-
-// readEvents turns a line of a member's output into events.
-func readEvents(line string, deliver func(wire.Event)) {
-	printed, encoded, _ := strings.Cut(line, wire.Marker)
-	if printed = strings.TrimSpace(printed); printed != "" {
-		deliver(wire.Event{Kind: wire.Printed, Text: printed})
-	}
-	var e wire.Event
-	if json.Unmarshal([]byte(encoded), &e) == nil {
-		deliver(e)
-	}
 }

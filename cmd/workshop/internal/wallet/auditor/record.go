@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet/wire"
 	"github.com/protocluster/workshop/internal/trace"
@@ -157,7 +158,7 @@ func (r *record) trace(result wallet.Result, o wallet.Options) *trace.Trace {
 	if result.Unjudged != "" {
 		t.Verdict = "Not judged"
 	}
-	if result.Failed() {
+	if result.Outcome() == labproc.Failed {
 		var details []string
 		for _, f := range result.Findings {
 			details = append(details, f.Detail)

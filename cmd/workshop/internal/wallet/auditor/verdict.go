@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet/wire"
 )
@@ -35,7 +36,7 @@ func play(ctx context.Context, members *cluster) (result wallet.Result, err erro
 		c.attribute(&result.Findings[i])
 	}
 	switch {
-	case result.Failed(): // a finding stands, whatever happened after it
+	case result.Outcome() == labproc.Failed: // a finding stands, whatever happened after it
 	case stopped != nil:
 		result.Unjudged = stopped.Error()
 	default:

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os/exec"
+	"path/filepath"
 	"regexp"
 	"sync"
 	"time"
@@ -55,8 +57,9 @@ func newCluster(ctx context.Context, consul string, command command, places *reg
 func (c *cluster) start(ctx context.Context, name string) error {
 	programs, args := c.command(name)
 	args = append([]string{"-lab", name, "-listen", c.record.Addresses[name], "-consul", c.consul}, args...)
-	m := &member{name: name, places: c.places, deliver: c.receive}
-	if err := m.start(ctx, programs, args); err != nil {
+	cmd := exec.CommandContext(context.WithoutCancel(ctx), filepath.Join(string(programs), "wholenode"), args...)
+	m := &member{Marker: wholewire.Marker, Places: c.places, OnEvent: c.receive}
+	if err := m.Start(cmd); err != nil {
 		return fmt.Errorf("start %s: %w", name, err)
 	}
 	c.live[name] = m
@@ -64,7 +67,7 @@ func (c *cluster) start(ctx context.Context, name string) error {
 }
 
 func (c *cluster) kill(name string) {
-	c.live[name].process.Kill()
+	c.live[name].Process.Kill()
 	delete(c.live, name)
 }
 
@@ -116,9 +119,9 @@ func (c *cluster) watch(ctx context.Context, limit time.Duration, done func(whol
 
 // poll brings the record up to date. It returns errCutShort if a member has ended or has flooded the lab.
 func (c *cluster) poll() (err error) {
-	for _, m := range c.live { // comes first, so that the record gets a member's last events
-		if m.process.Exited() {
-			m.explainEnd(&c.record)
+	for name, m := range c.live { // comes first, so that the record gets a member's last events
+		if m.Process.Exited() {
+			c.recordEnd(name, m.End())
 			err = errCutShort
 		}
 	}

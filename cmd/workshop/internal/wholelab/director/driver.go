@@ -50,7 +50,7 @@ func (d *driver) launch(names ...string) {
 
 func (d *driver) tell(name string, c wholewire.Command) {
 	if d.err == nil {
-		d.live[name].tell(c)
+		d.live[name].Send(c)
 	}
 }
 

@@ -16,22 +16,12 @@ import (
 func main() { labproc.Main(run) }
 
 func run(ctx context.Context, o wholelab.Options, output *json.Encoder) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	server, err := labconsul.Start(ctx, o.Consul, o.Images)
-	if err != nil {
-		return err
-	}
-	defer server.Stop()
-	go func() { cancel(server.Watch(ctx)) }() // ends with the server
-	if err := output.Encode(server.Server); err != nil {
-		return err
-	}
-
-	if o.PartScenes != nil {
-		return playParts(ctx, server.Address, o.PartScenes, output)
-	}
-	return playWhole(ctx, server.Address, output)
+	return labconsul.Serve(ctx, o.Consul, o.Images, output, func(ctx context.Context, consul *labconsul.Consul) error {
+		if o.PartScenes != nil {
+			return playParts(ctx, consul.Address, o.PartScenes, output)
+		}
+		return playWhole(ctx, consul.Address, output)
+	})
 }
 
 func playWhole(ctx context.Context, consul string, output *json.Encoder) error {
@@ -55,7 +45,7 @@ func playWhole(ctx context.Context, consul string, output *json.Encoder) error {
 		if err := output.Encode(c.record); err != nil {
 			return err
 		}
-		if wholelab.Judge(c.record).Outcome != wholelab.Once {
+		if !wholelab.Judge(c.record).Outcome.Passes() {
 			break
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 	"github.com/protocluster/workshop/internal/wholewire"
 )
@@ -51,7 +52,7 @@ func playParts(ctx context.Context, consul string, scenes []wholelab.PartScene, 
 func playUntilJudged(ctx context.Context, consul string, scene wholelab.PartScene) (record wholelab.Record, err error) {
 	for attempt := range attempts {
 		record, err = playOnce(ctx, consul, scene, fmt.Sprint(scene.Part, "/", attempt))
-		if err != nil || wholelab.JudgePart(scene.Part, record).Color != wholelab.Gray {
+		if err != nil || wholelab.JudgePart(scene.Part, record).Outcome != labproc.Unjudged {
 			break
 		}
 	}

@@ -64,12 +64,12 @@ func (c *cluster) join(ctx context.Context, calls int, names ...string) error {
 
 // pause holds the host until it has been replaced, and then lets it make calls before it receives the new view.
 func (c *cluster) pause(ctx context.Context, host string) error {
-	c.live[host].advancePause()
+	c.advancePause(host)
 	if err := c.settle(ctx, toSettle, allBut(host)); err != nil {
 		return err
 	}
 
-	c.live[host].advancePause()
+	c.advancePause(host)
 	err := c.await(ctx, host+"'s calls to return", func(events wholelab.Events) bool {
 		resumed := events.Of(wholewire.Resumed)
 		calls := events.On(host).Of(wholewire.Called).After(resumed.Last().At.Add(awake))
@@ -79,7 +79,7 @@ func (c *cluster) pause(ctx context.Context, host string) error {
 		return err
 	}
 
-	c.live[host].advancePause()
+	c.advancePause(host)
 	return c.await(ctx, host+" to rejoin", func(events wholelab.Events) bool {
 		return isSettled(events, toSettle, wholelab.Members)
 	})
@@ -88,7 +88,7 @@ func (c *cluster) pause(ctx context.Context, host string) error {
 // settle waits until the named members have settled, or are seen to have two activations.
 func (c *cluster) settle(ctx context.Context, calls int, names []string) error {
 	return c.await(ctx, "every member to reach one activation", func(events wholelab.Events) bool {
-		return isSettled(events, calls, names) || wholelab.Judge(c.record).Outcome == wholelab.Twice
+		return isSettled(events, calls, names) || wholelab.Judge(c.record).Summary == wholelab.Twice
 	})
 }
 
