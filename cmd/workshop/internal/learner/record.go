@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
-	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
@@ -47,7 +47,7 @@ func failures(r *suite.Result) []string {
 
 // hasFailure reports whether a test or a scenario has failed.
 func hasFailure(r *suite.Result) bool {
-	return r.First() != nil || r.Lab != nil && r.Lab.Featured().Outcome == scratch.Failed
+	return r.First() != nil || r.Lab != nil && r.Lab.Featured().Outcome == labproc.Failed
 }
 
 // ChangeReasons returns the reasons for the changes that were made to e's failing tests since e last passed.

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
@@ -24,7 +25,7 @@ func TestReasons_OnlyNewChangesToFailingTests(t *testing.T) {
 
 func TestStages_AnEarlierPassIsToldThatTheLabIsStricter(t *testing.T) {
 	c := tooltest.Course(t)
-	r := tooltest.StagesWith(map[string]scratch.Outcome{scratch.Sweep: scratch.Failed})
+	r := tooltest.StagesWith(map[string]labproc.Outcome{scratch.Sweep: labproc.Failed})
 	var err error
 	r.Exercise, err = c.Exercise(scratch.Exercise)
 	require.NoError(t, err)

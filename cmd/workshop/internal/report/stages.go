@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
@@ -42,14 +43,14 @@ func printStages(term *terminal.Terminal, r *suite.Result) {
 		if len(results) == 0 {
 			continue
 		}
-		term.Printf("  %s  %s\n", outcomeMark(term, scratch.Worst(results).Outcome), StageHeading(i+1))
+		PrintLabLine(term, 0, scratch.Worst(results).Outcome, StageHeading(i+1))
 		for _, s := range results {
 			if isListed(r, s) {
-				term.Printf("        %s  %-11s  %s\n", outcomeMark(term, s.Outcome), s.Scenario.Name, s.Summary)
+				PrintLabLine(term, 1, s.Outcome, fmt.Sprintf("%-11s  %s", s.Scenario.Name, s.Summary))
 			}
 		}
 	}
-	if featured.Outcome == scratch.Failed {
+	if featured.Outcome == labproc.Failed {
 		term.Println()
 		explainScenario(term, run)
 		printDetails(term, featured)
@@ -60,24 +61,12 @@ func printStages(term *terminal.Terminal, r *suite.Result) {
 
 func isListed(r *suite.Result, s scratch.Result) bool {
 	inOpenStage := s.Scenario.Stage == r.Lab.Featured().Scenario.Stage
-	return s.Outcome == scratch.Untested || s.Outcome != scratch.Skipped && (r.Solved() || inOpenStage)
+	return s.Outcome == labproc.Untested || s.Outcome != labproc.Skipped && (r.Solved() || inOpenStage)
 }
 
 // StageHeading returns the number and the title of a stage of From scratch.
 func StageHeading(stage int) string {
 	return fmt.Sprintf("Stage %d: %s", stage, scratch.Stages[stage-1])
-}
-
-func outcomeMark(term *terminal.Terminal, o scratch.Outcome) string {
-	switch {
-	case o.Passes():
-		return term.Paint(terminal.Green, "ok  ")
-	case o == scratch.Failed:
-		return term.Paint(terminal.Red, "FAIL")
-	case o == scratch.Unjudged:
-		return term.Paint(terminal.Bold, "?   ")
-	}
-	return term.Paint(terminal.Faint, "-   ")
 }
 
 // setback returns a sentence if work on a later stage has broken the one that fails, and otherwise "". After a whole pass, a stricter

@@ -44,7 +44,7 @@ func printBriefly(term *terminal.Terminal, r *suite.Result, rows int) {
 	const minTimeline = 11 // rows before the member's output gets any
 	failure := r.Lab.Featured()
 	term.Printf("%s %s\n", term.Paint(terminal.Bold, r.Exercise.Title+":"), stagesSummary(r))
-	term.Printf("  %s  %s\n", outcomeMark(term, failure.Outcome), StageHeading(failure.Scenario.Stage))
+	PrintLabLine(term, 0, failure.Outcome, StageHeading(failure.Scenario.Stage))
 	explainScenario(term, r.Lab)
 	outputRows := max(0, (rows-minTimeline)/2, rows-len(failure.Timeline))
 	printed := failure.Output[max(0, len(failure.Output)-outputRows):]

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/internal/verdict"
@@ -29,7 +30,7 @@ func storeStages(v *verdict.Verdict, traces map[string]string, r *suite.Result) 
 			v.Scenarios = append(v.Scenarios, line)
 		}
 	}
-	if featured.Outcome == scratch.Failed {
+	if featured.Outcome == labproc.Failed {
 		v.Report = &verdict.Report{Happened: featured.Scenario.Story + " " + featured.Detail, Advice: featured.Question}
 		v.Steps, v.Printed = featured.Timeline.Lines(), strings.Join(featured.Output, "\n")
 		if text := setback(r.Lab); text != "" {
@@ -54,9 +55,9 @@ func scenarioLine(s scratch.Result) verdict.Scenario {
 	switch {
 	case s.Outcome.Passes():
 		line.State = verdict.Passed
-	case s.Outcome == scratch.Failed:
+	case s.Outcome == labproc.Failed:
 		line.State, line.Trial = verdict.Failing, s.Trial
-	case s.Outcome == scratch.Skipped:
+	case s.Outcome == labproc.Skipped:
 		line.Summary = "skipped after the failure"
 	}
 	if s.Detail != "" {

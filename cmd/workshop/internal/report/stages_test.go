@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
@@ -22,7 +23,8 @@ func showStages(t *testing.T, r *suite.Result) tooltest.Output {
 }
 
 func TestStages_ListOnlyTheStageThatFails(t *testing.T) {
-	showStages(t, tooltest.StagesWith(map[string]scratch.Outcome{"kill": scratch.Untested, "ended": scratch.Failed, "comeback": scratch.Failed})).
+	outcomes := map[string]labproc.Outcome{"kill": labproc.Untested, "ended": labproc.Failed, "comeback": labproc.Failed}
+	showStages(t, tooltest.StagesWith(outcomes)).
 		Has("2 of 4 stages pass", "ok    Stage 2", "FAIL  Stage 3", "-     Stage 4", "ok    cut-off", "summary of kill", "summary of comeback",
 			"Detail of ended.", "What does a renewal return", "lab scratch -trace ended", "a call", "n2 printed:\n  a log line").
 		Excludes("one-owner", "late-load", "Detail of comeback")
@@ -30,7 +32,7 @@ func TestStages_ListOnlyTheStageThatFails(t *testing.T) {
 }
 
 func TestStages_KeepTheCauseOnASmallScreen(t *testing.T) {
-	r := tooltest.StagesWith(map[string]scratch.Outcome{"kill": scratch.Failed})
+	r := tooltest.StagesWith(map[string]labproc.Outcome{"kill": labproc.Failed})
 	r.Lab.Options.Best = 1
 	long := scratch.Step{Text: "0.2s n1: PUT " + strings.Repeat("x", 150) + " -> ok, but the index is unchanged", Importance: scratch.Cause}
 	r.Lab.Results[2].Timeline = append(scratch.Timeline{long}, slices.Repeat(scratch.Timeline{{Text: "0.3s a renewal"}}, 21)...)
@@ -45,6 +47,6 @@ func TestStages_KeepTheCauseOnASmallScreen(t *testing.T) {
 }
 
 func TestStages_AFailureStandsOnABusyMachine(t *testing.T) {
-	require.ErrorContains(t, tooltest.StagesWith(map[string]scratch.Outcome{"fence": scratch.Unjudged}).Unjudged(), "Detail of fence")
-	assert.NoError(t, tooltest.StagesWith(map[string]scratch.Outcome{"memory": scratch.Unjudged, "fence": scratch.Failed}).Unjudged())
+	require.ErrorContains(t, tooltest.StagesWith(map[string]labproc.Outcome{"fence": labproc.Unjudged}).Unjudged(), "Detail of fence")
+	assert.NoError(t, tooltest.StagesWith(map[string]labproc.Outcome{"memory": labproc.Unjudged, "fence": labproc.Failed}).Unjudged())
 }

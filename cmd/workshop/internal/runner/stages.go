@@ -28,7 +28,7 @@ func gradeStages(run *scratch.Run) (stages []GradedTest, passed int) {
 		switch {
 		case i < passed:
 			stage.Outcome = string(suite.Passed)
-		case i == passed && run != nil && scratch.Worst(run.Stage(i+1)).Outcome == scratch.Failed:
+		case i == passed && run != nil && scratch.Worst(run.Stage(i+1)).Outcome == labproc.Failed:
 			stage.Outcome = string(suite.Failed)
 		}
 		stages = append(stages, stage)

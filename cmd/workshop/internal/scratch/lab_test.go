@@ -97,7 +97,7 @@ func judged(t *testing.T, o scratch.Options) []scratch.Result {
 	for range 5 {
 		run, err := scratch.Judge(t.Context(), judge, o)
 		require.NoError(t, err)
-		if !slices.ContainsFunc(run.Results, func(r scratch.Result) bool { return r.Outcome == scratch.Unjudged }) {
+		if !slices.ContainsFunc(run.Results, func(r scratch.Result) bool { return r.Outcome == labproc.Unjudged }) {
 			return run.Results
 		}
 		t.Log("a run was not judged")
@@ -109,7 +109,7 @@ func judged(t *testing.T, o scratch.Options) []scratch.Result {
 func describe(results []scratch.Result) string {
 	var text strings.Builder
 	for _, r := range results {
-		if r.Outcome != scratch.Passed && r.Outcome != scratch.Skipped {
+		if r.Outcome != labproc.Passed && r.Outcome != labproc.Skipped {
 			fmt.Fprintf(&text, "\n%s %s: %s: %s %s\n%s\n", r.Outcome, r.Trial, r.Summary, r.Detail, r.Question,
 				strings.Join(slices.Concat(r.Timeline.Lines(), r.Output), "\n"))
 		}
@@ -127,7 +127,7 @@ func (m member) check(t *testing.T, program string, consul labproc.Source, selec
 		if m.stage == 0 || r.Scenario.Stage < m.stage {
 			require.True(t, r.Outcome.Passes(), describe(results))
 		}
-		if r.Outcome != scratch.Failed {
+		if r.Outcome != labproc.Failed {
 			continue
 		}
 		require.Equal(t, m.stage, r.Scenario.Stage, describe(results))
@@ -138,7 +138,7 @@ func (m member) check(t *testing.T, program string, consul labproc.Source, selec
 		}
 	}
 	require.Equal(t, m.stage > 0, len(failed) > 0, describe(results))
-	wasSkipped := func(r scratch.Result) bool { return r.Scenario.Name == m.scenario && r.Outcome == scratch.Skipped }
+	wasSkipped := func(r scratch.Result) bool { return r.Scenario.Name == m.scenario && r.Outcome == labproc.Skipped }
 	if m.scenario != "" && slices.ContainsFunc(results, wasSkipped) { // on a busy machine, another scenario can expose the mistake first
 		m.checkAlone(t, program, consul)
 	} else if m.scenario != "" {
@@ -154,7 +154,7 @@ func (m member) checkAlone(t *testing.T, program string, consul labproc.Source) 
 	t.Helper()
 	results := judged(t, scratch.Options{Program: program, Consul: consul, Scenarios: []string{m.scenario}})
 	found := results[slices.IndexFunc(results, func(r scratch.Result) bool { return r.Scenario.Name == m.scenario })]
-	require.Equal(t, scratch.Failed, found.Outcome, describe(results))
+	require.Equal(t, labproc.Failed, found.Outcome, describe(results))
 	require.Contains(t, found.Summary, m.summary, describe(results))
 }
 
@@ -175,7 +175,7 @@ func (m member) checkSweep(t *testing.T, program string, consul labproc.Source) 
 	t.Helper()
 	results := judged(t, scratch.Options{Program: program, Consul: consul, Scenarios: []string{m.scenario}})
 	found := results[len(results)-1]
-	require.Equal(t, scratch.Failed, found.Outcome, describe(results))
+	require.Equal(t, labproc.Failed, found.Outcome, describe(results))
 	require.Contains(t, found.Trial, m.scenario)
 	require.Contains(t, found.Summary, m.summary, describe(results))
 	require.NotEmpty(t, found.Question)

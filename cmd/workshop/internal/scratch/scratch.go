@@ -33,32 +33,11 @@ type Options struct {
 // Replay returns the command that plays one scenario, and opens its trace.
 func (o Options) Replay(scenario string) string { return o.Command + " -trace " + scenario }
 
-// An Outcome is how a scenario has ended.
-type Outcome string
-
-// The outcomes.
-const (
-	Passed   Outcome = "passed"
-	Untested Outcome = "untested" // it passes, but its trap never sprang
-	Failed   Outcome = "failed"
-	Unjudged Outcome = "unjudged"
-	Skipped  Outcome = "skipped" // another scenario failed first
-)
-
-// Passes reports whether o counts as a pass.
-func (o Outcome) Passes() bool { return o == Passed || o == Untested }
-
-// Compare orders outcomes by how much they say, starting with a failure.
-func (o Outcome) Compare(other Outcome) int {
-	order := []Outcome{Failed, Unjudged, Skipped, Passed, Untested}
-	return slices.Index(order, o) - slices.Index(order, other)
-}
-
 // A Result is the outcome of a scenario. It has no control characters, although it quotes the member.
 type Result struct {
 	Scenario Scenario
 	Trial    string // the name that replays it; it differs from the scenario's only in the sweep
-	Outcome  Outcome
+	Outcome  labproc.Outcome
 	Summary  string // a few words for the scoreboard
 	Detail   string // whole sentences, if it failed or was not judged
 	Trace    string // the path of the trace, if there is one
@@ -130,5 +109,5 @@ func (r *Run) Featured() Result {
 
 // Worst returns the first of the results whose outcome says most.
 func Worst(results []Result) Result {
-	return slices.MinFunc(results, func(a, b Result) int { return a.Outcome.Compare(b.Outcome) })
+	return labproc.Worst(results, func(r Result) labproc.Outcome { return r.Outcome })
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 )
 
 // UnjudgedError reports a run that shows neither that an exercise is solved nor that it isn't.
@@ -27,7 +27,7 @@ func (r *Result) Unjudged() error {
 		return r.labError
 	}
 	lines, reason := slices.Clone(r.Output), ""
-	if r.Lab != nil && r.Lab.Featured().Outcome == scratch.Unjudged {
+	if r.Lab != nil && r.Lab.Featured().Outcome == labproc.Unjudged {
 		reason = r.Lab.Featured().Detail
 	}
 	for _, t := range r.Tests {

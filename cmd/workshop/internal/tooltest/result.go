@@ -32,23 +32,23 @@ func ResultInRound(e *course.Exercise, round int) *suite.Result {
 
 // StagesWith returns a result of From scratch in which the named scenarios have the given outcomes.
 // The stages after a failure are skipped.
-func StagesWith(outcomes map[string]scratch.Outcome) *suite.Result {
+func StagesWith(outcomes map[string]labproc.Outcome) *suite.Result {
 	r := &suite.Result{Exercise: &course.Exercise{Title: "From scratch"}, Ended: suite.Passed, Lab: &scratch.Run{
 		Options: scratch.Options{Command: "go tool workshop lab scratch", Consul: labproc.Fake},
 		Server:  labproc.Server{Source: labproc.Fake},
 	}}
 	failedStage := len(scratch.Stages)
 	for _, s := range scratch.Scenarios {
-		result := scratch.Result{Scenario: s, Outcome: scratch.Passed, Summary: s.Success}
+		result := scratch.Result{Scenario: s, Outcome: labproc.Passed, Summary: s.Success}
 		if outcome, ok := outcomes[s.Name]; ok {
 			result = scratch.Result{
 				Scenario: s, Outcome: outcome, Summary: "summary of " + s.Name, Detail: "Detail of " + s.Name + ".", Question: s.Question,
 				Trial: s.Name, Timeline: scratch.Timeline{{Text: "0.1s a call"}}, Member: "n2", Output: []string{"a log line"},
 			}
 		} else if s.Stage > failedStage {
-			result.Outcome = scratch.Skipped
+			result.Outcome = labproc.Skipped
 		}
-		if result.Outcome == scratch.Failed {
+		if result.Outcome == labproc.Failed {
 			failedStage = s.Stage
 		}
 		if !result.Outcome.Passes() {

@@ -84,7 +84,7 @@ func (s partsScreen) follow(ctx context.Context, next func(context.Context) (who
 		return err
 	}
 	if line.Outcome != labproc.Passed {
-		printParagraph(s.term, "The lab could not follow a request: " + line.Summary + ". " + line.Detail)
+		printParagraph(s.term, "The lab could not follow a request: "+line.Summary+". "+line.Detail)
 		s.term.PrintField("again", s.command(""))
 		return cli.ErrFailed
 	}

@@ -62,7 +62,7 @@ func (s wholeScreen) follow(ctx context.Context, next func(context.Context) (who
 
 	s.printChart(record)
 	pause, _ := record.Current()
-	printParagraph(s.term, "No zombie: " + pause.Target + " woke up with its old view, but didn't answer in its successor's place. " +
+	printParagraph(s.term, "No zombie: "+pause.Target+" woke up with its old view, but didn't answer in its successor's place. "+
 		"Each new activation counted from 1, because nothing is saved.")
 	s.term.PrintField("next", "go tool workshop")
 	return nil
@@ -91,13 +91,13 @@ func (s wholeScreen) printFailure(v wholelab.Verdict, began time.Time) {
 
 	switch {
 	case v.IsZombie:
-		printParagraph(s.term, v.Detail + " It needs a lease that expires before another member takes over.")
+		printParagraph(s.term, v.Detail+" It needs a lease that expires before another member takes over.")
 		s.term.PrintField("read", s.lesson+"#round-5-survive")
 		return
 	case v.Summary == wholelab.Unwritten:
-		printParagraph(s.term, v.Detail + " To watch ours, add -code solutions.")
+		printParagraph(s.term, v.Detail+" To watch ours, add -code solutions.")
 	case v.Outcome == labproc.Unjudged:
-		printParagraph(s.term, v.Detail + " If round 4 passes, run the lab again.")
+		printParagraph(s.term, v.Detail+" If round 4 passes, run the lab again.")
 	default:
 		printParagraph(s.term, v.Detail)
 	}

@@ -9,9 +9,9 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
-	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
@@ -35,7 +35,7 @@ func TestShortcuts_ReplaceOnlyTheCommandsForTheExerciseOnTheScreen(t *testing.T)
 	assert.Equal(t, "test -race -run TestX one", w.screen.offered[terminal.ReplayKey])
 	screen(&suite.Result{Exercise: e, Ended: suite.Passed, Partial: true}).Has("run them all: press r\n")
 
-	stages := tooltest.StagesWith(map[string]scratch.Outcome{"memory": scratch.Failed})
+	stages := tooltest.StagesWith(map[string]labproc.Outcome{"memory": labproc.Failed})
 	stages.Exercise = e
 	screen(stages).Has("watch    press t\n")
 	assert.Equal(t, "lab scratch -trace memory", w.screen.offered[terminal.TraceKey])

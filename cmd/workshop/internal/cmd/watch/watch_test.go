@@ -25,6 +25,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/testcmd"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
@@ -332,7 +333,7 @@ func TestStages_WatchKeepsTheCause(t *testing.T) {
 	w.Term.Width, w.Term.Height = 80, 24
 	e, err := w.Course.Exercise(scratch.Exercise)
 	require.NoError(t, err)
-	r := tooltest.StagesWith(map[string]scratch.Outcome{"kill": scratch.Failed})
+	r := tooltest.StagesWith(map[string]labproc.Outcome{"kill": labproc.Failed})
 	r.Lab.Results[2].Timeline = slices.Repeat(scratch.Timeline{{Text: "0.3s n1: GET kv/a -> " + strings.Repeat("x", 90)}}, 22)
 	for want, r := range map[string]*suite.Result{
 		`(?s)FAIL  Stage 1.*Detail of kill.*Are the balance.*a log line`: r, `all 4 stages pass\n$`: tooltest.StagesWith(nil),

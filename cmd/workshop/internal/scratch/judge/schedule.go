@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 )
 
@@ -24,7 +25,7 @@ type trial struct {
 	script func(*world)
 
 	// These describe the latest play.
-	outcome  scratch.Outcome
+	outcome  labproc.Outcome
 	doubtful bool   // the load of other trials may have caused the outcome
 	world    *world // nil if it has not been played
 	cause    error  // of the world's end
@@ -32,7 +33,7 @@ type trial struct {
 
 func (t *trial) sameAs(other *trial) bool { return t.Name == other.Name }
 
-func (t *trial) failedForCertain() bool { return t.outcome == scratch.Failed && !t.doubtful }
+func (t *trial) failedForCertain() bool { return t.outcome == labproc.Failed && !t.doubtful }
 
 // A scheduler decides how many trials are played at once, and which.
 type scheduler struct {
@@ -60,9 +61,9 @@ func (s *scheduler) playAll(ctx context.Context, title string, trials []*trial) 
 		}
 		if !first.outcome.Passes() {
 			for _, t := range trials {
-				follows := first.outcome == scratch.Failed && t.Stage > first.Stage // one mistake usually fails the later stages too
+				follows := first.outcome == labproc.Failed && t.Stage > first.Stage // one mistake usually fails the later stages too
 				if t != first && (t.doubtful || follows) {
-					t.outcome = scratch.Skipped
+					t.outcome = labproc.Skipped
 				}
 			}
 			return false
@@ -85,7 +86,7 @@ func unsettled(trials []*trial) []*trial {
 // decisive returns the trial that keeps the earliest stage from passing, preferably one that isn't doubtful, or else nil.
 func decisive(trials []*trial) (first *trial) {
 	for _, t := range trials {
-		if t.outcome != scratch.Failed && t.outcome != scratch.Unjudged {
+		if t.outcome != labproc.Failed && t.outcome != labproc.Unjudged {
 			continue
 		}
 		if first == nil || t.Stage == first.Stage && first.doubtful && !t.doubtful {
@@ -101,7 +102,7 @@ func (s *scheduler) playTogether(ctx context.Context, title string, trials []*tr
 	order := func(t *trial) int { return map[bool]int{true: 0, false: t.Stage}[t.Stage == s.current] }
 	queue := slices.SortedStableFunc(slices.Values(trials), func(a, b *trial) int { return cmp.Compare(order(a), order(b)) })
 	for _, t := range queue {
-		t.outcome, t.doubtful = scratch.Skipped, false
+		t.outcome, t.doubtful = labproc.Skipped, false
 	}
 	running, done := map[*trial]context.CancelCauseFunc{}, make(chan *trial)
 	total, failure, next := passed+len(trials), "", time.Now()
@@ -126,10 +127,10 @@ func (s *scheduler) playTogether(ctx context.Context, title string, trials []*tr
 			delete(running, t)
 			if t.outcome.Passes() {
 				passed, unjudged = passed+1, 0
-			} else if t.outcome == scratch.Unjudged {
+			} else if t.outcome == labproc.Unjudged {
 				limit, unjudged = max(width/2, 1), unjudged+1
 			}
-			if t.outcome == scratch.Failed || t.outcome == scratch.Unjudged && unjudged > width {
+			if t.outcome == labproc.Failed || t.outcome == labproc.Unjudged && unjudged > width {
 				queue = slices.DeleteFunc(queue, func(each *trial) bool { return each.Stage >= t.Stage })
 				skipAfter(t, running)
 			}

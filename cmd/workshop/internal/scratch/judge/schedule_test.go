@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 )
 
@@ -19,7 +20,7 @@ import (
 type play struct {
 	stage     int
 	takes     time.Duration
-	got, want scratch.Outcome
+	got, want labproc.Outcome
 	doubtful  bool
 	capacity  int // if not 0, it ends as got only if more trials than this are running, and passes otherwise
 }
@@ -56,9 +57,9 @@ func schedule(t *testing.T, s *scheduler, interval time.Duration, plays ...play)
 			defer mu.Unlock()
 			switch {
 			case !finished:
-				each.outcome, each.doubtful = scratch.Skipped, false
+				each.outcome, each.doubtful = labproc.Skipped, false
 			case running <= p.capacity:
-				each.outcome, each.doubtful = scratch.Passed, false
+				each.outcome, each.doubtful = labproc.Passed, false
 			default:
 				each.outcome, each.doubtful = p.got, p.doubtful
 			}
@@ -74,7 +75,7 @@ func schedule(t *testing.T, s *scheduler, interval time.Duration, plays ...play)
 	return h
 }
 
-const passed, failed, unjudged, skipped = scratch.Passed, scratch.Failed, scratch.Unjudged, scratch.Skipped
+const passed, failed, unjudged, skipped = labproc.Passed, labproc.Failed, labproc.Unjudged, labproc.Skipped
 
 func TestScheduler_SkipsWhatFollowsAFailure(t *testing.T) {
 	h := schedule(t, &scheduler{width: 9}, 0,
@@ -98,7 +99,7 @@ func TestScheduler_StartsWithTheCurrentStage_AndKeepsItsLimits(t *testing.T) {
 }
 
 func TestScheduler_BlamesNoMemberForItsOwnLoad(t *testing.T) {
-	for _, got := range []scratch.Outcome{failed, unjudged} {
+	for _, got := range []labproc.Outcome{failed, unjudged} {
 		var plays []play
 		for i := range 12 {
 			plays = append(plays, play{stage: 1 + i/3, takes: time.Minute, got: got, want: passed, doubtful: true, capacity: 1})
@@ -108,7 +109,7 @@ func TestScheduler_BlamesNoMemberForItsOwnLoad(t *testing.T) {
 }
 
 func TestScheduler_ReportsOnlyTheDoubtThatItHasConfirmed(t *testing.T) {
-	for _, got := range []scratch.Outcome{failed, unjudged} {
+	for _, got := range []labproc.Outcome{failed, unjudged} {
 		h := schedule(t, &scheduler{width: 8}, 0,
 			play{stage: 1, takes: time.Minute, got: got, want: got, doubtful: true},
 			play{stage: 1, takes: time.Minute, got: failed, want: skipped, doubtful: true})

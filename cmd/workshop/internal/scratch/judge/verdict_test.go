@@ -178,7 +178,7 @@ func TestResult_ExplainsWhatTheProxyHasSeen(t *testing.T) {
 			require.True(t, failed)
 			assert.Regexp(t, `^\$\d+ for `, f.reply)
 
-			r := l.result(t.Context(), scratch.Scenario{}, []*trial{{world: w, cause: f, outcome: scratch.Failed}})
+			r := l.result(t.Context(), scratch.Scenario{}, []*trial{{world: w, cause: f, outcome: labproc.Failed}})
 			assert.Regexp(t, row.detail, r.Detail)
 			assert.Contains(t, r.Question, row.question)
 			causes := slices.DeleteFunc(r.Timeline, func(s scratch.Step) bool { return s.Importance < scratch.Cause })
