@@ -44,7 +44,7 @@ func (o outcome) String() string {
 // A request is one call of Ask. It is also the message that Ask sends.
 type request struct {
 	name     string
-	ctx      context.Context //nolint:containedctx // the model looks at it after each step
+	ctx      context.Context
 	cancel   context.CancelFunc
 	proceed  chan error  // send returns what it receives here
 	answered chan answer // receives the results of Ask

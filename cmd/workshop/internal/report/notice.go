@@ -1,6 +1,8 @@
 package report
 
 import (
+	"strings"
+
 	"fmt"
 	"slices"
 
@@ -24,11 +26,11 @@ func ChangeNotice(term *terminal.Terminal, e *course.Exercise, reasons []string,
 	if len(reasons) == 0 {
 		return ""
 	}
-	text := term.Wrap("The tests of "+e.Title+" have changed since your solution passed:", indent) + "\n"
+	lines := []string{term.Wrap("The tests of "+e.Title+" have changed since your solution passed:", indent)}
 	for _, reason := range reasons {
-		text += term.Wrap(reason, indent+"  ") + "\n"
+		lines = append(lines, term.Wrap(reason, indent+"  "))
 	}
-	return text
+	return strings.Join(lines, "\n") + "\n"
 }
 
 // PrintLuckNotice says that v.Earlier still counts, if there is such a failure.

@@ -76,16 +76,10 @@ func (rn *Runner) Grade(ctx context.Context, exercises []*course.Exercise, note 
 	}
 	var all []Grade
 	for _, r := range results {
-		if r.Solved() {
-			if err := rn.checkRequiredParts(ctx, r); err != nil {
-				return nil, err
-			}
-		}
-		modified, err := modifiedTests(r.Exercise)
+		v, err := rn.judgeWithParts(ctx, r)
 		if err != nil {
 			return nil, err
 		}
-		v := rn.Judge(r, modified)
 		g, err := gradeOf(v, p.Exercises[r.Exercise.ID])
 		if err != nil {
 			return nil, err
@@ -100,6 +94,20 @@ func (rn *Runner) Grade(ctx context.Context, exercises []*course.Exercise, note 
 		all = append(all, g)
 	}
 	return all, nil
+}
+
+// judgeWithParts returns the verdict on r, after it has checked the parts that a pass requires.
+func (rn *Runner) judgeWithParts(ctx context.Context, r *suite.Result) (*report.Verdict, error) {
+	if r.Solved() {
+		if err := rn.checkRequiredParts(ctx, r); err != nil {
+			return nil, err
+		}
+	}
+	modified, err := modifiedTests(r.Exercise)
+	if err != nil {
+		return nil, err
+	}
+	return rn.Judge(r, modified), nil
 }
 
 // recordGrade saves the outcome of v in the learner's progress.

@@ -56,18 +56,7 @@ func (w *watcher) press(ctx context.Context, key string) error {
 	offered := w.screen.offered[terminal.Key(key)]
 	switch terminal.Key(key) {
 	case "n":
-		at, err := w.Tracker.Position()
-		if err != nil {
-			return err
-		}
-		if following := at.Current(); at.IsOpen(following) {
-			if v := w.screen.verdict; following == e && v != nil && v.Kind != report.Passed {
-				w.heading = append(w.heading, "This exercise has to pass before you move on.")
-			}
-			w.work = w.work.show(following)
-		} else {
-			guide.Proceed(w.App, at) // nothing is left
-		}
+		return w.moveOn()
 	case terminal.RunKey:
 		w.work = w.work.show(e)
 	case "e":
@@ -99,6 +88,25 @@ func (w *watcher) press(ctx context.Context, key string) error {
 			w.Term.Printf("Unknown key %q.\n%s\n", key, allKeys)
 		}
 	}
+	return nil
+}
+
+// moveOn shows the exercise that the learner should work on next.
+func (w *watcher) moveOn() error {
+	at, err := w.Tracker.Position()
+	if err != nil {
+		return err
+	}
+	following := at.Current()
+	if !at.IsOpen(following) {
+		guide.Proceed(w.App, at) // nothing is left
+		return nil
+	}
+
+	if v := w.screen.verdict; following == w.work.shown && v != nil && v.Kind != report.Passed {
+		w.heading = append(w.heading, "This exercise has to pass before you move on.")
+	}
+	w.work = w.work.show(following)
 	return nil
 }
 
