@@ -24,7 +24,8 @@ const (
 // because a delay can cause harm as well as hide it.
 func JudgePart(part Part, r Record) labproc.Line {
 	if unstarted := r.Events.Of(wholewire.Unstarted).Last(); unstarted.Error != "" {
-		return labproc.Line{Outcome: labproc.Failed, Summary: "a member could not start", Detail: fmt.Sprintf("Its error was %#q.", unstarted.Error)}
+		detail := fmt.Sprintf("Its error was %#q.", unstarted.Error)
+		return labproc.Line{Outcome: labproc.Failed, Summary: "a member could not start", Detail: detail}
 	}
 	if r.Crash != "" {
 		return labproc.Line{Outcome: labproc.Failed, Summary: "a member crashed", Detail: r.Crash, Place: r.Place}

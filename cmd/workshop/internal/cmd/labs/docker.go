@@ -109,7 +109,8 @@ func labHelp(ctx context.Context, a *cli.App, l *dockerlab.Lab) error {
 		a.Term.Printf("  lab %-28s %s\n", strings.TrimSpace(c.name+" "+c.args), c.brief)
 	}
 	for _, local := range localLabs {
-		a.Term.Printf("  lab %-28s no Docker: %s\n", strings.TrimSpace(local.name+" "+strings.ReplaceAll(local.args, "...", "")), local.brief)
+		usage := strings.TrimSpace(local.name + " " + strings.ReplaceAll(local.args, "...", ""))
+		a.Term.Printf("  lab %-28s no Docker: %s\n", usage, local.brief)
 	}
 	a.Term.Println("\nSee chapters/chapter4/11_lab/README.md for a walkthrough.")
 	if s, err := l.Status(ctx); err == nil {
