@@ -1,6 +1,7 @@
 package calendar
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -22,9 +23,9 @@ func parseCron(expression string) (cron.Schedule, error) {
 		return nil, fmt.Errorf("the cron expression %.100q holds a zone or an interval; "+
 			"put the zone in Calendar.Zone, or schedule the call with an interval", expression)
 	}
-	expanded, err := expandRanges(expression)
+	expanded, err := expandRanges(expression, field.expand)
 	if err != nil { // see Calendar.CheckStored
-		expanded = strings.TrimSpace(expression)
+		expanded, _ = expandRanges(expression, field.expandStored) // which never fails
 	}
 	times, err := cron.MustNewParser(syntax).WithMaxSearchYears(searchYears).Parse("TZ=UTC " + expanded)
 	if err != nil {
@@ -52,10 +53,8 @@ type field struct {
 	names       string // of the values, from the first on
 }
 
-// expandRanges checks the bounds of each range in expression, and replaces a range that has a step with a list of its values.
-// The cron library checks only one end of a range that wraps around, rejects a step that is as long as its range, and counts
-// Sunday twice. Anything other than a range is left for the library to parse.
-func expandRanges(expression string) (string, error) {
+// expandRanges replaces each item of expression with the list that expand returns for it, which may be empty.
+func expandRanges(expression string, expand func(f field, item string) (string, error)) (string, error) {
 	fields := [...]field{
 		{"minute", 0, 59, 60, ""},
 		{"hour", 0, 23, 24, ""},
@@ -68,16 +67,17 @@ func expandRanges(expression string) (string, error) {
 		items := strings.Split(list, ",")
 		for j, item := range items {
 			var err error
-			if items[j], err = fields[i].expand(item); err != nil {
+			if items[j], err = expand(fields[i], item); err != nil {
 				return "", err
 			}
 		}
-		lists[i] = strings.Join(items, ",")
+		lists[i] = cmp.Or(strings.Join(items, ","), "*") // without days, the weekdays decide, and the reverse
 	}
 	return strings.Join(lists, " "), nil
 }
 
-// expand implements expandRanges for one item of a list.
+// expand checks the bounds of a range, and replaces one that has a step with a list of its values. The cron library rejects a step
+// that is as long as its range, and counts Sunday twice. Anything other than a range is left for the library to parse.
 func (f field) expand(item string) (string, error) {
 	span, stepText, _ := strings.Cut(item, "/")
 	from, to, ok := f.parseRange(span)
@@ -99,6 +99,25 @@ func (f field) expand(item string) (string, error) {
 	var values []string
 	for i := range (to-from)/step + 1 {
 		values = append(values, strconv.Itoa(f.first+(from+i*step-f.first)%f.period))
+	}
+	return strings.Join(values, ","), nil
+}
+
+// expandStored replaces a range that wraps around and is out of bounds, such as the hours 24-6, with the values that it had in the
+// releases that accepted it. The cron library rejects it.
+func (f field) expandStored(item string) (string, error) {
+	span, stepText, hasStep := strings.Cut(item, "/")
+	from, to, ok := f.parseRange(span)
+	isRange := ok && (hasStep || strings.Contains(span, "-"))
+	if wrapsOutOfBounds := from > to && (from > f.last || to < f.first); !isRange || !wrapsOutOfBounds {
+		return item, nil
+	}
+
+	step, _ := strconv.Atoi(stepText) // a stored one is valid
+	size := f.last - f.first + 1
+	var values []string
+	for n := from; n <= to+size; n += max(step, 1) {
+		values = append(values, strconv.Itoa(f.first+(n-f.first)%size))
 	}
 	return strings.Join(values, ","), nil
 }

@@ -91,6 +91,19 @@ func TestCalendar_StoredRangeOutOfBounds(t *testing.T) {
 	}
 }
 
+func TestCalendar_StoredRangesKeepTheirMeaning(t *testing.T) {
+	for stored, same := range map[string]string{
+		"0 24-2 * * *": "0 0-2 * * *", "0 25-6/2 * * *": "0 1,3,5 * * *", "0 9 * * 8-1": "0 9 * * 0,1", "0 9 32-0 * mon": "0 9 * * mon",
+	} {
+		got, want := schedule.Calendar{Cron: stored, Zone: "UTC"}, schedule.Calendar{Cron: same, Zone: "UTC"}
+		for at, i := minute(0), 0; i < 10; at, i = want.After(at), i+1 {
+			if !got.After(at).Equal(want.After(at)) {
+				t.Fatalf("%q: After(%v) = %v, want %v", stored, at, got.After(at), want.After(at))
+			}
+		}
+	}
+}
+
 // The next time was stored when the rules of the zone put it at another instant.
 func TestCalendar_ZoneRulesChange(t *testing.T) {
 	monthly := schedule.Rule{Calendar: schedule.Calendar{Cron: "0 9 1 * *", Zone: "Asia/Almaty"}}
