@@ -340,3 +340,33 @@ func TestErase_OfManySubscribersIsKnownToTheirTopicAtOnce(t *testing.T) {
 		r.expectOf(t, node, "0")
 	}, hosting, testkit.WithKinds(r.Kind))
 }
+
+func TestErase_SucceedsWhileARegistryIsUnreachable(t *testing.T) {
+	r := newReaders(memory.New())
+	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
+		node := c.Node(0)
+		name := ""
+		for i := 0; name == ""; i++ {
+			pid, err := node.Locate(t.Context(), r.ID(fmt.Sprint(i)))
+			require.NoError(t, err)
+			if pid.Address == node.System().Address() {
+				name = fmt.Sprint(i)
+			}
+		}
+		for topic := range 20 { // some of which are on the other member
+			require.NoError(t, pubsub.SubscribeIdentity(t.Context(), node.Cluster, fmt.Sprint(topic), r.ID(name)))
+		}
+
+		c.Partition(0, 1)
+		began := time.Now()
+		_, err := cluster.Request[string](t.Context(), node.Cluster, r.ID(name), "erase")
+		require.NoError(t, err)
+		assert.LessOrEqual(t, time.Since(began), subscriptions.MaxNotice)
+
+		c.Network.HealAll()
+		testkit.Advance(2 * time.Minute)
+		for topic := range 20 {
+			r.expectOf(t, node, fmt.Sprint(topic))
+		}
+	}, hosting, testkit.WithKinds(r.Kind))
+}

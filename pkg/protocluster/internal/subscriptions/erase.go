@@ -39,16 +39,23 @@ func Erase(ctx context.Context, node *cluster.Cluster, store driver.Store, id cl
 	// A registry that has the store only needs to hear of the change, so the erasures of many subscribers share their commits.
 	notice := &clusterpb.Subscriptions{Control: &clusterpb.Subscriptions_Change{
 		Change: &clusterpb.IdentityChange{Removed: change.GetRemoved(), Stored: len(others) == 0}}}
+	tell := func(topic string) *actor.Future {
+		return node.RequestFuture(cluster.Identity{Kind: RegistryKind, Identity: topic}, notice, 0)
+	}
+	patience, cancel := context.WithTimeout(ctx, MaxNotice)
+	defer cancel()
 	return ForEach(slices.Collect(maps.Keys(topics)), func(topic string) error {
-		if err := subscribersOf(topic).set(ctx, store, nameOf(id), false); err != nil {
-			return err
-		}
-		if hasRegistry := node != nil && len(node.View().Hosts(RegistryKind)) > 0; hasRegistry {
-			if _, err := node.RequestFuture(cluster.Identity{Kind: RegistryKind, Identity: topic}, notice, 0).Wait(ctx); err != nil {
+		hasRegistry := node != nil && len(node.View().Hosts(RegistryKind)) > 0
+		if hasRegistry && len(others) > 0 { // it may not read store, which has to lead the next attempt to it
+			if _, err := tell(topic).Wait(ctx); err != nil {
 				return err
 			}
 		}
-		return topicsOf(id).set(ctx, store, topic, false) // until now, this record has led another attempt to the topic
+		err := remove(ctx, store, topic, id)
+		if err == nil && hasRegistry && len(others) == 0 {
+			_, _ = tell(topic).Wait(patience) // a registry that can't be reached finds out when it next reads the store
+		}
+		return err
 	})
 }
 
