@@ -39,7 +39,7 @@ type envelope struct {
 	isPill  bool
 }
 
-// activate starts a new actor for id on every call. Only Lookup keeps an identity from having two on one member.
+// activate starts a new actor for id whenever Wiring lets it. Only Lookup keeps an identity from having two on one member.
 func (m *Member) activate(ctx context.Context, id cluster.Identity) (*actor.PID, error) {
 	kind, found := m.kinds.Lookup(id.Kind)
 	start := m.starters[kind.Props]
@@ -47,10 +47,12 @@ func (m *Member) activate(ctx context.Context, id cluster.Identity) (*actor.PID,
 		return nil, fmt.Errorf("the table of kinds has no props for %s", id.Kind)
 	}
 	m.config.trace(id, "kinds.Lookup", "knows how to start a %s", id.Kind)
-	if err := m.membership.admit(id); err != nil {
-		return nil, err
-	}
+	m.config.trace(id, "wiring.Start", "asks whether this member may host it")
+	return m.wiring.Start(id, func() (*actor.PID, error) { return m.spawn(ctx, id, start) })
+}
 
+// spawn starts an actor, and the goroutine that runs it.
+func (m *Member) spawn(ctx context.Context, id cluster.Identity, start Kind) (*actor.PID, error) {
 	a := &activation{id: id, pid: actor.NewPID(m.env.Self(), rand.Text()), arrived: make(chan struct{}, 1)}
 	a.actor = start(Identity{Kind: id.Kind, Name: id.Identity})
 	if err := ctx.Err(); err != nil { // Lookup has abandoned the start
@@ -124,18 +126,12 @@ func (m *Member) poison(id cluster.Identity) {
 // run is the life of an actor. It ends when the actor is evicted, or may no longer run on this member.
 func (m *Member) run(a *activation) {
 	for m.ctx.Err() == nil {
-		// Asking only before the start is not enough, because a lease can expire and a view can change at any time.
-		if err := m.membership.admit(a.id); err != nil {
-			for _, unseen := range m.end(a) {
-				if !unseen.isPill {
-					unseen.reply <- refuse(err) // its caller will find the next host
-				}
-			}
-			return
-		}
-
 		switch e := a.pop(); {
 		case e == nil:
+			if err := m.wiring.Check(a.id); err != nil {
+				m.expel(a, err)
+				return
+			}
 			select {
 			case <-a.arrived:
 			case <-time.After(checkInterval):
@@ -145,10 +141,34 @@ func (m *Member) run(a *activation) {
 			m.end(a) // a message behind the pill is lost, which is why Eviction must hold it instead
 			return
 		default:
-			reply := a.actor.Receive(e.message)
-			m.passivator.Handled(a.id, e)
-			m.config.trace(a.id, "eviction.Handled", "starts its idle time, because the actor has replied")
-			e.reply <- Reply{Message: reply}
+			if err := m.handle(a, e); err != nil {
+				m.expel(a, err, e)
+				return
+			}
+		}
+	}
+}
+
+// handle lets the actor handle a message and sends its reply, unless Wiring returns an error.
+func (m *Member) handle(a *activation, e *envelope) error {
+	m.config.trace(a.id, "wiring.Receive", "asks again, and lets the actor handle it")
+	reply, err := m.wiring.Receive(a.id, func() string { return a.actor.Receive(e.message) })
+	if err != nil {
+		return err
+	}
+
+	m.passivator.Handled(a.id, e)
+	m.config.trace(a.id, "eviction.Handled", "starts its idle time, because the actor has replied")
+	e.reply <- Reply{Message: reply}
+	return nil
+}
+
+// expel ends an actor that may no longer run on this member. It refuses the messages in the mailbox, and any that
+// were taken from it, so that their callers find the next host.
+func (m *Member) expel(a *activation, reason error, taken ...*envelope) {
+	for _, e := range append(taken, m.end(a)...) {
+		if !e.isPill {
+			e.reply <- refuse(reason)
 		}
 	}
 }

@@ -1,13 +1,13 @@
-// Package parts is a cluster member that is made of six exercises: Kinds, Placement, Lookup, Lease, Failover and Eviction.
+// Package parts is a cluster member that is made of seven exercises: Kinds, Placement, Lookup, Lease, Failover, Eviction and Wiring.
 // "go tool workshop lab parts" runs it.
 //
-// The package only connects the parts. They make every decision, and it never repairs their mistakes. It borrows some types
+// The package only hosts the parts. They make every decision, and it never repairs their mistakes. It borrows some types
 // from the library, but none of its cluster, and meets the contract of the exercise Whole cluster up to round 5.
 //
 // To follow a call, read the files in this order:
 //
-//   - member.go finds the actor, with Kinds and Lookup.
-//   - membership.go decides where the actor may run, with Placement, Lease and Failover.
+//   - member.go passes a call to Wiring, which finds the actor with Kinds and Lookup.
+//   - membership.go keeps Placement, Lease and Failover up to date, so that Wiring can ask them where the actor may run.
 //   - activation.go runs the actor until it is idle, with Eviction.
 //
 // The registry, the network and the actors come from outside, and env.go describes them. config.go has the lab's settings.
@@ -26,12 +26,10 @@ import (
 	kinds "github.com/protocluster/workshop/chapters/chapter4/01_kinds"
 	lookup "github.com/protocluster/workshop/chapters/chapter4/04_lookup"
 	eviction "github.com/protocluster/workshop/chapters/chapter4/07_eviction"
+	wiring "github.com/protocluster/workshop/chapters/chapter4/20_wiring"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
-
-// retryInterval is the delay after a refusal. A caller doesn't wait for the gate's RetryAfter, because the owner may change sooner.
-const retryInterval = 250 * time.Millisecond
 
 // A Request is a lookup of an identity or, if it has a PID, a message for that actor.
 type Request struct {
@@ -60,6 +58,7 @@ type Member struct {
 	locator    *lookup.Locator
 	membership *membership
 	passivator *eviction.Passivator
+	wiring     *wiring.Member
 
 	mu      sync.Mutex
 	running map[string]*activation // by the ID of their PID
@@ -78,7 +77,8 @@ func (c Config) Start(ctx context.Context, env Env, starters map[string]Kind) (*
 		return nil, err
 	}
 	m.membership = newMembership(env.Self(), c)
-	m.locator = lookup.New(node{m})
+	m.wiring = wiring.New(wiringNode{m})
+	m.locator = lookup.New(lookupNode{m})
 	m.passivator = eviction.New(eviction.Policy{Idle: cmp.Or(c.Idle, Idle), Sweep: sweepInterval}, m.poison)
 
 	go m.membership.follow(ctx, env, m.kinds.Kinds())
@@ -102,38 +102,11 @@ func (m *Member) register(starters map[string]Kind) error {
 
 // Call delivers a message to the actor of id at most once, and returns its reply. It retries after every refusal, until ctx is done.
 func (m *Member) Call(ctx context.Context, id Identity, message string) (string, error) {
-	for {
-		reply, err := m.attempt(ctx, cluster.Identity{Kind: id.Kind, Identity: id.Name}, message)
-		if err != nil || reply.Refusal == "" {
-			return reply.Message, err
-		}
-		if !sleep(ctx, retryInterval) {
-			return "", fmt.Errorf("%w: %s", ctx.Err(), reply.Refusal)
-		}
-	}
-}
-
-// attempt locates the actor and sends it the message. A failure that is safe to retry is a refusal, and any other is an error.
-func (m *Member) attempt(ctx context.Context, id cluster.Identity, message string) (Reply, error) {
-	view := m.membership.current()
-	if view.Epoch == 0 {
-		return Reply{Refusal: "this member has no view yet"}, nil
-	}
-	hosts := kinds.Hosts(view.Members, id.Kind)
-	m.config.trace(id, "kinds.Hosts", "finds %d members that can host its kind", len(hosts))
-	if len(hosts) == 0 {
-		return Reply{}, ErrUnknownKind
-	}
-
-	m.config.trace(id, "lookup.Locate", "looks for its actor")
-	pid, err := m.locator.Locate(ctx, id)
-	if err != nil {
-		return refuse(err), nil // no lookup reaches the actor
-	}
-
-	reply, err := m.env.Send(ctx, pid.Address, Request{To: id, PID: pid.ID, Message: message})
-	if errors.Is(err, ErrNotDelivered) {
-		return refuse(err), nil
+	to := cluster.Identity{Kind: id.Kind, Identity: id.Name}
+	m.config.trace(to, "wiring.Call", "makes its first attempt")
+	reply, err := m.wiring.Call(ctx, to, message)
+	if errors.Is(err, wiring.ErrUnknownKind) {
+		return "", ErrUnknownKind
 	}
 	return reply, err
 }
@@ -144,7 +117,7 @@ func (m *Member) Serve(ctx context.Context, r Request) Reply {
 		return m.deliver(r.PID, r.Message)
 	}
 
-	// It is a lookup, which another member's Lookup has sent with node.Ask.
+	// It is a lookup, which another member's Lookup has sent with lookupNode.Ask.
 	m.config.trace(r.To, "lookup.Serve", "is asked for its actor")
 	pid, err := m.locator.Serve(ctx, r.To)
 	if err != nil {
@@ -153,18 +126,46 @@ func (m *Member) Serve(ctx context.Context, r Request) Reply {
 	return Reply{PID: pid.ID}
 }
 
-// node is the [lookup.Node] of a member.
-type node struct{ m *Member }
+// wiringNode is the [wiring.Node] of a member.
+type wiringNode struct{ m *Member }
 
-func (n node) Self() cluster.Member { return n.m.membership.self }
+func (n wiringNode) View() *cluster.View { return n.m.membership.current() }
 
-func (n node) Owner(id cluster.Identity) (cluster.Member, error) { return n.m.membership.owner(id) }
+func (n wiringNode) Hosts(view *cluster.View, id cluster.Identity) []cluster.Member {
+	hosts := kinds.Hosts(view.Members, id.Kind)
+	n.m.config.trace(id, "kinds.Hosts", "finds %d members that can host its kind", len(hosts))
+	return hosts
+}
 
-func (n node) Start(ctx context.Context, id cluster.Identity) (*actor.PID, error) {
+func (n wiringNode) Locate(ctx context.Context, id cluster.Identity) (*actor.PID, error) {
+	n.m.config.trace(id, "lookup.Locate", "looks for its actor")
+	return n.m.locator.Locate(ctx, id)
+}
+
+func (n wiringNode) Send(ctx context.Context, to *actor.PID, message string) (wiring.Reply, error) {
+	reply, err := n.m.env.Send(ctx, to.Address, Request{PID: to.ID, Message: message})
+	if errors.Is(err, ErrNotDelivered) {
+		return wiring.Reply{}, fmt.Errorf("%s is unreachable: %w", to.Address, actor.ErrNotDelivered)
+	}
+	return wiring.Reply{Refusal: reply.Refusal, Message: reply.Message}, err
+}
+
+func (n wiringNode) Hold(f func(wiring.Standing) error) error { return n.m.membership.hold(f) }
+
+// lookupNode is the [lookup.Node] of a member.
+type lookupNode struct{ m *Member }
+
+func (n lookupNode) Self() cluster.Member { return n.m.membership.self }
+
+func (n lookupNode) Owner(id cluster.Identity) (cluster.Member, error) {
+	return n.m.membership.owner(id)
+}
+
+func (n lookupNode) Start(ctx context.Context, id cluster.Identity) (*actor.PID, error) {
 	return n.m.activate(ctx, id)
 }
 
-func (n node) Ask(ctx context.Context, owner cluster.Member, id cluster.Identity) (*actor.PID, error) {
+func (n lookupNode) Ask(ctx context.Context, owner cluster.Member, id cluster.Identity) (*actor.PID, error) {
 	reply, err := n.m.env.Send(ctx, owner.Address, Request{To: id})
 	if err != nil {
 		return nil, err

@@ -10,6 +10,7 @@ import (
 	placement "github.com/protocluster/workshop/chapters/chapter4/03_placement"
 	failover "github.com/protocluster/workshop/chapters/chapter4/06_failover"
 	lease "github.com/protocluster/workshop/chapters/chapter4/15_lease"
+	wiring "github.com/protocluster/workshop/chapters/chapter4/20_wiring"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
@@ -101,32 +102,39 @@ func (s *membership) owner(id cluster.Identity) (cluster.Member, error) {
 	return owner, err
 }
 
-// admit returns nil if this member may start an actor for id, or let it handle another message.
-func (s *membership) admit(id cluster.Identity) error {
+// hold calls f with the member's standing, and keeps heartbeats from changing it in the meantime.
+func (s *membership) hold(f func(wiring.Standing) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	return f(standing{s: s, now: time.Now()})
+}
 
-	// The gate is only for the identities that the current view assigns to this member.
-	owner, err := placement.Owner(id, s.view.Members)
-	if err != nil {
-		return err
-	}
-	if owner.ID != s.self.ID {
-		return &cluster.MovedError{ID: id, Owner: owner}
-	}
+// standing is the [wiring.Standing] of a member whose mutex is held.
+type standing struct {
+	s   *membership
+	now time.Time
+}
 
+func (st standing) Self() cluster.Member { return st.s.self }
+
+func (st standing) Owner(id cluster.Identity) (cluster.Member, error) {
+	return placement.Owner(id, st.s.view.Members)
+}
+
+func (st standing) Serves() bool { return st.s.lease.Serves(st.now.Sub(st.s.began)) }
+
+func (st standing) Admit(id cluster.Identity, leased bool) error {
 	// Lease answers yes or no, whereas the gate expects an expiry, so give it one that is just ahead or has just passed.
 	// The lease is always for the current view, because one answer brings both.
-	now := time.Now()
-	own := failover.Lease{Epoch: s.view.Epoch, Until: now.Add(-time.Millisecond)}
-	if s.lease.Serves(now.Sub(s.began)) {
-		s.config.trace(id, "lease.Serves", "reports that this member's lease is valid")
-		own.Until = now.Add(time.Millisecond)
+	own := failover.Lease{Epoch: st.s.view.Epoch, Until: st.now.Add(-time.Millisecond)}
+	if leased {
+		st.s.config.trace(id, "lease.Serves", "reports that this member's lease is valid")
+		own.Until = st.now.Add(time.Millisecond)
 	}
 
-	if err := s.gate.Admit(now, own, id); err != nil {
+	if err := st.s.gate.Admit(st.now, own, id); err != nil {
 		return err
 	}
-	s.config.trace(id, "failover.Admit", "finds no earlier host to wait for")
+	st.s.config.trace(id, "failover.Admit", "finds no earlier host to wait for")
 	return nil
 }

@@ -1,0 +1,103 @@
+package wiring_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	wiring "github.com/protocluster/workshop/chapters/chapter4/20_wiring"
+	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+)
+
+func TestMember_FollowsAllRules(t *testing.T) {
+	story.Model(t, 20, "A member follows all the rules, in any order of events.", func(play *story.Play) []story.Move {
+		p := playPuppet(play)
+		if story.Pick(play, false, false, true) {
+			p.see(noView)
+		}
+
+		return []story.Move{
+			{Weight: 3, Do: func() { p.call(story.Pick(play, 0, 0, 5*time.Millisecond, 1100*time.Millisecond, time.Minute)) }},
+			{Weight: 12, Do: func() {
+				if c := p.pickCall(play); c != nil && p.awaitStep(c) {
+					p.answer(c, pickOutcome(play, c))
+				}
+			}},
+			{Weight: 1, Do: func() {
+				if c := p.pickCall(play); c != nil {
+					p.giveUp(c)
+				}
+			}},
+			{Weight: 2, Do: func() {
+				p.wait(story.Pick(play, 300*time.Millisecond, time.Millisecond, 2*time.Second, 40*time.Second))
+			}},
+			{Weight: 1, Do: func() { p.see(story.Pick(play, hosted, hosted, unhosted)) }},
+			{Weight: 4, Do: func() { p.try(pickTrial(play)) }},
+		}
+	})
+}
+
+func TestCall_HasNoLimitOfItsOwn(t *testing.T) {
+	advice := story.Failure{Lesson: "Only ctx limits how often and for how long a call tries."}
+	story.Script(t, "A call outlasts any number of refusals, and any wait for its reply.", advice, func(play *story.Play) {
+		p := playPuppet(play)
+		c := p.call(0)
+		play.Repeat(1100, func(int) { p.answer(c, gated, found, unreachable, found, stopped) })
+		p.answer(c, found)
+		p.wait(24 * time.Hour)
+		p.answer(c, hello)
+	})
+}
+
+func playPuppet(play *story.Play) *puppet {
+	p := newPuppet(play.Ctx)
+	play.Cleanup(p.end)
+	p.note = play.Note
+	p.spawn = play.Go
+	p.report = func(f story.Failure, stub error) {
+		play.Implemented(stub)
+		play.Fail(f.Read, f.Got, f.Want, "%s", f.Happened)
+	}
+	return p
+}
+
+// pickCall returns a call that has not returned, or nil.
+func (p *puppet) pickCall(play *story.Play) *call {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	open := slices.DeleteFunc(slices.Clone(p.calls), func(c *call) bool { return c.returned })
+	if len(open) == 0 {
+		return nil
+	}
+	return story.Pick(play, open...)
+}
+
+// pickOutcome returns an outcome for the Locate or the Send that c is in.
+func pickOutcome(play *story.Play, c *call) (o outcome) {
+	timedOut := outcome{err: fmt.Errorf("the connection timed out: %w", context.DeadlineExceeded)}
+	if c.last == locating {
+		hasMoved := outcome{err: &cluster.MovedError{ID: c.id, Owner: other}}
+		o = story.Pick(play, found, found, found, found, found, lost, gated, unreachable, timedOut, hasMoved)
+	} else {
+		empty := outcome{reply: wiring.Reply{}}
+		o = story.Pick(play, hello, stopped, stopped, unreachable, unreachable, lost, timedOut, empty)
+	}
+	o.givesUp = story.Pick(play, false, false, false, false, false, true)
+	return o
+}
+
+func pickTrial(play *story.Play) trial {
+	t := trial{
+		hook:   story.Pick(play, receive, start, check),
+		id:     user(story.Pick(play, 1, 2)),
+		before: story.Pick(play, none, none, none, moved, expired, gateClosed, ownerless),
+		after:  story.Pick(play, none, moved, expired, gateClosed),
+	}
+	if t.hook == start {
+		t.startErr = story.Pick(play, nil, nil, errLost)
+	}
+	return t
+}
