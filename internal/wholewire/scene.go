@@ -30,6 +30,7 @@ const (
 	Pause   Verb = "pause"   // a fault: pause before handling that answer
 	Resume  Verb = "resume"  // continue, but send no more heartbeats
 	Cut     Verb = "cut"     // a fault: handle that answer, but send no more heartbeats
+	Freeze  Verb = "freeze"  // let the actors begin their next message, but never finish it
 	Drop    Verb = "drop"    // remove the member at Address from the view, without waiting for its silence
 	Inspect Verb = "inspect" // report the [Stuck] calls, and then [Inspected]
 )

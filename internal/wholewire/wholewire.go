@@ -33,6 +33,7 @@ const (
 	Starting  Kind = "starting"  // an Activation of ID has begun to start
 	Stopping  Kind = "stopping"  // an Activation of ID has begun to stop
 	CutOff    Kind = "cut off"   // the member has had its last answer from the registry
+	Frozen    Kind = "frozen"    // the member's actors will finish no more messages
 	Late      Kind = "late"      // a heartbeat has failed, or is taking so long that a correct lease may lapse
 	Traced    Kind = "traced"    // a Function of a part has done something for the identity [Watched], which Text describes
 	Stuck     Kind = "stuck"     // a call of a part's Function doesn't return, and Text is its place

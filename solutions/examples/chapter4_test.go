@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"sync/atomic"
 	"time"
 
@@ -22,6 +23,7 @@ import (
 	lease "github.com/protocluster/workshop/solutions/chapter4/15_lease"
 	wallet "github.com/protocluster/workshop/solutions/chapter4/16_wallet"
 	balance "github.com/protocluster/workshop/solutions/chapter4/17_balance"
+	wiring "github.com/protocluster/workshop/solutions/chapter4/20_wiring"
 )
 
 // up returns members that are up and host users and wallets.
@@ -266,4 +268,44 @@ func Example_eviction() {
 	// stop user/123
 	// held: true
 	// for the next activation: [late]
+}
+
+// A flakyNode is a [wiring.Node] whose next calls of Send fail with the given errors.
+type flakyNode struct {
+	wiring.Node
+
+	sendErrors []error
+}
+
+func (*flakyNode) View() *cluster.View { return &cluster.View{Epoch: 1, Members: up("n1")} }
+
+func (*flakyNode) Hosts(view *cluster.View, id cluster.Identity) []cluster.Member {
+	return kinds.Hosts(view.Members, id.Kind)
+}
+
+func (*flakyNode) Locate(_ context.Context, id cluster.Identity) (*actor.PID, error) {
+	return actor.NewPID("n1", id.String()), nil
+}
+
+func (n *flakyNode) Send(context.Context, *actor.PID, string) (wiring.Reply, error) {
+	if len(n.sendErrors) == 0 {
+		return wiring.Reply{Message: "paid"}, nil
+	}
+	err := n.sendErrors[0]
+	n.sendErrors = n.sendErrors[1:]
+	return wiring.Reply{}, err
+}
+
+func Example_wiring() {
+	node, id := &flakyNode{}, user("123")
+	m := wiring.New(node)
+
+	node.sendErrors = []error{actor.ErrNotDelivered}
+	fmt.Println(m.Call(ctx, id, "pay"))
+	node.sendErrors = []error{io.EOF} // the connection breaks
+	_, err := m.Call(ctx, id, "pay")
+	fmt.Println(errors.Is(err, actor.ErrUnknownOutcome))
+	// Output:
+	// paid <nil>
+	// true
 }

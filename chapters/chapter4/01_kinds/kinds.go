@@ -2,19 +2,21 @@
 package kinds
 
 import (
+	"sync"
+
 	"github.com/protocluster/workshop/chapters/todo"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
 // Registry holds the kinds that one member can host. It is safe for concurrent use.
 type Registry struct {
-	// Add your fields here.
+	mu    sync.Mutex
+	kinds map[string]cluster.Kind // by name; guarded by mu
 }
 
 // New returns an empty registry.
 func New() *Registry {
-	// Add your code here.
-	return &Registry{}
+	return &Registry{kinds: make(map[string]cluster.Kind)}
 }
 
 // Register adds k to the registry. It returns an error if the name is empty, contains a
@@ -26,8 +28,10 @@ func (r *Registry) Register(k cluster.Kind) error {
 
 // Lookup returns the kind with the given name, and reports whether it is registered.
 func (r *Registry) Lookup(name string) (cluster.Kind, bool) {
-	// Add your code here.
-	return cluster.Kind{}, false
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	k, ok := r.kinds[name]
+	return k, ok
 }
 
 // Kinds returns the sorted names of all registered kinds. The caller may modify the

@@ -47,7 +47,6 @@ func (m *Member) activate(ctx context.Context, id cluster.Identity) (*actor.PID,
 		return nil, fmt.Errorf("the table of kinds has no props for %s", id.Kind)
 	}
 	m.config.trace(id, "kinds.Lookup", "knows how to start a %s", id.Kind)
-	m.config.trace(id, "wiring.Start", "asks whether this member may host it")
 	return m.wiring.Start(id, func() (*actor.PID, error) { return m.spawn(ctx, id, start) })
 }
 
@@ -151,7 +150,7 @@ func (m *Member) run(a *activation) {
 
 // handle lets the actor handle a message and sends its reply, unless Wiring returns an error.
 func (m *Member) handle(a *activation, e *envelope) error {
-	m.config.trace(a.id, "wiring.Receive", "asks again, and lets the actor handle it")
+	m.config.trace(a.id, "wiring.Receive", "asks Placement and the gate again")
 	reply, err := m.wiring.Receive(a.id, func() string { return a.actor.Receive(e.message) })
 	if err != nil {
 		return err

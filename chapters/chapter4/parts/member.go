@@ -102,9 +102,7 @@ func (m *Member) register(starters map[string]Kind) error {
 
 // Call delivers a message to the actor of id at most once, and returns its reply. It retries after every refusal, until ctx is done.
 func (m *Member) Call(ctx context.Context, id Identity, message string) (string, error) {
-	to := cluster.Identity{Kind: id.Kind, Identity: id.Name}
-	m.config.trace(to, "wiring.Call", "makes its first attempt")
-	reply, err := m.wiring.Call(ctx, to, message)
+	reply, err := m.wiring.Call(ctx, cluster.Identity{Kind: id.Kind, Identity: id.Name}, message)
 	if errors.Is(err, wiring.ErrUnknownKind) {
 		return "", ErrUnknownKind
 	}

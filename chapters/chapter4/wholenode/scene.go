@@ -28,6 +28,7 @@ type scene struct {
 	started chan struct{}       // closed once member is set
 	member  *whole.Member
 	calls   atomic.Int64 // numbers the messages
+	frozen  atomic.Bool  // its actors finish no more messages
 }
 
 // play runs the member with the given [wholewire.Setup], until it fails.
@@ -82,6 +83,9 @@ func (s *scene) obey(ctx context.Context) {
 		case wholewire.Resume:
 			s.env.lab.report(wholewire.Event{Kind: wholewire.Resumed})
 			s.env.pauser.resume()
+		case wholewire.Freeze:
+			s.frozen.Store(true)
+			s.env.lab.report(wholewire.Event{Kind: wholewire.Frozen})
 		case wholewire.Drop:
 			s.env.dropped.Store(c.Address, true)
 		case wholewire.Inspect:
@@ -191,6 +195,9 @@ func (s *scene) startActor(id whole.Identity) whole.Actor {
 func (a *sceneActor) Receive(message string) string {
 	a.count++
 	a.scene.env.lab.report(wholewire.Event{Kind: wholewire.Answered, ID: a.id, Activation: a.activation, Count: a.count, Text: message})
+	if a.scene.frozen.Load() {
+		select {} // until the lab kills the process
+	}
 	return a.id
 }
 

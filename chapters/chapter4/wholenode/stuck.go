@@ -21,6 +21,9 @@ const (
 var chapterFrame = regexp.MustCompile(`(?m)^\S*?\.((?:\(\*?\w+\)\.)?[\w.]+)(?:\[\.\.\.\])?\(.*\n` +
 	`\t.*(chapters/chapter4/(\d\d_\w+|parts)/[^/\n]+\.go:\d+)`)
 
+// waiting matches the state of a goroutine that may be waiting for a timer.
+var waiting = regexp.MustCompile(`^(select|sleep|chan receive)[],]`)
+
 // A partCall is where a goroutine is in the code of a part.
 type partCall struct{ function, place string }
 
@@ -40,7 +43,7 @@ func stuckCalls() []partCall {
 func directory(place string) string { return place[:strings.LastIndex(place, "/")+1] }
 
 // partCalls returns, by goroutine, the calls from the member that are in a part. It leaves out a part that is waiting
-// for the member or for its next sweep, and a part's own goroutines.
+// for the member, for its next sweep or for its next attempt, and a part's own goroutines.
 func partCalls(stacks string) map[string]partCall {
 	calls := map[string]partCall{}
 	for stack := range strings.SplitSeq(stacks, "\n\n") {
@@ -50,8 +53,9 @@ func partCalls(stacks string) map[string]partCall {
 		}
 
 		function, place, dir := innermost[1], innermost[2], innermost[3]
-		if dir != "parts" && function != "(*Passivator).Run" {
-			goroutine, _, _ := strings.Cut(stack, " [")
+		goroutine, state, _ := strings.Cut(stack, " [")
+		isPausing := dir == "20_wiring" && waiting.MatchString(state)
+		if dir != "parts" && function != "(*Passivator).Run" && !isPausing {
 			calls[goroutine] = partCall{function, place}
 		}
 	}

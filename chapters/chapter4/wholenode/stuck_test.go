@@ -27,11 +27,14 @@ func TestPartCalls_FindsOnlyCallsThatAreInAPart(t *testing.T) {
 		"goroutine 1 [sync.Mutex.Lock]:\n" + lock + frame("(*Gate).Admit", "06_failover/my gate.go:7") + member,
 		"goroutine 2 [runnable]:\n" + frame("(*Passivator).sweep", "07_eviction/eviction.go:8") + run + byMember,
 		"goroutine 3 [select]:\n" + run + byMember,
-		"goroutine 4 [select]:\n" + frame("node.Ask", "parts/member.go:2") + frame("(*Locator).Locate", "04_lookup/lookup.go:3") + member,
+		"goroutine 4 [select]:\n" + frame("lookupNode.Ask", "parts/member.go:2") + frame("(*Locator).Locate", "04_lookup/lookup.go:3") + member,
 		"goroutine 5 [select]:\n" + frame("(*Locator).loop", "04_lookup/lookup.go:4") + byLocator,
+		"goroutine 6 [select]:\n" + frame("(*Member).Call", "20_wiring/wiring.go:6") + member,
+		"goroutine 7 [runnable]:\n" + frame("(*Member).Call", "20_wiring/wiring.go:7") + member,
 	}
 	assert.Equal(t, map[string]partCall{
 		"goroutine 1": {"(*Gate).Admit", "chapters/chapter4/06_failover/my gate.go:7"},
 		"goroutine 2": {"(*Passivator).sweep", "chapters/chapter4/07_eviction/eviction.go:8"},
+		"goroutine 7": {"(*Member).Call", "chapters/chapter4/20_wiring/wiring.go:7"},
 	}, partCalls(strings.Join(stacks, "\n")))
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
@@ -50,6 +51,14 @@ func (w *world) keepBusy(id cluster.Identity, messages int) {
 		w.call("n1", id, 0)
 		w.wait(latency / 10)
 	}
+
+	w.wait(10 * latency)
+	w.locked(func() {
+		if c := w.calls[len(w.calls)-1]; c.steps[sending] == 0 {
+			f := story.Failure{Lesson: "Calls must not wait for each other. The mailbox puts their messages in order.", Read: "one-attempt"}
+			w.fail(f, "%s had not sent %s after 10ms, while other calls were in progress.", c, c.message)
+		}
+	})
 }
 
 func TestRound2_AsksEveryTime(t *testing.T) {

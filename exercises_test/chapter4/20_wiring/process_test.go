@@ -92,12 +92,10 @@ func (p *process) Send(ctx context.Context, to string, r parts.Request) (parts.R
 
 	var c *call
 	w.locked(func() {
-		i := slices.IndexFunc(w.calls, func(c *call) bool { return c.message == r.Message })
-		if i < 0 {
-			w.fail(story.Failure{Read: "one-attempt"}, "%s sent %q, which is not the message of any call.", p.name, r.Message)
+		c = w.callWith(r.Message)
+		if c == nil {
 			return
 		}
-		c = w.calls[i]
 		if c.mayHaveArrived() {
 			w.note(p.name, "sends %s again", c.message)
 		}

@@ -36,9 +36,11 @@ type puppet struct {
 
 	view     hosting
 	epoch    uint64
+	latest   map[cluster.Identity]*call
 	since    map[*call]time.Time    // when it last became able to make progress
 	pids     map[*call]*actor.PID   // from its latest lookup
 	waiting  map[*call]chan outcome // for the calls that are in Locate or Send
+	lookups  int                    // that have succeeded
 	standing standing
 	holds    int // the calls of Hold that are in progress
 }
@@ -50,18 +52,20 @@ type outcome struct {
 	givesUp bool // the caller's context ends at the same moment
 }
 
+var errGateClosed = fmt.Errorf("the gate is closed: %w", actor.ErrNotDelivered)
+
 var (
 	found       = outcome{}
 	lost        = outcome{err: errLost}
 	unreachable = outcome{err: fmt.Errorf("n2 is unreachable: %w", actor.ErrNotDelivered)}
-	gated       = outcome{err: &actor.RejectedError{Reason: fmt.Errorf("the gate is closed: %w", actor.ErrNotDelivered), RetryAfter: 6 * time.Second}}
+	gated       = outcome{err: &actor.RejectedError{Reason: errGateClosed, RetryAfter: 6 * time.Second}}
 	stopped     = outcome{reply: wiring.Reply{Refusal: "the actor has stopped"}}
 	hello       = outcome{reply: wiring.Reply{Message: "hello"}}
 )
 
 func newPuppet(ctx context.Context) *puppet {
 	p := &puppet{
-		view: hosted, epoch: 1,
+		view: hosted, epoch: 1, latest: map[cluster.Identity]*call{},
 		since: map[*call]time.Time{}, pids: map[*call]*actor.PID{}, waiting: map[*call]chan outcome{},
 		note:  func(string, ...any) {},
 		spawn: func(f func()) { go f() },
@@ -84,7 +88,6 @@ func onPuppet(t *testing.T, claim string, example func(p *puppet)) {
 		}
 
 		p.answer(p.call(0), found, hello)
-		p.calls = nil
 		s.Restart()
 		example(p)
 	})
@@ -124,24 +127,27 @@ func (p *puppet) Locate(ctx context.Context, id cluster.Identity) (pid *actor.PI
 		return nil, o.err
 	}
 	c.take(located, nil)
-	p.pids[c] = actor.NewPID(other.Address, fmt.Sprint(id, "#", c.steps[located]))
+	p.lookups++
+	p.pids[c] = actor.NewPID(other.Address, fmt.Sprint(id, "#", p.lookups))
 	return p.pids[c], nil
 }
 
 // beginLookup returns the call that looks up id, or the error of a lookup that fails immediately. The caller holds p.mu.
 func (p *puppet) beginLookup(id cluster.Identity) (*call, error) {
-	i := slices.IndexFunc(p.calls, func(c *call) bool { return c.id == id })
-	if i < 0 {
+	c := p.latest[id]
+	if c == nil {
 		p.fail(story.Failure{Read: "one-attempt"}, "Your code looked up %s, which has not been called.", id)
 		return nil, errLost
 	}
 
-	c := p.calls[i]
 	p.checkAttempt(c)
 	if pause := time.Since(c.lastAt); c.shouldRetry() && pause < shortestPause && c.ctx.Err() == nil {
 		f := hasty
 		f.Got, f.Want = pause, "a pause of 10ms to 1s"
 		p.fail(f, "%s tried again too soon after %s.", c, c.last)
+	}
+	if pause := time.Since(p.since[c]); p.view == hosted && pause > longestPause {
+		p.fail(sluggish, "%s paused for %v after %s.", c, pause, c.last)
 	}
 	if p.view != hosted {
 		c.take(lookupFailed, nil)
@@ -171,13 +177,11 @@ func (p *puppet) Send(ctx context.Context, to *actor.PID, message string) (wirin
 
 // beginSend returns the call that sends message, or nil. The caller holds p.mu.
 func (p *puppet) beginSend(to *actor.PID, message string) *call {
-	i := slices.IndexFunc(p.calls, func(c *call) bool { return c.message == message })
-	if i < 0 {
-		p.fail(story.Failure{Read: "one-attempt"}, "Your code sent %q, which is not the message of any call.", message)
+	c := p.callWith(message)
+	if c == nil {
 		return nil
 	}
 
-	c := p.calls[i]
 	p.checkAttempt(c)
 	if c.last != located || !p.pids[c].Equal(to) {
 		p.fail(story.Failure{
@@ -215,10 +219,15 @@ func (p *puppet) await(ctx context.Context, c *call, s step) (o outcome) {
 	return o
 }
 
-// call begins a call to a new identity. It has no deadline if timeout is 0.
+// call begins a call to the first user that has none in progress. It has no deadline if timeout is 0.
 func (p *puppet) call(timeout time.Duration) (c *call) {
 	p.locked(func() {
-		c = p.newCall(p.ctx, user(len(p.calls)+1), timeout)
+		number := 1
+		for p.latest[user(number)] != nil && !p.latest[user(number)].returned {
+			number++
+		}
+		c = p.newCall(p.ctx, user(number), timeout)
+		p.latest[c.id] = c
 		p.since[c] = time.Now()
 	})
 	if timeout > 0 {
@@ -321,6 +330,11 @@ func (p *puppet) advance(d time.Duration) {
 	p.settle(func() {})
 }
 
+var sluggish = story.Failure{
+	Lesson: "The owner can change at any time, so limit the pause to a second, whatever RetryAfter or a backoff suggests.",
+	Read:   "pausing-and-giving-up",
+}
+
 var patient = story.Failure{
 	Misconception: "a-host-will-come",
 	Want:          "an error that wraps ErrUnknownKind", Got: "more attempts",
@@ -358,10 +372,7 @@ func (p *puppet) checkPause(c *call) {
 	case isOverdue && p.view == unhosted:
 		p.fail(patient, "%s kept waiting, although no member hosts its kind.", c)
 	case isOverdue && p.view == hosted:
-		p.fail(story.Failure{
-			Lesson: "The owner can change at any time, so limit the pause, whatever RetryAfter or a backoff suggests.",
-			Read:   "pausing-and-giving-up",
-		}, "%s made no attempt for more than a second after %s.", c, c.last)
+		p.fail(sluggish, "%s made no attempt for more than a second after %s.", c, c.last)
 	}
 }
 

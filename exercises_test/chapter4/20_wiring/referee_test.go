@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 
@@ -104,6 +105,16 @@ func (r *referee) newCall(ctx context.Context, id cluster.Identity, timeout time
 	c.take(begun, nil)
 	r.calls = append(r.calls, c)
 	return c
+}
+
+// callWith returns the call that has the given message. If there is none, it fails the test and returns nil. The caller holds r.mu.
+func (r *referee) callWith(message string) *call {
+	i := slices.IndexFunc(r.calls, func(c *call) bool { return c.message == message })
+	if i < 0 {
+		r.fail(story.Failure{Read: "one-attempt"}, "Your code sent %q, which is not the message of any call.", message)
+		return nil
+	}
+	return r.calls[i]
 }
 
 func (r *referee) locked(f func()) {
@@ -254,6 +265,8 @@ func (r *referee) checkUnknownKind(c *call, view hosting) {
 			Otherwise:     "ErrUnknownKind is only for a view in which Hosts finds no member.",
 			Read:          "one-attempt",
 		}.If(view == noView), "%s returned ErrUnknownKind on a member that %s.", c, view)
+	} else if errors.Is(c.err, actor.ErrUnknownOutcome) {
+		r.fail(story.Failure{Read: "when-to-retry"}, "%s reported an unknown outcome, although no actor has seen its message.", c)
 	}
 }
 

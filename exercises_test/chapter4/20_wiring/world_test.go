@@ -120,9 +120,7 @@ func (w *world) call(from string, id cluster.Identity, timeout time.Duration) (c
 
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		if err == nil {
-			w.note(from, "%s returns %q", c.message, reply)
-		} else {
+		if err != nil {
 			w.note(from, "%s fails", c.message)
 		}
 		w.checkResult(c, view, reply, err)
@@ -139,8 +137,10 @@ func (w *world) finish() {
 		w.locked(func() {
 			open = slices.IndexFunc(w.calls, func(c *call) bool { return !c.returned })
 			if open >= 0 && time.Since(began) > limit {
-				f := story.Failure{Lesson: "Check that each attempt looks the actor up again, and that admit accepts the owner.", Read: "what-to-write"}
-				w.fail(f, "%s had no reply after %v, although a healthy member owns it.", w.calls[open], limit)
+				w.fail(story.Failure{
+					Lesson: "Check that each attempt looks the actor up again, and that admit accepts the owner.",
+					Read:   "what-to-write",
+				}, "%s had no reply after %v, although a healthy member owns it.", w.calls[open], limit)
 			}
 		})
 		if open < 0 {
@@ -155,6 +155,7 @@ func (w *world) ask(from string, id cluster.Identity) string {
 	c := w.call(from, id, 0)
 	w.finish()
 	w.story.Need(c.err, story.Failure{Happened: c.String() + " failed.", Read: "what-to-write"})
+	w.note(from, "%s returns %q", c.message, c.answer)
 	return c.answer
 }
 
@@ -226,8 +227,13 @@ func (a *counter) Receive(message string) string {
 		w.note(a.host.name, "%s handles %s", a.id, message)
 		a.checkHost(fmt.Sprintf("let %s handle %s", a.id, message))
 		if w.handled[message] {
-			f := story.Failure{Lesson: "Once the actor has handled a message, Receive must return its reply.", Read: "before-every-start-and-every-message"}
-			w.fail(f, "%s handled %s twice.", a.id, message)
+			c := w.callWith(message)
+			w.fail(story.Failure{
+				Misconception: "a-second-check-is-safer",
+				Lesson:        "An error from Receive becomes a refusal, and the caller retries. Once the actor has run, return its reply.",
+				Otherwise:     "Receive must call its function only once.",
+				Read:          "before-every-start-and-every-message",
+			}.If(c.steps[refused] > 0), "%s handled %s twice.", a.id, message)
 		}
 		w.handled[message] = true
 		work = w.work
