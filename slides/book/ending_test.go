@@ -58,11 +58,12 @@ func TestEnding_FollowsThePartsLabWithoutDocker(t *testing.T) {
 	const finished = "finished the agenda short!"
 	clone := newCourse(t)
 	put(t, clone, "chapters/chapter1/exercises.json", `{"id": "4", "exercises": [
-		{"id": "4.7", "dir": "01_ask", "lab": {"command": "parts", "page": "parts.md"}}, {"id": "4.11", "dir": "11_lab"}]}`)
+		{"id": "4.7", "dir": "07_eviction"}, {"id": "4.20", "dir": "01_ask", "lab": {"command": "parts", "page": "parts.md"}}, {"id": "4.11", "dir": "11_lab"}]}`)
 	put(t, clone, "parts.md", "# Parts")
 	put(t, clone, "other.md", "# Other")
 	pass := func(record string) {
-		put(t, clone, ".workshop/progress.json", `{"agenda": {"name": "short", "exercises": ["4.7", "4.11"]}, "exercises": {"4.7": `+record+`}}`)
+		put(t, clone, ".workshop/progress.json", `{"agenda": {"name": "short", "exercises": ["4.7", "4.20", "4.11"]},
+			"exercises": {"4.7": {"passed": "x"}, "4.20": `+record+`}}`)
 	}
 
 	pass(`{}`)

@@ -25,12 +25,13 @@ const (
 	lookup       = "4.4"
 	failover     = "4.6"
 	eviction     = "4.7"
+	wiring       = "4.20"
 	dockerLab    = "4.11"
 	wallet       = "4.16"
 	wholeCluster = "4.19"
 )
 
-// partsLab is the command of the lab that runs the learner's six parts as a cluster.
+// partsLab is the command of the lab that runs the learner's parts as a cluster.
 const partsLab = "parts"
 
 const finishedWithoutDocker = "Apart from the Docker lab, you've finished the agenda %s!"
@@ -46,7 +47,7 @@ func (r *Route) Ending() *Ending {
 	tested := r.tested()
 	isAtLab := r.AwaitsLab(tested) && slices.Contains(exercises, tested)
 	switch {
-	case isAtLab && tested.ID == dockerLab && r.learner.Passes[eviction].RanLab:
+	case isAtLab && tested.ID == dockerLab && slices.Contains(r.learner.Agenda, eviction) && !r.owesPartsLab():
 		return r.ending(finishedWithoutDocker)
 	case isAtLab && (tested.Lab.Command != partsLab || tested == exercises[len(exercises)-1]):
 		return r.ending("After the lab, you've finished the agenda %s.")
@@ -55,7 +56,7 @@ func (r *Route) Ending() *Ending {
 }
 
 // EarlyEnding returns the ending for a learner without Docker, whose agenda ends with the parts lab. It returns nil unless
-// the agenda includes that lab, and the Docker lab is its last exercise and the only one that is open.
+// the agenda includes Eviction, and the Docker lab is its last exercise and the only one that is open.
 func (r *Route) EarlyEnding() *Ending {
 	exercises := r.Exercises()
 	firstOpen := slices.IndexFunc(exercises, r.learner.isOpen)
@@ -63,7 +64,7 @@ func (r *Route) EarlyEnding() *Ending {
 	switch {
 	case !onlyDockerIsLeft || !slices.Contains(r.learner.Agenda, eviction):
 		return nil
-	case !r.learner.Passes[eviction].RanLab:
+	case r.owesPartsLab():
 		return r.ending("After the parts lab, only the Docker lab is left of the agenda %s.")
 	}
 	return r.ending(finishedWithoutDocker)
@@ -90,22 +91,30 @@ func (r *Route) ending(heading string) *Ending {
 			Text:    "Your counter starts again from 1 whenever it moves. Wallet repairs that:",
 			Command: "go tool workshop watch wallet",
 		})
-		suggest([]string{kinds, lookup, failover, eviction, dockerLab}, Suggestion{
+		suggest([]string{kinds, lookup, failover, eviction, wiring}, Suggestion{
 			Text: "Write kinds, lookup, failover and eviction as separate parts, and run them as a cluster. " +
 				`Switch agendas, and then run "make test-chapter4":`,
 			Command: "go tool workshop start -agenda cluster-day",
 		})
-	case dockerLab:
+	case eviction, wiring, dockerLab:
 		end.Built = "You built kinds, placement, lookup, a lease, failover and eviction. Together they find or start an actor, " +
 			"move it when its member fails, and stop it when it is idle."
 		if r.skippedPartsLab() {
 			end.Next = append(end.Next, Suggestion{
-				Text:    "Run a cluster of nothing but those six parts. It needs no Docker:",
+				Text:    "Run a cluster of nothing but those parts. It needs no Docker:",
 				Command: "go tool workshop lab " + partsLab,
 			})
 		}
+		suggest([]string{wiring}, Suggestion{
+			Text:    "Connect them into a member yourself:",
+			Command: "go tool workshop watch wiring",
+		})
+		suggest([]string{dockerLab}, Suggestion{
+			Text:    "If you have Docker, run them in containers, and kill and pause the members:",
+			Command: "go tool workshop watch docker-lab",
+		})
 		suggest([]string{wallet}, Suggestion{
-			Text:    "Your six parts save no state. In Wallet, an actor's state survives:",
+			Text:    "Your parts save no state. In Wallet, an actor's state survives:",
 			Command: "go tool workshop watch wallet",
 		})
 		suggest([]string{wholeCluster}, Suggestion{
@@ -118,8 +127,13 @@ func (r *Route) ending(heading string) *Ending {
 	return end
 }
 
-// skippedPartsLab reports whether the learner has passed Eviction, and has moved on without running the parts lab.
+// owesPartsLab reports whether the agenda includes the last run of the parts lab, and the learner has yet to make it.
+func (r *Route) owesPartsLab() bool {
+	return slices.Contains(r.learner.Agenda, wiring) && !r.learner.Passes[wiring].RanLab
+}
+
+// skippedPartsLab reports whether the learner has passed Wiring, and has moved on without running the parts lab.
 func (r *Route) skippedPartsLab() bool {
-	e, _ := r.course.Exercise(eviction)
+	e, _ := r.course.Exercise(wiring)
 	return r.AwaitsLab(e) && e != r.tested()
 }

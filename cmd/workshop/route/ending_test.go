@@ -14,7 +14,10 @@ import (
 func TestEnding_SuggestsWhatIsStillOpen(t *testing.T) {
 	c, err := course.Load("../../..")
 	require.NoError(t, err)
-	for name, afterWallet := range map[string]string{"whole-cluster": "Kinds", "cluster-day": "Whole cluster"} {
+	for name, suggestions := range map[string][]string{
+		"whole-cluster": {"Wallet", "Kinds"},
+		"cluster-day":   {"Docker lab", "Wallet", "Whole cluster"},
+	} {
 		a, err := agenda.Load(c, name)
 		require.NoError(t, err)
 		l := route.Learner{Agenda: a.IDs, AgendaName: name, Passes: map[string]route.Pass{}}
@@ -26,10 +29,11 @@ func TestEnding_SuggestsWhatIsStillOpen(t *testing.T) {
 		end := route.New(c, l).Ending()
 		assert.Equal(t, "You've finished the agenda "+name+"!", end.Heading)
 		assert.Contains(t, end.Built, "You built")
-		assert.Equal(t, "Wallet", end.Next[0].Lesson.Title)
-
-		l.Passes["4.16"] = route.Pass{}
-		assert.Equal(t, afterWallet, route.New(c, l).Ending().Next[0].Lesson.Title)
+		for _, want := range suggestions {
+			lesson := route.New(c, l).Ending().Next[0].Lesson
+			assert.Equal(t, want, lesson.Title)
+			l.Passes[lesson.ID] = route.Pass{}
+		}
 	}
 }
 

@@ -16,8 +16,9 @@ type Learner struct {
 
 // A Pass records that an exercise has passed.
 type Pass struct {
-	Recent bool // it first passed after release v0.7.0; see Exercise.WaivedBy
-	RanLab bool // the lab that follows it has run since
+	Recent  bool // it first passed after release v0.7.0; see Exercise.WaivedBy
+	Edition int  // of the course, when it first passed
+	RanLab  bool // the lab that follows it has run since
 }
 
 // ReadLearner returns the learner that the workshop command has recorded. It goes by the latest verdicts, and doesn't read
@@ -35,6 +36,7 @@ func ReadLearner(decode func(name string, v any) error) Learner {
 			Passed         string
 			Failing        []string
 			Recent, RanLab bool
+			Edition        int
 		}
 	}
 	_ = decode("progress.json", &saved)
@@ -45,7 +47,7 @@ func ReadLearner(decode func(name string, v any) error) Learner {
 	}
 	for id, record := range saved.Exercises {
 		if record.Passed != "" {
-			l.Passes[id] = Pass{Recent: record.Recent, RanLab: record.RanLab}
+			l.Passes[id] = Pass{Recent: record.Recent, Edition: record.Edition, RanLab: record.RanLab}
 		}
 		var latest struct{ Passed, Untouched bool }
 		if decode(verdict.File(id), &latest) == nil {

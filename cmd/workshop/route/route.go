@@ -77,9 +77,13 @@ func (r *Route) followsTrackOf(c *Chapter) bool {
 // Requires reports whether the whole course is incomplete without e. A learner who had finished a chapter before e became required
 // need not go back to it.
 func (r *Route) Requires(e *Exercise) bool {
+	return e.Level != course.Stretch && !e.InTrack() && !r.Waives(e)
+}
+
+// Waives reports whether the learner had already passed e.WaivedBy when e became required.
+func (r *Route) Waives(e *Exercise) bool {
 	waiver, passed := r.learner.Passes[e.WaivedBy]
-	waived := passed && !waiver.Recent
-	return e.Level != course.Stretch && !e.InTrack() && !waived
+	return passed && (!waiver.Recent || waiver.Edition < e.RequiredSince)
 }
 
 // OnAgenda reports whether r follows an agenda.

@@ -15,7 +15,7 @@ func TestSuggestion_RemainsUntilAllItsExercisesPass(t *testing.T) {
 	require.NoError(t, err)
 	l := route.Learner{Agenda: []string{"4.19"}, Passes: map[string]route.Pass{"4.19": {}, "4.16": {}}}
 
-	for _, open := range []string{"Kinds", "Lookup", "Failover", "Eviction", "Docker lab"} {
+	for _, open := range []string{"Kinds", "Lookup", "Failover", "Eviction", "Wiring"} {
 		next := route.New(c, l).Ending().Next[0]
 		require.Contains(t, next.Command, "cluster-day", "before %s", open)
 		assert.Equal(t, open, next.Lesson.Title)

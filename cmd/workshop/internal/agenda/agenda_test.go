@@ -25,7 +25,7 @@ func TestLoad_ReadsTheGuide(t *testing.T) {
 		assert.NotContains(t, a.IDs, "4.11", name)
 	}
 	_, err = agenda.Load(c, "week")
-	require.ErrorContains(t, err, "the agendas are capstone-day, cluster-day, from-scratch, half-day, one-day, two-days, whole-cluster, all")
+	require.ErrorContains(t, err, "the agendas are capstone-day, cluster-day, docker-lab, from-scratch, half-day, one-day, two-days, whole-cluster, all")
 
 	foreign := agenda.Agenda{Name: "\x1b[2J", IDs: []string{"1.3", "8.1"}}
 	assert.Len(t, foreign.Exercises(c), 1)
@@ -41,6 +41,7 @@ func TestClusterDay_NeedsNothingThatItSkips(t *testing.T) {
 	for i, e := range a.Exercises(c) {
 		assert.Subset(t, a.IDs[:i], e.Needs, e.Title)
 		assert.Subset(t, a.IDs[:i], e.Runs, e.Title)
+		assert.Subset(t, a.IDs[:i], e.Parts, e.Title)
 	}
-	assert.Equal(t, "4.11", a.IDs[len(a.IDs)-1], "it ends in the Docker lab")
+	assert.Equal(t, "4.20", a.IDs[len(a.IDs)-1], "it ends with Wiring")
 }

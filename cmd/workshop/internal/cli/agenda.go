@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
 
@@ -15,9 +16,12 @@ func (a *App) RefreshAgenda(c *course.Course) {
 		return // the command itself reports an unreadable file
 	}
 	latest, err := p.Agenda.Refresh(c)
-	switch {
-	case latest.Table == p.Agenda.Table:
+	if latest.Table == p.Agenda.Table {
 		return
+	}
+
+	latest.IDs = withoutWaived(latest.IDs, c, p)
+	switch {
 	case err != nil:
 		fmt.Fprintf(a.Term.Stderr, "Your agenda stays as it was, because its table can't be used. Tell your instructor:\n%v\n\n", err)
 	case !slices.Equal(latest.IDs, p.Agenda.IDs):
@@ -26,4 +30,13 @@ func (a *App) RefreshAgenda(c *course.Course) {
 	if err := a.Tracker.Store.Change(func(p *progress.Progress) { p.EditAgenda(latest) }); err != nil {
 		fmt.Fprintln(a.Term.Stderr, err)
 	}
+}
+
+// withoutWaived returns ids without the exercises that are new to the learner's agenda and waived, so that a finished day stays finished.
+func withoutWaived(ids []string, c *course.Course, p progress.Progress) []string {
+	way := learner.NewPosition(c, p, nil).Way
+	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool {
+		e, err := c.Exercise(id)
+		return err == nil && way.Waives(e) && !slices.Contains(p.Agenda.IDs, id)
+	})
 }

@@ -34,7 +34,7 @@ func NewPosition(c *course.Course, p progress.Progress, s States) *Position {
 	for _, e := range at.All {
 		r := p.Exercises[e.ID]
 		if r.Passed != "" {
-			l.Passes[e.ID] = route.Pass{Recent: !r.PassedInEarlierCourse(), RanLab: r.RanLab}
+			l.Passes[e.ID] = route.Pass{Recent: !r.PassedInEarlierCourse(), Edition: r.Edition, RanLab: r.RanLab}
 		}
 		l.Unfinished[e.ID] = at.IsUnfinished(e)
 	}

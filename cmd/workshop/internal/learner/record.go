@@ -13,6 +13,9 @@ import (
 
 // RecordPass notes that the code with the given fingerprint passes the current tests of e.
 func RecordPass(record *progress.Record, e *course.Exercise, fingerprint string, raceUnchecked bool) {
+	if isFirst := record.Passed == "" && record.Revision == 0; isFirst {
+		record.Edition = course.Edition
+	}
 	record.Recent = !record.PassedInEarlierCourse()
 	record.Passed, record.RaceUnchecked = fingerprint, raceUnchecked
 	record.Revision, record.Failing, record.Failed = 1+len(e.Changes), nil, ""

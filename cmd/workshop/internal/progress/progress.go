@@ -74,6 +74,7 @@ type Record struct {
 	RaceUnchecked bool          `json:"unraced,omitempty"`  // passed without the race detector
 	Revision      int           `json:"revision,omitempty"` // 1 plus the number of changes to the tests that last passed
 	Recent        bool          `json:"recent,omitempty"`   // it first passed after release v0.7.0; see course.Exercise.WaivedBy
+	Edition       int           `json:"edition,omitempty"`  // the course.Edition in which it first passed
 	Failing       []string      `json:"failing,omitempty"`  // tests that failed in the latest failure since then
 	RanLab        bool          `json:"ranLab,omitempty"`   // the lab that follows it has run since it first passed
 	Hints         int           `json:"hints,omitempty"`    // highest hint level shown

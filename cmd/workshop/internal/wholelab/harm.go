@@ -18,6 +18,7 @@ var measures = map[Part]func(Record) labproc.Line{
 	Lease:     measureLease,
 	Failover:  measureFailover,
 	Eviction:  measureEviction,
+	Wiring:    measureWiring,
 	Request:   func(Record) labproc.Line { return labproc.Line{Outcome: labproc.Passed} },
 }
 
@@ -174,6 +175,19 @@ func measureEviction(r Record) labproc.Line {
 		return failure("%d of %d idle users stayed in memory", len(stayed), len(users))
 	}
 	return success("%d of %[1]d idle users evicted, 0 of %d messages lost", len(users), sent)
+}
+
+func measureWiring(r Record) labproc.Line {
+	crash, trial := r.during(Trial)
+	interrupted := len(trial.On(crash.Target).Of(wholewire.Answered))
+	repeated := repeatedMessages(trial)
+
+	line := success("%d of %d interrupted messages were handled twice", repeated, interrupted)
+	if repeated > 0 {
+		line.Outcome = labproc.Failed
+		line.Detail = fmt.Sprintf("Their callers saw the connection to %s break, and sent them again to the next host.", crash.Target)
+	}
+	return line
 }
 
 // A Step is something that a function of a part did for a request.

@@ -47,7 +47,7 @@ func (p Programs) BuildDirector(ctx context.Context, root string) error {
 	return labproc.Build(ctx, root, "", string(p), director)
 }
 
-// BuildParts compiles only wholenode, with the member that is made of the six parts.
+// BuildParts compiles only wholenode, with the member that is made of the seven parts.
 func (p Programs) BuildParts(ctx context.Context, root, overlay string) error {
 	return labproc.Build(ctx, root, overlay, string(p), "-tags=parts", node)
 }

@@ -53,7 +53,7 @@ func stuckCall(part Part, events Events) wholewire.Event {
 	in := func(p Part) Events {
 		return events.Of(wholewire.Stuck).Where(func(e wholewire.Event) bool { return p.Contains(e.Text) })
 	}
-	for _, p := range []Part{part, Kinds, Placement, Lease, Failover, Eviction, Lookup} {
+	for _, p := range []Part{part, Kinds, Placement, Lease, Failover, Eviction, Wiring, Lookup} {
 		if found := in(p); len(found) > 0 {
 			return found[0]
 		}
@@ -87,7 +87,7 @@ func measure(part Part, r Record) labproc.Line {
 		line.Detail = reason
 	case len(staleAnswers(r.Events)) > 0:
 		line = failure("%s was active twice", staleAnswers(r.Events)[0].ID)
-	case isRepeated(r.Events):
+	case repeatedMessages(r.Events) > 0:
 		line = failure("a message was handled twice")
 	}
 	return line
@@ -135,12 +135,14 @@ func staleAnswers(events Events) Events {
 	})
 }
 
-// isRepeated reports whether any message has been answered twice.
-func isRepeated(events Events) bool {
-	answers := events.Of(wholewire.Answered)
-	messages := map[string]bool{}
-	for _, e := range answers {
-		messages[e.Text] = true
+// repeatedMessages counts the messages that have been handled more than once.
+func repeatedMessages(events Events) (repeated int) {
+	times := map[string]int{}
+	for _, e := range events.Of(wholewire.Answered) {
+		times[e.Text]++
+		if times[e.Text] == 2 {
+			repeated++
+		}
 	}
-	return len(messages) < len(answers)
+	return repeated
 }

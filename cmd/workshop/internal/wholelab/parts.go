@@ -22,10 +22,11 @@ const (
 	Lease     Part = "lease"
 	Failover  Part = "failover"
 	Eviction  Part = "eviction"
+	Wiring    Part = "wiring"
 )
 
 // Parts lists the parts in the order of the course.
-var Parts = []Part{Kinds, Placement, Lookup, Lease, Failover, Eviction}
+var Parts = []Part{Kinds, Placement, Lookup, Lease, Failover, Eviction, Wiring}
 
 // Request is no part, but the scene that follows one request through all of them.
 const Request Part = "request"

@@ -44,6 +44,7 @@ func (l *partsLab) testStandIns(t *testing.T) {
 		wholelab.Lease:     `a zombie answered 10 of 10 calls`,
 		wholelab.Failover:  `two hosts answered at once`,
 		wholelab.Eviction:  `30 of 30 idle users stayed in memory`,
+		wholelab.Wiring:    `5 of 5 interrupted messages were handled twice`,
 	} {
 		t.Run(string(part), func(t *testing.T) {
 			t.Parallel()
@@ -100,6 +101,8 @@ func (l *partsLab) testBroken(t *testing.T) {
 		{"ends with its caller", wholelab.Lookup, edit("context.WithoutCancel(ctx)", "ctx"), `^failed: .* 2 times`},
 		{"refuses to wait", wholelab.Lookup, edit("this caller\n\t}", "this caller\n} else if a.pid == nil { l.mu.Unlock(); return nil, actor.ErrNotDelivered }"), `^failed: .* refused`},
 		{"holds nothing", wholelab.Eviction, edit("message)\n\t\treturn true", "message)[:0]\n\t\treturn false"), `^failed: 3 of 3 messages were lost`},
+		{"retries every error", wholelab.Wiring, edit("errors.Is(err, actor.ErrNotDelivered):", "errors.Is(err, actor.ErrNotDelivered), err != nil:"), `^FAIL: 5 of 5`},
+		{"never retries", wholelab.Wiring, edit("return refuse(err), nil // a", "return Reply{}, err // a"), `^FAIL: .* calls failed`},
 
 		{"panics", wholelab.Placement, insert(owner, `panic("oops")`), `^failed: a member crashed.*03_placement/placement.go:\d+ with "panic: oops"`},
 		{"exits", wholelab.Placement, edit("import (\n", "import (\n\"log\"\n", owner, owner+`log.Fatal("oops")`+"\n"), `^failed: a member exited.*oops`},

@@ -1,6 +1,7 @@
 package guide
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -12,40 +13,53 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
-// upToEviction returns a walker that has passed the exercises of cluster-day before the Docker lab.
-func upToEviction(t *testing.T, ranPartsLab bool) *walker {
+// upToDockerLab returns a walker that has passed the exercises of cluster-day, to which an instructor has added the Docker lab.
+func upToDockerLab(t *testing.T, ranPartsLab bool) *walker {
 	t.Helper()
 	w := newWalker(t)
 	var err error
 	w.progress.Agenda, err = agenda.Load(w.course, "cluster-day")
 	require.NoError(t, err)
-	for id := range strings.FieldsSeq("4.0 4.1 4.3 4.4 4.14 4.15 4.6 4.7") {
+	for _, id := range w.progress.Agenda.IDs {
 		w.pass(id, ranPartsLab)
 	}
+	w.progress.Agenda.IDs = append(w.progress.Agenda.IDs, "4.11")
 	return w
 }
 
+func TestNext_ClusterDayEndsWithThePartsLab(t *testing.T) {
+	for ranLab, want := range map[bool][]string{
+		false: {"Next, run the parts lab."},
+		true:  {"9 of 9 required steps done", "You've finished the agenda cluster-day!", "watch docker-lab"},
+	} {
+		w := upToDockerLab(t, ranLab)
+		w.progress.Agenda.IDs = slices.DeleteFunc(w.progress.Agenda.IDs, func(id string) bool { return id == "4.11" })
+		_, printed := w.next()
+		printed.Has(want...).Excludes("Apart from")
+	}
+}
+
 func TestNext_CountsTheDockerLabOnceItHasRun(t *testing.T) {
-	w := upToEviction(t, true)
+	w := upToDockerLab(t, true)
 	w.pass("4.11", false)
 	_, printed := w.next()
-	printed.Has("8 of 9 required steps done", "lab up -code mine")
+	printed.Has("9 of 10 required steps done", "lab up -code mine")
 
 	w.progress.Tested = "4.16"
 	_, printed = w.next()
-	printed.Has("8 of 8 required steps done", "without")
+	printed.Has("9 of 9 required steps done", "without")
 
 	w.pass("4.11", true)
 	_, printed = w.next()
-	printed.Has("9 of 9 required steps done", "You've finished the agenda cluster-day!").Excludes("without the Docker lab")
+	printed.Has("10 of 10 required steps done", "You've finished the agenda cluster-day!").Excludes("without the Docker lab")
 }
 
 func TestNext_ClusterDayEndsWithoutDocker(t *testing.T) {
 	const finished = "Apart from the Docker lab, you've finished the agenda cluster-day!"
-	_, printed := upToEviction(t, false).next()
+	_, printed := upToDockerLab(t, false).next()
 	printed.Has("Next, run the parts lab.", "run    go tool workshop lab parts\n").Excludes("finished")
 
-	w := upToEviction(t, true)
+	w := upToDockerLab(t, true)
 	_, printed = w.next()
 	printed.Has(finished, "You built", "watch whole-cluster", "You are on Docker lab.")
 
@@ -55,12 +69,12 @@ func TestNext_ClusterDayEndsWithoutDocker(t *testing.T) {
 }
 
 func TestNext_ThePartsLabDoesNotReopenAnAgenda(t *testing.T) {
-	w := upToEviction(t, false)
+	w := upToDockerLab(t, false)
 	w.pass("4.11", true)
 	for _, id := range w.progress.Agenda.IDs {
 		w.progress.Tested = id
 		_, printed := w.next()
-		printed.Has("9 of 9 required steps done", "You've finished the agenda cluster-day!", "go tool workshop lab parts\n")
+		printed.Has("10 of 10 required steps done", "You've finished the agenda cluster-day!", "go tool workshop lab parts\n")
 	}
 }
 
@@ -74,11 +88,11 @@ func TestPass_OffersTheSceneOfEachPart(t *testing.T) {
 			offered = append(offered, e.Name())
 		}
 	}
-	assert.Equal(t, "kinds placement lookup lease failover eviction", strings.Join(offered, " "))
+	assert.Equal(t, "kinds placement lookup lease failover eviction wiring", strings.Join(offered, " "))
 }
 
 func TestStart_PreparesTheWalletLabOnlyOnTheWayToIt(t *testing.T) {
-	at, _ := upToEviction(t, false).next()
+	at, _ := upToDockerLab(t, false).next()
 	assert.False(t, at.ReachesLab("wallet"))
 
 	at, _ = newWalker(t).next()

@@ -37,7 +37,7 @@ func newWalker(t *testing.T) *walker {
 
 func (w *walker) pass(id string, ranLab bool) {
 	w.progress.Tested = id
-	w.progress.Exercises[id] = progress.Record{Passed: "fingerprint", Runs: 1, Recent: true, RanLab: ranLab}
+	w.progress.Exercises[id] = progress.Record{Passed: "fingerprint", Runs: 1, Recent: true, Edition: course.Edition, RanLab: ranLab}
 }
 
 // next returns the walker's position, and what the next command prints there.
@@ -100,7 +100,7 @@ func TestNext_TracksAndMilestones(t *testing.T) {
 	const (
 		toBank      = "1.1 1.2 1.3 1.4 2.0 "
 		toCluster   = toBank + "3.0 3.4 3.5 "
-		pastCluster = toCluster + "4.0 4.1 4.3 4.4 4.14 4.15 4.16 4.17 4.6 4.7 4.11 "
+		pastCluster = toCluster + "4.0 4.1 4.3 4.4 4.14 4.15 4.16 4.17 4.6 4.7 4.20 4.11 "
 	)
 	for _, tt := range []struct{ name, passed, current, want string }{
 		{"newcomer", "", "First actor", "About 2 hours 25 minutes of exercises until chapter 4."},

@@ -23,8 +23,8 @@ var localLabs = []struct {
 	run         func(ctx context.Context, a *cli.App, args []string) error
 }{
 	{
-		name: "parts", args: "[PART...]", run: labParts, brief: "run a cluster of your six parts",
-		description: "run a cluster that is made of your six parts, and show the harm that each prevents; the parts are " +
+		name: "parts", args: "[PART...]", run: labParts, brief: "run a cluster of your seven parts",
+		description: "run a cluster that is made of your seven parts, and show the harm that each prevents; the parts are " +
 			terminal.Series(wholelab.Parts, "and") + ", and all run by default",
 	},
 	{

@@ -29,6 +29,7 @@ var partStories = map[wholelab.Part]string{
 	wholelab.Lease:     "The host of user/123 is paused and replaced, and then wakes up.",
 	wholelab.Failover:  "The registry drops a host whose lease is fresh. Another is killed.",
 	wholelab.Eviction:  "30 users go idle, and messages arrive during a slow stop.",
+	wholelab.Wiring:    "A host is killed while it handles five messages, and more calls follow.",
 }
 
 // compilerLines is how much of the compiler's output fits on the screen.
@@ -38,7 +39,7 @@ func (s partsScreen) printSetup(server labproc.Server) {
 	if len(s.lines) == 1 {
 		report.PrintStory(s.term, string(s.lines[0]), partStories[s.lines[0]])
 	} else {
-		s.term.Println(s.term.Paint(terminal.Bold, "Three members that are made of the six parts play a scene for each part."))
+		s.term.Println(s.term.Paint(terminal.Bold, "Three members that are made of the seven parts play a scene for each part."))
 	}
 	report.PrintConsul(s.term, server, s.Consul, s.Images)
 	s.term.Println()
@@ -119,11 +120,11 @@ func (s partsScreen) printPlayers() {
 	switch {
 	case s.code == labproc.Solutions:
 	case s.runsTogether():
-		sentences = append(sentences, "All six parts are yours, and they ran together.")
+		sentences = append(sentences, "All seven parts are yours, and they ran together.")
 	case len(s.lines) == 1 && len(replaced) > 0:
 		sentences = append(sentences, "The reference solution played "+terminal.Series(replaced, "and")+", which you haven't finished.")
 	case len(replaced) == len(wholelab.Parts):
-		sentences = append(sentences, "In each scene, the reference solution played the other five parts.")
+		sentences = append(sentences, "In each scene, the reference solution played the other six parts.")
 	case len(replaced) > 0:
 		sentences = append(sentences, "In the other parts' scenes, the reference solution played "+terminal.Series(replaced, "and")+".")
 	}
@@ -198,9 +199,9 @@ func (s partsScreen) printCompilerOutput(output string) {
 }
 
 func (s partsScreen) printPath(steps []wholelab.Step) {
-	whose := "All six parts are yours, and ran together."
+	whose := "All seven parts are yours, and ran together."
 	if s.code == labproc.Solutions {
-		whose = "The six reference solutions ran together."
+		whose = "The seven reference solutions ran together."
 	}
 	s.term.Println("\n" + s.term.Paint(terminal.Bold, whose+" A first call to "+wholewire.Watched+":"))
 
@@ -219,7 +220,7 @@ func (s partsScreen) printNext() {
 	switch {
 	case s.code == labproc.Solutions:
 	case s.runsTogether() && !s.playsAll():
-		s.term.PrintField("next", s.command("")+" (all six lines, and the path of a request)")
+		s.term.PrintField("next", s.command("")+" (all seven lines, and the path of a request)")
 	default:
 		s.term.PrintField("next", "go tool workshop")
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 )
 
-// atParts changes to a copy of the course in which the six parts are stubs.
+// atParts changes to a copy of the course in which the seven parts are stubs.
 func atParts(t *testing.T) {
 	t.Helper()
 	tooltest.CopyOfCourse(t, "exercises_test/chapter4")
@@ -114,7 +114,7 @@ func TestLabParts_NamesThePartThatFailed(t *testing.T) {
 	} {
 		out, err := showParts(t, castFor(t, "lookup"), crashAt(file))
 		require.ErrorIs(t, err, cli.ErrFailed)
-		out.Has(file, "reference solution played Placement, Lease, Failover and Eviction").Has(want...)
+		out.Has(file, "reference solution played Placement, Lease, Failover, Eviction and Wiring").Has(want...)
 	}
 
 	run := castFor(t)

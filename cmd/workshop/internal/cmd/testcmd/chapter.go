@@ -224,7 +224,10 @@ func chapterPassed(a *cli.App, run *chapterRun, at *learner.Position) {
 			a.Tracker.MoveTo(e) // so that "next" leads to the lab too
 		}
 		a.Term.Println()
-		part := course.LastWithLab(e.RequiredParts())
+		var part *course.Exercise
+		if e.NeedsDocker() {
+			part = course.LastWithLab(run.route[:slices.Index(run.route, e)])
+		}
 		if slices.Contains(run.solved, part) && at.Way.AwaitsLab(part) {
 			guide.PrintLabStep(a.Term, part) // e passes as soon as its parts do, and their lab comes first
 			a.Term.Println("  then   go tool workshop next")

@@ -53,7 +53,7 @@ func TestConcludeChapter_LeadsOnlyToALabOnTheRoute(t *testing.T) {
 func TestConcludeChapter_LeadsToThePartsLabBeforeTheDockerLab(t *testing.T) {
 	tooltest.CopyOfCourse(t, "exercises_test/chapter4")
 	a := clitest.App(t)
-	run := runOfChapter4(t, a, "4.7", "4.11")
+	run := runOfChapter4(t, a, "4.20", "4.11")
 	for _, e := range run.route {
 		fingerprint, err := progress.Fingerprint(e)
 		require.NoError(t, err)

@@ -47,6 +47,7 @@ var (
 			setup: wholewire.Setup{Idle: wholelab.ShortIdle, TimeToStop: slowStep},
 			play:  playEviction,
 		},
+		wholelab.Wiring: {kinds: onlyUsers, play: playWiring},
 		wholelab.Request: {
 			kinds: [3][]string{{"order"}, {"user"}, {"user"}},
 			setup: wholewire.Setup{Trace: true},
@@ -181,6 +182,32 @@ func playEviction(d *driver) {
 	d.waitUpTo(wholelab.Overdue+sweepSlack, func(wholelab.Events) bool {
 		return len(d.record.Events.Of(wholewire.Stopping)) == len(d.record.Events.Of(wholewire.Starting))
 	})
+}
+
+// playWiring kills a host while its actors are in the middle of a message. Those calls have an unknown outcome, and must not be
+// retried. The calls that follow are not delivered, and must be.
+func playWiring(d *driver) {
+	const interrupted = 5
+	d.warmUp(wholelab.Members, append(numbered("user", 59), watched)...) // enough that every member hosts five
+
+	host, others := d.host()
+	caller := others[0]
+	users := d.hostedBy(host)
+	users = users[:min(len(users), interrupted)]
+	d.nextPhase(wholelab.Trial, host)
+	d.injectFault(host, wholewire.Freeze, wholewire.Frozen)
+	d.stream(caller, users, len(users), 0, responseLimit+2*callLimit)
+	d.waitUpTo(callLimit, func(events wholelab.Events) bool { return len(events.Of(wholewire.Answered)) >= len(users) })
+
+	if d.err == nil {
+		d.kill(host)
+	}
+	d.call(caller, users...)
+	d.drop(caller, host, 2)
+	d.finishCalls()
+
+	// A call that is being retried needs one more attempt.
+	d.waitUpTo(progressLimit, func(events wholelab.Events) bool { return len(events.Of(wholewire.Called)) == 2*len(users) })
 }
 
 // playRequest makes a first call from a member that hosts no users.

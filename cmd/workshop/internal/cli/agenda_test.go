@@ -1,0 +1,64 @@
+package cli_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli/clitest"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
+	"github.com/protocluster/workshop/cmd/workshop/route"
+)
+
+func TestRefreshAgenda_AFinishedDayStaysFinished(t *testing.T) {
+	const wiring = "4.20"
+	released := strings.Fields("4.0 4.1 4.3 4.4 4.14 4.15 4.6 4.7 4.11") // cluster-day in v0.16.0
+	tooltest.CopyOfCourse(t, "slides")
+
+	for _, tt := range []struct {
+		name       string
+		passed     int
+		isFinished bool
+	}{
+		{"halfway", 4, false},
+		{"without Docker", 8, true},
+		{"with Docker", 9, true},
+	} {
+		a := clitest.App(t)
+		require.NoError(t, a.Tracker.Store.Change(func(p *progress.Progress) {
+			p.Agenda = agenda.Agenda{Name: "cluster-day", IDs: released, Table: "released"}
+			clear(p.Exercises)
+			for _, id := range released[:tt.passed] {
+				p.Exercises[id] = progress.Record{Passed: "fingerprint", Revision: 1, Recent: true, RanLab: true}
+				p.MoveTo(id)
+			}
+		}))
+
+		a.RefreshAgenda(a.Course)
+		p, err := a.Tracker.Progress()
+		require.NoError(t, err)
+		assert.Len(t, p.Exercises, tt.passed, tt.name)
+		assert.Equal(t, !tt.isFinished, slices.Contains(p.Agenda.IDs, wiring), tt.name)
+
+		// A pass after the update, such as a recheck, must not change whether Wiring is required.
+		l := route.Learner{Agenda: p.Agenda.IDs, Passes: map[string]route.Pass{}}
+		for _, id := range released[:8] {
+			e, err := a.Course.Exercise(id)
+			require.NoError(t, err)
+			record := p.Exercises[id]
+			learner.RecordPass(&record, e, "fingerprint", false)
+			l.Passes[id] = route.Pass{Recent: record.Recent, Edition: record.Edition}
+		}
+		way := route.New(a.Course, l)
+		e, err := a.Course.Exercise(wiring)
+		require.NoError(t, err)
+		assert.Equal(t, tt.isFinished, way.Ending() != nil, tt.name)
+		assert.Equal(t, !tt.isFinished, way.Requires(e), tt.name)
+	}
+}
