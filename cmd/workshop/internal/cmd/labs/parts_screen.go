@@ -33,7 +33,7 @@ var partStories = map[wholelab.Part]string{
 }
 
 // compilerLines is how much of the compiler's output fits on the screen.
-const compilerLines = 6
+const compilerLines = 4
 
 func (s partsScreen) printSetup(server labproc.Server) {
 	if len(s.lines) == 1 {
