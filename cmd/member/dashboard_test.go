@@ -55,7 +55,7 @@ func TestRun_ServesDashboardUntilShutdown(t *testing.T) {
 	args := []string{"-name", "m1", "-bind", "127.0.0.1:0", "-cluster", t.Name(), "-dashboard", "127.0.0.1:0"}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	log := &visitor{upWatcher: upWatcher{cancel: cancel}, t: t}
+	log := &visitor{cancel: cancel, t: t}
 	if err := run(ctx, args, log); err != nil {
 		t.Fatal(err)
 	}

@@ -51,7 +51,8 @@ func readStat(pid string) (stat, error) {
 	if err != nil {
 		return stat{}, err
 	}
-	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:])) // the second field may contain spaces
+	_, afterName, _ := bytes.CutLast(text, []byte(")")) // the second field may contain spaces
+	fields := strings.Fields(string(afterName))
 	const first, parent, user, system, childUser, childSystem, rss = 3, 4, 14, 15, 16, 17, 24
 	if len(fields) <= rss-first {
 		return stat{}, fmt.Errorf("path: /proc/%s/stat has too few fields", pid)

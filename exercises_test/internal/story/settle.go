@@ -13,10 +13,7 @@ import (
 
 // Advance moves the bubble's clock forward by d, then waits until every other goroutine is blocked.
 // It equals testkit.Advance, but importing testkit links the whole library into the test after every save.
-func Advance(d time.Duration) {
-	time.Sleep(d) //nolint:forbidigo // the clock is virtual
-	synctest.Wait()
-}
+func Advance(d time.Duration) { synctest.Sleep(d) }
 
 // Sleep waits for d or until ctx is done, and reports whether ctx is still live. Unlike [Advance], any goroutine may call it.
 func Sleep(ctx context.Context, d time.Duration) bool {

@@ -53,8 +53,8 @@ func (r *running) stop() *loadResult {
 
 // request sends one request on behalf of user.
 func (r *running) request(ctx context.Context, rng *rand.Rand, user int) {
-	o := checker.Operation{Client: user, Verb: checker.Burn, Value: r.Burn}
-	o.Identity = r.pick(rng, user)
+	o := checker.Operation{Client: user, Verb: checker.Burn, Value: r.Burn,
+		Identity: r.pick(rng, user)}
 	if r.Burn == 0 {
 		o.Verb = r.verb(rng, o.Identity)
 		o.Value = 1 + rng.Int64N(1<<50) // unique with high probability
@@ -141,8 +141,8 @@ func (n *node) sweep(ctx context.Context, s sweep) *sweepResult {
 	var asking sync.WaitGroup
 	for _, identity := range s.Identities {
 		asking.Go(func() {
-			o := checker.Operation{Verb: checker.Count}
-			o.Identity = identity
+			o := checker.Operation{Verb: checker.Count,
+				Identity: identity}
 			for n.operate(ctx, &o, cluster.Idempotent()); o.Outcome != checker.Answered && ctx.Err() == nil; {
 				n.operate(ctx, &o, cluster.Idempotent())
 			}

@@ -199,7 +199,7 @@ func (o *stateRun) writeAll(round int) (halt func()) {
 
 // write asks id to append a unique number.
 func (o *stateRun) write(id cluster.Identity) error {
-	d := writeResult{id: id, enter: enter{Number: o.traffic.Int64(), Remind: id.Kind == bookKind && o.traffic.IntN(4) == 0}}
+	d := writeResult{id: id, Number: o.traffic.Int64(), Remind: id.Kind == bookKind && o.traffic.IntN(4) == 0}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(o.Context()), 8*time.Second)
 	defer cancel()
 	answer, err := cluster.Request[*entered](ctx, o.node, id, &enter{d.Number, d.Remind})

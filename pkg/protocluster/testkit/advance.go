@@ -12,10 +12,7 @@ import (
 // is blocked. It panics outside a synctest bubble.
 //
 // A running cluster takes a few seconds to simulate an hour. To pass days, use [Cluster.Skip].
-func Advance(d time.Duration) {
-	time.Sleep(d) //nolint:forbidigo // the only sleep allowed in the library
-	synctest.Wait()
-}
+func Advance(d time.Duration) { synctest.Sleep(d) }
 
 // Skip moves the clock forward by d, such as a month, without simulating the time in between. It makes the running nodes
 // leave, and afterward starts new ones with the same numbers and options, so get them again with [Cluster.Node].

@@ -54,7 +54,7 @@ func word(r *room.Room) string { return strings.Fields(r.Line())[4] }
 // record returns a record from the learner with the given number, modified by change.
 func record(r *room.Room, number int, change func(*room.Record)) room.Record {
 	sent := room.Record{Word: word(r), ID: fmt.Sprintf("%016x", number), Sign: fmt.Sprintf("seat %d", number),
-		Where: room.Where{Exercise: "9.1", State: room.Working}}
+		Exercise: "9.1", State: room.Working}
 	if change != nil {
 		change(&sent)
 	}

@@ -132,7 +132,7 @@ func judgeWaking(r Record) Verdict {
 }
 
 func verdict(outcome labproc.Outcome, summary, detail string) Verdict {
-	return Verdict{Line: labproc.Line{Outcome: outcome, Summary: summary, Detail: detail}}
+	return Verdict{Outcome: outcome, Summary: summary, Detail: detail}
 }
 
 func tooSlow(member string) Verdict {

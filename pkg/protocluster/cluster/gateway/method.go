@@ -65,12 +65,10 @@ func (g *gateway) method(k cluster.Kind, m protoreflect.MethodDescriptor) (*meth
 	}
 	options, _ := m.Options().(*descriptorpb.MethodOptions)
 	return &method{
-		gateway: g,
-		Method: grain.Method{
-			Name:       grainoptions.Method(m),
-			Idempotent: options.GetIdempotencyLevel() != descriptorpb.MethodOptions_IDEMPOTENCY_UNKNOWN,
-		},
-		kind: k.Name, path: fmt.Sprintf("/%s/%s", m.Parent().FullName(), m.Name()), streams: m.IsStreamingServer(),
+		gateway:    g,
+		Name:       grainoptions.Method(m),
+		Idempotent: options.GetIdempotencyLevel() != descriptorpb.MethodOptions_IDEMPOTENCY_UNKNOWN,
+		kind:       k.Name, path: fmt.Sprintf("/%s/%s", m.Parent().FullName(), m.Name()), streams: m.IsStreamingServer(),
 		request: request, reply: reply, level: options.GetIdempotencyLevel(),
 	}, nil
 }

@@ -33,12 +33,12 @@ func (f Failure) String() string {
 
 // ParseFailure is the inverse of [Failure.String]. Any other text is a cause without times.
 func ParseFailure(text string) Failure {
-	i := strings.LastIndex(text, sincePrefix)
-	if i < 0 {
+	cause, times, hasTimes := strings.CutLast(text, sincePrefix)
+	if !hasTimes {
 		return Failure{Cause: text}
 	}
-	first, last, _ := strings.Cut(strings.TrimSuffix(text[i+len(sincePrefix):], "]"), untilPrefix)
-	f := Failure{Cause: text[:i]}
+	first, last, _ := strings.Cut(strings.TrimSuffix(times, "]"), untilPrefix)
+	f := Failure{Cause: cause}
 	f.Since, _ = time.Parse(time.RFC3339Nano, first) // the comparison below detects an error
 	f.Until, _ = time.Parse(time.RFC3339Nano, last)
 	if f.String() != text {

@@ -219,7 +219,7 @@ func (c *watchedClock) Now() time.Duration {
 // before that view is installed, or it would exit as a member.
 func TestLeave_NotWokenBetweenAWriteAndItsView(t *testing.T) {
 	inWorld(t, func(w *world) {
-		clock := &watchedClock{sleeper: sleeper{start: time.Now()}}
+		clock := &watchedClock{start: time.Now()}
 		a := w.start("a", func(c *membership.Config) {
 			c.Clock = clock
 			c.Store = adapter{Store: c.Store.(adapter).Store, late: 400 * time.Millisecond}

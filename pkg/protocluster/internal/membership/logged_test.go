@@ -14,7 +14,7 @@ import (
 
 // viewOf returns a view with one member.
 func viewOf(epoch uint64, id string, state sealedview.State) *sealedview.View {
-	return &sealedview.View{Stamp: sealedview.Stamp{Epoch: epoch}, Members: []sealedview.Member{{ID: id, State: state}}}
+	return &sealedview.View{Epoch: epoch, Members: []sealedview.Member{{ID: id, State: state}}}
 }
 
 func TestLogged(t *testing.T) {

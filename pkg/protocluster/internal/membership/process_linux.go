@@ -62,8 +62,8 @@ func statOf(process string) (stat, bool) {
 		return stat{}, false
 	}
 	number, _, _ := strings.Cut(string(line), " ")
-	// fields 3 and up; the command name may contain any character
-	fields := strings.Fields(string(line[strings.LastIndexByte(string(line), ')')+1:]))
+	_, afterName, _ := strings.CutLast(string(line), ")") // the command name may contain any character
+	fields := strings.Fields(afterName)                   // fields 3 and up
 	if len(fields) < 20 {
 		return stat{}, false
 	}

@@ -141,7 +141,7 @@ func (u *storage) joiners(announced [][]byte) []sealedview.Member {
 func admissible(m sealedview.Member) bool {
 	m.State = sealedview.Active
 	v := sealedview.View{
-		Cluster: "x", Stamp: sealedview.Stamp{Epoch: 1, Seal: "x"}, Nonce: "x", Mode: sealedview.Council, Members: []sealedview.Member{m},
+		Cluster: "x", Epoch: 1, Seal: "x", Nonce: "x", Mode: sealedview.Council, Members: []sealedview.Member{m},
 	}
 	return v.Check() == nil
 }

@@ -11,7 +11,7 @@ import (
 
 func exampleView() *sealedview.View {
 	return &sealedview.View{
-		Cluster: "c", Stamp: sealedview.Stamp{Epoch: 1_700_000_000_000, Seal: "a-7"}, Nonce: "a-8", Revision: 12, Mode: sealedview.Council,
+		Cluster: "c", Epoch: 1_700_000_000_000, Seal: "a-7", Nonce: "a-8", Revision: 12, Mode: sealedview.Council,
 		Members: []sealedview.Member{
 			{ID: "a", Address: "10.0.0.1:4040", Kinds: []string{"cart", "user"}, Weight: 2, State: sealedview.Active},
 			{ID: "b", Address: "10.0.0.2:4040", State: sealedview.Leaving},

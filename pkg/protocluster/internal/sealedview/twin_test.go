@@ -72,7 +72,7 @@ func newTwin(t testing.TB, config model.Config, adjust ...func(*sealedview.Param
 		a(&w.params)
 	}
 	w.views = []*sealedview.View{nil, {
-		Cluster: "c", Stamp: sealedview.Stamp{Epoch: 1, Seal: "1"}, Nonce: "1", Mode: sealedview.Council, Members: membersOf(w.s.Newest()),
+		Cluster: "c", Epoch: 1, Seal: "1", Nonce: "1", Mode: sealedview.Council, Members: membersOf(w.s.Newest()),
 	}}
 	w.shown, w.sealed = []time.Duration{0, w.now}, []time.Duration{0, w.now - time.Hour}
 	for i := range w.nodes {

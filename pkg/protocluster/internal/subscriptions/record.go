@@ -137,7 +137,7 @@ func (l list) each(ctx context.Context, store driver.Store, f func(name string))
 
 // nameIn returns the name that the record with the given identity holds, or "" if it has none.
 func nameIn(ctx context.Context, store driver.Store, identity string) (name string, err error) {
-	escaped := identity[strings.LastIndex(identity, "/")+1:]
+	_, escaped, _ := strings.CutLast(identity, "/")
 	if strings.HasPrefix(escaped, hashed) {
 		err = call(ctx, func(ctx context.Context) error {
 			r, err := store.Load(ctx, cluster.Identity{Kind: RecordKind, Identity: identity}, actor.Token{})

@@ -70,8 +70,8 @@ func labParts(ctx context.Context, a *cli.App, args []string) error {
 }
 
 func parsePartsOptions(args []string) (partsOptions, error) {
-	o := partsOptions{code: labproc.Mine}
-	o.Images = labproc.ConsulImages()
+	o := partsOptions{code: labproc.Mine,
+		Images: labproc.ConsulImages()}
 	names, err := cli.ParseFlags("lab parts", args, func(f *flag.FlagSet) {
 		codeFlag(f, &o.code)
 		consulFlag(f, &o.Consul)

@@ -45,8 +45,8 @@ func labWhole(ctx context.Context, a *cli.App, args []string) error {
 }
 
 func parseWholeOptions(args []string) (wholeOptions, error) {
-	o := wholeOptions{code: labproc.Mine}
-	o.Images = labproc.ConsulImages()
+	o := wholeOptions{code: labproc.Mine,
+		Images: labproc.ConsulImages()}
 	rest, err := cli.ParseFlags("lab whole", args, func(f *flag.FlagSet) {
 		codeFlag(f, &o.code)
 		consulFlag(f, &o.Consul)

@@ -101,7 +101,7 @@ func (x *exchange) forward(ctx context.Context, r *http.Request, body []byte) re
 // entry returns an entry about the call, whose outcome the member doesn't know.
 func (x *exchange) entry(text string) entry {
 	name := x.member.name
-	e := entry{Event: trace.Event{Lane: name, To: consulLane, Kind: trace.Message, Text: text}, line: name + ": " + text, of: name}
+	e := entry{Lane: name, To: consulLane, Kind: trace.Message, Text: text, line: name + ": " + text, of: name}
 	e.keys, e.sent = x.keys, x.began
 	if x.saves() {
 		e.effect = unknown

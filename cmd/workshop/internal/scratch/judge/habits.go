@@ -6,8 +6,6 @@ import (
 	"slices"
 	"sync"
 	"time"
-
-	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 )
 
 // margins are how long before the end of a member's lease or timeout the lab acts. If that turns out to be too late, the trial has
@@ -113,7 +111,7 @@ const measuringStory = "One member runs alone and takes a deposit, and then Cons
 // observe plays a script in a world of its own, and judges it like a trial that tests the lease. It returns nil for a pass.
 func (w *world) observe(script func(*world)) error {
 	own := w.newWorld(w.ctx, w.title)
-	t := trial{Scenario: scratch.Scenario{Stage: leaseStage}, cause: own.run(script)}
+	t := trial{Stage: leaseStage, cause: own.run(script)}
 	if t.judge(own.wasBusy(), false); t.outcome.Passes() {
 		return nil
 	}

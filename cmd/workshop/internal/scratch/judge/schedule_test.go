@@ -13,7 +13,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
-	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
 )
 
 // A play says how a trial ends.
@@ -40,7 +39,7 @@ func schedule(t *testing.T, s *scheduler, interval time.Duration, plays ...play)
 		var trials []*trial
 		of := map[*trial]play{}
 		for i, p := range plays {
-			trials = append(trials, &trial{Scenario: scratch.Scenario{Stage: p.stage}})
+			trials = append(trials, &trial{Stage: p.stage})
 			of[trials[i]] = p
 		}
 		var mu sync.Mutex
@@ -157,7 +156,7 @@ func checkHistory(t *testing.T, s *scheduler, stages []int, causes ...[]error) {
 	t.Helper()
 	var trials []*trial
 	for _, stage := range stages {
-		trials = append(trials, &trial{Scenario: scratch.Scenario{Stage: stage}})
+		trials = append(trials, &trial{Stage: stage})
 	}
 	var running atomic.Int32
 	var proven atomic.Bool

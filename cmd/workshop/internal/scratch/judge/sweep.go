@@ -47,7 +47,7 @@ func (l *lab) sweep(ctx context.Context, selection []string) []*trial {
 
 func sweepTrial(story string, script func(*world), name ...string) *trial {
 	full := scratch.Sweep + "." + strings.Join(name, ".")
-	return &trial{script: script, Scenario: scratch.Scenario{Name: full, Stage: len(scratch.Stages), Story: story}}
+	return &trial{script: script, Name: full, Stage: len(scratch.Stages), Story: story}
 }
 
 // fixedTrials returns the trials that don't depend on the member's calls.

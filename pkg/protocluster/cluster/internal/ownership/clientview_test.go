@@ -39,7 +39,7 @@ func (*dyingStore) Wait(context.Context, membership.Record) error { return nil }
 
 func TestClient_AdoptsOnlyALaterViewOfItsOwnCluster(t *testing.T) {
 	view := func(cluster string, epoch uint64) []byte {
-		v := sealedview.View{Cluster: cluster, Stamp: sealedview.Stamp{Epoch: epoch, Seal: "seal"}, Nonce: "nonce", Mode: sealedview.Council}
+		v := sealedview.View{Cluster: cluster, Epoch: epoch, Seal: "seal", Nonce: "nonce", Mode: sealedview.Council}
 		data, err := v.Encode()
 		require.NoError(t, err)
 		return data

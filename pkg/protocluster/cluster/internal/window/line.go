@@ -96,7 +96,7 @@ func (s *Sender[K, M]) Next(host string) *Batch[K, M] {
 		return nil
 	}
 
-	b := &Batch[K, M]{Header: Header{Number: l.floor + uint64(len(l.batches)), Floor: l.floor}, stage: sending}
+	b := &Batch[K, M]{Number: l.floor + uint64(len(l.batches)), Floor: l.floor, stage: sending}
 	l.fill(b, s.limits.Batch)
 	if len(b.runs) == 0 {
 		return nil

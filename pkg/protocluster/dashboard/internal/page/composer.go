@@ -261,8 +261,8 @@ func (c *composer) flush(now time.Time) {
 func (c *composer) snapshot(now time.Time, all map[string]pollResult) *snapshot {
 	self := c.page.node.System().Address()
 	s := &snapshot{
-		Snapshot: survey.Snapshot{At: now, Cluster: c.page.reporter.Cluster(), Epoch: c.view.Epoch, Self: self, Client: c.client(self),
-			Members: []survey.Member{}, Changes: c.changes},
+		At: now, Cluster: c.page.reporter.Cluster(), Epoch: c.view.Epoch, Self: self, Client: c.client(self),
+		Members: []survey.Member{}, Changes: c.changes,
 		Each: 1 << c.moves.level, Twice: len(c.moves.duplicates), level: c.moves.level,
 		samples: make(map[string]*sample), events: c.timeline.events, points: c.rates.points,
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/journal"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/reporter"
-	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/survey"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
@@ -32,7 +31,7 @@ func newScenario() *scenario {
 func (s *scenario) report(member string, asked time.Duration, reply *dashboardpb.ReportReply, hashes ...uint64) {
 	reply.System, reply.Sample = member, &dashboardpb.Sample{Version: 1, Hashes: hashes}
 	sample := newSample(reply, s.all[member], s.now)
-	s.all[member] = pollResult{Response: survey.Response{Reply: reply, Answered: s.now, Waited: s.now}, asked: s.now.Add(-asked), sample: sample}
+	s.all[member] = pollResult{Reply: reply, Answered: s.now, Waited: s.now, asked: s.now.Add(-asked), sample: sample}
 }
 
 // advance moves the clock forward and runs the tracker.

@@ -11,7 +11,6 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/command"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/reporter"
-	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/survey"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/latest"
 )
@@ -48,7 +47,7 @@ func New(node *cluster.Cluster, r *reporter.Reporter, config Config) *Page {
 		config.Interval = 250 * time.Millisecond
 	}
 	p := &Page{node: node, reporter: r, commands: command.New(r), config: config,
-		now:     latest.New(&snapshot{Snapshot: survey.Snapshot{Cluster: r.Cluster()}}),
+		now:     latest.New(&snapshot{Cluster: r.Cluster()}),
 		viewers: make(chan struct{}, maxViewers), searches: make(chan struct{}, maxSearches), over: make(chan struct{})}
 	p.pages, p.routes = templates(), p.router()
 	return p

@@ -68,7 +68,7 @@ func (p *poller) poll(ctx context.Context) {
 		return
 	}
 	before := p.result
-	p.result = pollResult{Response: survey.Response{Reply: reply, Answered: time.Now()}, asked: began,
+	p.result = pollResult{Reply: reply, Answered: time.Now(), asked: began,
 		sample: before.sample, level: before.level}
 	if reply.GetSample() != nil {
 		p.result.sample, p.result.level = newSample(reply, before, time.Now()), level

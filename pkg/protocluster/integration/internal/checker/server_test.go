@@ -39,7 +39,7 @@ func TestServer_ReceivesReports(t *testing.T) {
 	r := start(t, &journal)
 	a, b := activation("a"), activation("b")
 	first, second, client := dial(t, r, "pa"), dial(t, r, "pb"), dial(t, r, "client")
-	stale := checker.Operation{Reply: checker.Reply{Activation: a, Sent: ms(41), Received: ms(50)},
+	stale := checker.Operation{Activation: a, Sent: ms(41), Received: ms(50),
 		Verb: checker.Read, Outcome: checker.Answered}
 	lost := checker.Operation{Verb: checker.Write, Value: 3, Outcome: checker.Unknown}
 	for _, err := range []error{

@@ -17,7 +17,7 @@ import (
 
 // A typed grain's calls in Await take effect once, and its timer ticks only while it is active, one tick at a time.
 func TestGrains(t *testing.T) {
-	play(t, allSorts, func(s *scene) workload { return &grains{callLog: callLog{scene: s}} })
+	play(t, allSorts, func(s *scene) workload { return &grains{scene: s} })
 }
 
 type grains struct {

@@ -22,7 +22,7 @@ import (
 // at least once.
 func TestPosts(t *testing.T) {
 	play(t, durableSorts, func(s *scene) workload {
-		return &posts{callLog: callLog{scene: s}, reminded: make(map[string]bool)}
+		return &posts{scene: s, reminded: make(map[string]bool)}
 	})
 }
 

@@ -20,7 +20,7 @@ import (
 
 // A reader that resumes as the streams guide recommends gets every saved change once and in order, and no other.
 func TestStreams(t *testing.T) {
-	play(t, []sort{durable, batched}, func(s *scene) workload { return &streams{callLog: callLog{scene: s}} })
+	play(t, []sort{durable, batched}, func(s *scene) workload { return &streams{scene: s} })
 }
 
 // maxReaders limits the readers of a scene. A grain with a reader is not evicted, so only the first identities get one.

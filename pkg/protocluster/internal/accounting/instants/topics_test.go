@@ -19,7 +19,7 @@ import (
 // A subscriber gets the messages of each publisher in order and at most once. It misses none, unless a member is killed.
 func TestTopics(t *testing.T) {
 	play(t, []sort{gossiped, eventual, strict}, func(s *scene) workload {
-		return &topics{callLog: callLog{scene: s}, received: make(map[subscription][]int64)}
+		return &topics{scene: s, received: make(map[subscription][]int64)}
 	})
 }
 

@@ -140,8 +140,8 @@ func (o *outlet) addReply(f *Feed, r grains.FeedReply) (full *wire.Batch) {
 	defer e.parcels.Put(buf)
 	p := wire.Parcel{Target: r.To, Reply: true, Lend: e.lend}
 	if err := p.Pack(e.config.Types, buf, r.Message, e.config.MaxMessageBytes); err != nil {
-		m := wire.Message{To: r.To}
-		m.Message = r.Message
+		m := wire.Message{To: r.To,
+			Message: r.Message}
 		e.node.Undelivered(o.lane.link.address, m, err)
 		return nil
 	}

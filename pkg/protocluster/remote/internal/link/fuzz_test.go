@@ -36,7 +36,7 @@ func fuzzed() *session {
 func FuzzSignals(f *testing.F) {
 	s := fuzzed()
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		_ = s.readControl(&inbound{Frame: remotepb.Frame{Signals: raw}})
+		_ = s.readControl(&inbound{Signals: raw})
 		s.control.take()
 		if s.err != nil {
 			t.Fatalf("signals ended the session: %v", s.err)
@@ -52,7 +52,7 @@ func FuzzLane(f *testing.F) {
 	handle, again := s.laneReader(), wire.NewReader(nil, "client-x")
 	f.Add([]byte("\n\x06string\x12\x04echo\x1a\x02me\"\x02\x01\x00*\x02\x00\x002\x02\x01\x00:\x02\x02\x00B\x02hi"))
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		err := handle(&inbound{Frame: remotepb.Frame{Batch: append([]byte{}, raw...)}})
+		err := handle(&inbound{Batch: append([]byte{}, raw...)})
 		bounced := s.control.take()
 		bad := again.Read(raw)
 		if (err == nil) != (bad == nil) || bad == nil && len(bounced) != again.Len() {

@@ -137,8 +137,8 @@ func (s *session) bounced(signal *remotepb.Signal) {
 		err = actor.ErrNotDelivered
 	}
 	to := actor.NewPID(s.Address, signal.From)
-	m := wire.Message{From: signal.To, To: to.ID, Type: signal.Type}
-	m.Message = wire.Bounced{Type: signal.Type}
+	m := wire.Message{From: signal.To, To: to.ID, Type: signal.Type,
+		Message: wire.Bounced{Type: signal.Type}}
 	switch f := s.asked(signal.To); {
 	case f != nil && wire.FailRequest(f, err):
 		s.e.node.Failed(s.Address, m, err)

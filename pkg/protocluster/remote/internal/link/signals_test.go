@@ -43,7 +43,7 @@ func TestBounceOfARequestWaitsForRoom(t *testing.T) {
 				require.True(t, actor.Internal(bridge.Key{}).IsFuture(actor.NewPID("", bounce.To)))
 				e := New(rejectingNode{bounce: bounce}, Config{QueueBytes: sizeOf(bounce), DeadAfter: deadAfter})
 				s := newSession(e, Peer{Address: "client-x"}, nil, 1)
-				read, frame := s.laneReader(), &inbound{Frame: remotepb.Frame{Batch: []byte{}}}
+				read, frame := s.laneReader(), &inbound{Batch: []byte{}}
 				require.NoError(t, read(frame)) // fills the outbox
 				s.signal(remotepb.Signal_WATCH, "a", "b", nil)
 				require.False(t, s.over(), "bounces must leave room for other signals")

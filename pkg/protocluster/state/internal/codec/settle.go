@@ -53,7 +53,7 @@ func runSurvey(v any) (ranks map[span]int, err error) {
 
 	s := surveys.Get().(*survey)
 	defer surveys.Put(s)
-	*s = survey{walker: walker{visitor: s}, claims: append(s.claims[:0], claim{spanOf(root), rootRank})}
+	*s = survey{visitor: s, claims: append(s.claims[:0], claim{spanOf(root), rootRank})}
 	s.unpacks = plan.unknown != nil || root.Elem().Kind() == reflect.Interface && holdsMessage(root.Elem())
 	if err := s.walk(root.Elem(), plan, inRoot); err != nil {
 		return nil, err

@@ -90,7 +90,7 @@ func (s *sweeper) repeatLost(ctx context.Context) {
 		}
 		delete(s.lost, id)
 		if len(s.node.View().Hosts(id.Kind)) > 0 {
-			about := scan.Head{Key: scan.Key{To: id}}
+			about := scan.Head{To: id}
 			s.send(sentNudge{about: about, senders: lost.senders.order, isRepeat: true, repeats: lost.repeats - 1}, false)
 		}
 	}

@@ -30,7 +30,7 @@ func (n notice) message(method string) *statepb.Census {
 }
 
 func noticeOf(m *statepb.Places) notice {
-	n := notice{Update: ledger.Update{Member: m.GetMember(), Used: m.GetUsed()},
+	n := notice{Member: m.GetMember(), Used: m.GetUsed(),
 		started: m.GetStarted(), awaits: m.GetAwaits(), flush: m.GetFlush()}
 	n.Holding = ledger.Holding{Epoch: m.GetEpoch(), Serial: m.GetSerial(), Places: make(ledger.Share), Unqueued: int(m.GetUnqueued()),
 		Limit: ledger.Limit{InProgress: int(m.GetInProgress()), PerSecond: m.GetPerSecond(), PerGroup: int(m.GetPerGroup())}}

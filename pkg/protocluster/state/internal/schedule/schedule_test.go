@@ -22,7 +22,7 @@ type rule struct {
 }
 
 func every(first, interval int) rule {
-	r := rule{Rule: schedule.Rule{First: minute(first), Every: time.Duration(interval) * time.Minute}}
+	r := rule{First: minute(first), Every: time.Duration(interval) * time.Minute}
 	for t := first; t <= horizon; t += interval {
 		r.times = append(r.times, t)
 	}
@@ -131,7 +131,7 @@ func TestState_AllHistories(t *testing.T) {
 		history []string
 	}
 	all, seen := events(), map[string]bool{}
-	for queue := []visit{{world: world{last: -1}}}; len(queue) > 0; queue = queue[1:] {
+	for queue := []visit{{last: -1}}; len(queue) > 0; queue = queue[1:] {
 		for _, e := range all {
 			v := visit{queue[0].world, append(slices.Clip(queue[0].history), e.name)}
 			err := e.apply(&v.world)

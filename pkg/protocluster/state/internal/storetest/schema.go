@@ -74,7 +74,7 @@ func TestMissingFiles(t *testing.T, db Bare) {
 			t.Errorf("without %s, List = %v, %v, want the stored identities", name, page.Items, err)
 		}
 		for _, limit := range []int{indexkey.LookupLimit, 100} {
-			q := driver.IndexQuery{IndexID: driver.IndexID{Kind: id.Kind, Name: "mail"}, Key: "a", End: "a\x00", Limit: limit}
+			q := driver.IndexQuery{Kind: id.Kind, Name: "mail", Key: "a", End: "a\x00", Limit: limit}
 			if _, err := s.Entries(t.Context(), q); !errors.Is(err, driver.ErrIndexNotReady) {
 				t.Errorf("without %s, Entries = %v, want ErrIndexNotReady", name, err)
 			}

@@ -96,7 +96,7 @@ func (o outcome) String() string {
 // runTrial runs s under plan in a new bubble.
 func runTrial(t *testing.T, s Scenario, plan schedule, log func(text string)) outcome {
 	t.Helper()
-	r := &trial{scenario: s, outcome: outcome{claim: s.Claim, plan: plan},
+	r := &trial{scenario: s, claim: s.Claim, plan: plan,
 		workers: map[string]*nodeHooks{}, durable: map[string]int{}, senders: map[*actor.PID]int{},
 		counts: map[point]int{}, disrupted: map[string]bool{}, paused: map[*rig.Node]time.Time{}}
 	leak := inBubble(t, func(t *testing.T, bubble string) {

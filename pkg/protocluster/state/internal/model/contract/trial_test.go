@@ -30,7 +30,7 @@ type trial struct {
 func newTrial(l *lab, name string, h history) *trial {
 	return &trial{
 		lab: l, id: cluster.Identity{Kind: h.kind.name(), Identity: name},
-		trace:    trace{history: h, arranged: make(map[int]moment), parked: make(map[int]bool)},
+		history: h, arranged: make(map[int]moment), parked: make(map[int]bool),
 		filtered: make(map[int]bool), reminders: make(map[string]bool), replyKeys: make(map[string]bool),
 	}
 }

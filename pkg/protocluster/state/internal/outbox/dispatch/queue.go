@@ -58,7 +58,7 @@ type group struct {
 
 func newQueue(groupOf func(receiver string) string, now time.Time) *queue {
 	return &queue{groupOf: groupOf, entries: make(map[string]*entry), departed: make(map[string]*entry), groups: make(map[string]*group),
-		partial: make(map[*group]bool), reads: reads{polledAt: now, auditBeganAt: now}}
+		partial: make(map[*group]bool), polledAt: now, auditBeganAt: now}
 }
 
 // mayHaveMore reports whether there may be a call that has been neither taken nor passed over.

@@ -39,7 +39,7 @@ func (h *Holder) Report() Update {
 		places.Add(c.Key, 1)
 	}
 	mayUse := max(h.lastUsedSerial, h.openSerial)
-	return Update{Holding: Holding{Serial: h.lastSerial, Places: places}, Used: mayUse}
+	return Update{Serial: h.lastSerial, Places: places, Used: mayUse}
 }
 
 // Asked returns the claims that are open.
