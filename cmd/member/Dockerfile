@@ -3,7 +3,7 @@
 #   docker build --file cmd/member/Dockerfile .
 #
 # Without access to an image registry, "make images" builds the same image.
-FROM golang:1.26.12 AS build
+FROM golang:1.27.5 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

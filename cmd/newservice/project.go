@@ -113,7 +113,7 @@ func (p *project) write(ctx context.Context, files map[string][]byte) error {
 // require adds the code generators to go.mod, and the version of the library that this
 // program was built from. If that is a checkout, the project uses the checkout.
 func (p *project) require(ctx context.Context, out io.Writer) error {
-	args := []string{"mod", "edit", "-go=1.26.0", "-tool=" + library + "/tools/protogen",
+	args := []string{"mod", "edit", "-go=1.27.0", "-tool=" + library + "/tools/protogen",
 		"-tool=" + library + "/cmd/protoc-gen-go-grain", "-tool=google.golang.org/protobuf/cmd/protoc-gen-go"}
 	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Sum != "" {
 		args = append(args, "-require="+library+"@"+info.Main.Version)

@@ -63,7 +63,7 @@ func TestBook_NamesTheFixForAFailedBuild(t *testing.T) {
 func TestNestedModulesBuildInAWorkspace(t *testing.T) {
 	l := workshop(t)
 	t.Setenv("GOWORK", "")
-	fixture.Write(t, l.root, "go.work", "go 1.26\n\nuse .\n")
+	fixture.Write(t, l.root, "go.work", "go 1.27\n\nuse .\n")
 	fixture.Write(t, l.root, "slides/go.mod", "module slides\n")
 	fixture.Write(t, l.root, "slides/cmd/book/main.go", "package main\n\nfunc main() { println(`served`) }\n")
 	l.run(0, "", "book").Has("served")

@@ -50,7 +50,7 @@ func withService(t *testing.T) *student {
 	t.Helper()
 	l := workshop(t)
 	l.run(2, "", "generate", "9.1").Has("has no .proto file")
-	fixture.Write(t, l.root, "tools/protoplugins/go.mod", "module example.com/plugin\n\ngo 1.26\n\ntool example.com/plugin\n")
+	fixture.Write(t, l.root, "tools/protoplugins/go.mod", "module example.com/plugin\n\ngo 1.27\n\ntool example.com/plugin\n")
 	fixture.Write(t, l.root, "tools/protoplugins/main.go", "package main\n\nfunc main() {}\n")
 	fixture.Write(t, l.root, "tools/protogen/main.go", generator)
 	fixture.Write(t, l.root, "cmd/protoc-gen-go-grain/main.go", "package main\n\nfunc main() {}\n")

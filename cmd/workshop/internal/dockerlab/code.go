@@ -139,7 +139,7 @@ var place = regexp.MustCompile(`(?m)^(\S+\.go:\d+)(?::\d+)?: (.*)$`)
 // compileError returns an error that points to the first compiler error in output.
 func compileError(c labproc.Code, output string, err error) error {
 	if errors.Is(err, exec.ErrNotFound) {
-		return errors.New("go was not found in PATH; install Go 1.26 or later from https://go.dev/dl, then open a new terminal")
+		return errors.New("go was not found in PATH; install Go 1.27 or later from https://go.dev/dl, then open a new terminal")
 	}
 	what := "the member"
 	if c == labproc.Mine {

@@ -13,7 +13,7 @@ import (
 func TestRunQuietly_IgnoresAWorkspace(t *testing.T) {
 	root := tooltest.Workshop(t)
 	t.Setenv("GOWORK", "")
-	fixture.Write(t, root, "go.work", "go 1.26\n\nuse .\n")
+	fixture.Write(t, root, "go.work", "go 1.27\n\nuse .\n")
 	fixture.Write(t, root, "slides/go.mod", "module slides\n")
 	fixture.Write(t, root, "slides/cmd/book/main.go", "package main\n")
 	failure, err := runQuietly(t.Context(), "slides", "go", "list", "./cmd/book")

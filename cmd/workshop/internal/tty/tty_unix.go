@@ -117,8 +117,8 @@ func (t *Terminal) restore() {
 
 // HandleSignals makes the signals that stop or abort this program restore t first, which may be nil.
 //
-// A signal that stops it then stops every process of the shell's job. Go 1.26's "go tool" forwards signals instead of
-// stopping, so the shell would otherwise wait forever, and even Ctrl-C would have no effect.
+// A signal that stops it then stops every process of the shell's job. Otherwise a parent that doesn't stop would make the
+// shell wait forever, and even Ctrl-C would have no effect.
 func HandleSignals(t *Terminal) {
 	if t == nil {
 		t = &Terminal{}

@@ -41,7 +41,7 @@ func checks(a *cli.App, all bool) []func(context.Context, *cli.App) check {
 func hasGo(ctx context.Context, _ *cli.App) check {
 	out, err := exec.CommandContext(ctx, "go", "env", "GOVERSION").Output()
 	if err != nil {
-		return check{"Go was not found in PATH", "Install Go 1.26 or later from https://go.dev/dl, then open a new terminal."}
+		return check{"Go was not found in PATH", "Install Go 1.27 or later from https://go.dev/dl, then open a new terminal."}
 	}
 	return check{what: strings.TrimSpace(string(out)) + " is installed"}
 }
