@@ -12,7 +12,7 @@ import (
 // whatever the tables say. It is comparable, so the search visits each of its values once and covers
 // histories of any length.
 type observer struct {
-	message commit.Message
+	message commit.MessageState
 	policy  commit.Policy
 	arrival commit.Arrival
 
@@ -35,11 +35,11 @@ func allSteps() (steps []commit.Step) {
 	for end := commit.Returned; end <= commit.Invalid; end++ {
 		for answer := commit.None; answer <= commit.Unknown; answer++ {
 			for bits := range 1 << 5 {
-				if bits&16 != 0 && end == commit.Saving {
+				if bits&16 != 0 && end == commit.CalledSave {
 					continue
 				}
-				steps = append(steps, commit.Step{End: end, Answer: answer, Changed: bits&1 != 0, Pending: bits&2 != 0,
-					Harmless: bits&4 != 0, Called: bits&8 != 0, Interrupted: bits&16 != 0})
+				steps = append(steps, commit.Step{End: end, Answer: answer, Changed: bits&1 != 0, HasContinuations: bits&2 != 0,
+					SafeToRepeat: bits&4 != 0, MadeCalls: bits&8 != 0, Interrupted: bits&16 != 0})
 			}
 		}
 	}
@@ -55,28 +55,29 @@ func (o *observer) next(s commit.Step, resumes bool, result save) (violated stri
 	o.stashed = o.stashed && !resumes || s.End == commit.Stashed
 	arrival := o.arrival
 	plan := o.message.End(s)
-	outcome, changes := plan.Then, plan.Keep && s.Changed
+	outcome, changes := plan.Outcome, plan.KeepChanges && s.Changed
 	if result == saved {
 		o.message.Saved()
 	} else {
-		outcome = o.message.NotSaved(plan.Then, commit.Failure(result-1))
+		outcome = o.message.NotSaved(plan.Outcome, commit.Failure(result-1))
 	}
 	if result == saved || commit.Failure(result-1) == commit.MaybeWritten {
 		o.changed = o.changed || changes
-		o.keyed = plan.Store == commit.Key || plan.Store == commit.Answered || o.keyed && plan.Store != commit.Rejected && plan.Store != commit.Freed
+		o.keyed = plan.Store == commit.KeyOnly || plan.Store == commit.KeyAndAnswer ||
+			o.keyed && plan.Store != commit.KeyAndRejection && plan.Store != commit.KeyDeleted
 	}
 	first := !o.answered
-	o.worked = o.worked || plan.Then == commit.Relay && s.Called
+	o.worked = o.worked || plan.Outcome == commit.SendForward && s.MadeCalls
 	transient := s.Answer == commit.Transient && !o.failed && !o.broken && (s.End == commit.Returned || s.End == commit.Stashed)
 	o.excused = o.excused || transient || s.Interrupted && s.End != commit.Panicked
 	o.broken = o.broken || s.Interrupted || s.End == commit.Invalid
-	o.failed = o.failed || s.Answer.Failure() && s.End != commit.Saving
-	reports := !slices.Contains([]commit.Outcome{commit.Wait, commit.Log, commit.Relay, commit.Requeue}, outcome)
+	o.failed = o.failed || s.Answer.Failure() && s.End != commit.CalledSave
+	reports := !slices.Contains([]commit.Outcome{commit.Wait, commit.LogLoss, commit.SendForward, commit.Requeue}, outcome)
 	rejected := outcome == commit.Send && s.Answer == commit.Rejection
-	o.answered, o.over = o.answered || reports, result != saved || s.End == commit.Panicked || reports && arrival.Durable()
-	looksOwn := slices.Contains([]commit.Answer{commit.Reply, commit.Error, commit.Final, commit.Masked}, s.Answer)
+	o.answered, o.over = o.answered || reports, result != saved || s.End == commit.Panicked || reports && arrival.IsPostedOrReminder()
+	looksOwn := slices.Contains([]commit.Answer{commit.Reply, commit.Error, commit.Final, commit.MaskedTransient}, s.Answer)
 	switch {
-	case arrival == commit.Keyed && outcome == commit.Send && looksOwn && plan.Store != commit.Answered:
+	case arrival == commit.CallerKey && outcome == commit.Send && looksOwn && plan.Store != commit.KeyAndAnswer:
 		return "a caller with its own key receives the handler's answer only if that is stored"
 	case reports && !first:
 		return "a message has one outcome"
@@ -88,9 +89,9 @@ func (o *observer) next(s commit.Step, resumes bool, result save) (violated stri
 		return "a stashed request is not also retried"
 	case rejected && o.keyed:
 		return "a rejected request can run again"
-	case plan.Store == commit.Freed && o.changed:
+	case plan.Store == commit.KeyDeleted && o.changed:
 		return "a request that has changed something keeps its key"
-	case s.Answer == commit.Temporary && plan.Store == commit.Answered && !o.changed && result == saved && !o.worked:
+	case s.Answer == commit.Temporary && plan.Store == commit.KeyAndAnswer && !o.changed && result == saved && !o.worked:
 		return "a temporary error is stored only if the request has had an effect"
 	case arrival.HasKey() && changes && first && result == saved && !o.keyed:
 		return "the key is saved with the first change"
@@ -98,22 +99,23 @@ func (o *observer) next(s commit.Step, resumes bool, result save) (violated stri
 		return "a step that panics or is invalid changes nothing"
 	case o.broken && (changes || plan.Store != commit.Nothing):
 		return "nothing is stored once a step is invalid or interrupted"
-	case arrival.Durable() && plan.Then != commit.Wait && o.excused != (plan.Then == commit.Redeliver):
+	case arrival.IsPostedOrReminder() && plan.Outcome != commit.Wait && o.excused != (plan.Outcome == commit.Redeliver):
 		return "an attempt is planned to be redelivered, and not to fail, exactly when the library has cut it short"
-	case s.Interrupted && s.End != commit.Panicked && first && !arrival.Durable() && arrival != commit.OneWay &&
+	case s.Interrupted && s.End != commit.Panicked && first && !arrival.IsPostedOrReminder() && arrival != commit.OneWay &&
 		outcome != commit.Rerun:
 		return "the caller of an interrupted request is told to retry"
 	case changes && o.failed && !o.policy.Manual:
 		return "a failed message changes nothing more"
-	case arrival == commit.Posted && plan.Then == commit.Retry && o.changed:
+	case arrival == commit.Posted && plan.Outcome == commit.Retry && o.changed:
 		return "a posted message is retried only if it has changed nothing"
-	case (plan.Store == commit.Consumed) != (arrival == commit.Posted && (plan.Then == commit.Done || plan.Then == commit.Drop)):
+	case (plan.Store == commit.Consumed) != (arrival == commit.Posted && (plan.Outcome == commit.Done || plan.Outcome == commit.Drop)):
 		return "a posted message is deleted exactly when it is done"
-	case plan.Then == commit.Done && (s.Pending || o.failed || o.stashed || s.End != commit.Returned):
+	case plan.Outcome == commit.Done && (s.HasContinuations || o.failed || o.stashed || s.End != commit.Returned):
 		return "a message is done only when all its steps have succeeded"
 	case arrival == commit.Posted && changes && plan.Store != commit.Consumed && plan.Store != commit.Begun:
 		return "each change of a posted message is saved with its deletion or its mark"
-	case result != saved && slices.Contains([]commit.Outcome{commit.Send, commit.SendAsError, commit.Relay, commit.Done, commit.Drop}, outcome):
+	case result != saved &&
+		slices.Contains([]commit.Outcome{commit.Send, commit.SendAsError, commit.SendForward, commit.Done, commit.Drop}, outcome):
 		return "nothing is acknowledged unless it is saved"
 	}
 	return ""

@@ -31,20 +31,20 @@ type Call struct {
 // NewCall returns the call of the request of ctx, which has a key and is addressed to id, and the way in which it arrived.
 func NewCall(ctx actor.Context, id cluster.Identity, retention time.Duration) (*Call, commit.Arrival) {
 	c := new(Call)
-	arrival := commit.Retried
+	arrival := commit.RetriedKey
 	c.key, c.alias = KeysOf(ctx.Envelope().Meta.Header)
 	c.nested.id = id
 	c.nested.call = c
 	switch ctx.Header(grains.Generated) {
 	case "":
-		arrival = commit.Keyed
+		arrival = commit.CallerKey
 		c.row.Request = digest.Request(ctx.Method(), ctx.Message())
 		c.reader = ctx.Header(grains.Reader)
 	case grains.FirstAttempt:
-		arrival = commit.Generated
+		arrival = commit.GeneratedKey
 	}
 
-	if arrival != commit.Keyed || ctx.Header(grains.KeyScope) != "" {
+	if arrival != commit.CallerKey || ctx.Header(grains.KeyScope) != "" {
 		c.owner = ctx.Header(grains.PrincipalHeader)
 	}
 	c.row.Key = digest.Of([]byte(c.key))
@@ -90,7 +90,7 @@ func KeysOf(header map[string]string) (key, alias string) {
 // keyExpiry returns when the key of the request of ctx expires. No key expires while its call can be retried.
 func keyExpiry(ctx actor.Context, arrival commit.Arrival, retention time.Duration) time.Time {
 	deadline, limited := ctx.Deadline()
-	if !limited || arrival == commit.Keyed {
+	if !limited || arrival == commit.CallerKey {
 		if retained := time.Now().Add(retention); retained.After(deadline) {
 			return retained
 		}
@@ -153,15 +153,15 @@ func NoReply() error {
 func (c *Call) Encode(record commit.Record, answer any, types *remote.Types) (driver.Reply, error) {
 	r := c.row
 	switch {
-	case record == commit.Freed && len(c.nested.salt) == 0:
+	case record == commit.KeyDeleted && len(c.nested.salt) == 0:
 		return driver.Reply{Key: c.row.Key, Expires: time.UnixMilli(0)}, nil // it has expired by any member's clock
-	case record == commit.Freed: // without a rejection, the next run's calls would get the keys of a run that was rejected
-		return c.Encode(commit.Rejected, nil, types)
-	case c.erased && record != commit.Rejected:
+	case record == commit.KeyDeleted: // without a rejection, the next run's calls would get the keys of a run that was rejected
+		return c.Encode(commit.KeyAndRejection, nil, types)
+	case c.erased && record != commit.KeyAndRejection:
 		return driver.Reply{Key: c.row.Key, Expires: c.row.Expires}, nil
-	case record == commit.Key:
+	case record == commit.KeyOnly:
 		return r, nil
-	case record == commit.Rejected:
+	case record == commit.KeyAndRejection:
 		// A rejection frees the key for any request. The random text becomes nestedCalls.salt, so the next run's calls get new keys.
 		r.Request = ""
 		answer = &actor.RejectedError{Reason: fmt.Errorf("%w: rejection %s", actor.ErrNotDelivered, rand.Text())}

@@ -168,12 +168,13 @@ func isTemporary(err error) bool {
 		errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
 }
 
-// Describe sets s.Called and s.Harmless from the calls that the handler has made. noSideEffects is set for a state.SafeToRepeat kind.
+// Describe sets s.MadeCalls and s.SafeToRepeat from the calls that the handler has made. noSideEffects is set for a state.SafeToRepeat
+// kind.
 func (c *Call) Describe(s *commit.Step, noSideEffects bool) {
 	n := &c.nested
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	s.Called = len(n.derived) > 0 || n.unrepeatable
-	readOnly := s.Harmless && !n.unrepeatable
-	s.Harmless = noSideEffects || readOnly
+	s.MadeCalls = len(n.derived) > 0 || n.unrepeatable
+	readOnly := s.SafeToRepeat && !n.unrepeatable
+	s.SafeToRepeat = noSideEffects || readOnly
 }

@@ -48,7 +48,7 @@ func TestCalendar_Times(t *testing.T) {
 		var got []string
 		for range strings.SplitSeq(tc.want, ",") {
 			var call time.Time
-			s, call = s.Finish(s.Rest.First)
+			s, call = s.Finish(s.Remaining.First)
 			got = append(got, call.UTC().Format(layout))
 		}
 		if got := strings.Join(got, ", "); got != tc.want {
@@ -85,9 +85,9 @@ func TestCalendar_Check(t *testing.T) {
 // An earlier release has accepted and stored such an expression.
 func TestCalendar_StoredRangeOutOfBounds(t *testing.T) {
 	c, first := schedule.Calendar{Cron: "0 0 5-0 * *", Zone: "UTC"}, minute(0).AddDate(0, 0, 4)
-	s, call := schedule.State{Rest: schedule.Rule{First: first, Calendar: c}}.Tick(first)
-	if err := c.CheckStored(); err != nil || !call.Equal(first) || !s.Rest.First.Equal(first.AddDate(0, 0, 1)) {
-		t.Errorf("error %v, call for %v, next time %v; want calls on the 5th and the 6th", err, call, s.Rest.First)
+	s, call := schedule.State{Remaining: schedule.Rule{First: first, Calendar: c}}.Tick(first)
+	if err := c.CheckStored(); err != nil || !call.Equal(first) || !s.Remaining.First.Equal(first.AddDate(0, 0, 1)) {
+		t.Errorf("error %v, call for %v, next time %v; want calls on the 5th and the 6th", err, call, s.Remaining.First)
 	}
 }
 
@@ -110,7 +110,7 @@ func TestCalendar_ZoneRulesChange(t *testing.T) {
 	nine := time.Date(2024, 1, 1, 3, 0, 0, 0, time.UTC)
 	for _, shift := range []time.Duration{-3 * time.Hour, -time.Hour, -30 * time.Minute, time.Hour, 3 * time.Hour} {
 		for _, renewed := range []bool{false, true} {
-			s := schedule.State{Rest: schedule.Rule{First: nine.Add(shift), Calendar: monthly.Calendar}, Repeated: true}
+			s := schedule.State{Remaining: schedule.Rule{First: nine.Add(shift), Calendar: monthly.Calendar}, HasRepeated: true}
 			var calls []time.Time
 			for now := nine.Add(-4 * time.Hour); now.Before(nine.Add(4 * time.Hour)); now = now.Add(10 * time.Minute) {
 				var call time.Time
@@ -135,8 +135,9 @@ func TestCalendar_ZoneRulesChange(t *testing.T) {
 func TestCalendar_ZoneRulesChangeAfterTheCall(t *testing.T) {
 	daily, nine := schedule.Rule{Calendar: schedule.Calendar{Cron: "0 9 * * *", Zone: "UTC"}}, minute(9*60)
 	called := nine.Add(-time.Hour)
-	s := schedule.State{Rest: schedule.Rule{First: called.AddDate(0, 0, 1), Calendar: daily.Calendar}, Repeated: true, Last: called}
-	if s, _ = s.Set(daily, called.Add(time.Minute)); !s.Rest.First.Equal(nine.AddDate(0, 0, 1)) {
-		t.Errorf("the next time is %v, want 09:00 on the next day", s.Rest.First)
+	s := schedule.State{Remaining: schedule.Rule{First: called.AddDate(0, 0, 1), Calendar: daily.Calendar},
+		HasRepeated: true, LastCallAt: called}
+	if s, _ = s.Set(daily, called.Add(time.Minute)); !s.Remaining.First.Equal(nine.AddDate(0, 0, 1)) {
+		t.Errorf("the next time is %v, want 09:00 on the next day", s.Remaining.First)
 	}
 }

@@ -34,8 +34,8 @@ type Rule struct {
 // Repeats reports whether r has more than one time.
 func (r Rule) Repeats() bool { return r.Every > 0 || r.Calendar != Calendar{} }
 
-// after returns the first time of r that is after t, or zero if there is none.
-func (r Rule) after(t time.Time) time.Time {
+// firstAfter returns the first time of r that is after t, or zero if there is none.
+func (r Rule) firstAfter(t time.Time) time.Time {
 	switch {
 	case r.Calendar != Calendar{}:
 		return r.Calendar.After(t)
@@ -58,132 +58,137 @@ func (r Rule) Latest(t time.Time) time.Time {
 	return r.First.Add(t.Sub(r.First).Truncate(r.Every))
 }
 
-// continues reports whether r has the same times as rest from rest.First on, so that setting r changes nothing.
-func (r Rule) continues(rest Rule) bool {
-	return r.Every == rest.Every && r.Calendar == rest.Calendar && r.after(rest.First.Add(-time.Millisecond)).Equal(rest.First)
+// continues reports whether r has the same times as remaining from remaining.First on, so that setting r changes nothing.
+func (r Rule) continues(remaining Rule) bool {
+	includesNext := func() bool { return r.firstAfter(remaining.First.Add(-time.Millisecond)).Equal(remaining.First) }
+	return r.Every == remaining.Every && r.Calendar == remaining.Calendar && includesNext()
 }
 
 // A State is the state of one schedule. The zero value is a schedule that has never been set, or has been erased.
 //
 // Its methods return the next state, and the time that a new call is for, or zero if they make no call.
 type State struct {
-	// Rest holds the times that have had no call yet. Rest.First is the next one, or zero if there is none.
-	// Invariant: if Rest repeats, Rest.First is after Last.
-	Rest     Rule
-	Repeated bool      // it has been set to repeat, so it is not new, even if it is canceled
-	Last     time.Time // the time that the latest call was for
-	Call     Progress  // how far the latest call has come
+	// Remaining holds the times that have had no call yet. Remaining.First is the next one, or zero if there is none.
+	// Invariant: if Remaining repeats, Remaining.First is after LastCallAt.
+	Remaining   Rule
+	HasRepeated bool       // it has been set to repeat, so it is not new, even if it is canceled
+	LastCallAt  time.Time  // the time that the latest call was for
+	CallStatus  CallStatus // how far the latest call has come
 }
 
-// Progress is how far a call has come.
-type Progress uint8
+// CallStatus is how far a call has come.
+type CallStatus uint8
 
 // The stages of a call.
 const (
-	Finished  Progress = iota // the last call has finished, or there has been none
-	Posted                    // it is attempted until it finishes
-	Withdrawn                 // an attempt is running, but there will be no other
+	Finished  CallStatus = iota // the last call has finished, or there has been none
+	Posted                      // it is attempted until it finishes
+	Withdrawn                   // an attempt is running, but there will be no other
 )
 
 // Due reports whether the next time has come.
-func (s State) Due(now time.Time) bool { return !s.Rest.First.IsZero() && !s.Rest.First.After(now) }
+func (s State) Due(now time.Time) bool {
+	return !s.Remaining.First.IsZero() && !s.Remaining.First.After(now)
+}
 
 // Tick makes a call if a time has come and the last call has finished.
-func (s State) Tick(now time.Time) (next State, call time.Time) {
+func (s State) Tick(now time.Time) (next State, callAt time.Time) {
 	s = s.realign()
-	if !s.Due(now) || s.Call != Finished {
+	if !s.Due(now) || s.CallStatus != Finished {
 		return s, time.Time{}
 	}
-	s.Last = s.Rest.Latest(now)
-	s.Call = Posted
-	return s.from(s.Rest, s.Rest.after(now)), s.Last
+	s.LastCallAt = s.Remaining.Latest(now)
+	s.CallStatus = Posted
+	return s.withTimes(s.Remaining, s.Remaining.firstAfter(now)), s.LastCallAt
 }
 
 // realign moves the next time of a calendar to the instant that the zone's rules give it now. Only an instant is stored,
 // so if the rules have changed since, it is taken to stand for the calendar's nearest time.
 func (s State) realign() State {
-	if c := s.Rest.Calendar; c != (Calendar{}) {
-		s.Rest.First = c.Nearest(s.Rest.First, s.Last)
+	if c := s.Remaining.Calendar; c != (Calendar{}) {
+		s.Remaining.First = c.Nearest(s.Remaining.First, s.LastCallAt)
 	}
 	return s
 }
 
 // Finish records that the last call has finished.
-func (s State) Finish(now time.Time) (next State, call time.Time) {
-	s.Call = Finished
-	if s.Rest.First.Equal(s.Last) { // a single call was canceled and set again while it ran
-		s.Rest = Rule{}
+func (s State) Finish(now time.Time) (next State, callAt time.Time) {
+	s.CallStatus = Finished
+	if s.Remaining.First.Equal(s.LastCallAt) { // a single call was canceled and set again while it ran
+		s.Remaining = Rule{}
 	}
 	return s.Tick(now)
 }
 
 // Cancel removes all times. The caller must withdraw an unfinished call, and report it as Withdrawn while it still runs.
-func (s State) Cancel() State { return State{Repeated: s.Repeated, Last: s.Last} }
+func (s State) Cancel() State { return State{HasRepeated: s.HasRepeated, LastCallAt: s.LastCallAt} }
 
 // Set replaces the times with those of r. If both rules repeat and a time of the old rule is due, that time first gets its call.
-func (s State) Set(r Rule, now time.Time) (next State, call time.Time) {
-	if s.Rest.Repeats() && r.Repeats() {
-		s, call = s.Tick(now)
+func (s State) Set(r Rule, now time.Time) (next State, callAt time.Time) {
+	if s.Remaining.Repeats() && r.Repeats() {
+		s, callAt = s.Tick(now)
 	}
-	return s.replace(r, now, !call.IsZero()), call
+	return s.replace(r, now, !callAt.IsZero()), callAt
 }
 
 // SetOnStart is like Set for a grain that is starting. Its next time may be what has activated it, and would never get a
 // call if every start replaced it. Even a single call that is due is therefore made first. The zero time continues a schedule
 // with the same interval, which would otherwise make a call at every start.
-func (s State) SetOnStart(r Rule, now time.Time) (next State, call time.Time) {
-	s, call = s.Tick(now)
-	if continues := r.First.IsZero() && r.Every > 0 && r.Every == s.Rest.Every && !s.Rest.First.IsZero(); continues {
-		return s, call
+func (s State) SetOnStart(r Rule, now time.Time) (next State, callAt time.Time) {
+	s, callAt = s.Tick(now)
+	if continues := r.First.IsZero() && r.Every > 0 && r.Every == s.Remaining.Every && !s.Remaining.First.IsZero(); continues {
+		return s, callAt
 	}
-	return s.replace(r, now, !call.IsZero()), call
+	return s.replace(r, now, !callAt.IsZero()), callAt
 }
 
 // replace returns s with the times of r. The argument called reports whether s has just made a call.
-func (s State) replace(r Rule, now time.Time, called bool) State {
+func (s State) replace(r Rule, now time.Time, justCalled bool) State {
 	if !r.Repeats() {
 		return s.setSingle(r, now)
 	}
 
-	ahead := s.unusedFrom(now) // the earliest time that may get a call
+	earliest := s.firstUnusedTime(now) // the earliest time that may get a call
 	if r.First.IsZero() {
-		r.First = ahead
+		r.First = earliest
 	}
 
 	switch {
-	case r.Calendar != Calendar{} && r.Calendar == s.Rest.Calendar: // it is unchanged, even if the zone's rules are not
+	case r.Calendar != Calendar{} && r.Calendar == s.Remaining.Calendar: // it is unchanged, even if the zone's rules are not
 		return s
-	case called: // the call that was just made covers the present too, so start after now
-		ahead = s.unusedFrom(now.Add(time.Millisecond))
-	case !s.Repeated && r.Every > 0: // it is new
-		ahead = s.unusedFrom(r.First)
-	case s.Due(now) && r.continues(s.Rest): // it is unchanged, so it keeps waiting for the last call
-		ahead = s.unusedFrom(s.Rest.First)
+	case justCalled: // the call that was just made covers the present too, so start after now
+		earliest = s.firstUnusedTime(now.Add(time.Millisecond))
+	case !s.HasRepeated && r.Every > 0: // it is new
+		earliest = s.firstUnusedTime(r.First)
+	case s.Due(now) && r.continues(s.Remaining): // it is unchanged, so it keeps waiting for the last call
+		earliest = s.firstUnusedTime(s.Remaining.First)
 	}
-	s.Repeated = true
-	return s.from(r, r.after(ahead.Add(-time.Millisecond)))
+	s.HasRepeated = true
+	return s.withTimes(r, r.firstAfter(earliest.Add(-time.Millisecond)))
 }
 
 // setSingle implements replace for a rule with one time.
 func (s State) setSingle(r Rule, now time.Time) State {
 	switch {
 	case r.First.IsZero():
-		return s.from(r, s.unusedFrom(now))
-	case s.Call == Posted && r.First.Equal(s.Last): // its call has already been made
-		return s.from(r, time.Time{})
+		return s.withTimes(r, s.firstUnusedTime(now))
+	case s.CallStatus == Posted && r.First.Equal(s.LastCallAt): // its call has already been made
+		return s.withTimes(r, time.Time{})
 	}
-	return s.from(r, r.First)
+	return s.withTimes(r, r.First)
 }
 
-// unusedFrom returns t, or the earliest later time that cannot have had a call. Even the present may have had one, since
-// Last can come from another member's clock.
-func (s State) unusedFrom(t time.Time) time.Time { return laterOf(t, s.Last.Add(time.Millisecond)) }
+// firstUnusedTime returns t, or the earliest later time that cannot have had a call. Even the present may have had one, since
+// LastCallAt can come from another member's clock.
+func (s State) firstUnusedTime(t time.Time) time.Time {
+	return laterOf(t, s.LastCallAt.Add(time.Millisecond))
+}
 
-// from returns s with the times of r that begin with first, or with none if first is zero.
-func (s State) from(r Rule, first time.Time) State {
-	s.Rest = Rule{}
+// withTimes returns s with the times of r that begin with first, or with none if first is zero.
+func (s State) withTimes(r Rule, first time.Time) State {
+	s.Remaining = Rule{}
 	if !first.IsZero() {
-		s.Rest = Rule{First: first, Every: r.Every, Calendar: r.Calendar}
+		s.Remaining = Rule{First: first, Every: r.Every, Calendar: r.Calendar}
 	}
 	return s
 }

@@ -63,7 +63,7 @@ func (w *world) want(call time.Time, mayStart bool) error {
 
 func (w *world) set(r rule, onStart bool) error {
 	var call time.Time
-	samePace := r.Every == w.state.Rest.Every && r.Calendar == w.state.Rest.Calendar
+	samePace := r.Every == w.state.Remaining.Every && r.Calendar == w.state.Remaining.Calendar
 	if onStart {
 		w.state, call = w.state.SetOnStart(r.Rule, minute(w.now))
 	} else {
@@ -111,7 +111,7 @@ func events() []event {
 		{"cancel", func(w *world) error { w.state, w.owed, w.unfinished = w.state.Cancel(), nil, false; return nil }},
 		{"cancel during an attempt", func(w *world) error {
 			if w.state, w.owed = w.state.Cancel(), nil; w.unfinished {
-				w.state.Call = schedule.Withdrawn
+				w.state.CallStatus = schedule.Withdrawn
 			}
 			return nil
 		}},
@@ -135,7 +135,8 @@ func TestState_AllHistories(t *testing.T) {
 		for _, e := range all {
 			v := visit{queue[0].world, append(slices.Clip(queue[0].history), e.name)}
 			err := e.apply(&v.world)
-			if next := v.state.Rest.First; err == nil && len(v.owed) > 0 != !next.IsZero() || len(v.owed) > 0 && !next.Equal(minute(v.owed[0])) {
+			if next := v.state.Remaining.First; err == nil && len(v.owed) > 0 != !next.IsZero() ||
+				len(v.owed) > 0 && !next.Equal(minute(v.owed[0])) {
 				err = fmt.Errorf("the next time is %v, want the first of %v", next, v.owed)
 			}
 			if err != nil {
@@ -160,10 +161,10 @@ func TestState_SingleCalls(t *testing.T) {
 	}{
 		"in the past":                {schedule.State{}, at(1), minute(1)},
 		"now":                        {schedule.State{}, schedule.Rule{}, now},
-		"pushed back when it is due": {schedule.State{Rest: at(4)}, at(9), time.Time{}},
-		"the next of a chain":        {schedule.State{Last: minute(1), Call: schedule.Posted}, at(2), minute(2)},
-		"again while unfinished":     {schedule.State{Last: minute(1), Call: schedule.Posted}, at(1), time.Time{}},
-		"again while withdrawn":      {schedule.State{Last: minute(1), Call: schedule.Withdrawn}, at(1), time.Time{}},
+		"pushed back when it is due": {schedule.State{Remaining: at(4)}, at(9), time.Time{}},
+		"the next of a chain":        {schedule.State{LastCallAt: minute(1), CallStatus: schedule.Posted}, at(2), minute(2)},
+		"again while unfinished":     {schedule.State{LastCallAt: minute(1), CallStatus: schedule.Posted}, at(1), time.Time{}},
+		"again while withdrawn":      {schedule.State{LastCallAt: minute(1), CallStatus: schedule.Withdrawn}, at(1), time.Time{}},
 	} {
 		s, early := tc.state.Set(tc.rule, now)
 		if _, call := s.Finish(now); !early.IsZero() || !call.Equal(tc.want) {
@@ -177,7 +178,7 @@ func TestState_SetOnASlowClock(t *testing.T) {
 	r := every(0, 2).Rule
 	s, _ := schedule.State{}.Set(r, minute(0))
 	s, _ = s.Tick(minute(2))
-	if s, _ = s.Cancel().Set(r, minute(1)); !s.Rest.First.Equal(minute(4)) {
-		t.Errorf("the next time is %v, want minute 4", s.Rest.First)
+	if s, _ = s.Cancel().Set(r, minute(1)); !s.Remaining.First.Equal(minute(4)) {
+		t.Errorf("the next time is %v, want minute 4", s.Remaining.First)
 	}
 }

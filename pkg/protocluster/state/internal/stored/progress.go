@@ -9,13 +9,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox"
 )
 
-// This file has the methods through which the runner tells the replier how far each message has come.
+// This file has the methods through which the runner tells the replier how far each message has come. They exist because the
+// replier's lock guards that progress. A step is one run of a handler or continuation, and its outputs are the replies and forwarded
+// requests that wait for its save. A stashed message is one that the handler has set aside to handle again later.
 
-// resumedBy returns the stashed or forwarded request that has returned from sender, if any. It also returns rp.failure.
+// resumedBy returns the stashed or forwarded request that has returned from sender, if any. It also returns rp.fatalErr.
 func (rp *replier) resumedBy(sender *actor.PID) (resumed *request, failure error) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	return rp.requests.bySender[sender], rp.failure
+	return rp.requests.bySender[sender], rp.fatalErr
 }
 
 // beginHandler records that s runs the handler of its message.
@@ -27,53 +29,53 @@ func (rp *replier) beginHandler(s *step) {
 	rp.beginStep(s)
 }
 
-// beginStep makes s the running step. A caller that has its answer won't repeat the request, so the further steps are unattended,
-// like those of a one-way message. It requires rp.mu to be held.
+// beginStep makes s the running step. A caller that has its answer won't repeat the request, so its further steps are
+// treated like those of a one-way message. The caller must hold rp.mu.
 func (rp *replier) beginStep(s *step) {
-	if settled := s.unsavedSteps == 0; settled && s.reported && !s.arrival.Durable() {
-		s.unattended = true
+	if allSaved := s.unsavedSteps == 0; allSaved && s.reported && !s.arrival.IsPostedOrReminder() {
+		s.noCallerWaits = true
 	}
 	s.unsavedSteps++
-	rp.current = s
+	rp.currentStep = s
 }
 
 // expectContinuation records that r will have another step.
 func (rp *replier) expectContinuation(r *request) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	r.continuations++
+	r.pendingContinuations++
 }
 
 // dropContinuations records that n of the continuations of r will not run.
 func (rp *replier) dropContinuations(r *request, n int) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	r.continuations -= n
+	r.pendingContinuations -= n
 }
 
-// beginContinuation records that s runs a continuation of its message, and returns rp.failure.
+// beginContinuation records that s runs a continuation of its message, and returns rp.fatalErr.
 func (rp *replier) beginContinuation(s *step) error {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	s.continuations--
+	s.pendingContinuations--
 	rp.beginStep(s)
-	if s.rejection != nil {
-		s.outputs = append(s.outputs, *s.rejection)
-		s.rejection = nil
+	if s.deferredRejection != nil {
+		s.outputs = append(s.outputs, *s.deferredRejection)
+		s.deferredRejection = nil
 	}
-	return rp.failure
+	return rp.fatalErr
 }
 
-// handling reports whether the calling goroutine may change the state. The actor may, and so may a goroutine whose ctx
+// calledFromHandler reports whether the calling goroutine may change the state. The actor may, and so may a goroutine whose ctx
 // belongs to the running handler, since that handler could be waiting for it.
-func (rp *replier) handling(ctx context.Context) bool {
-	if rp.inTurn() {
+func (rp *replier) calledFromHandler(ctx context.Context) bool {
+	if rp.onActorGoroutine() {
 		return true
 	}
 	handler, _ := actor.FromContext(ctx)
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	return rp.current != nil && sameMessage(rp.current.ctx, handler)
+	return rp.currentStep != nil && sameMessage(rp.currentStep.ctx, handler)
 }
 
 // addOutputs adds outputs to those of s.
@@ -87,7 +89,7 @@ func (rp *replier) addOutputs(s *step, outputs []output) {
 func (rp *replier) hasAnswer(s *step) bool {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	return s.answerIn(s.outputs) >= 0
+	return s.indexOfAnswer(s.outputs) >= 0
 }
 
 // countOutputs returns the number of outputs and of publications that s has so far.
@@ -97,14 +99,14 @@ func (rp *replier) countOutputs(s *step) (outputs, published int) {
 	return len(s.outputs), len(s.published)
 }
 
-// retract removes the answers that s has given to its own message after its first n outputs. The argument void
+// retractAnswers removes the answers that s has given to its own message after its first n outputs. The argument revealsUndone
 // reports whether its other outputs since then may reveal changes that have been undone.
-func (rp *replier) retract(s *step, n int, void bool) {
+func (rp *replier) retractAnswers(s *step, n int, revealsUndone bool) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	others := slices.DeleteFunc(s.outputs[n:], s.isAnswer)
 	for i := range others {
-		others[i].void = void
+		others[i].revealsUndone = revealsUndone
 	}
 	s.outputs = s.outputs[:n+len(others)]
 }
@@ -116,60 +118,60 @@ func (rp *replier) endStep(s *step, end commit.End) []output {
 	defer rp.mu.Unlock()
 
 	outputs := s.outputs
-	if end == commit.Saving {
+	if end == commit.CalledSave {
 		s.outputs = slices.DeleteFunc(slices.Clone(outputs), func(o output) bool { return !s.isAnswer(o) })
 		return outputs
 	}
 
-	rp.current = nil
-	s.stashed = s.stashed || s.stashes
-	if i := s.answerIn(outputs); i >= 0 && rp.deferRejection(outputs[i]) {
+	rp.currentStep = nil
+	s.stashed = s.stashed || s.calledStash
+	if i := s.indexOfAnswer(outputs); i >= 0 && rp.tryDeferRejection(outputs[i]) {
 		outputs = slices.Delete(outputs, i, i+1)
 	}
 	if s.outlivesStep(outputs) {
-		rp.requests.keep(s.request)
+		rp.requests.trackBySender(s.request)
 	}
 	return outputs
 }
 
 // recordProgress records that a step has brought r to the given state.
-func (rp *replier) recordProgress(r *request, now commit.Message) {
+func (rp *replier) recordProgress(r *request, now commit.MessageState) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	r.Message = now
+	r.MessageState = now
 }
 
-// noteErasure keeps the requests in progress, other than by, from storing a reply that could hold erased data.
-func (rp *replier) noteErasure(by *request) {
+// noteErasure keeps the requests in progress, other than eraser, from storing a reply that could hold erased data.
+func (rp *replier) noteErasure(eraser *request) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	for _, r := range rp.requests.byKey {
-		if r != by && r.call != nil && r.Unanswered() {
-			r.call.Erased()
+		if r != eraser && r.keyedCall != nil && r.Unanswered() {
+			r.keyedCall.Erased()
 		}
 	}
 }
 
-// awaitSave records that the results of e wait for a save, and returns rp.failure.
-func (rp *replier) awaitSave(e *entry) error {
+// markAwaitingSave records that the results of e wait for a save, and returns rp.fatalErr.
+func (rp *replier) markAwaitingSave(e *batchEntry) error {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	for i := range e.results {
-		inherits := i == 0 && rp.current == nil // the step's own result takes over the count that the running step had
-		if r := e.results[i].request; r != nil && !inherits {
+		alreadyCounted := i == 0 && rp.currentStep == nil // the first result is the step's own, and beginStep has counted that step
+		if r := e.results[i].request; r != nil && !alreadyCounted {
 			r.unsavedSteps++
 		}
 	}
-	return rp.failure
+	return rp.fatalErr
 }
 
-// takeHandled removes and returns the outcomes of posted messages, and also returns rp.failure.
-func (rp *replier) takeHandled() ([]outbox.Result, error) {
+// takePostedResults removes and returns the outcomes of posted messages, and also returns rp.fatalErr.
+func (rp *replier) takePostedResults() ([]outbox.Result, error) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	handled := rp.handled
-	rp.handled = nil
-	return handled, rp.failure
+	handled := rp.postedResults
+	rp.postedResults = nil
+	return handled, rp.fatalErr
 }
 
 // takeRequeued removes and returns the one-way messages that must run again.
@@ -181,24 +183,24 @@ func (rp *replier) takeRequeued() []actor.Envelope {
 	return requeued
 }
 
-// failed returns the reason that the activation saves nothing more, or nil.
-func (rp *replier) failed() error {
+// fatalError returns the reason that the activation saves nothing more, or nil.
+func (rp *replier) fatalError() error {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	return rp.failure
+	return rp.fatalErr
 }
 
-// setFailure keeps the activation from saving anything more.
-func (rp *replier) setFailure(err error) {
+// setFatalError keeps the activation from saving anything more.
+func (rp *replier) setFatalError(err error) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	if rp.failure == nil {
-		rp.failure = err
+	if rp.fatalErr == nil {
+		rp.fatalErr = err
 	}
 }
 
-// fail is like setFailure, and also stops the actor. Any goroutine may call it.
-func (rp *replier) fail(err error) {
-	rp.setFailure(err)
-	rp.home.Stop(rp.home.Self())
+// failAndStop is like setFatalError, and also stops the actor. Any goroutine may call it.
+func (rp *replier) failAndStop(err error) {
+	rp.setFatalError(err)
+	rp.actorCtx.Stop(rp.actorCtx.Self())
 }

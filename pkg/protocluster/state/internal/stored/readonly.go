@@ -17,12 +17,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
 
-// A read is a step that is declared not to change the state. It is audited: the state is encoded anyway, and the read
-// fails if it has changed. Only a large state is spared some of the audits.
+// This file checks that read-only handlers leave the state alone. A read is a step (one run of a handler or continuation) that is
+// declared not to change the state. An audit encodes the state after a read anyway, and fails the read if the state has changed. Only a
+// large state is spared some of the audits.
 
-// A reader is the code that has declared a read: a method that is marked NO_SIDE_EFFECTS, or all the handlers of a kind
+// A readOnlyCode is the code that has declared a read: a method that is marked NO_SIDE_EFFECTS, or all the handlers of a kind
 // that call ReadOnly.
-type reader struct {
+type readOnlyCode struct {
 	changeErr       error       // of a read that has changed the state
 	hasChangedState atomic.Bool // that has happened in this process, so each of its reads is audited, and can be undone
 }
@@ -34,21 +35,21 @@ var errChangedInReadOnly = errors.New("state: the state changed during or before
 func ReadOnly(ctx context.Context) {
 	if s := currentStep(ctx); s != nil {
 		s.readOnly = true
-		s.reader = cmp.Or(s.reader, activationOf(ctx).readOnlyHandlers)
+		s.readOnlyCode = cmp.Or(s.readOnlyCode, activationOf(ctx).readOnlyHandlers)
 	}
 }
 
 // readOnlyMethods returns the methods of service that have no side effects. The service is
 // nil for an untyped kind.
-func readOnlyMethods(service protoreflect.ServiceDescriptor) map[string]*reader {
+func readOnlyMethods(service protoreflect.ServiceDescriptor) map[string]*readOnlyCode {
 	if service == nil {
 		return nil
 	}
-	methods := make(map[string]*reader)
+	methods := make(map[string]*readOnlyCode)
 	for i := range service.Methods().Len() {
 		m := service.Methods().Get(i)
 		if o, _ := m.Options().(*descriptorpb.MethodOptions); o.GetIdempotencyLevel() == descriptorpb.MethodOptions_NO_SIDE_EFFECTS {
-			methods[grainoptions.Method(m)] = &reader{changeErr: fmt.Errorf("state: the state changed during or before a call of %s, "+
+			methods[grainoptions.Method(m)] = &readOnlyCode{changeErr: fmt.Errorf("state: the state changed during or before a call of %s, "+
 				"which is marked NO_SIDE_EFFECTS; remove the option from any method that changes the state", m.Name())}
 		}
 	}
@@ -57,69 +58,71 @@ func readOnlyMethods(service protoreflect.ServiceDescriptor) map[string]*reader 
 
 // declareReadOnly makes s a read if its method is marked NO_SIDE_EFFECTS, and otherwise an ordinary step.
 func (k *Kind) declareReadOnly(s *step) {
-	s.reader = k.readOnlyMethods[s.ctx.Method()]
-	s.readOnly = s.reader != nil
+	s.readOnlyCode = k.readOnlyMethods[s.ctx.Method()]
+	s.readOnly = s.readOnlyCode != nil
 }
 
-// alwaysAudited reports whether s is a read whose reader has changed the state before.
-func (s *step) alwaysAudited() bool { return s.reader != nil && s.reader.hasChangedState.Load() }
+// alwaysAudited reports whether s is a read whose code has changed the state before.
+func (s *step) alwaysAudited() bool {
+	return s.readOnlyCode != nil && s.readOnlyCode.hasChangedState.Load()
+}
 
 // An auditor decides which reads of an activation are audited.
 type auditor struct {
-	pace codec.Pace
-	// unaudited holds the readers that have run since the state was last compared. Any of them may have made the change
+	limiter codec.Pace
+	// unaudited holds the read-only code that has run since the state was last compared. Any of them may have made the change
 	// that the next audit finds.
-	unaudited []*reader
+	unaudited []*readOnlyCode
 }
 
-// audits reports whether the step s, which is ending, needs an audit.
-func (a *auditor) audits(s *step) bool {
-	if s.reader == nil {
+// decideAudit reports whether the step s, which is ending, needs an audit. If not, it remembers the step's code as a suspect.
+func (a *auditor) decideAudit(s *step) bool {
+	if s.readOnlyCode == nil {
 		return false
 	}
-	if s.alwaysAudited() || a.pace.Due() {
+	if s.alwaysAudited() || a.limiter.Due() {
 		return true
 	}
-	if !slices.Contains(a.unaudited, s.reader) {
-		a.unaudited = append(a.unaudited, s.reader)
+	if !slices.Contains(a.unaudited, s.readOnlyCode) {
+		a.unaudited = append(a.unaudited, s.readOnlyCode)
 	}
 	return false
 }
 
-// compare encodes the state at the end of the step, and makes the step invalid if it is a read that has changed the state.
-func (x *sealing) compare() {
-	s, w := x.step, x.state
-	suspects := x.auditor.unaudited
-	x.auditor.unaudited = suspects[:0]
-	isRead := s.reader != nil && !x.manual // a Manual kind's state may have earlier changes
-	if !isRead {
-		x.encoded, x.unstorable = w.encode()
-		if s.awaits && x.unstorable == nil {
-			x.encoded = w.ignoringOrder(x.encoded)
+// encodeAndAudit encodes the state at the end of the step, and makes the step invalid if it is a read that has changed the state.
+func (sf *stepFinisher) encodeAndAudit() {
+	s, w := sf.step, sf.workingCopy
+	suspects := sf.auditor.unaudited
+	sf.auditor.unaudited = suspects[:0]
+	isReadOnly := s.readOnlyCode != nil && !sf.savesManually // a Manual kind's state may have earlier changes
+	if !isReadOnly {
+		sf.encoded, sf.unstorableErr = w.encode()
+		if s.calledAwait && sf.unstorableErr == nil {
+			sf.encoded = w.ignoreByteOrder(sf.encoded)
 		}
 		return
 	}
 
 	began := time.Now()
-	x.encoded, x.unstorable = w.encode()
-	if x.unstorable == nil {
-		x.encoded = w.ignoringOrder(x.encoded)
+	sf.encoded, sf.unstorableErr = w.encode()
+	if sf.unstorableErr == nil {
+		sf.encoded = w.ignoreByteOrder(sf.encoded)
 	}
-	x.auditor.pace.Checked(began, len(x.encoded.data))
-	failsAnyway := x.unstorable != nil || x.facts.Answer.Failure()
-	// Only a reader that is known to change the state gets a savepoint that can undo it.
-	needsUndo := x.unstorable != nil || failsAnyway && w.differsFromBaseline(x.encoded)
-	drafted := w.draft.erase || len(w.draft.events) > len(s.start.draft.events)
-	x.readMadeChange = needsUndo || drafted || w.changedBeyondAllocation(x.encoded)
-	if !x.readMadeChange {
+	sf.auditor.limiter.Checked(began, len(sf.encoded.data))
+	failsAnyway := sf.unstorableErr != nil || sf.facts.Answer.Failure()
+	// Only read-only code that is known to change the state gets a savepoint that can undo it.
+	needsUndo := sf.unstorableErr != nil || failsAnyway && w.differsFromBaseline(sf.encoded)
+	draftChanged := w.draft.erase || len(w.draft.events) > len(s.savepoint.draft.events)
+	sf.readOnlyViolated = needsUndo || draftChanged || w.changedBeyondAllocation(sf.encoded)
+	if !sf.readOnlyViolated {
 		return
 	}
 
-	for _, r := range append(suspects, s.reader) {
+	for _, r := range append(suspects, s.readOnlyCode) {
 		r.hasChangedState.Store(true)
 	}
 	if !failsAnyway {
-		s.invalid = cmp.Or(s.invalid, s.reader.changeErr)
-		x.facts.End = commit.Invalid
+		s.invalidErr = cmp.Or(s.invalidErr, s.readOnlyCode.changeErr)
+		sf.facts.End = commit.Invalid
 	}
 }

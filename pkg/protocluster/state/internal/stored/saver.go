@@ -18,15 +18,18 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
+// This file writes to the store. Each save names the version of the record that it builds on, so the store rejects one from an
+// outdated activation. A journal is a kind that stores events, and from time to time a snapshot of its state.
+
 // largeSize is the size above which a state gets a warning.
 const largeSize = 1 << 20
 
 // A saver writes an activation's changes to its stored record, one transaction at a time. It never touches the state in
 // memory, so a batch's timer may use it while a handler runs.
 type saver struct {
-	*instance
+	*activationInfo
 
-	token actor.Token // zero unless the kind is strict
+	token actor.Token // the fencing token; zero unless the kind uses one
 
 	// These are told of each save.
 	inbox   *outbox.Inbox
@@ -35,7 +38,7 @@ type saver struct {
 
 	// These describe the stored record, as of the load or the last save that is known to have succeeded.
 	version uint64
-	outline recordOutline
+	record  recordSummary
 
 	// unconfirmed is a save of trySnapshot whose outcome is unknown, or nil. The next save repeats it first, to learn the version.
 	unconfirmed *transaction
@@ -62,16 +65,16 @@ func (sv *saver) read(ctx context.Context, token actor.Token) (stored driver.Rec
 	return stored, err
 }
 
-// begin makes the next save follow stored, from which the history and the index have been loaded.
-func (sv *saver) begin(stored driver.Record, history *journal.History, index *index.Tracker) {
+// resumeFrom makes the next save follow stored, from which the history and the index have been loaded.
+func (sv *saver) resumeFrom(stored driver.Record, history *journal.History, index *index.Tracker) {
 	sv.history = history
 	sv.index = index
 	sv.version = stored.Version
-	sv.outline = recordOutline{
-		hasState:  stored.State.JSON != nil,
-		hasEvents: history != nil && !history.Blank(),
-		taken:     stored.Taken,
-		writer:    stored.Writer,
+	sv.record = recordSummary{
+		hasState:     stored.State.JSON != nil,
+		hasEvents:    history != nil && !history.Blank(),
+		stateVersion: stored.Taken,
+		writer:       stored.Writer,
 	}
 }
 
@@ -108,12 +111,12 @@ func (sv *saver) prepare(c *changes) transaction {
 		Writer:   rand.Uint64N(1 << 63),
 		From:     sv.version,
 		Version:  sv.version + max(1, uint64(len(c.events))),
-		Claimed:  sv.prunes && sv.token != actor.Token{},
+		Claimed:  sv.allowsPruning && sv.token != actor.Token{},
 		Keep:     !c.hasState,
 		State:    c.state,
 		Events:   c.events,
 		Posted:   c.posts,
-		Consumed: c.consumed,
+		Consumed: c.consumedPosts,
 		Replies:  slices.Clip(lastOfEach(c.replies, replyKey)),
 		Indexes:  sv.index.ForSave(c.indexKeys),
 	}
@@ -138,7 +141,7 @@ func (sv *saver) write(ctx context.Context, tx transaction, pacing storecall.Pac
 				return err
 			}
 		}
-		return sv.attempt(ctx, c, tx.erase)
+		return sv.writeOrRestorePruned(ctx, c, tx.erase)
 	}
 	began := time.Now()
 	var err error
@@ -159,7 +162,7 @@ func (sv *saver) write(ctx context.Context, tx transaction, pacing storecall.Pac
 
 	sv.inbox.AfterSave(c)
 	sv.index.Saved(c.Indexes)
-	sv.outline.saved(c, tx.erase)
+	sv.record.update(c, tx.erase)
 	sv.version = c.Version
 	if sv.history != nil {
 		sv.history.Saved(tx.tally)
@@ -186,70 +189,71 @@ func sizeOf(c *driver.Change) int {
 	return n
 }
 
-// attempt makes one attempt to store c. If the record turns out to have been pruned, it puts that back first.
-func (sv *saver) attempt(ctx context.Context, c *driver.Change, erase bool) error {
-	err := sv.apply(ctx, c, erase)
+// writeOrRestorePruned makes one attempt to store c. If the record turns out to have been pruned, it puts that back first.
+func (sv *saver) writeOrRestorePruned(ctx context.Context, c *driver.Change, erase bool) error {
+	err := sv.saveOrErase(ctx, c, erase)
 	if mayBePruned := c.Claimed && errors.Is(err, driver.ErrStale); !mayBePruned {
 		return err
 	}
 	if err := sv.restorePruned(ctx, err); err != nil {
 		return err
 	}
-	return sv.apply(ctx, c, erase)
+	return sv.saveOrErase(ctx, c, erase)
 }
 
-func (sv *saver) apply(ctx context.Context, c *driver.Change, erase bool) error {
+func (sv *saver) saveOrErase(ctx context.Context, c *driver.Change, erase bool) error {
 	if erase {
 		return sv.client.Store.Erase(ctx, c)
 	}
 	return sv.client.Store.Save(ctx, c)
 }
 
-// A recordOutline is enough to put an empty record back. Package prune deletes a record that has been empty for a day, even if
+// A recordSummary is enough to put an empty record back. Package prune deletes a record that has been empty for a day, even if
 // its grain is active.
-type recordOutline struct {
-	hasState, hasEvents bool
-	taken, writer       uint64 // as in driver.Record
+type recordSummary struct {
+	hasState, hasEvents  bool
+	stateVersion, writer uint64 // Taken and Writer of driver.Record
 }
 
-func (o *recordOutline) empty() bool { return !o.hasState && !o.hasEvents }
+func (o *recordSummary) empty() bool { return !o.hasState && !o.hasEvents }
 
-// saved updates o after c has been stored, and the earlier events deleted if erased is set.
-func (o *recordOutline) saved(c *driver.Change, erased bool) {
+// update updates o after c has been stored, and the earlier events deleted if erased is set.
+func (o *recordSummary) update(c *driver.Change, erased bool) {
 	o.hasEvents = len(c.Events) > 0 || o.hasEvents && !erased
 	o.writer = c.Writer
 	if !c.Keep {
-		o.hasState, o.taken = c.State.JSON != nil, c.Version
+		o.hasState, o.stateVersion = c.State.JSON != nil, c.Version
 	}
 }
 
 // restorePruned puts back the activation's empty record if it has been pruned, so that the change which the store has rejected
-// with the error stale can be sent again. If the rejection has another cause, it returns stale.
+// with staleErr can be sent again. If the rejection has another cause, it returns staleErr.
 //
 // The record gets its old version, because a delayed attempt at a change must never meet the version that it is based on a second time.
 //
 // A deleted record has no fencing token, so only the lease shows that no other activation has run. It is checked before the
 // load, so that a replaced activation doesn't store its token, and again after it, when the token fences as usual.
-func (sv *saver) restorePruned(ctx context.Context, stale error) error {
-	if !sv.outline.empty() || !sv.holdsLease() {
-		return stale
+func (sv *saver) restorePruned(ctx context.Context, staleErr error) error {
+	if !sv.record.empty() || !sv.holdsLease() {
+		return staleErr
 	}
 	r, err := sv.client.Store.Load(ctx, sv.client.ID(), sv.token)
 	if err != nil {
 		return err
 	}
 	// An earlier attempt may have put back a part of the record.
-	changedByAnother := r.Version > 0 && r.Writer != sv.outline.writer
+	changedByAnother := r.Version > 0 && r.Writer != sv.record.writer
 	if changedByAnother || !sv.holdsLease() {
-		return stale
+		return staleErr
 	}
 
-	for _, version := range []uint64{sv.outline.taken, sv.version} {
+	// The first save restores the version at which the state was last written, and the second the version of the record.
+	for _, version := range []uint64{sv.record.stateVersion, sv.version} {
 		if version <= r.Version {
 			continue
 		}
-		err := sv.client.Store.Save(ctx, &driver.Change{ID: sv.client.ID(), Token: sv.token, Claimed: true, Writer: sv.outline.writer,
-			From: r.Version, Version: version, Keep: version != sv.outline.taken, Indexes: sv.index.ForSave(nil)})
+		err := sv.client.Store.Save(ctx, &driver.Change{ID: sv.client.ID(), Token: sv.token, Claimed: true, Writer: sv.record.writer,
+			From: r.Version, Version: version, Keep: version != sv.record.stateVersion, Indexes: sv.index.ForSave(nil)})
 		if err != nil {
 			return err
 		}
@@ -259,4 +263,6 @@ func (sv *saver) restorePruned(ctx context.Context, stale error) error {
 }
 
 // holdsLease reports whether the actor's guard admits it. Any goroutine may call it.
-func (i *instance) holdsLease() bool { return i.home.System().Internal(bridge.Key{}).Admitted(i.home) }
+func (i *activationInfo) holdsLease() bool {
+	return i.actorCtx.System().Internal(bridge.Key{}).Admitted(i.actorCtx)
+}
