@@ -23,16 +23,21 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
+// This file stores the ledger of a limited method: the record of how many permits each member holds, where a permit is the right to
+// run one call. Members send updates with their counts and their claims for more permits. The writer applies them by the rules of
+// package ledger, saves the result with a compare-and-swap, and then answers the claims.
+
 const (
-	// If there is nothing to write, a writer trusts its copy of the ledger for trustFor, but only for freshFor to refuse a claim.
-	// A write checks the version.
-	trustFor, freshFor = 1500 * time.Millisecond, 250 * time.Millisecond
-	// maxYield limits the time that another member's writer leaves to the leader's after each write.
-	maxYield = 100 * time.Millisecond
+	// cacheTTL is how long a writer with nothing to save relies on its copy of the ledger. A save checks the version anyway.
+	cacheTTL = 1500 * time.Millisecond
+	// refusalCacheTTL is how old that copy may be if it is the reason to refuse a claim.
+	refusalCacheTTL = 250 * time.Millisecond
+	// maxPauseAfterWrite limits how long a member that does not lead pauses after each write, so that the leader's writer can catch up.
+	maxPauseAfterWrite = 100 * time.Millisecond
 	// After maxConflicts in a row, a writer leaves its write to the leader, if that can make it.
 	maxConflicts = 3
-	// After maxRejections in a row, a store is taken to reject the library's own kind. A writer tries it again after rejectedFor.
-	maxRejections, rejectedFor = 3, 10 * time.Second
+	// After maxRejections in a row, a store is taken to reject the library's own kind. A writer tries it again after inMemoryFor.
+	maxRejections, inMemoryFor = 3, 10 * time.Second
 )
 
 var (
@@ -45,22 +50,22 @@ var (
 type ledgerWriter struct {
 	*method
 
-	wake     chan struct{}
-	saveTook atomic.Int64 // see saveTime
+	wake         chan struct{}
+	lastSaveTime atomic.Int64 // see saveTime
 
-	mu      sync.Mutex
-	changes []ledgerChange // for the next write, in the order of their arrival
-	waiting bool           // whether the lane has last said that calls are waiting
+	mu           sync.Mutex
+	changes      []ledgerChange // for the next write, in the order of their arrival
+	callsWaiting bool           // whether the inviter has last said that calls are waiting
 
 	// Only run uses these.
-	ledger        ledger.Ledger
-	version       uint64
-	verifiedAt    time.Time // when ledger was last known to be stored; zero if it may be out of date
-	clock         ledger.Clock
-	strangers     ledger.Strangers
-	exists        bool      // the store has had the ledger
-	rejections    int       // see maxRejections
-	inMemoryUntil time.Time // until then, the ledger is only in memory
+	ledger         ledger.Ledger
+	version        uint64
+	verifiedAt     time.Time             // when ledger was last known to be stored; zero if it may be out of date
+	clock          ledger.Clock          // corrects this member's time for the skew of the others
+	unknownMembers ledger.UnknownMembers // those in the ledger that this member's view lacks
+	everStored     bool                  // the store has had the ledger
+	rejections     int                   // see maxRejections
+	inMemoryUntil  time.Time             // until then, the ledger is only in memory
 }
 
 // A ledgerChange is either a member's update, or a new value for Ledger.Waiting.
@@ -82,51 +87,52 @@ func (w *ledgerWriter) receive(ctx actor.Context, m *statepb.Places) {
 			if err != nil {
 				ctx.Respond(err)
 			} else {
-				ctx.Respond(grantsMessage(grants))
+				ctx.Respond(grantsToProto(grants))
 			}
 		}
 	} else if ctx.Sender() != nil {
 		ctx.Respond(new(statepb.Grants))
 	}
-	w.submit(noticeOf(m), reply)
+	w.submit(noticeFromProto(m), reply)
 }
 
-// submit passes n to the lane, and adds its update to the next write. One without claims waits for a write that has a reason of its own,
-// unless n.flush is set.
-func (w *ledgerWriter) submit(n notice, reply func([]ledger.Grant, error)) {
+// submit passes n to the inviter, and adds its update to the next write. An update with claims, or with n.saveNow set, starts that
+// write. Any other waits for one.
+func (w *ledgerWriter) submit(n permitNotice, reply func([]ledger.Grant, error)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.changes = append(w.changes, ledgerChange{update: n.Update, reply: reply})
-	if reply != nil || n.flush {
+	if reply != nil || n.saveNow {
 		signal(w.wake)
 	}
-	if n.awaits {
-		w.lane.noteAwaits()
+	if n.isAsync {
+		w.inviter.noteAsync()
 	}
-	w.lane.tell(func(machine *dispatch.Lane, now time.Time) {
-		machine.Heard(n.Update)
-		for _, id := range n.started {
-			machine.Started(now, id)
+	w.inviter.sendEvent(func(planner *dispatch.Planner, now time.Time) {
+		planner.OnUpdate(n.Update)
+		for _, id := range n.startedIDs {
+			planner.OnStarted(now, id)
 		}
 	})
 }
 
-// setWaiting records whether the lane has calls that wait for room.
+// setWaiting records whether the inviter has calls that wait for room.
 func (w *ledgerWriter) setWaiting(waiting bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if waiting != w.waiting {
-		w.waiting = waiting
+	if waiting != w.callsWaiting {
+		w.callsWaiting = waiting
 		w.changes = append(w.changes, ledgerChange{waiting: &waiting})
 	}
 }
 
 // saveTime returns how long the store took to accept the last write or to report its conflict.
-func (w *ledgerWriter) saveTime() time.Duration { return time.Duration(w.saveTook.Load()) }
+func (w *ledgerWriter) saveTime() time.Duration { return time.Duration(w.lastSaveTime.Load()) }
 
-// refresh has the ledger brought up to date and passed to the lane.
+// refresh has the ledger brought up to date and passed to the inviter.
 func (w *ledgerWriter) refresh() { signal(w.wake) }
 
+// run writes the changes that have been submitted, and answers their claims, until ctx is done.
 func (w *ledgerWriter) run(ctx context.Context) {
 	for {
 		select {
@@ -141,11 +147,11 @@ func (w *ledgerWriter) run(ctx context.Context) {
 		version := w.version
 		grants, err := w.write(ctx, changes)
 		if err == nil {
-			w.publish(changes, grants)
+			w.informInviter(changes, grants)
 		}
 		for i, c := range changes {
 			switch {
-			case c.reply == nil:
+			case c.reply == nil: // it has no claims
 			case err != nil:
 				c.reply(nil, err)
 			case grants[i] == nil:
@@ -154,29 +160,31 @@ func (w *ledgerWriter) run(ctx context.Context) {
 				c.reply(grants[i], nil)
 			}
 		}
-		if w.version != version && !w.leads() { // a writer that is behind must read before it writes, so it could never catch up
-			background.Sleep(ctx, min(3*w.saveTime(), maxYield))
+		if w.version != version && !w.isLeader() { // a writer that is behind must read before it writes, so it could never catch up
+			background.Sleep(ctx, min(3*w.saveTime(), maxPauseAfterWrite))
 		}
 	}
 }
 
-// publish tells the lane of the ledger and of the calls that have got a place.
-func (w *ledgerWriter) publish(changes []ledgerChange, grants [][]ledger.Grant) {
+// informInviter tells the inviter of the ledger and of the calls that have got a permit.
+func (w *ledgerWriter) informInviter(changes []ledgerChange, grants [][]ledger.Grant) {
 	l := w.ledger
 	took := w.saveTime()
-	l.Lost.At = l.Lost.At.Add(-w.clock.Ahead)
+
+	// The planner uses this member's clock.
+	l.LastLoss.At = l.LastLoss.At.Add(-w.clock.Ahead)
 	if !l.LastStart.IsZero() {
 		l.LastStart = l.LastStart.Add(-w.clock.Ahead)
 	}
 
-	w.places.noteStart(l.LastStart)
-	w.lane.tell(func(machine *dispatch.Lane, now time.Time) {
-		machine.Saw(l)
-		machine.Wrote(took)
+	w.permits.noteStart(l.LastStart)
+	w.inviter.sendEvent(func(planner *dispatch.Planner, now time.Time) {
+		planner.OnLedger(l)
+		planner.OnLedgerWrite(took)
 		for i := range changes {
 			for j, g := range grants[i] {
 				if g.OK {
-					machine.Started(now, changes[i].update.Claims[j].ID)
+					planner.OnStarted(now, changes[i].update.Claims[j].ID)
 				}
 			}
 		}
@@ -189,7 +197,8 @@ func (w *ledgerWriter) write(ctx context.Context, changes []ledgerChange) (grant
 	for conflicts := 0; ; {
 		began := time.Now()
 		// A ledger in memory knows of the other members only if it is the leader's.
-		if cannot := conflicts >= maxConflicts || began.Before(w.inMemoryUntil); cannot && !w.leads() {
+		needsLeader := conflicts >= maxConflicts || began.Before(w.inMemoryUntil)
+		if needsLeader && !w.isLeader() {
 			return nil, errLeaveToLeader
 		}
 		grants, err = w.writeOnce(ctx, changes)
@@ -200,13 +209,17 @@ func (w *ledgerWriter) write(ctx context.Context, changes []ledgerChange) (grant
 		if errors.Is(err, driver.ErrStale) {
 			conflicts++
 		}
-		again := errors.Is(err, driver.ErrStale) || w.mayBeRejected(ctx, err)
-		if !again || time.Now().After(deadline) || !background.Sleep(ctx, rand.N(time.Since(began)+1)) {
+		retryable := errors.Is(err, driver.ErrStale) || w.recordRejection(ctx, err)
+		if !retryable || time.Now().After(deadline) {
+			return nil, err
+		}
+		if jitter := rand.N(time.Since(began) + 1); !background.Sleep(ctx, jitter) {
 			return nil, err
 		}
 	}
 }
 
+// writeOnce applies changes to the writer's copy of the ledger, which it first loads if necessary, and saves the result if it differs.
 func (w *ledgerWriter) writeOnce(ctx context.Context, changes []ledgerChange) ([][]ledger.Grant, error) {
 	inMemory := time.Now().Before(w.inMemoryUntil)
 	if w.verifiedAt.IsZero() && !inMemory {
@@ -217,14 +230,14 @@ func (w *ledgerWriter) writeOnce(ctx context.Context, changes []ledgerChange) ([
 
 	next, grants, changed := w.apply(changes, inMemory)
 	age := time.Since(w.verifiedAt)
-	refuses := slices.ContainsFunc(changes, func(c ledgerChange) bool { return c.reply != nil })
+	hasClaims := slices.ContainsFunc(changes, func(c ledgerChange) bool { return c.reply != nil })
 	switch {
-	case inMemory:
+	case inMemory: // the store would reject it
 	case changed:
 		if err := w.save(ctx, next); err != nil {
 			return nil, err
 		}
-	case age > trustFor, refuses && age > freshFor:
+	case age > cacheTTL, hasClaims && age > refusalCacheTTL: // nothing has changed, so any claims were refused, but by a copy that is too old
 		w.verifiedAt = time.Time{}
 		return w.writeOnce(ctx, changes)
 	}
@@ -238,7 +251,7 @@ func (w *ledgerWriter) apply(changes []ledgerChange, inMemory bool) (next ledger
 	grants = make([][]ledger.Grant, len(changes))
 	now := w.clock.Stamp(&next, time.Now().Round(0))
 	changed = w.freeDeparted(&next)
-	if inMemory && !w.leads() { // only the invitations of that old leader keep the limit
+	if inMemory && !w.isLeader() { // this copy lacks the other members' permits, so it may grant only the claims that the leader has invited
 		next.Waiting = true
 	}
 
@@ -257,26 +270,27 @@ func (w *ledgerWriter) apply(changes []ledgerChange, inMemory bool) (next ledger
 // freeDeparted deletes the members of l that have left the cluster, and reports whether there were any.
 func (w *ledgerWriter) freeDeparted(l *ledger.Ledger) bool {
 	now := time.Now()
-	serves := w.serves() // read before the view, which the lease vouches for
+	hasLease := w.mayServe() // read before the view, which the lease vouches for
 	view := w.node.View()
 	inView := func(id string) bool {
 		_, in := view.Member(id)
 		return in
 	}
-	if inspect.Of(w.node).Sealed.Load() == nil { // the members number their views differently, and restore their places after each change
+	if viewsAreAgreed := inspect.Of(w.node).Sealed.Load() != nil; !viewsAreAgreed {
+		// The members' epochs cannot be compared. One that is deleted by mistake reports its permits again after each change.
 		return l.FreeDeparted(math.MaxUint64, inView)
 	}
 
 	changed := l.FreeDeparted(view.Epoch, inView)
-	if !serves {
-		w.strangers = ledger.Strangers{}
+	if !hasLease {
+		w.unknownMembers = ledger.UnknownMembers{}
 		return changed
 	}
-	return w.strangers.Free(l, inView, now) || changed
+	return w.unknownMembers.FreeExpired(l, inView, now) || changed
 }
 
 func (w *ledgerWriter) ledgerID() cluster.Identity {
-	id := w.recordID()
+	id := w.checkpointID()
 	id.Identity += "/places"
 	return id
 }
@@ -284,7 +298,7 @@ func (w *ledgerWriter) ledgerID() cluster.Identity {
 // load reads the ledger. The first time, it also takes over the last start that release v0.7.0 has stored.
 func (w *ledgerWriter) load(ctx context.Context) error {
 	var stored driver.Record
-	if err := w.call(ctx, func(ctx context.Context) (err error) {
+	if err := w.callStore(ctx, func(ctx context.Context) (err error) {
 		stored, err = w.backend.Store.Load(ctx, w.ledgerID(), actor.Token{})
 		return err
 	}); err != nil {
@@ -295,11 +309,11 @@ func (w *ledgerWriter) load(ctx context.Context) error {
 	if stored.Version == 0 {
 		l = w.ledger // it has only been in memory, if at all
 	} else if err := json.Unmarshal(stored.State.JSON, &l); err != nil {
-		l = ledger.Ledger{} // it has been edited or erased, and the members will restore their places
+		l = ledger.Ledger{} // it has been edited or erased, and the members will restore their permits
 	}
 
-	if !w.exists && w.limit.Interval() >= slowRate {
-		if started := w.loadRecord(ctx).LastStart; started.Sub(l.LastStart) > w.limit.Interval()/2 {
+	if !w.everStored && w.limit.Interval() >= minCheckpointInterval {
+		if started := w.loadCheckpoint(ctx).LastStart; started.Sub(l.LastStart) > w.limit.Interval()/2 {
 			l.LastStart = started
 		}
 	}
@@ -307,7 +321,7 @@ func (w *ledgerWriter) load(ctx context.Context) error {
 	w.ledger = l
 	w.version = stored.Version
 	w.verifiedAt = time.Now()
-	w.exists = w.exists || stored.Version > 0
+	w.everStored = w.everStored || stored.Version > 0
 	return nil
 }
 
@@ -318,12 +332,12 @@ func (w *ledgerWriter) save(ctx context.Context, next ledger.Ledger) error {
 	}
 
 	began := time.Now()
-	err = w.call(ctx, func(ctx context.Context) error {
-		return w.backend.Store.Save(ctx, &driver.Change{ID: w.ledgerID(), Writer: rand.Uint64() >> 1,
+	err = w.callStore(ctx, func(ctx context.Context) error {
+		return w.backend.Store.Save(ctx, &driver.Change{ID: w.ledgerID(), Writer: randomWriter(),
 			From: w.version, Version: w.version + 1, State: driver.Value{Type: 1, JSON: data}})
 	})
 	if err == nil || errors.Is(err, driver.ErrStale) {
-		w.saveTook.Store(int64(time.Since(began)))
+		w.lastSaveTime.Store(int64(time.Since(began)))
 	}
 	if err != nil {
 		return err
@@ -331,18 +345,19 @@ func (w *ledgerWriter) save(ctx context.Context, next ledger.Ledger) error {
 
 	w.version++
 	w.verifiedAt = time.Now()
-	w.exists = true
+	w.everStored = true
 	return nil
 }
 
-// mayBeRejected reports whether err may be from a wrapped store that knows only the program's own kinds: it has never had the ledger, and
-// it can read the method's own kind. If that keeps happening, the ledger stays in memory for a while.
-func (w *ledgerWriter) mayBeRejected(ctx context.Context, err error) bool {
+// recordRejection counts err as a rejection, and returns true, if it may be from a wrapped store that knows only the program's own
+// kinds: the store has never had the ledger, and it can read the method's own kind. After maxRejections, the ledger stays in
+// memory for a while.
+func (w *ledgerWriter) recordRejection(ctx context.Context, err error) bool {
 	loadOwnKind := func(ctx context.Context) error {
 		_, err := w.backend.Store.Load(ctx, cluster.Identity{Kind: w.kind, Identity: RecordKind}, actor.Token{})
 		return err
 	}
-	if w.exists || errors.Is(err, context.DeadlineExceeded) || w.call(ctx, loadOwnKind) != nil {
+	if w.everStored || errors.Is(err, context.DeadlineExceeded) || w.callStore(ctx, loadOwnKind) != nil {
 		w.rejections = 0
 		return false
 	}
@@ -353,7 +368,7 @@ func (w *ledgerWriter) mayBeRejected(ctx context.Context, err error) bool {
 			"let it load and save that kind", "kind", w.kind, "method", w.name, "error", err)
 	}
 	if w.rejections >= maxRejections {
-		w.inMemoryUntil = time.Now().Add(rejectedFor)
+		w.inMemoryUntil = time.Now().Add(inMemoryFor)
 	}
 	return true
 }

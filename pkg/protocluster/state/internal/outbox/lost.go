@@ -11,6 +11,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 )
 
+// This file repeats lost nudges. A nudge is the message that tells a receiver to read its inbox, and the sweeper (sweep.go) is the
+// member's background task that sends nudges.
+//
 // A nudge is lost if its receiver doesn't answer it, or answers but then fails to read its inbox. The pass over the whole outbox
 // makes up for that, but takes minutes behind a large backlog. So the member that sees the loss repeats the nudge, with the
 // receiver's usual backoff. That reads nothing from the outbox, so its cost doesn't depend on the backlog.
@@ -22,12 +25,12 @@ const maxRepeats = 6
 
 // A lostNudge is one that a sweeper has yet to repeat.
 type lostNudge struct {
-	senders senderSet
-	repeats int // how many are left
+	senders     senderSet
+	repeatsLeft int // how many are left
 }
 
-// deliver sends look to id, and has the sweeper repeat it if it is lost.
-func deliver(node *cluster.Cluster, id cluster.Identity, look *statepb.Look) {
+// nudgeAndRepeatIfLost sends look to id, and has the sweeper repeat it if it is lost.
+func nudgeAndRepeatIfLost(node *cluster.Cluster, id cluster.Identity, look *statepb.Look) {
 	node.System().Internal(bridge.Key{}).OnDone(NudgeWith(node, id, look), func(_ any, err error) {
 		if isUnanswered(err) {
 			reportLost(node, id, sendersOf(look))
@@ -38,7 +41,7 @@ func deliver(node *cluster.Cluster, id cluster.Identity, look *statepb.Look) {
 // reportLost has the sweeper nudge id about the given senders, or about all if there are none.
 func reportLost(node *cluster.Cluster, id cluster.Identity, senders []cluster.Identity) {
 	if len(senders) == 0 {
-		senders = []cluster.Identity{{}}
+		senders = []cluster.Identity{{}} // the zero identity stands for all
 	}
 	for _, from := range senders {
 		inspect.Of(node).LostNudges.Add(inspect.Nudge{To: inspect.Identity(id), From: inspect.Identity(from)})
@@ -47,7 +50,7 @@ func reportLost(node *cluster.Cluster, id cluster.Identity, senders []cluster.Id
 
 // reportUnread is called when the inbox can't be read. It reports the loss of the nudges that were waiting for that.
 func (in *Inbox) reportUnread() {
-	if in.owesRead {
+	if in.hasUnreadNudge {
 		reportLost(in.client.Node(), in.client.ID(), in.senders.order)
 	}
 }
@@ -63,13 +66,13 @@ func (n *nudger) noteLost(id cluster.Identity, repeats int, senders ...cluster.I
 		n.lost[id] = lost
 	}
 	lost.senders.add(senders...)
-	lost.repeats = max(lost.repeats, repeats)
+	lost.repeatsLeft = max(lost.repeatsLeft, repeats)
 }
 
 // repeatLost repeats the lost nudges whose receivers are not backing off.
 func (s *sweeper) repeatLost(ctx context.Context) {
 	for n := range inspect.Of(s.node).LostNudges.Take() {
-		if n.From == (inspect.Identity{}) {
+		if aboutAllSenders := n.From == (inspect.Identity{}); aboutAllSenders {
 			s.noteLost(cluster.Identity(n.To), maxRepeats)
 		} else {
 			s.noteLost(cluster.Identity(n.To), maxRepeats, cluster.Identity(n.From))
@@ -82,7 +85,7 @@ func (s *sweeper) repeatLost(ctx context.Context) {
 
 	deadline := time.Now().Add(sweepEvery / 2)
 	for id, lost := range s.lost {
-		if r := s.receivers[id]; r != nil && !r.isDue(time.Now()) {
+		if r := s.receivers[id]; r != nil && !r.isIdle(time.Now()) {
 			continue
 		}
 		if !s.awaitRoom(ctx, deadline) {
@@ -91,14 +94,14 @@ func (s *sweeper) repeatLost(ctx context.Context) {
 		delete(s.lost, id)
 		if len(s.node.View().Hosts(id.Kind)) > 0 {
 			about := scan.Head{To: id}
-			s.send(sentNudge{about: about, senders: lost.senders.order, isRepeat: true, repeats: lost.repeats - 1}, false)
+			s.send(sentNudge{about: about, senders: lost.senders.order, isRepeat: true, repeatsLeft: lost.repeatsLeft - 1}, backlog)
 		}
 	}
 }
 
 // reachesStore reports whether the member can use the store. During an outage, a nudge would only block its receiver.
 func (s *sweeper) reachesStore(ctx context.Context) bool {
-	return inspect.Of(s.node).Store.Outage() == 0 || s.call(ctx, func(ctx context.Context) error {
+	return inspect.Of(s.node).Store.Outage() == 0 || s.callStore(ctx, func(ctx context.Context) error {
 		_, err := s.store.Parked(ctx, 1)
 		return err
 	})

@@ -8,43 +8,57 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
 )
 
-// A notice is an update, with what else the member tells the leader. See statepb.Places for its fields.
-type notice struct {
+// This file converts the messages about a method's limit to and from their wire format. A member sends a notice of the permits that
+// it holds and claims, as a statepb.Places, and the leader answers with a grant for each claim. A permit is the right to run one
+// call.
+
+// A permitNotice is a member's update for the ledger, with what else the member tells the leader.
+type permitNotice struct {
 	ledger.Update
 
-	started       []string
-	awaits, flush bool
+	startedIDs []string // the IDs of the calls that the update newly counts, so that the leader stops keeping room for them
+	isAsync    bool     // an attempt at the method has let its receiver go on with other calls, as grain.Await does
+	saveNow    bool     // the update must be stored even if it has no claims
 }
 
-func (n notice) message(method string) *statepb.Census {
-	m := &statepb.Places{Method: method, Member: n.Member, Epoch: n.Epoch, Serial: n.Serial, Used: n.Used, Held: make(map[string]int64),
+// refusedClaim stands for a refusal in statepb.Grants, which otherwise has the nanoseconds until each call may start.
+const refusedClaim = -1
+
+// toProto returns n inside a Census, the envelope of every message to a dispatcher.
+func (n permitNotice) toProto(method string) *statepb.Census {
+	m := &statepb.Places{
+		Method: method, Member: n.Member, Epoch: n.Epoch, Serial: n.Serial, Used: n.LastUsedSerial,
+		Held: make(map[string]int64), Unqueued: int64(n.StartedUnqueued),
 		InProgress: int64(n.Limit.InProgress), PerSecond: n.Limit.PerSecond, PerGroup: int64(n.Limit.PerGroup),
-		Started: n.started, Awaits: n.awaits, Flush: n.flush, Unqueued: int64(n.Unqueued)}
-	for key, places := range n.Places {
-		m.Held[key] = int64(places)
+		Started: n.startedIDs, Awaits: n.isAsync, Flush: n.saveNow,
+	}
+	for group, count := range n.Permits {
+		m.Held[group] = int64(count)
 	}
 	for _, c := range n.Claims {
-		m.Claims = append(m.Claims, &statepb.Places_Claim{Id: c.ID, Key: c.Key, Invited: c.Invited})
+		m.Claims = append(m.Claims, &statepb.Places_Claim{Id: c.ID, Key: c.GroupKey, Invited: c.Invited})
 	}
 	return &statepb.Census{Places: m}
 }
 
-func noticeOf(m *statepb.Places) notice {
-	n := notice{Member: m.GetMember(), Used: m.GetUsed(),
-		started: m.GetStarted(), awaits: m.GetAwaits(), flush: m.GetFlush()}
-	n.Holding = ledger.Holding{Epoch: m.GetEpoch(), Serial: m.GetSerial(), Places: make(ledger.Share), Unqueued: int(m.GetUnqueued()),
-		Limit: ledger.Limit{InProgress: int(m.GetInProgress()), PerSecond: m.GetPerSecond(), PerGroup: int(m.GetPerGroup())}}
-	for key, places := range m.GetHeld() {
-		n.Places[key] = int(places)
+func noticeFromProto(m *statepb.Places) permitNotice {
+	n := permitNotice{
+		Member: m.GetMember(), Epoch: m.GetEpoch(), Serial: m.GetSerial(), LastUsedSerial: m.GetUsed(),
+		Permits: make(ledger.PermitCounts), StartedUnqueued: int(m.GetUnqueued()),
+		Limit:      ledger.Limit{InProgress: int(m.GetInProgress()), PerSecond: m.GetPerSecond(), PerGroup: int(m.GetPerGroup())},
+		startedIDs: m.GetStarted(), isAsync: m.GetAwaits(), saveNow: m.GetFlush(),
+	}
+	for group, count := range m.GetHeld() {
+		n.Permits[group] = int(count)
 	}
 	for _, c := range m.GetClaims() {
-		n.Claims = append(n.Claims, ledger.Claim{ID: c.GetId(), Key: c.GetKey(), Invited: c.GetInvited()})
+		n.Claims = append(n.Claims, ledger.Claim{ID: c.GetId(), GroupKey: c.GetKey(), Invited: c.GetInvited()})
 	}
 	return n
 }
 
-func grantsMessage(grants []ledger.Grant) *statepb.Grants {
-	m := &statepb.Grants{Waits: slices.Repeat([]int64{-1}, len(grants))}
+func grantsToProto(grants []ledger.Grant) *statepb.Grants {
+	m := &statepb.Grants{Waits: slices.Repeat([]int64{refusedClaim}, len(grants))}
 	for i, g := range grants {
 		if g.OK {
 			m.Waits[i] = int64(g.Wait)
@@ -53,9 +67,9 @@ func grantsMessage(grants []ledger.Grant) *statepb.Grants {
 	return m
 }
 
-func grantsOf(m *statepb.Grants) (grants []ledger.Grant) {
+func grantsFromProto(m *statepb.Grants) (grants []ledger.Grant) {
 	for _, wait := range m.GetWaits() {
-		grants = append(grants, ledger.Grant{OK: wait >= 0, Wait: time.Duration(max(wait, 0))})
+		grants = append(grants, ledger.Grant{OK: wait > refusedClaim, Wait: time.Duration(max(wait, 0))})
 	}
 	return grants
 }

@@ -20,16 +20,17 @@ import (
 // A placeholder is a delayed message, so it blocks no others. Its payload type has a prefix, so that Erase doesn't
 // delete it as it does other delayed messages, and an earlier release cannot decode and handle it.
 
-var errInterrupted = errors.New("the actor stopped before the handler had finished")
+var errHandlerAbandoned = errors.New("the actor stopped before the handler had finished")
 
 // Record returns what a step of p must add to its transaction: the ID of a row to delete, and a placeholder to add. Either may
 // be missing. The argument erases reports whether the step erases the identity.
 func (p *Attempt) Record(record commit.Record, erases bool) (consumed string, placeholder *driver.Message) {
+	savesEarly := record == commit.Begun               // the step saves changes, and others follow it
 	needsPlaceholder := p.placeholder == nil || erases // erasing may delete the existing placeholder
 	switch {
-	case record == commit.Consumed:
-		return p.stored().ID, nil
-	case record != commit.Begun || !needsPlaceholder || p.erased:
+	case record == commit.Consumed: // this is the last step
+		return p.currentRow().ID, nil
+	case !savesEarly || !needsPlaceholder || p.erased:
 		return "", nil
 	}
 
@@ -41,7 +42,7 @@ func (p *Attempt) Record(record commit.Record, erases bool) (consumed string, pl
 	if IsScheduled(&p.Message) {
 		placeholder.Due = p.Due // for ScheduledFor
 	}
-	return p.stored().ID, placeholder
+	return p.currentRow().ID, placeholder
 }
 
 // SetPlaceholder records the placeholder that Record has returned, if any. Call it once the step can no longer be undone.
@@ -51,8 +52,8 @@ func (p *Attempt) SetPlaceholder(placeholder *driver.Message) {
 	}
 }
 
-// stored returns the row that stands for p once its steps so far are saved.
-func (p *Attempt) stored() driver.Message {
+// currentRow returns the row that stands for p once its steps so far are saved.
+func (p *Attempt) currentRow() driver.Message {
 	if p.placeholder != nil {
 		return *p.placeholder
 	}
@@ -67,8 +68,10 @@ func messageType(m *driver.Message) string {
 // IsPlaceholder reports whether m stands for a message that has saved some of its changes.
 func IsPlaceholder(m *driver.Message) bool { return rowOf(m).IsPlaceholder() }
 
-// isInterrupted reports whether m is a placeholder, other than one that an operator has just retried.
-func isInterrupted(m *driver.Message) bool { return IsPlaceholder(m) && !decode(rowOf(m)).Retried }
+// isAbandonedPlaceholder reports whether m is a placeholder, other than one that an operator has just retried.
+func isAbandonedPlaceholder(m *driver.Message) bool {
+	return IsPlaceholder(m) && !callOf(rowOf(m)).Retried
+}
 
 // OriginalID returns the ID with which the message was posted.
 func OriginalID(id string) string { return delivery.OriginalID(id) }

@@ -19,64 +19,64 @@ import (
 // Every dropCheckEvery, a member checks up to maxDropChecks attempts of a kind that have run for at least that long.
 const dropCheckEvery, maxDropChecks = time.Second, 500
 
-// running holds the attempts of one kind whose handlers have begun, and that have not ended. It is safe for concurrent use.
-type running struct {
+// runningAttempts holds the attempts of one kind whose handlers have begun, and that have not ended. It is safe for concurrent use.
+type runningAttempts struct {
 	mu       sync.Mutex
-	attempts map[*Attempt]progress
+	attempts map[*Attempt]runningInfo
 }
 
-// progress describes a running attempt.
-type progress struct {
-	node    *cluster.Cluster // several members in one process may share a Kind
-	began   time.Time
-	checked time.Time // when its row was last looked for; at first, began
+// runningInfo describes a running attempt.
+type runningInfo struct {
+	node      *cluster.Cluster // several members in one process may share a Kind
+	began     time.Time
+	checkedAt time.Time // when its row was last looked for; at first, began
 }
 
-func (r *running) add(p *Attempt, node *cluster.Cluster) {
+func (r *runningAttempts) add(p *Attempt, node *cluster.Cluster) {
 	now := time.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.attempts == nil {
-		r.attempts = make(map[*Attempt]progress)
+		r.attempts = make(map[*Attempt]runningInfo)
 	}
-	r.attempts[p] = progress{node: node, began: now, checked: now}
+	r.attempts[p] = runningInfo{node: node, began: now, checkedAt: now}
 }
 
-func (r *running) remove(p *Attempt) {
+func (r *runningAttempts) remove(p *Attempt) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.attempts, p)
 }
 
 // each calls f for each attempt on node, while holding the lock.
-func (r *running) each(node *cluster.Cluster, f func(p *Attempt, began time.Time)) {
+func (r *runningAttempts) each(node *cluster.Cluster, f func(p *Attempt, began time.Time)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for p, at := range r.attempts {
-		if at.node == node {
-			f(p, at.began)
+	for p, info := range r.attempts {
+		if info.node == node {
+			f(p, info.began)
 		}
 	}
 }
 
 // nextToCheck returns the slow attempts on node that have gone unchecked for the longest time, and records that they are checked.
-func (r *running) nextToCheck(node *cluster.Cluster) (slow []*Attempt) {
+func (r *runningAttempts) nextToCheck(node *cluster.Cluster) (slow []*Attempt) {
 	now := time.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for p, at := range r.attempts {
-		if at.node == node && now.Sub(at.began) >= dropCheckEvery {
+	for p, info := range r.attempts {
+		if info.node == node && now.Sub(info.began) >= dropCheckEvery {
 			slow = append(slow, p)
 		}
 	}
 
 	if len(slow) > maxDropChecks {
-		slices.SortFunc(slow, func(p, q *Attempt) int { return r.attempts[p].checked.Compare(r.attempts[q].checked) })
+		slices.SortFunc(slow, func(p, q *Attempt) int { return r.attempts[p].checkedAt.Compare(r.attempts[q].checkedAt) })
 		slow = slow[:maxDropChecks]
 	}
 
 	for _, p := range slow {
-		r.attempts[p] = progress{node: node, began: r.attempts[p].began, checked: now}
+		r.attempts[p] = runningInfo{node: node, began: r.attempts[p].began, checkedAt: now}
 	}
 	return slow
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
 
-// A schedule makes a call by posting a message to its own grain. Package schedule decides when.
+// This file has the posted messages through which a schedule calls its own grain. Package schedule decides when to post them.
 
 // NewScheduled returns the message with which the identity id calls itself for the time at. The name is that of the schedule's
 // reminder, and occurrence is that reminder's current ID. The message counts as delayed, so it is not ordered.

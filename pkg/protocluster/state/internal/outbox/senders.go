@@ -9,22 +9,26 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
 
+// This file narrows the reads of a long inbox. A nudge, which tells a receiver to read its inbox, names the senders that have new
+// messages, and the store then looks only for theirs. It need not pass over the messages that are blocked by an earlier, failing
+// one.
+
 const (
 	// maxSenders limits the memory of a senderSet. One that would be larger includes everyone instead.
 	maxSenders = 50_000
-	// longFor is how long an inbox that has needed a search is assumed to need one. Reading its start would only
+	// assumeLongFor is how long an inbox that has needed a search is assumed to need one. Reading its start would only
 	// pass over the messages that wait, and in PostgreSQL over those that are delivered but not yet vacuumed.
-	longFor = time.Second
+	assumeLongFor = time.Second
 )
 
 // A senderSet holds the senders that may have a deliverable message in an inbox, so that a read need not visit those that are
 // blocked. Nudges name them, and the sweeper names them again if a nudge is lost. Reads ask about them in rotation,
 // so a busy sender cannot starve the others. The zero value is empty.
 type senderSet struct {
-	everyone    bool
-	order       []cluster.Identity
-	has         map[cluster.Identity]bool
-	foundLongAt time.Time // when the store last found that the inbox needs a search
+	everyone    bool                      // any sender may have one; the other fields are then zero
+	order       []cluster.Identity        // the senders, in the order in which reads will ask about them
+	has         map[cluster.Identity]bool // the same, as a set
+	foundLongAt time.Time                 // when the store last found that the inbox needs a search
 }
 
 // add adds the given senders, or everyone if there are none.
@@ -44,19 +48,19 @@ func (s *senderSet) add(senders ...cluster.Identity) {
 	}
 }
 
-// search returns the hint for a read of up to limit messages, or nil if the store must search among all senders.
-func (s *senderSet) search(limit int) *driver.InboxSearch {
+// nextSearch returns the hint for a read of up to limit messages, or nil if the store must search among all senders.
+func (s *senderSet) nextSearch(limit int) *driver.InboxSearch {
 	if s.everyone {
 		return nil
 	}
-	return &driver.InboxSearch{Senders: slices.Clone(s.order[:min(limit, len(s.order))]), Long: time.Since(s.foundLongAt) < longFor}
+	return &driver.InboxSearch{Senders: slices.Clone(s.order[:min(limit, len(s.order))]), Long: time.Since(s.foundLongAt) < assumeLongFor}
 }
 
-// update records that a read with the given hint has returned page, and whether that is full. It reports whether
+// recordRead records that a read with the given hint has returned page, and whether that is full. It reports whether
 // senders remain that the read left out.
-func (s *senderSet) update(search *driver.InboxSearch, page driver.InboxPage, full bool) (remain bool) {
+func (s *senderSet) recordRead(search *driver.InboxSearch, page driver.InboxPage, pageIsFull bool) (sendersLeft bool) {
 	narrowed := search != nil && page.Narrowed
-	if !narrowed && !full {
+	if sawWholeInbox := !narrowed && !pageIsFull; sawWholeInbox {
 		*s = senderSet{}
 		return false
 	}
@@ -66,10 +70,10 @@ func (s *senderSet) update(search *driver.InboxSearch, page driver.InboxPage, fu
 			s.foundLongAt = time.Now()
 		}
 		s.order = s.order[len(search.Senders):]
-		remain = len(s.order) > 0
+		sendersLeft = len(s.order) > 0
 		for _, id := range search.Senders {
 			delete(s.has, id)
-			if full {
+			if pageIsFull { // the page may have had no room for its messages, so it goes to the back
 				s.add(id)
 			}
 		}
@@ -78,11 +82,11 @@ func (s *senderSet) update(search *driver.InboxSearch, page driver.InboxPage, fu
 	for i := range page.Messages { // the sender may have more, or this message may have to be read again
 		s.add(page.Messages[i].From)
 	}
-	return remain
+	return sendersLeft
 }
 
-// lookFor returns a nudge that names the given senders.
-func lookFor(senders ...cluster.Identity) *statepb.Look {
+// newNudge returns a nudge about the messages of the given senders. One that names none is about all senders.
+func newNudge(senders ...cluster.Identity) *statepb.Look {
 	look := new(statepb.Look)
 	for _, id := range senders {
 		look.Senders = append(look.Senders, &statepb.Sender{Kind: id.Kind, Identity: id.Identity})

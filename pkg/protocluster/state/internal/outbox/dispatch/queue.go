@@ -5,133 +5,139 @@ import (
 	"time"
 )
 
+// This file holds the calls that a Planner has read from the stored queue of a limited method. Each receiver belongs to a group,
+// such as a tenant, and the groups are served in rotation. A call is taken from its group while it is invited, and is then either
+// put back or removed.
+
 const (
-	// A queue with groups keeps up to totalKept available calls in memory, but between minKept and maxKept for each group.
-	totalKept, minKept, maxKept = 20_000, 16, 2048
-	// maxKnown limits the memory for the calls that are passed over. The calls behind so many have to wait.
-	maxKnown = 500_000
+	// A queue with groups keeps up to totalInMemory available calls in memory, but between minPerGroup and maxPerGroup for each group.
+	totalInMemory, minPerGroup, maxPerGroup = 20_000, 16, 2048
+	// maxEntries limits the memory for the calls that are passed over. The calls behind so many have to wait.
+	maxEntries = 500_000
 )
 
-// A queue is what a lane knows of the stored queue. Without groups, that is its front. With groups, it is the first calls of each
-// group. The store doesn't know the groups, so the lane finds them by reading each call once; see reads.go.
+// A queue is what a planner knows of the stored queue. Without groups, that is its front. With groups, it is the first calls of each
+// group. The store doesn't know the groups, so the planner finds them by reading each call once; see reads.go.
 type queue struct {
 	groupOf func(receiver string) string // nil if there are no groups
 
-	entries  map[string]*entry // by ID
-	departed map[string]*entry // the calls that have left the queue and may not have been audited since, by ID
-	groups   map[string]*group // those that have entries or are partial, by name
-	partial  map[*group]bool   // the groups with calls before the horizon that are not entries
-	ring     list.List         // the groups that may have an available call, in the order of their turns
-	lastRank int               // the last entry.rank
+	entries       map[string]*entry // by ID
+	departed      map[string]*entry // the calls that have left the queue, by ID, until an audit (a second read of the queue) confirms that
+	groups        map[string]*group // those that have entries or are incomplete, by name
+	incomplete    map[*group]bool   // the groups of which some calls have been read, but did not fit in memory
+	rotation      list.List         // the groups that may have an available call, in the order in which they are served
+	lastReadOrder int               // the last entry.readOrder
 
-	reads
+	readState
 }
 
-// An entry is a call that a lane knows.
+// An entry is a call that a planner knows.
 type entry struct {
 	Call
 
-	group *group
-	rank  int  // counts the calls that have been read before it
-	taken bool // it is not in its group's line
-	audit int  // the number of the last audit during which it was read, or left the queue
+	group       *group
+	readOrder   int  // counts the calls that have been read before it
+	taken       bool // it is not among its group's waiting calls
+	seenInAudit int  // the number of the last audit during which it was read, or left the queue
 
-	invited  time.Time // when it last had a turn
-	setbacks int       // consecutive turns after which it was still queued, for another reason than a lack of room
-	failed   bool      // its receiver did not take the last turn
-	moving   bool      // its last attempt was interrupted
-	misses   int       // the turns for which its receiver came too late; a very long one counts twice
+	invitedAt      time.Time // when it last had an invitation
+	setbacks       int       // consecutive invitations after which it was still queued, for another reason than a lack of room
+	needsProbe     bool      // its receiver did not take up the last invitation
+	wasInterrupted bool      // its last attempt was interrupted
+	lateAnswers    int       // the invitations for which its receiver came too late; a very long one counts twice
 }
 
 // A group holds the entries of the receivers with the same group name.
 type group struct {
-	name         string
-	line         line
-	size         int           // its entries, including the taken ones
-	ringElement  *list.Element // in queue.ring, or nil
-	expiredTurns int           // of its invitations, since one of them was last taken up
-	budget       budget
+	name               string
+	waiting            callOrder
+	size               int           // its entries, including the taken ones
+	rotationElement    *list.Element // in queue.rotation, or nil
+	expiredInvitations int           // of its invitations, since one of them was last taken up
+	reservations       reservationBudget
 
-	knownUntil time.Time // if it is partial, its calls that were queued before this are known
-	refillPage int       // the page of its next refill
+	knownUntil time.Time // if it is incomplete, its calls that were queued before this are known
+	refillPage int       // the page size of the next read for more of its calls
 }
 
 func newQueue(groupOf func(receiver string) string, now time.Time) *queue {
 	return &queue{groupOf: groupOf, entries: make(map[string]*entry), departed: make(map[string]*entry), groups: make(map[string]*group),
-		partial: make(map[*group]bool), polledAt: now, auditBeganAt: now}
+		incomplete: make(map[*group]bool), polledAt: now, auditBeganAt: now}
 }
 
 // mayHaveMore reports whether there may be a call that has been neither taken nor passed over.
-func (q *queue) mayHaveMore() bool { return !q.atEnd || q.hasMissed() || q.ring.Len() > 0 }
+func (q *queue) mayHaveMore() bool { return !q.atEnd || q.hasMissed() || q.rotation.Len() > 0 }
 
 func (q *queue) isEmpty() bool { return len(q.groups) == 0 && q.atEnd && !q.hasMissed() }
 
-func (q *queue) isFull() bool { return len(q.entries) >= maxKnown }
+func (q *queue) isFull() bool { return len(q.entries) >= maxEntries }
 
-// first returns the first group in the ring that has room, and either an available call or more to read. It returns nil if there is none.
-func (q *queue) first(hasRoom, available func(name string) bool) *group {
-	for seat := q.ring.Front(); seat != nil; {
-		g := seat.Value.(*group)
-		seat = seat.Next()
+// firstReadyGroup returns the first group in the rotation that has room, and either an available call or more to read. It returns nil
+// if there is none.
+func (q *queue) firstReadyGroup(hasRoom, available func(name string) bool) *group {
+	for element := q.rotation.Front(); element != nil; {
+		g := element.Value.(*group)
+		element = element.Next()
 		if !hasRoom(g.name) {
 			continue
 		}
-		q.takenOrPassed += g.line.passOver(available)
-		if !g.line.empty() || q.partial[g] && !q.isFull() {
+		q.takenOrSkipped += g.waiting.skipUnavailable(available)
+		canReadMore := q.incomplete[g] && !q.isFull()
+		if !g.waiting.empty() || canReadMore {
 			return g
 		}
-		q.removeFromRing(g)
+		q.removeFromRotation(g)
 	}
 	return nil
 }
 
-// addToRing makes sure that g is in the ring.
-func (q *queue) addToRing(g *group) {
-	if g.ringElement == nil {
-		g.ringElement = q.ring.PushBack(g)
+// addToRotation makes sure that g is in the rotation.
+func (q *queue) addToRotation(g *group) {
+	if g.rotationElement == nil {
+		g.rotationElement = q.rotation.PushBack(g)
 	}
 }
 
-func (q *queue) removeFromRing(g *group) {
-	if g.ringElement != nil {
-		q.ring.Remove(g.ringElement)
-		g.ringElement = nil
+func (q *queue) removeFromRotation(g *group) {
+	if g.rotationElement != nil {
+		q.rotation.Remove(g.rotationElement)
+		g.rotationElement = nil
 	}
 }
 
-// endTurnOf ends the turn of g.
-func (q *queue) endTurnOf(g *group) {
-	if g.line.empty() && !q.partial[g] {
-		q.removeFromRing(g)
+// moveToBack moves g to the back of the rotation, or takes it out if it has no calls left.
+func (q *queue) moveToBack(g *group) {
+	if g.waiting.empty() && !q.incomplete[g] {
+		q.removeFromRotation(g)
 	} else {
-		q.ring.MoveToBack(g.ringElement)
+		q.rotation.MoveToBack(g.rotationElement)
 	}
 }
 
-// take removes the first call from the line of g. It must then be passed to putFirst or remove.
+// take removes the first call that is waiting in g. It must then be passed to putBack or remove.
 func (q *queue) take(g *group) *entry {
-	e := g.line.take()
+	e := g.waiting.take()
 	e.taken = true
-	q.takenOrPassed++
+	q.takenOrSkipped++
 	return e
 }
 
-// putFirst puts a call back in its place, and gives its group the next turn.
-func (q *queue) putFirst(e *entry) {
+// putBack puts a call back at its position, and moves its group to the front of the rotation.
+func (q *queue) putBack(e *entry) {
 	e.taken = false
-	e.group.line.add(e)
-	q.addToRing(e.group)
-	q.ring.MoveToFront(e.group.ringElement)
+	e.group.waiting.add(e)
+	q.addToRotation(e.group)
+	q.rotation.MoveToFront(e.group.rotationElement)
 }
 
-// recall makes the calls of a receiver eligible again, after first has passed them over.
-func (q *queue) recall(name, receiver string) {
-	if g := q.groups[name]; g != nil && g.line.recall(receiver) {
-		q.addToRing(g)
+// restoreReceiver makes the calls of a receiver eligible again, after firstReadyGroup has passed them over.
+func (q *queue) restoreReceiver(name, receiver string) {
+	if g := q.groups[name]; g != nil && g.waiting.restore(receiver) {
+		q.addToRotation(g)
 	}
 }
 
-// groupFor returns the group of a receiver. Unless it gets an entry or becomes partial, it must be passed to deleteIfEmpty.
+// groupFor returns the group of a receiver. Unless it gets an entry or becomes incomplete, it must be passed to deleteIfEmpty.
 func (q *queue) groupFor(receiver string) *group {
 	name := ""
 	if q.groupOf != nil {
@@ -146,16 +152,16 @@ func (q *queue) groupFor(receiver string) *group {
 // maxInMemory returns the number of available calls that a group may have in memory.
 func (q *queue) maxInMemory() int {
 	if q.groupOf == nil {
-		return maxKnown
+		return maxEntries
 	}
-	return min(max(totalKept/max(len(q.groups), 1), minKept), maxKept)
+	return min(max(totalInMemory/max(len(q.groups), 1), minPerGroup), maxPerGroup)
 }
 
 // add makes c an entry of g.
 func (q *queue) add(g *group, c Call) *entry {
-	q.lastRank++
+	q.lastReadOrder++
 	g.size++
-	e := &entry{Call: c, group: g, rank: q.lastRank, audit: q.audits}
+	e := &entry{Call: c, group: g, readOrder: q.lastReadOrder, seenInAudit: q.audits}
 	q.entries[c.ID] = e
 	return e
 }
@@ -163,12 +169,12 @@ func (q *queue) add(g *group, c Call) *entry {
 // remove records that a call which has been taken has left the queue.
 func (q *queue) remove(e *entry) {
 	q.forget(e)
-	e.audit = q.audits
+	e.seenInAudit = q.audits
 	q.departed[e.ID] = e
 	q.departures++
 }
 
-// forget deletes an entry. It doesn't take it out of its line.
+// forget deletes an entry. It doesn't take it out of its group's waiting calls.
 func (q *queue) forget(e *entry) {
 	delete(q.entries, e.ID)
 	e.group.size--
@@ -177,29 +183,29 @@ func (q *queue) forget(e *entry) {
 
 // deleteIfEmpty deletes g if it has no calls.
 func (q *queue) deleteIfEmpty(g *group) {
-	if g.size == 0 && !q.partial[g] {
-		q.removeFromRing(g)
+	if g.size == 0 && !q.incomplete[g] {
+		q.removeFromRotation(g)
 		delete(q.groups, g.name)
 	}
 }
 
-// prune forgets the entries that are not taken and are gone, and rebuilds the lines.
+// prune forgets the entries that are not taken and are gone, and rebuilds each group's waiting calls.
 func (q *queue) prune(gone func(*entry) bool) {
 	for _, g := range q.groups {
-		g.line = line{}
+		g.waiting = callOrder{}
 	}
 
 	for _, e := range q.entries {
 		switch {
-		case e.taken:
+		case e.taken: // the answer to its invitation decides
 		case gone(e):
 			q.forget(e)
 		default:
-			e.group.line.add(e)
-			q.addToRing(e.group)
+			e.group.waiting.add(e)
+			q.addToRotation(e.group)
 		}
 	}
-	for g := range q.partial {
-		q.addToRing(g)
+	for g := range q.incomplete {
+		q.addToRotation(g)
 	}
 }

@@ -2,27 +2,32 @@ package dispatch
 
 import "time"
 
+// This file limits the cost of reservations. A method's limit has one permit for each call that may be in progress. A receiver that
+// is always busy would find them all taken by the time that it answers, so the planner reserves one for it, which stays unused
+// meanwhile.
+
 const (
 	// maxReservation limits the wait for a receiver that may have hung.
 	maxReservation = 2 * time.Minute
-	// reservedShare is the inverse of the share of a limit that reservations may leave unused.
-	reservedShare = 10
+	// permitsPerReservation makes reservations leave at most a tenth of a limit unused.
+	permitsPerReservation = 10
 )
 
-// A budget limits the reservations within one limit, which is a method's or a group's. A reservation keeps a place free until a busy
-// receiver has answered. The zero value allows one.
-type budget struct {
-	open int       // reservations in progress
-	next time.Time // none begins before this
+// A reservationBudget limits the reservations within one limit, which is a method's or a group's. The zero value allows one.
+type reservationBudget struct {
+	inProgress int       // reservations in progress
+	notBefore  time.Time // none begins before this
 }
 
-// allows reports whether a limit with the given number of places can afford another reservation.
-func (b *budget) allows(now time.Time, places int) bool {
-	return b.open < max(places/reservedShare, 1) && !now.Before(b.next)
+// allows reports whether a limit with the given number of permits can afford another reservation.
+func (b *reservationBudget) allows(now time.Time, permits int) bool {
+	return b.inProgress < max(permits/permitsPerReservation, 1) && !now.Before(b.notBefore)
 }
 
-// end ends a reservation that has lasted for d. If one place is more than the share, a pause makes up for that.
-func (b *budget) end(now time.Time, d time.Duration, places int) {
-	b.open--
-	b.next = now.Add(d*reservedShare/time.Duration(places) - d)
+// endReservation ends a reservation that has lasted for the given time. In a limit with fewer than permitsPerReservation permits, one
+// permit is more than a tenth, so the next reservation must wait until the average is a tenth again.
+func (b *reservationBudget) endReservation(now time.Time, lasted time.Duration, permits int) {
+	b.inProgress--
+	cycle := lasted * permitsPerReservation / time.Duration(permits) // from the start of one reservation to that of the next
+	b.notBefore = now.Add(cycle - lasted)
 }

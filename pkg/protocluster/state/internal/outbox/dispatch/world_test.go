@@ -10,14 +10,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
 )
 
-// A world is a store, one member and its receivers around a real lane, ledger and holder. Messages take no time.
+// A world is a store, one member and its receivers around a real planner, ledger and holder. Messages take no time.
 type world struct {
 	limit   ledger.Limit
 	groupOf func(receiver string) string
 	takes   time.Duration // each attempt; zero if it lasts until end is called
 
 	now      time.Time
-	lane     *dispatch.Lane
+	lane     *dispatch.Planner
 	ledger   ledger.Ledger
 	holder   ledger.Holder
 	blocking bool          // an attempt blocks its receiver
@@ -27,7 +27,7 @@ type world struct {
 	left      map[string]bool
 	receivers map[string]*receiver
 	running   []attempt // oldest first
-	events    []func()  // for the lane
+	events    []func()  // for the planner
 
 	starts   []attempt
 	rows     int // that reads have returned
@@ -42,11 +42,11 @@ type receiver struct {
 	mailbox    []letter
 }
 
-// A letter is an invitation or a probe, and the lane that waits for its answer.
+// A letter is an invitation or a probe, and the planner that waits for its answer.
 type letter struct {
 	dispatch.Call
 
-	from  *dispatch.Lane
+	from  *dispatch.Planner
 	probe bool
 }
 
@@ -70,15 +70,15 @@ func tenantOf(receiver string) string {
 	return tenant
 }
 
-// lead replaces the lane with that of another leader.
+// lead replaces the planner with that of another leader.
 func (w *world) lead() {
-	w.lane, w.events = dispatch.NewLane(w.limit, w.groupOf, time.Time{}, w.now), nil
-	w.lane.Saw(w.ledger)
+	w.lane, w.events = dispatch.NewPlanner(w.limit, w.groupOf, time.Time{}, w.now), nil
+	w.lane.OnLedger(w.ledger)
 	s := dispatch.Survey{Running: make(map[string]bool)}
 	for _, a := range w.running {
 		s.Running[a.ID] = false
 	}
-	w.lane.Surveyed(w.now, s)
+	w.lane.OnSurvey(w.now, s)
 }
 
 func (w *world) receiver(name string) *receiver {
@@ -90,7 +90,7 @@ func (w *world) receiver(name string) *receiver {
 
 func (w *world) post(receiver string) {
 	w.queue = append(w.queue, dispatch.Call{ID: receiver + "." + strconv.Itoa(len(w.queue)+1), Receiver: receiver, Queued: w.now, Wake: w.now})
-	w.lane.Queued(w.now)
+	w.lane.OnQueued(w.now)
 }
 
 // postMany posts n calls, a millisecond apart. If receiver is empty or ends with a slash, each has its own.
@@ -111,19 +111,19 @@ func (w *world) key(receiver string) string {
 	if w.groupOf == nil {
 		return ""
 	}
-	return w.limit.CountAs(w.groupOf(receiver))
+	return w.limit.GroupKey(w.groupOf(receiver))
 }
 
 func (w *world) write(u ledger.Update) []ledger.Grant {
 	u.Member, u.Limit = "member", w.limit
 	grants, _ := w.ledger.Apply(u, w.now)
-	w.lane.Saw(w.ledger)
+	w.lane.OnLedger(w.ledger)
 	return grants
 }
 
 func (w *world) answer(l letter, a dispatch.Answer) {
 	if l.from == w.lane {
-		w.events = append(w.events, func() { w.lane.Answered(w.now, l.ID, a) })
+		w.events = append(w.events, func() { w.lane.OnAnswer(w.now, l.ID, a) })
 	}
 }
 
@@ -132,13 +132,13 @@ func (w *world) end(i int, interrupted bool) {
 	a := w.running[i]
 	w.running = slices.Delete(w.running, i, i+1)
 	if w.receiver(a.Receiver).running--; interrupted {
-		w.lane.Interrupted(a.ID)
+		w.lane.OnInterrupted(a.ID)
 	} else {
 		w.left[a.ID] = true
 	}
 	w.holder.Free(w.key(a.Receiver))
 	w.write(w.holder.Report())
-	w.answer(a.letter, dispatch.Answer{Stays: interrupted})
+	w.answer(a.letter, dispatch.Answer{StillQueued: interrupted})
 	w.handle(a.Receiver)
 }
 
@@ -147,10 +147,10 @@ func (w *world) handle(name string) {
 	for r := w.receiver(name); !r.busy && (!w.blocking || r.running == 0) && len(r.mailbox) > 0; r.mailbox = r.mailbox[1:] {
 		switch l, up := r.mailbox[0], !r.down; {
 		case l.probe && l.from == w.lane:
-			w.events = append(w.events, func() { w.lane.Probed(w.now, l.ID, up) })
+			w.events = append(w.events, func() { w.lane.OnProbeResult(w.now, l.ID, up) })
 		case l.probe:
 		case r.down, w.left[l.ID]:
-			w.answer(l, dispatch.Answer{Unused: true, Stays: r.down})
+			w.answer(l, dispatch.Answer{NotAttempted: true, StillQueued: r.down})
 		default:
 			w.claim(l)
 		}
@@ -158,15 +158,15 @@ func (w *world) handle(name string) {
 }
 
 func (w *world) claim(l letter) {
-	u := w.holder.Ask([]ledger.Claim{{ID: l.ID, Key: w.key(l.Receiver), Invited: true}})
+	u := w.holder.Claim([]ledger.Claim{{ID: l.ID, GroupKey: w.key(l.Receiver), Invited: true}})
 	grants := w.write(u)
 	if w.holder.Settle(u.Serial, grants); !grants[0].OK {
 		w.refusals++
-		w.answer(l, dispatch.Answer{Unused: true, Stays: true, NoRoom: true})
+		w.answer(l, dispatch.Answer{NotAttempted: true, StillQueued: true, NoRoom: true})
 		return
 	}
-	if w.lane.Started(w.now, l.ID); !w.blocking {
-		w.lane.Awaits()
+	if w.lane.OnStarted(w.now, l.ID); !w.blocking {
+		w.lane.OnMethodAsync()
 	}
 	a := attempt{l, w.now.Add(grants[0].Wait)}
 	w.receiver(l.Receiver).running++
@@ -211,10 +211,10 @@ func (w *world) run(d time.Duration) {
 func (w *world) act(action dispatch.Action) (until time.Time) {
 	switch a := action.(type) {
 	case dispatch.Read:
-		w.lane.Found(w.now, a, w.read(a))
+		w.lane.OnRead(w.now, a, w.read(a))
 	case dispatch.Invite:
-		if r := w.receiver(a.Calls[0].Receiver); a.Hurried && !r.starting && !r.down {
-			w.lane.Active()
+		if r := w.receiver(a.Calls[0].Receiver); a.ReportActivation && !r.starting && !r.down {
+			w.lane.OnReceiverActive()
 		}
 		for _, c := range a.Calls {
 			w.send(letter{Call: c, from: w.lane})

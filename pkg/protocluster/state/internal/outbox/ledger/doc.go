@@ -3,10 +3,11 @@
 //
 // # Why the limit holds
 //
-// A call needs a place to run. The method's [Ledger] says how many places each member holds. It is a single stored record,
-// and every change is a compare-and-swap, so the changes happen one after another. Three rules do the rest:
+// A call needs a permit to run, which the stored JSON names "places". The method's [Ledger] says how many permits each member holds. It
+// is a single stored record, and every change is a compare-and-swap, so the changes happen one after another. Three rules do the
+// rest:
 //
-//  1. The ledger grants a [Claim] only if all members together hold fewer places than the limit.
+//  1. The ledger grants a [Claim] only if all members together hold fewer permits than the limit.
 //  2. A member runs a call only after it has learned that a ledger with the grant was stored. If it can't tell, it doesn't run
 //     the call.
 //  3. A member's count falls in only two ways. Either the member reports a lower one, which still includes every attempt that has
@@ -27,6 +28,6 @@
 //
 //   - limit.go has the limit of a method and of its groups.
 //   - ledger.go has the stored record, and decides the claims.
-//   - holder.go has a member's own count of its places.
-//   - strangers.go frees the places of members whose epochs come from a lost view.
+//   - holder.go has a member's own count of its permits.
+//   - unknownmembers.go frees the permits of members whose epochs come from a lost view.
 package ledger

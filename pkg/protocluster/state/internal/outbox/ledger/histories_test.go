@@ -42,7 +42,7 @@ type rules struct {
 
 type member struct {
 	holder  Holder
-	running Share
+	running PermitCounts
 }
 
 type reply struct {
@@ -86,10 +86,10 @@ func (h *history) then(step string, change func(h *history)) *history {
 func (r rules) complete(h *history, i int, u Update) Update {
 	u.Member, u.Epoch, u.Limit = nameOf(i), h.epoch, r.limit
 	if r.bug == omitsClaims {
-		u.Places = maps.Clone(h.members[i].holder.held)
+		u.Permits = maps.Clone(h.members[i].holder.held)
 	}
 	if r.bug == refundsUsedStart {
-		u.Used = 0
+		u.LastUsedSerial = 0
 	}
 	return u
 }
@@ -102,8 +102,8 @@ func (r rules) send(h *history, i int, u Update) {
 
 func (r rules) settle(h *history, i int, serial uint64, grants []Grant) {
 	m := &h.members[i]
-	if claims := m.holder.Asked(); m.holder.Settle(serial, grants) && grants[0].OK {
-		m.running.Add(claims[0].Key, 1)
+	if claims := m.holder.OpenClaims(); m.holder.Settle(serial, grants) && grants[0].OK {
+		m.running.Add(claims[0].GroupKey, 1)
 		h.starts++
 	}
 }
@@ -113,7 +113,7 @@ func (r rules) memberSteps(h *history, i int) (next []*history) {
 	m, add := h.members[i], func(step string, change func(*history)) { next = append(next, h.then(nameOf(i)+" "+step, change)) }
 	if len(h.updates) < r.updates {
 		for _, key := range r.keys {
-			add("claims "+key, func(h *history) { r.send(h, i, h.members[i].holder.Ask([]Claim{{Key: key, Invited: true}})) })
+			add("claims "+key, func(h *history) { r.send(h, i, h.members[i].holder.Claim([]Claim{{GroupKey: key, Invited: true}})) })
 		}
 		add("reports", func(h *history) { r.send(h, i, h.members[i].holder.Report()) })
 	}
@@ -178,7 +178,7 @@ func (r rules) steps(h *history) (next []*history) {
 	if h.epoch < 3 {
 		next = append(next, h.then("the view changes", func(h *history) {
 			if h.epoch++; h.epoch == 3 {
-				h.members[0] = member{running: Share{}}
+				h.members[0] = member{running: PermitCounts{}}
 			}
 		}))
 	}
@@ -194,7 +194,7 @@ func (r rules) steps(h *history) (next []*history) {
 
 // violation returns the rule that h breaks, or "".
 func (r rules) violation(h *history) string {
-	running, byKey := 0, make(Share)
+	running, byKey := 0, make(PermitCounts)
 	for _, m := range h.members {
 		for key, n := range m.running {
 			running += n
@@ -204,7 +204,7 @@ func (r rules) violation(h *history) string {
 		}
 	}
 	switch {
-	case running > r.limit.Places():
+	case running > r.limit.Permits():
 		return "the limit is exceeded"
 	case r.limit.PerSecond > 0 && h.starts > 1: // no time passes
 		return "the rate is exceeded"
@@ -225,7 +225,7 @@ func (r rules) violation(h *history) string {
 
 // explore returns the number of states, and the shortest history that breaks a rule, if there is one.
 func (r rules) explore() (states int, broken []string) {
-	queue := []*history{{epoch: 1, members: [2]member{{running: Share{}}, {running: Share{}}}}}
+	queue := []*history{{epoch: 1, members: [2]member{{running: PermitCounts{}}, {running: PermitCounts{}}}}}
 	seen := map[string]bool{queue[0].key(): true}
 	for ; len(queue) > 0; queue = queue[1:] {
 		if v := r.violation(queue[0]); v != "" {

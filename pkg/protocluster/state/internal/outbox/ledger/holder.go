@@ -2,25 +2,28 @@ package ledger
 
 import "maps"
 
-// A Holder is one member's own account of its places. It creates the member's updates, apart from their Member, Epoch and Limit,
+// This file is a member's side of the ledger. A permit is the right to run one call of a limited method. A member claims permits,
+// counts those that it is granted, and reports its whole count in each update.
+
+// A Holder is one member's own account of its permits. It creates the member's updates, apart from their Member, Epoch and Limit,
 // and numbers them with rising serials. The zero value holds nothing.
 //
-// To get places, a member sends the update that Ask returns, and passes the answer to Settle. In between, its claims are open.
+// To get permits, a member sends the update that Claim returns, and passes the answer to Settle. In between, its claims are open.
 type Holder struct {
-	held       Share  // the places of the attempts that have a grant and have not ended
-	lastSerial uint64 // of the last update
+	held       PermitCounts // the permits of the attempts that have a grant and have not ended
+	lastSerial uint64       // of the last update
 
 	// Only one update at a time has open claims. Both fields are zero if none has.
 	openClaims []Claim
 	openSerial uint64
 
 	// lastUsedSerial is that of the last update whose grants have led to an attempt. The ledger may take back the start
-	// that it has granted to a later one; see [Refund].
+	// that it has granted to a later one; see [StartRefund].
 	lastUsedSerial uint64
 }
 
-// Ask returns an update with the given claims. Any claims that were still open can no longer be used.
-func (h *Holder) Ask(claims []Claim) Update {
+// Claim returns an update with the given claims. Any claims that were still open can no longer be used.
+func (h *Holder) Claim(claims []Claim) Update {
 	h.closeClaims()
 	u := h.Report()
 
@@ -33,17 +36,17 @@ func (h *Holder) Ask(claims []Claim) Update {
 // Report returns an update without claims. It counts the open ones as held, because they may have been granted.
 func (h *Holder) Report() Update {
 	h.lastSerial++
-	places := make(Share, len(h.held))
-	maps.Copy(places, h.held)
+	permits := make(PermitCounts, len(h.held))
+	maps.Copy(permits, h.held)
 	for _, c := range h.openClaims {
-		places.Add(c.Key, 1)
+		permits.Add(c.GroupKey, 1)
 	}
 	mayUse := max(h.lastUsedSerial, h.openSerial)
-	return Update{Serial: h.lastSerial, Places: places, Used: mayUse}
+	return Update{Serial: h.lastSerial, Permits: permits, LastUsedSerial: mayUse}
 }
 
-// Asked returns the claims that are open.
-func (h *Holder) Asked() []Claim { return h.openClaims }
+// OpenClaims returns the claims that are open.
+func (h *Holder) OpenClaims() []Claim { return h.openClaims }
 
 // Settle records the grants for the update with the given serial, or that its outcome is unknown if they are nil. It reports whether the
 // grants may be used. Call Free for each one that is OK, once its attempt has ended.
@@ -58,11 +61,11 @@ func (h *Holder) Settle(serial uint64, grants []Grant) bool {
 	}
 
 	if h.held == nil {
-		h.held = make(Share)
+		h.held = make(PermitCounts)
 	}
 	for i, g := range grants {
 		if g.OK {
-			h.held.Add(claims[i].Key, 1)
+			h.held.Add(claims[i].GroupKey, 1)
 			h.lastUsedSerial = serial
 		}
 	}
@@ -74,5 +77,5 @@ func (h *Holder) closeClaims() {
 	h.openSerial = 0
 }
 
-// Free gives up a place.
+// Free gives up a permit.
 func (h *Holder) Free(key string) { h.held.Add(key, -1) }

@@ -21,7 +21,7 @@ func TestLedger_KeepsTheRateWithASecondOfSkew(t *testing.T) {
 		for tick := range 12_000 {
 			i := tick % 2
 			local := time.Unix(1e9+int64(i), 0).Add(time.Duration(tick) * 5 * time.Millisecond)
-			u := holders[i].Ask([]ledger.Claim{{Invited: true}})
+			u := holders[i].Claim([]ledger.Claim{{Invited: true}})
 			u.Member, u.Limit = string(rune('a'+i)), ledger.Limit{PerSecond: rate}
 			grants, _ := l.Apply(u, clocks[i].Stamp(&l, local))
 			if holders[i].Settle(u.Serial, grants); grants[0].OK {
@@ -37,7 +37,7 @@ func TestLedger_KeepsTheRateWithASecondOfSkew(t *testing.T) {
 func TestLedger_ForgetsAStartFromAWrongClock(t *testing.T) {
 	now := time.Unix(1e9, 0)
 	l := ledger.Ledger{LastStart: now.Add(24 * time.Hour), Clock: now.Add(24 * time.Hour)}
-	u := new(ledger.Holder).Ask([]ledger.Claim{{}})
+	u := new(ledger.Holder).Claim([]ledger.Claim{{}})
 	u.Limit.PerSecond = 1
 	grants, _ := l.Apply(u, new(ledger.Clock).Stamp(&l, now))
 	assert.Equal(t, []ledger.Grant{{OK: true}}, grants)
@@ -47,7 +47,7 @@ func TestLedger_TakesBackAStartThatItsMemberNeverLearnedOf(t *testing.T) {
 	var l ledger.Ledger
 	var holder ledger.Holder
 	for _, want := range []bool{true, true, false} {
-		u := holder.Ask([]ledger.Claim{{Invited: true}})
+		u := holder.Claim([]ledger.Claim{{Invited: true}})
 		u.Limit.PerSecond = 1.0 / 3600
 		grants, _ := l.Apply(u, time.Unix(1e9, 0))
 		require.Equal(t, want, grants[0].OK)

@@ -15,11 +15,11 @@ type Limit struct {
 // defaultInProgress applies to a method without a limit on its calls in progress, so that its backlog stays in the store.
 const defaultInProgress = 2000
 
-// Places returns the number of calls that may be in progress.
-func (l Limit) Places() int { return cmp.Or(l.InProgress, defaultInProgress) }
+// Permits returns the number of calls that may be in progress.
+func (l Limit) Permits() int { return cmp.Or(l.InProgress, defaultInProgress) }
 
-// GroupPlaces returns the number of calls of one group that may be in progress.
-func (l Limit) GroupPlaces() int { return lower(l.Places(), l.PerGroup) }
+// GroupPermits returns the number of calls of one group that may be in progress.
+func (l Limit) GroupPermits() int { return lowerLimit(l.Permits(), l.PerGroup) }
 
 // Interval returns the time between two starts.
 func (l Limit) Interval() time.Duration {
@@ -29,18 +29,22 @@ func (l Limit) Interval() time.Duration {
 	return time.Duration(float64(time.Second) / l.PerSecond)
 }
 
-// CountAs returns the key under which a [Share] counts the calls of a group.
-func (l Limit) CountAs(group string) string {
+// GroupKey returns the key under which a [PermitCounts] counts the calls of a group.
+func (l Limit) GroupKey(group string) string {
 	if l.PerGroup == 0 {
 		return ""
 	}
 	return group
 }
 
-// And returns the strictest of two limits in each respect.
-func (l Limit) And(other Limit) Limit {
-	return Limit{min(l.Places(), other.Places()), lower(l.PerSecond, other.PerSecond), lower(l.PerGroup, other.PerGroup)}
+// Strictest returns the strictest of two limits in each respect.
+func (l Limit) Strictest(other Limit) Limit {
+	return Limit{
+		InProgress: min(l.Permits(), other.Permits()),
+		PerSecond:  lowerLimit(l.PerSecond, other.PerSecond),
+		PerGroup:   lowerLimit(l.PerGroup, other.PerGroup),
+	}
 }
 
-// lower returns the lower of two limits, of which zero means none.
-func lower[N int | float64](a, b N) N { return min(cmp.Or(a, b), cmp.Or(b, a)) }
+// lowerLimit returns the lower of two limits, of which zero means none.
+func lowerLimit[N int | float64](a, b N) N { return min(cmp.Or(a, b), cmp.Or(b, a)) }

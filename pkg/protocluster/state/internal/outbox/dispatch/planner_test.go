@@ -19,7 +19,7 @@ func TestLane_UsesItsAllowance(t *testing.T) {
 		{InProgress: 1}, {InProgress: 20}, {InProgress: 20, PerSecond: 25}} {
 		for _, takes := range []time.Duration{time.Millisecond, 1100 * time.Millisecond, time.Hour} {
 			t.Run(fmt.Sprint(limit, takes), func(t *testing.T) {
-				most := limit.Places()
+				most := limit.Permits()
 				gap, calls := max(limit.Interval(), takes/time.Duration(most)), max(200, 2*most)
 				if limit.Interval() > time.Second {
 					calls = 20
@@ -228,7 +228,7 @@ func TestLane_WaitsForAnInterruptedReceiverToMove(t *testing.T) {
 	assert.Equal(t, 2, w.attemptsAt("0.1"))
 }
 
-// The lane believes in a limit of 100, because the member's last update had that.
+// The planner believes in a limit of 100, because the member's last update had that.
 func TestLane_ALoweredLimitCausesFewRefusals(t *testing.T) {
 	w := newWorld(ledger.Limit{InProgress: 100})
 	w.takes = time.Second
@@ -272,7 +272,7 @@ func TestLane_BusyReceiversCostLittleAndGetTheirTurns(t *testing.T) {
 func TestLane_InvitesSeveralCallsOfOneReceiverAtOnce(t *testing.T) {
 	w := newWorld(ledger.Limit{InProgress: 100})
 	w.postMany("mailer", 50)
-	w.lane.Awaits()
+	w.lane.OnMethodAsync()
 	w.receiver("mailer").busy = true
 	w.run(time.Millisecond)
 	assert.Greater(t, len(w.receiver("mailer").mailbox), 10)
@@ -281,7 +281,7 @@ func TestLane_InvitesSeveralCallsOfOneReceiverAtOnce(t *testing.T) {
 func TestLane_WaitsForAReceiverAfterAChangeOfMembers(t *testing.T) {
 	w := newWorld(ledger.Limit{InProgress: 1})
 	w.postMany("", 2)
-	w.lane.Moved(w.now)
+	w.lane.OnMembersChanged(w.now)
 	w.setBusy("0", true)
 	w.run(2 * time.Second)
 	w.setBusy("0", false)

@@ -1,0 +1,284 @@
+package outbox
+
+import (
+	"slices"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
+)
+
+// This file is the receiver's side of a limit. A call of a limited method needs a permit to run. If the receiver's claim for one is
+// refused, it stores a hold, a row that puts the call in the method's queue. Later, the leader's dispatcher sends an invitation
+// for that call (a statepb.Look with TurnOf set). The receiver then claims again, and answers once the attempt has ended.
+
+// claimWithoutQueueing reports whether p has got a permit without joining its method's queue. One that was read a while ago may have been
+// dropped since, so it joins the queue, where its row is read again before it runs.
+func (in *Inbox) claimWithoutQueueing(ctx actor.Context, p *Attempt) bool {
+	alreadyQueued := !p.call.Row().Queued.IsZero()
+	readLongAgo := time.Since(p.readAt) > maxPiggybackAge
+	if alreadyQueued || readLongAgo || !in.activation.Flush() {
+		return false
+	}
+	if m := in.kind.methodOn(in.client.Node(), p.Method); m != nil && m.permits.methodIsAsync.Load() && m.limit.PerSecond == 0 {
+		m.permits.claimAhead(p.To.Identity, newCalls, in.concurrentCalls(p)...)
+	}
+	if !in.claimPermit(ctx, p) {
+		return false
+	}
+	p.startedUnqueuedAt = p.permit.startAt
+	return true
+}
+
+// concurrentCalls returns the IDs of p and of the new calls of its method that directly follow it in the mailbox, and can run beside it.
+func (in *Inbox) concurrentCalls(p *Attempt) []string {
+	calls := []*Attempt{p}
+	for _, next := range in.inMailbox {
+		if next.Method != p.Method || next.Attempts > 0 {
+			break
+		}
+		if !slices.ContainsFunc(calls, func(earlier *Attempt) bool { return earlier.blocks(&next.Message) }) {
+			calls = append(calls, next)
+		}
+	}
+	ids := make([]string, len(calls))
+	for i, a := range calls {
+		ids[i] = a.ID
+	}
+	return ids
+}
+
+// claimPermit reports whether p has got a permit in its method's limit. If so, it keeps it until endAttempt.
+func (in *Inbox) claimPermit(ctx actor.Context, p *Attempt) bool {
+	m := in.kind.methodOn(in.client.Node(), p.Method)
+	if m == nil {
+		return false
+	}
+	resume := ctx.System().Internal(bridge.Key{}).Yield(ctx) // other actors may use this worker while the claim blocks
+	defer resume()
+
+	pm, err := m.permits.claim(p)
+	if err != nil {
+		p.invitationAnswer.NoRoom = true // even if the store has failed, that is no fault of the receiver
+		return false
+	}
+	if !pm.sleepUntilStart(ctx) { // the member may have lost its lease, and with it the permit
+		pm.free()
+		return false
+	}
+
+	if paused, err := in.Paused(in.actorCtx, p.Method); paused || err != nil { // the claim and its start may have taken a second
+		pm.free()
+		p.invitationAnswer.NoRoom = true
+		return false
+	}
+
+	p.permit = pm
+	p.invitationAnswer.StillQueued = true
+	in.heldPermits++
+	in.track(p)
+	return true
+}
+
+// freePermit gives up the permit of p at once, if it has one.
+func (in *Inbox) freePermit(p *Attempt) {
+	if p.permit != nil {
+		p.permit.free()
+		p.permit = nil
+		in.heldPermits--
+	}
+}
+
+// queueCall puts p in its method's queue with the row r. The messages of one page share a write.
+func (in *Inbox) queueCall(p *Attempt, r delivery.Row) {
+	r.Queued = p.call.Row().Queued // if this is zero, saveQueuedCalls sets the time, and so the position
+	mayHaveRunBeforeCrash := p.readAtActivation && p.call.Status == delivery.Ready && in.isSuspect(p)
+	if mayHaveRunBeforeCrash && r.Queued.IsZero() {
+		r.Queued = laterOf(p.Due, p.Wake) // it may have started without joining the queue, and a crash must not cost it its position
+	}
+	in.unsavedHolds = append(in.unsavedHolds, applyRow(p.Message, r))
+	if len(in.unsavedHolds) == 1 {
+		in.activation.Later(func() { in.saveQueuedCalls() })
+	}
+}
+
+// saveQueuedCalls stores the holds that queueCall has collected, and reports whether it could. If not, a sweeper nudges the actor again.
+func (in *Inbox) saveQueuedCalls() bool {
+	holds := in.unsavedHolds
+	in.unsavedHolds = nil
+	// handleInvitation runs a queued message without checking the store for earlier ones, so first save the steps that have handled them.
+	if len(holds) == 0 || !in.activation.Flush() {
+		return len(holds) == 0
+	}
+	for i := range holds {
+		if holds[i].Queued.IsZero() { // the dispatcher expects a hold to appear soon after this time
+			holds[i].Queued = time.Now().Truncate(time.Millisecond)
+		}
+	}
+	err := in.saveHolds(holds...)
+	in.announceToLeader(holds, nil)
+	return err == nil
+}
+
+// announceToLeader tells the leader of the given holds, and of the limited attempts that have been interrupted. The leader also polls.
+func (in *Inbox) announceToLeader(holds []driver.Hold, interrupted []*Attempt) {
+	news := make(map[string]*statepb.Queued)
+	about := func(method string) *statepb.Queued {
+		if news[method] == nil {
+			news[method] = &statepb.Queued{Method: method}
+		}
+		return news[method]
+	}
+
+	for i := range holds {
+		if h := &holds[i]; !h.Queued.IsZero() {
+			about(h.Method).QueuedMs = slices.Compact(append(about(h.Method).QueuedMs, h.Queued.UnixMilli()))
+		}
+	}
+
+	for _, p := range interrupted {
+		if p.invited || !p.startedUnqueuedAt.IsZero() {
+			about(p.Method).Interrupted = append(about(p.Method).Interrupted, p.ID)
+		}
+	}
+
+	for method, queued := range news {
+		if m := in.kind.methodOn(in.client.Node(), method); m != nil {
+			m.permits.announceQueued(queued)
+		}
+	}
+}
+
+// handleInvitation attempts the queued message that the dispatcher names, and answers the dispatcher once the attempt has ended.
+func (in *Inbox) handleInvitation(ctx actor.Context, invitation *statepb.Look) {
+	if p := in.tracked[invitation.GetTurnOf()]; p != nil {
+		p.dispatcher = ctx.Sender() // the attempt is already running, and the dispatcher waits only for its latest request
+		p.blocksSuccessor = p.blocksSuccessor || !p.Delayed
+		if p.Interrupted() {
+			in.giveUpIfStashed(p)
+		} else if m := in.kind.methodOn(in.client.Node(), p.Method); m != nil && in.unfinished[OriginalID(p.ID)] == p {
+			m.permits.reportStillRunning(p.ID)
+		}
+		return
+	}
+
+	if !in.activation.Flush() {
+		answerInvitation(ctx.System(), ctx.Sender(), dispatch.Answer{NotAttempted: true, StillQueued: true})
+		return
+	}
+
+	m := in.claimAheadForInvitation(invitation)
+	h, err := in.findHold(invitation.GetTurnOf())
+	in.piggybackGuard.Distrust()
+	queuedAnew := h.Wake.UnixMilli() != invitation.GetWakeMs()
+	leftQueue := h.Queued.IsZero() || queuedAnew || slices.Contains(in.activation.Consumed(), h.ID)
+	if leftQueue || in.unfinished[OriginalID(h.ID)] != nil {
+		if m != nil {
+			m.permits.cancelClaimAhead(invitation.GetTurnOf())
+		}
+		answerInvitation(ctx.System(), ctx.Sender(), dispatch.Answer{NotAttempted: true, StillQueued: err != nil || !leftQueue})
+		return
+	}
+
+	p, envelope := newAttempt(ctx, h.Message)
+	r := rowOf(&h.Message)
+	r.Queued = h.Queued
+	r.Crashes = h.Crashes
+	pauseEnded := time.UnixMilli(invitation.GetResumedMs())
+	p.call = callOf(callOf(r).AfterPause(pauseEnded))
+	p.invited = true
+	p.dispatcher = ctx.Sender()
+	p.invitationAnswer = dispatch.Answer{NotAttempted: true, StillQueued: true}
+	p.blocksSuccessor = !p.Delayed
+	in.track(p)
+	actor.Internal(bridge.Key{}).HandleNext(ctx, []actor.Envelope{envelope})
+	if p.reply.Completed() { // the mailbox is full
+		in.endAttempt(p)
+		return
+	}
+	in.inMailbox = append([]*Attempt{p}, in.inMailbox...)
+}
+
+// claimAheadForInvitation begins the claims for an invitation and for those that follow it, and returns their method, or nil. It
+// doesn't for a single invitation under a rate, because a call that invitations out to be gone would use up a start. Nor does it
+// while calls are held back, because the dispatcher would take each grant for a start, and invite the next call.
+func (in *Inbox) claimAheadForInvitation(invitation *statepb.Look) *method {
+	if invitation.GetMethod() == "" || in.hasHeldBackCall {
+		return nil
+	}
+	m := in.kind.methodOn(in.client.Node(), invitation.GetMethod())
+	if m != nil && (m.limit.PerSecond == 0 || len(invitation.GetFollowedBy()) > 0) {
+		ids := append([]string{invitation.GetTurnOf()}, invitation.GetFollowedBy()...)
+		notRunning := slices.DeleteFunc(ids, func(id string) bool { return in.tracked[id] != nil })
+		m.permits.claimAhead(in.client.ID().Identity, invitedCalls, notRunning...)
+	}
+	return m
+}
+
+func answerInvitation(system *actor.System, dispatcher *actor.PID, a dispatch.Answer) {
+	done := &statepb.Done{TurnUnused: a.NotAttempted, StaysQueued: a.StillQueued, NoRoom: a.NoRoom}
+	_ = system.TrySend(dispatcher, done) // fails if the request has timed out
+}
+
+// giveUpIfStashed ends the attempt at p, which won't run again, if it may never leave the stash.
+func (in *Inbox) giveUpIfStashed(p *Attempt) {
+	if p.stashed.Load() && (p.invited || p.permit != nil) {
+		p.invitationAnswer = dispatch.Answer{}
+		in.freePermit(p)
+		in.endAttempt(p)
+	}
+}
+
+// track makes sure that endAttempt is called for p, even if the activation ends first.
+func (in *Inbox) track(p *Attempt) {
+	if in.tracked == nil {
+		in.tracked = make(map[string]*Attempt)
+	}
+	in.tracked[p.ID] = p
+}
+
+// dequeueStashed takes the stashed message p out of its method's queue, and undoes its count as a crash.
+func (in *Inbox) dequeueStashed(p *Attempt) {
+	if !p.countedAsCrash && p.call.Row().Queued.IsZero() {
+		return
+	}
+	p.call = callOf(p.call.Stash(time.Now()))
+	if in.saveHolds(applyRow(p.Message, p.call.Row())) == nil {
+		p.countedAsCrash = false
+	}
+}
+
+// endAttempt stops watching p, frees its permit, and tells the dispatcher that the attempt is over, if that has invited it.
+func (in *Inbox) endAttempt(p *Attempt) {
+	if in.tracked[p.ID] != p {
+		return
+	}
+	delete(in.tracked, p.ID)
+	if p.permit != nil { // only now, so that failing saves don't multiply the calls that must run again
+		interrupted := p.invitationAnswer.StillQueued // settling the attempt would have cleared it
+		p.permit.end(interrupted)
+		p.permit = nil
+		in.heldPermits--
+	}
+	if p.dispatcher != nil {
+		answerInvitation(in.actorCtx.System(), p.dispatcher, p.invitationAnswer)
+		p.dispatcher = nil
+	}
+}
+
+// Abandon ends the attempts that are still in progress when the activation ends.
+func (in *Inbox) Abandon() {
+	in.reportUnread()
+	var interrupted []*Attempt
+	for _, p := range in.tracked {
+		interrupted = append(interrupted, p)
+	}
+	in.restoreRows(interrupted)
+	for _, p := range interrupted {
+		in.endAttempt(p)
+	}
+}

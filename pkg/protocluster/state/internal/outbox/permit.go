@@ -1,0 +1,234 @@
+package outbox
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
+)
+
+// This file follows one call's permit, the right to run under its method's limit, from the claim until it is freed. Each claim costs
+// a write of the stored ledger, so a receiver may claim ahead for the calls that are about to begin, and these then share a write.
+
+const (
+	// An interrupted attempt keeps its permit until its canceled work has returned, but between minWindDown and maxWindDown.
+	minWindDown, maxWindDown = 100 * time.Millisecond, 10 * time.Second
+	// queueAfterRefusalFor is how long after a refusal a member queues its calls without asking, which spares each call of a backlog a claim.
+	queueAfterRefusalFor = 100 * time.Millisecond
+	// unusedClaimTTL is how long the result of a claim waits for its attempt to begin.
+	unusedClaimTTL = 500 * time.Millisecond
+	// claimTimeout is how long a receiver, which is blocked meanwhile, waits for the result of a claim. addClaim extends it by what
+	// the store has recently needed, or else no call could start while the store is slow.
+	claimTimeout = 750 * time.Millisecond
+)
+
+var errNoRoom = errors.New("state: the limit has no room")
+
+// A permit is a claim to run one call of a limited method, and once that is granted, the right to run it.
+type permit struct {
+	ledger.Claim
+
+	owner    *memberPermits
+	deadline time.Time     // see claimTimeout
+	decided  chan struct{} // closed once the next two fields are set
+	startAt  time.Time     // when the method's rate allows the call to begin
+	err      error         // nil if the claim was granted
+
+	// These are guarded by memberPermits.mu.
+	attempt     *Attempt // nil until it has taken the claim
+	runningWork int      // the goroutines of grain.Await that are running for it
+	windingDown bool     // its attempt was interrupted, and it is freed once runningWork is zero
+	freed       bool     // a grant that arrives afterward is given up at once
+}
+
+// A callOrigin says how calls have come to claim permits.
+type callOrigin uint8
+
+const (
+	newCalls     callOrigin = iota // they have not joined the queue
+	invitedCalls                   // they are in the queue, and the leader has invited them
+)
+
+// claimAhead claims permits for calls to a receiver that are about to begin, so that they share a write, and it overlaps other work.
+func (s *memberPermits) claimAhead(receiver string, origin callOrigin, ids ...string) {
+	invited := origin == invitedCalls
+	key := s.groupKey(receiver)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, id := range ids {
+		if s.claimedAhead[id] == nil && (invited || !s.mustQueue()) {
+			s.claimedAhead[id] = s.addClaim(ledger.Claim{ID: id, GroupKey: key, Invited: invited})
+		}
+	}
+}
+
+// cancelClaimAhead gives up any claim that has been made ahead for a call.
+func (s *memberPermits) cancelClaimAhead(id string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if pm := s.claimedAhead[id]; pm != nil {
+		pm.freeLocked()
+	}
+}
+
+// freeUntaken gives up those of the decided claims that no attempt has taken.
+func (s *memberPermits) freeUntaken(decided []*permit) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, pm := range decided {
+		if pm.attempt == nil {
+			pm.freeLocked()
+		}
+	}
+}
+
+// claim returns a permit for p. The error is errNoRoom if p has to wait in the queue.
+func (s *memberPermits) claim(p *Attempt) (*permit, error) {
+	key := s.groupKey(p.To.Identity)
+	s.mu.Lock()
+	pm := s.claimedAhead[p.ID]
+	if pm != nil && (pm.Invited != p.invited || pm.isStale()) {
+		pm.freeLocked()
+	}
+	if pm == nil || pm.freed {
+		pm = s.addClaim(ledger.Claim{ID: p.ID, GroupKey: key, Invited: p.invited})
+	}
+
+	delete(s.claimedAhead, p.ID)
+	pm.attempt = p
+	s.mu.Unlock()
+	select {
+	case <-pm.decided:
+		return pm, pm.err
+	case <-s.stopped:
+		return nil, actor.ErrStopped
+	case <-time.After(time.Until(pm.deadline)):
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if pm.isDecided() {
+		return pm, pm.err
+	}
+	s.claimTimedOut = true
+	pm.freeLocked()
+	return nil, errNoRoom
+}
+
+// mustQueue reports whether a call without an invitation joins the queue instead of claiming. The caller must hold s.mu.
+func (s *memberPermits) mustQueue() bool {
+	return s.claimTimedOut || time.Since(s.refusedAt) < queueAfterRefusalFor
+}
+
+// groupKey returns the key under which the ledger counts the calls to receiver, which is empty unless groups have a limit.
+func (s *memberPermits) groupKey(receiver string) string {
+	if s.groupOf == nil {
+		return ""
+	}
+	return s.limit.GroupKey(s.groupOf(receiver))
+}
+
+// addClaim adds a claim to the next update. The caller must hold s.mu.
+func (s *memberPermits) addClaim(c ledger.Claim) *permit {
+	timeout := claimTimeout + max(s.expectedStoreTime(), 2*s.lastGrantTime)
+	pm := &permit{Claim: c, owner: s, deadline: time.Now().Add(timeout), decided: make(chan struct{})}
+	if !c.Invited && s.mustQueue() {
+		pm.err = errNoRoom
+		close(pm.decided)
+		return pm
+	}
+	s.claims = append(s.claims, pm)
+	signal(s.wake)
+	return pm
+}
+
+// isStale reports whether pl should have expired. If the process has been frozen, the view may have dropped its member meanwhile.
+func (pm *permit) isStale() bool { return pm.isDecided() && time.Since(pm.startAt) > unusedClaimTTL }
+
+func (pm *permit) isDecided() bool {
+	select {
+	case <-pm.decided:
+		return true
+	default:
+		return false
+	}
+}
+
+// sleepUntilStart waits until the call may start. It returns false if ctx is done by then.
+func (pm *permit) sleepUntilStart(ctx context.Context) bool {
+	if wait := time.Until(pm.startAt); wait > 0 {
+		background.Sleep(ctx, wait)
+	}
+	return ctx.Err() == nil
+}
+
+// free gives up the permit or the claim, unless that has been done. Any goroutine may call it.
+func (pm *permit) free() {
+	pm.owner.mu.Lock()
+	defer pm.owner.mu.Unlock()
+	pm.freeLocked()
+}
+
+func (pm *permit) freeLocked() {
+	s := pm.owner
+	pm.freed = true
+	if s.claimedAhead[pm.ID] == pm {
+		delete(s.claimedAhead, pm.ID)
+	}
+	if s.held[pm] {
+		delete(s.held, pm)
+		s.holder.Free(pm.GroupKey)
+		if !pm.Invited {
+			s.unqueued--
+		}
+		s.report()
+	}
+}
+
+// end gives up the permit of an attempt that has ended.
+func (pm *permit) end(interrupted bool) {
+	if interrupted {
+		time.AfterFunc(minWindDown, func() { pm.updateAndFreeIfDone(func() { pm.windingDown = true }) })
+		time.AfterFunc(maxWindDown, pm.free)
+		return
+	}
+	s := pm.owner
+	took := time.Since(pm.startAt)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.meanDuration = runningMean(s.meanDuration, took)
+	pm.freeLocked()
+}
+
+// updateAndFreeIfDone calls change, and then frees pl if it has wound down.
+func (pm *permit) updateAndFreeIfDone(change func()) {
+	pm.owner.mu.Lock()
+	defer pm.owner.mu.Unlock()
+	change()
+	if pm.windingDown && pm.runningWork == 0 {
+		pm.freeLocked()
+	}
+}
+
+// WorkCounter returns the function that counts the goroutines which grain.Await runs for p, so that an interrupted attempt keeps
+// its permit until they have returned. It returns nil if p is nil or has no permit.
+func (p *Attempt) WorkCounter() func(delta int) {
+	if p == nil || p.permit == nil {
+		return nil
+	}
+	pm := p.permit
+	return func(delta int) { pm.updateAndFreeIfDone(func() { pm.runningWork += delta }) }
+}
+
+// noteAsync tells the leader, the first time, that a call of this method can let its receiver go on with other calls.
+func (pm *permit) noteAsync() {
+	s := pm.owner
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.methodIsAsync.Swap(true) {
+		s.report()
+	}
+}
