@@ -7,8 +7,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
 
+// This file tests Store.Base, which returns the store that a wrapper wraps, or else the store itself.
+
 // The library reads the outbox of a store's base, so the base must hold a message as the store has received it.
-func sameBase(s *suite) {
+func testSameBase(s *suite) {
 	base := s.Base()
 	if base == nil {
 		s.Fatal("Base = nil, want the store itself or the one that it wraps")
@@ -16,7 +18,7 @@ func sameBase(s *suite) {
 	now := time.Now().Truncate(time.Millisecond)
 	want := driver.Message{ID: "m", From: identity("ada"), To: identity("bob"), Due: now, Wake: now,
 		Payload: driver.Payload{Type: "bytes", Data: []byte("hello")}}
-	c := step("ada", 0, `1`)
+	c := newChange("ada", 0, `1`)
 	c.Posted = []driver.Message{want}
 	s.save(c)
 

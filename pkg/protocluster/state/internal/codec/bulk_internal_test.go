@@ -166,14 +166,14 @@ func TestBulk_ChangesNoResult(t *testing.T) {
 		g := generator{rand.New(rand.NewPCG(soak.Turn(t), seed))}
 		typ := g.structOf(g.collection(2), g.anyType(0), reflect.TypeOf(oneOf[any](g, netip.Addr{}, time.Time{})))
 		traits := traitsOf(typ)
-		reference := Codec{version: 1, fresh: func() any { return reflect.New(typ).Interface() }, risk: traits.risk}
+		reference := Codec{version: 1, newValue: func() any { return reflect.New(typ).Interface() }, risk: traits.risk}
 		c := reference
-		c.bulk = traits.bulk
+		c.skippable = traits.skippable
 
 		v := c.Fresh()
-		g.fill(reflect.ValueOf(v).Elem(), oneOf(g, 0, minBulk, minBulk, minBulk))
-		_, data, want := reference.Value(v)
-		_, _, got := c.Value(v)
+		g.fill(reflect.ValueOf(v).Elem(), oneOf(g, 0, minSkippedLength, minSkippedLength, minSkippedLength))
+		_, data, want := reference.StoredValue(v)
+		_, _, got := c.StoredValue(v)
 		require.Equal(t, want == nil, got == nil, "seed %d, %v: got %v, want %v", seed, typ, got, want)
 		if want != nil {
 			refused++
@@ -183,12 +183,12 @@ func TestBulk_ChangesNoResult(t *testing.T) {
 		loaded, stored := c.Reloaded(v, data), reference.Reloaded(v, data)
 		require.Equal(t, stored, loaded, "seed %d", seed)
 		require.Equal(t, negativeZeros(reflect.ValueOf(stored)), negativeZeros(reflect.ValueOf(loaded)), "seed %d, %v", seed, typ)
-		if len(c.withoutBulk(v, data).omitted) == 0 {
+		if len(c.withoutLongCollections(v, data).omitted) == 0 {
 			continue
 		}
 
 		skipped++
-		g.fill(reflect.ValueOf(loaded).Elem(), minBulk)
+		g.fill(reflect.ValueOf(loaded).Elem(), minSkippedLength)
 		after, err := c.Encode(v)
 		require.NoError(t, err)
 		require.Equal(t, data, after, "seed %d, %v: changing the copy has changed the state", seed, typ)
@@ -208,7 +208,7 @@ func TestBulk_MustBeMuchOfTheState(t *testing.T) {
 		v := &signed{Signature: make([]byte, 128), Times: make([]time.Time, times)}
 		data, err := c.Encode(v)
 		require.NoError(t, err)
-		require.Len(t, c.withoutBulk(v, data).omitted, omitted, "with %d times", times)
+		require.Len(t, c.withoutLongCollections(v, data).omitted, omitted, "with %d times", times)
 	}
 }
 
@@ -241,12 +241,12 @@ func TestBulk_Fields(t *testing.T) {
 		{"structs", stock{Slice: products}, []int{0}},
 		{"pointers", stock{Pointers: slices.Repeat([]*product{&p}, 100)}, []int{1}},
 		{"a set", stock{Set: set}, []int{2}},
-		{"two collections", stock{Slice: products, Codes: make([]byte, minBulk)}, []int{0, 3}},
-		{"a short collection", stock{Slice: products[:minBulk-1]}, nil},
+		{"two collections", stock{Slice: products, Codes: make([]byte, minSkippedLength)}, []int{0, 3}},
+		{"a short collection", stock{Slice: products[:minSkippedLength-1]}, nil},
 	} {
 		data, err := c.Encode(&tt.state)
 		require.NoError(t, err, tt.name)
-		require.Equal(t, tt.want, c.withoutBulk(&tt.state, data).omitted, tt.name)
+		require.Equal(t, tt.want, c.withoutLongCollections(&tt.state, data).omitted, tt.name)
 	}
 }
 
@@ -260,5 +260,5 @@ func TestBulk_ExcludesOmittedFloats(t *testing.T) {
 			Point struct{ X float64 } `json:",omitzero"`
 		}
 	}
-	require.Empty(t, bulkFields(reflect.TypeFor[readings]()))
+	require.Empty(t, skippableFields(reflect.TypeFor[readings]()))
 }

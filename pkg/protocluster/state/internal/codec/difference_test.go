@@ -57,7 +57,7 @@ func TestDifference_Protobuf(t *testing.T) {
 		{name: "renumber a value", old: `number: 1 }`, now: `number: 2 }`, want: "PAID from 1 to 2"},
 		{name: "remove a value", old: `value { name: "PAID" number: 1 }`, want: "lost its value PAID"},
 	} {
-		var d difference
+		var d shapeComparison
 		d.compare("", messageShape(order(t), nil), messageShape(order(t, row.old, row.now), nil))
 		if row.want == "" {
 			assert.Empty(t, d.Breaking, row.name)
@@ -103,7 +103,7 @@ func TestGuesses_NestedAndProtobuf(t *testing.T) {
 		nested.Guesses(1, []byte(`{"Lines":[{"Item":"tea","Noet":"hot"}]}`)))
 
 	s := messageShape(order(t), nil)
-	strays := s.strays("", parse([]byte(`{"total_cents":"1","extra":1}`)))
+	strays := s.unknownMembers("", parseTree([]byte(`{"total_cents":"1","extra":1}`)))
 	require.Len(t, strays, 1)
-	assert.NotContains(t, s.absent(maps.Keys(strays[0].object)), "totalCents")
+	assert.NotContains(t, s.missingFields(maps.Keys(strays[0].object)), "totalCents")
 }

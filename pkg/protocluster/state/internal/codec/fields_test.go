@@ -83,13 +83,13 @@ func TestNew_AcceptsFieldsThatLoseNothing(t *testing.T) {
 func TestValue_RefusesOnlyAURLThatWouldLoseItsUser(t *testing.T) {
 	type hook struct{ URL *url.URL }
 	c, h := codecOf[hook](t, nil), &hook{&url.URL{Scheme: "https", Host: "shop.example", Path: "/hook", RawQuery: "a=1"}}
-	version, data, err := c.Value(h)
+	version, data, err := c.StoredValue(h)
 	require.NoError(t, err)
 	loaded, err := c.Read(version, data)
 	require.NoError(t, err)
 	assert.Equal(t, h, loaded)
 
 	h.URL.User = url.User("ada")
-	_, _, err = c.Value(h)
+	_, _, err = c.StoredValue(h)
 	assert.ErrorContains(t, err, ".URL.User would load as a different value")
 }

@@ -6,6 +6,9 @@ import (
 	"slices"
 )
 
+// This file guesses what a stored state means if it has fields that its type lacks, so that package index can tell which keys it may
+// have. It edits the decoded JSON (tree.go), guided by the type's shape (shape.go).
+
 // maxGuesses limits the work of Guesses.
 const maxGuesses = 100
 
@@ -13,38 +16,40 @@ const maxGuesses = 100
 // first ignores those fields. Each of the others takes one of them for a misspelling of a field that the data lacks.
 // Guesses returns nil if the data has any other fault, or too many meanings.
 func (c *Codec) Guesses(version int, data []byte) (values []any) {
-	tree := parse(data)
-	strays := c.shape().strays("", tree)
-	if version != c.version || len(strays) == 0 || c.variants != nil {
+	tree := parseTree(data)
+	members := c.shape().unknownMembers("", tree)
+	if version != c.version || len(members) == 0 || c.variants != nil {
 		return nil
 	}
-	guess := func() bool {
-		v := c.fresh()
-		if safely(func() error { return c.Decode(text(tree), v) }) != nil {
+	addGuess := func() (decoded bool) { // adds the value of the tree as it is now
+		v := c.newValue()
+		if catchPanic(func() error { return c.Decode(encodeTree(tree), v) }) != nil {
 			return false
 		}
 		values = append(values, v)
 		return true
 	}
-	unknown := make([]any, len(strays))
-	for i, s := range strays {
-		unknown[i] = s.object[s.name]
-		delete(s.object, s.name)
+	unknownValues := make([]any, len(members))
+	for i, member := range members {
+		unknownValues[i] = member.object[member.name]
+		delete(member.object, member.name)
 	}
-	if !guess() {
+	if !addGuess() {
 		return nil
 	}
-	for i, s := range strays {
-		for _, name := range s.shape.absent(maps.Keys(s.object)) {
-			f := s.shape.Fields[name]
-			s.object[name] = unknown[i]
-			// A field that is always written has been renamed, and its type has changed too.
-			if !guess() && !f.Omitted {
-				if s.object[name] = f.sample(); s.object[name] == nil || !guess() {
+	for i, member := range members {
+		for _, name := range member.shape.missingFields(maps.Keys(member.object)) {
+			f := member.shape.Fields[name]
+			member.object[name] = unknownValues[i]
+			// If the value doesn't fit a field that is always written, that field was renamed and changed its type too.
+			if !addGuess() && !f.Omitted {
+				member.object[name] = f.sample()
+				if member.object[name] == nil || !addGuess() {
 					return nil
 				}
 			}
-			if delete(s.object, name); len(values) > maxGuesses {
+			delete(member.object, name)
+			if len(values) > maxGuesses {
 				return nil
 			}
 		}
@@ -52,11 +57,11 @@ func (c *Codec) Guesses(version int, data []byte) (values []any) {
 	return values
 }
 
-// absent returns the fields that an object with the given members lacks.
-func (s *shape) absent(members iter.Seq[string]) []string {
+// missingFields returns the fields that an object with the given members lacks.
+func (s *shape) missingFields(members iter.Seq[string]) []string {
 	present := make(map[*shape]bool)
 	for name := range members {
-		present[s.field(name)] = true
+		present[s.fieldForMember(name)] = true
 	}
 	return slices.DeleteFunc(sortedKeys(s.Fields), func(name string) bool { return present[s.Fields[name]] })
 }

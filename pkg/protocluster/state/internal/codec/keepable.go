@@ -10,22 +10,25 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 )
 
-// This file decides which unknown fields can be kept, for a member and for CheckSchema alike. The package's comment states the rule.
+// This file decides which unknown fields can be kept, for a member and for testkit.CheckSchema alike. An unknown field is one that a
+// newer release has stored, and that this release's type lacks. It is written back with each save, but only if it can't be a known
+// field under another name or in another struct, and its own struct can't move; the package's comment has the full rule. A path is
+// the position of a part in the JSON, such as ".items[].price", and "" is the whole state.
 
 var (
-	errLowers  = errors.New("the type has a Lower function")
-	errMovable = errors.New("its struct is in a list or a map, or could be copied to another place in the state")
-	errVariant = errors.New("its struct is in a variant")
-	errNoRoute = errors.New("its struct embeds another, to which the field may belong, or is decoded by an UnmarshalJSON method, " +
+	errHasLower    = errors.New("the type has a Lower function")
+	errMovable     = errors.New("its struct is in a list or a map, or could be copied to another place in the state")
+	errVariant     = errors.New("its struct is in a variant")
+	errNoFieldPath = errors.New("its struct embeds another, to which the field may belong, or is decoded by an UnmarshalJSON method, " +
 		"which may drop the field without an error")
 )
 
-// obstacle returns why the struct at path can't keep an unknown field with the given name, or nil if it can.
-func (l layout) obstacle(path, name string, hasRoute bool) error {
+// whyCannotKeep returns why the struct at path can't keep an unknown field with the given name, or nil if it can.
+func (l partsByPath) whyCannotKeep(path, name string, hasFieldPath bool) error {
 	own, paths := l[path], sortedKeys(l)
 	mayHoldCopy := func(other string) bool {
-		isTwin := other != path && l[other].Type == objectType && slices.Equal(sortedKeys(l[other].Fields), sortedKeys(own.Fields))
-		return isTwin || strings.HasPrefix(l[other].Type, recursiveType) // a recursive shape doesn't describe all of its places
+		hasSameFields := other != path && l[other].Type == objectType && slices.Equal(sortedKeys(l[other].Fields), sortedKeys(own.Fields))
+		return hasSameFields || strings.HasPrefix(l[other].Type, recursiveType) // a recursive shape doesn't describe all of its places
 	}
 	switch {
 	case strings.Contains(path, "[]"), slices.ContainsFunc(paths, mayHoldCopy):
@@ -39,21 +42,21 @@ func (l layout) obstacle(path, name string, hasRoute bool) error {
 		case p.Omitted:
 			return fmt.Errorf("%s is left out while empty, so the new field could be that one renamed (protobuf always leaves "+
 				"fields out; in Go, a release without omitzero and omitempty lets later ones add fields at once)", other)
-		case p.Type == objectType && p.field(name) != nil:
-			return fmt.Errorf("%s has a field of the same name, so the new field could be that one moved", label(other))
+		case p.Type == objectType && p.fieldForMember(name) != nil:
+			return fmt.Errorf("%s has a field of the same name, so the new field could be that one moved", describePath(other))
 		}
 	}
-	if !hasRoute {
-		return errNoRoute
+	if !hasFieldPath {
+		return errNoFieldPath
 	}
 	return nil
 }
 
-// A route leads from a state to one of its structs. It holds the index of each field on the way.
-type route [][]int
+// A fieldPath leads from a state to one of its structs. It holds the index of each field on the way.
+type fieldPath [][]int
 
-// follow returns a pointer to the struct of r in the state v, or the zero Value if v lacks it.
-func (r route) follow(v any) reflect.Value {
+// structIn returns a pointer to the struct of r in the state v, or the zero Value if v lacks it.
+func (r fieldPath) structIn(v any) reflect.Value {
 	at := reflect.ValueOf(v)
 	for at.Kind() == reflect.Pointer {
 		at = at.Elem()
@@ -72,17 +75,17 @@ func (r route) follow(v any) reflect.Value {
 	return at.Addr()
 }
 
-// filled returns the number of filled fields in each struct along r, starting with the state v itself.
-func (r route) filled(v any) []int {
+// countNonzeroFields returns the number of nonzero fields in each struct along r, starting with the state v itself.
+func (r fieldPath) countNonzeroFields(v any) []int {
 	counts := make([]int, len(r)+1)
 	for depth := range counts {
-		counts[depth] = filledFields(reflect.Indirect(r[:depth].follow(v)))
+		counts[depth] = nonzeroFields(reflect.Indirect(r[:depth].structIn(v)))
 	}
 	return counts
 }
 
-// filledFields counts the fields of the struct v that are not zero. The zero Value has none.
-func filledFields(v reflect.Value) (n int) {
+// nonzeroFields counts the fields of the struct v that are not zero. The zero Value has none.
+func nonzeroFields(v reflect.Value) (n int) {
 	if !v.IsValid() {
 		return 0
 	}
@@ -94,44 +97,45 @@ func filledFields(v reflect.Value) (n int) {
 	return n
 }
 
-// routes returns the routes to the structs of s, which is the codec's shape, by their paths. It leaves out those in a list, a map
-// or a variant, and those that errNoRoute describes.
-func (c *Codec) routes(s *shape) map[string]route {
-	routes := map[string]route{}
-	var add func(path string, s *shape, t reflect.Type, r route)
-	add = func(path string, s *shape, t reflect.Type, r route) {
+// fieldPaths returns the field path of each struct of s, which is the codec's shape, by its JSON path. It leaves out those in a list, a map
+// or a variant, and those that errNoFieldPath describes.
+func (c *Codec) fieldPaths(s *shape) map[string]fieldPath {
+	byPath := map[string]fieldPath{}
+	var add func(path string, s *shape, t reflect.Type, r fieldPath)
+	add = func(path string, s *shape, t reflect.Type, r fieldPath) {
 		if s.Type != objectType {
 			return
 		}
 		for t.Kind() == reflect.Pointer {
 			t = t.Elem()
 		}
-		if customJSON(t) || isMessage(t) {
+		if hasCustomJSON(t) || isMessage(t) {
 			return
 		}
 
 		members := stablejson.Members(t)
 		if embeds := slices.ContainsFunc(members, func(m stablejson.Member) bool { return len(m.Index) > 1 }); !embeds {
-			routes[path] = r
+			byPath[path] = r
 		}
 		for _, m := range members {
 			add(path+"."+m.Name, s.Fields[m.Name], m.Type, append(slices.Clip(r), m.Index))
 		}
 	}
-	add("", s, reflect.TypeOf(c.fresh()), nil)
-	return routes
+	add("", s, reflect.TypeOf(c.newValue()), nil)
+	return byPath
 }
 
-// unkept returns the paths of the structs that keep no unknown fields, although their layout would allow it.
-func (l layout) unkept(routes map[string]route) []string {
+// structsThatKeepNone returns the paths of the structs that keep no unknown fields, although their JSON would allow it.
+func (l partsByPath) structsThatKeepNone(fieldPaths map[string]fieldPath) []string {
 	return slices.DeleteFunc(sortedKeys(l), func(path string) bool {
-		_, hasRoute := routes[path]
-		return hasRoute || l[path].Type != objectType || l.obstacle(path, "", true) != nil
+		_, hasFieldPath := fieldPaths[path]
+		const anyName, assumeFieldPath = "", true
+		return hasFieldPath || l[path].Type != objectType || l.whyCannotKeep(path, anyName, assumeFieldPath) != nil
 	})
 }
 
-// omittedIn returns the path of a field of l that next leaves out while it is empty, or "" if there is none.
-func (l layout) omittedIn(next layout) string {
+// firstOmittedIn returns the path of a field of l that next leaves out while it is empty, or "" if there is none.
+func (l partsByPath) firstOmittedIn(next partsByPath) string {
 	for _, path := range sortedKeys(l) {
 		if p, ok := next[path]; ok && p.Omitted {
 			return path
@@ -140,18 +144,19 @@ func (l layout) omittedIn(next layout) string {
 	return ""
 }
 
-// whyNotKept returns why a release with the record r can't keep a new field of its struct at path, or "" if it can. The layout and
-// the routes are those of the next release. The routes stand in for r.Unkept, which a record that was marked by hand lacks.
-func (r *Record) whyNotKept(path, name string, next layout, routes map[string]route) string {
-	_, hasRoute := routes[path]
-	old := r.Shape.parts(nil)
-	switch err := old.obstacle(path, name, hasRoute && !slices.Contains(r.Unkept, path)); {
-	case r.Lowers:
+// whyNotKept returns why a release with the record r can't keep a new field of its struct at path, or "" if it can. The parts and
+// the field paths are those of the next release. The field paths stand in for r.StructsKeepingNone, which a record that was marked by
+// hand lacks.
+func (r *Record) whyNotKept(path, name string, next partsByPath, fieldPaths map[string]fieldPath) string {
+	_, hasFieldPath := fieldPaths[path]
+	old := r.Shape.partsByPath(nil)
+	switch err := old.whyCannotKeep(path, name, hasFieldPath && !slices.Contains(r.StructsKeepingNone, path)); {
+	case r.HasLower:
 		return "the last release has a Lower function"
 	case err != nil:
 		return err.Error()
-	case old.omittedIn(next) != "":
-		return old.omittedIn(next) + " is now left out while empty, so the new field could be that one renamed"
+	case old.firstOmittedIn(next) != "":
+		return old.firstOmittedIn(next) + " is now left out while empty, so the new field could be that one renamed"
 	case !r.KeepsFields:
 		return `the last release may use v0.16.0 of the library, which keeps no unknown fields (if it uses a later version, ` +
 			`add "keepsFields": true beside "version" in the file)`

@@ -29,7 +29,7 @@ func TestPace(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var p codec.Pace
+				var p codec.CheckLimiter
 				checks := 0
 				for call := range 1000 {
 					if p.Due() {

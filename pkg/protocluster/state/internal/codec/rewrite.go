@@ -6,78 +6,83 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
 )
 
-// A rewriter makes the changes of Settle to a value that has no cycle.
+// This file is the second half of Unalias (unalias.go). Given the memory to which several references lead, it lets one reference keep
+// that memory, and gives each of the others a copy. A reference is a pointer, a slice or a map.
+
+// A rewriter makes the changes of Unalias to a value that has no cycle.
 //
 // What a reference leads to may belong to a sender's message or to a table that other goroutines read. So the rewriter
 // doesn't write through a reference, but replaces it with one to a changed copy, and so on up to the root.
 type rewriter struct {
-	ranks   map[span]int          // the result of contested; the rank becomes rootRank once the span is claimed
-	indexed map[reflect.Type]bool // see indexedTypes
-	copying bool                  // it is inside a reference that has lost its claim, so it copies everything
+	priorityToKeep   map[memorySpan]int    // the result of overlappingSpans; raised to rootPriority once a reference has kept the span
+	rewrittenInPlace map[reflect.Type]bool // see typesBehindUnstoredFields
+	mustCopy         bool                  // it is inside a reference that could not keep its memory, so it copies everything
 }
 
 // setInPlace rewrites v, which is the state's own memory.
-func (r rewriter) setInPlace(v reflect.Value, at place) {
+func (r rewriter) setInPlace(v reflect.Value, at container) {
 	plan := walkPlanOf(v.Type())
-	if v.Kind() != reflect.Struct || plan.custom {
+	if v.Kind() != reflect.Struct || plan.hasOwnMarshaler {
 		if changed, ok := r.rewritten(v, at); ok {
 			v.Set(changed)
 		}
 		return
 	}
 
-	for _, i := range plan.fields {
+	for _, i := range plan.fieldsToVisit {
 		r.setInPlace(detach.Field(v, i), at.ofFields())
 	}
 }
 
 // rewritten returns the replacement for v, which must be addressable. It reports false if v needs none.
-func (r rewriter) rewritten(v reflect.Value, at place) (reflect.Value, bool) {
+func (r rewriter) rewritten(v reflect.Value, at container) (reflect.Value, bool) {
 	plan := walkPlanOf(v.Type())
-	if plan.flat || plan.isTime {
+	if plan.nothingToVisit || plan.isTime {
 		return v, false
 	}
-	r.copying = r.copying || !r.keeps(claimOf(v, at))
+	r.mustCopy = r.mustCopy || !r.tryKeepMemory(referenceOf(v, at))
 
 	switch kind := v.Kind(); {
-	case plan.custom && r.copying:
+	case plan.hasOwnMarshaler && r.mustCopy:
 		return reflect.ValueOf(detach.Copy(v.Interface())), true
-	case plan.custom:
+	case plan.hasOwnMarshaler:
 		return v, false
 	case kind == reflect.Struct:
-		return r.fields(v, plan, at)
+		return r.rewriteFields(v, plan, at)
 	case kind == reflect.Array:
-		return r.elements(v)
+		return r.rewriteElements(v)
 	case v.IsNil():
 		return v, false
 	case kind == reflect.Slice:
-		return r.elements(v)
+		return r.rewriteElements(v)
 	case kind == reflect.Map:
-		return r.entries(v)
+		return r.rewriteEntries(v)
 	case kind == reflect.Pointer:
-		return r.target(v)
-	default:
+		return r.rewriteTarget(v)
+	default: // an interface
 		return r.rewritten(addressable(v.Elem()), at)
 	}
 }
 
-// keeps reports whether a reference may keep the memory that it leads to, if any.
-func (r rewriter) keeps(c claim) bool {
-	needed, isContested := r.ranks[c.span]
-	if isContested && c.rank >= needed {
-		r.ranks[c.span] = rootRank
+// tryKeepMemory reports whether a reference may keep the memory that it leads to, if any. If it may, no later reference can.
+func (r rewriter) tryKeepMemory(ref reference) bool {
+	needed, isShared := r.priorityToKeep[ref.memorySpan]
+	if isShared && ref.priority >= needed {
+		r.priorityToKeep[ref.memorySpan] = rootPriority
 		return true
 	}
-	return !isContested
+	return !isShared
 }
 
-func (r rewriter) target(p reflect.Value) (reflect.Value, bool) {
-	if r.indexed[p.Type().Elem()] && !r.copying {
+// The next four methods implement rewritten for a pointer, a struct, a slice or array, and a map.
+
+func (r rewriter) rewriteTarget(p reflect.Value) (reflect.Value, bool) {
+	if r.rewrittenInPlace[p.Type().Elem()] && !r.mustCopy {
 		r.setInPlace(p.Elem(), inField)
 		return p, false
 	}
 	target, changed := r.rewritten(p.Elem(), inField)
-	if !changed && !r.copying {
+	if !changed && !r.mustCopy {
 		return p, false
 	}
 	copied := reflect.New(p.Type().Elem())
@@ -85,12 +90,12 @@ func (r rewriter) target(p reflect.Value) (reflect.Value, bool) {
 	return copied.Convert(p.Type()), true
 }
 
-func (r rewriter) fields(v reflect.Value, plan *walkPlan, at place) (result reflect.Value, changed bool) {
-	result, changed = v, r.copying
+func (r rewriter) rewriteFields(v reflect.Value, plan *walkPlan, at container) (result reflect.Value, changed bool) {
+	result, changed = v, r.mustCopy
 	if changed {
 		result = copyOfStruct(v, plan)
 	}
-	for _, i := range plan.fields {
+	for _, i := range plan.fieldsToVisit {
 		if f, ok := r.rewritten(detach.Field(v, i), at.ofFields()); ok {
 			if !changed {
 				result, changed = copyOfStruct(v, plan), true
@@ -103,20 +108,21 @@ func (r rewriter) fields(v reflect.Value, plan *walkPlan, at place) (result refl
 
 func copyOfStruct(v reflect.Value, plan *walkPlan) reflect.Value {
 	copied := reflect.New(v.Type()).Elem()
-	for _, i := range plan.copied {
+	for _, i := range plan.fieldsToCopy {
 		detach.Field(copied, i).Set(detach.Field(v, i))
 	}
 	return copied
 }
 
-func (r rewriter) elements(v reflect.Value) (result reflect.Value, changed bool) {
-	result, changed = v, r.copying
+func (r rewriter) rewriteElements(v reflect.Value) (result reflect.Value, changed bool) {
+	result, changed = v, r.mustCopy
 	if changed {
 		result = copyOfList(v)
 	}
 	elem := v.Type().Elem()
-	flat, inPlace := walkPlanOf(elem).flat, r.indexed[elem] && !r.copying && v.Kind() == reflect.Slice
-	for i := 0; !flat && i < v.Len(); i++ {
+	nothingToVisit := walkPlanOf(elem).nothingToVisit
+	inPlace := r.rewrittenInPlace[elem] && !r.mustCopy && v.Kind() == reflect.Slice
+	for i := 0; !nothingToVisit && i < v.Len(); i++ {
 		if inPlace {
 			r.setInPlace(v.Index(i), inElement)
 		} else if e, ok := r.rewritten(v.Index(i), inElement); ok {
@@ -136,12 +142,12 @@ func copyOfList(v reflect.Value) reflect.Value {
 	return reflect.AppendSlice(reflect.MakeSlice(v.Type(), 0, v.Len()), v)
 }
 
-func (r rewriter) entries(m reflect.Value) (result reflect.Value, changed bool) {
-	result, changed = m, r.copying
+func (r rewriter) rewriteEntries(m reflect.Value) (result reflect.Value, changed bool) {
+	result, changed = m, r.mustCopy
 	if changed {
 		result = copyOfMap(m)
 	}
-	if walkPlanOf(m.Type().Elem()).flat {
+	if walkPlanOf(m.Type().Elem()).nothingToVisit {
 		return result, changed
 	}
 
@@ -166,11 +172,11 @@ func copyOfMap(m reflect.Value) reflect.Value {
 	return copied
 }
 
-// indexedTypes returns the struct types that the fields of t tagged `json:"-"` point to, directly or from a collection. Such
+// typesBehindUnstoredFields returns the struct types that the fields of t tagged `json:"-"` point to, directly or from a collection. Such
 // a field is an index into the state, which a copy would leave behind, so these structs count as the state's own memory.
 //
 //nolint:gochecknoglobals // a cache
-var indexedTypes = perType(func(t reflect.Type) map[reflect.Type]bool {
+var typesBehindUnstoredFields = perType(func(t reflect.Type) map[reflect.Type]bool {
 	type step struct {
 		reflect.Type
 

@@ -12,25 +12,28 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// A risk classifies a type by whether its values survive a round trip through JSON.
-type risk int
+// This file works out from a type alone whether its values survive being encoded as JSON and decoded again. If they all do, the codec
+// need not check each save by decoding it.
+
+// A roundTripRisk classifies a type by whether its values survive a round trip through JSON.
+type roundTripRisk int
 
 const (
-	safe        risk = iota // every value that can be encoded loads unchanged
-	lossy                   // some values load differently, or not at all
-	dropsFields             // in addition, a value can change without its encoding changing
+	lossless    roundTripRisk = iota // every value that can be encoded loads unchanged
+	lossy                            // some values load differently, or not at all
+	dropsFields                      // in addition, a value can change without its encoding changing
 )
 
 // riskOf classifies a state or event type.
-func riskOf(t reflect.Type) risk {
+func riskOf(t reflect.Type) roundTripRisk {
 	if implements[proto.Message](t) {
-		return safe // encoded with protojson
+		return lossless // encoded with protojson
 	}
-	return nestedRisk(t, make(map[reflect.Type]risk))
+	return nestedRisk(t, make(map[reflect.Type]roundTripRisk))
 }
 
 // nestedRisk classifies a type that is encoded by encoding/json. Results are cached in seen.
-func nestedRisk(t reflect.Type, seen map[reflect.Type]risk) (r risk) {
+func nestedRisk(t reflect.Type, seen map[reflect.Type]roundTripRisk) (r roundTripRisk) {
 	if r, ok := seen[t]; ok {
 		return r
 	}
@@ -38,10 +41,10 @@ func nestedRisk(t reflect.Type, seen map[reflect.Type]risk) (r risk) {
 	defer func() { seen[t] = r }()
 	switch {
 	case t == reflect.TypeFor[time.Time]():
-		return safe
-	case opaque(t), embedsMarshaler(t) && t.NumField() > 1:
+		return lossless
+	case hidesAllFields(t), embedsMarshaler(t) && t.NumField() > 1:
 		return dropsFields
-	case t.Kind() == reflect.Interface, customJSON(t):
+	case t.Kind() == reflect.Interface, hasCustomJSON(t):
 		return lossy
 	}
 	switch t.Kind() {
@@ -69,16 +72,16 @@ func nestedRisk(t reflect.Type, seen map[reflect.Type]risk) (r risk) {
 	return r
 }
 
-// loadsExactly reports whether no code can tell a value of t from its stored copy. That is more than being safe: a
+// loadsExactly reports whether no code can tell a value of t from its stored copy. That is more than being lossless: a
 // time loses its zone, and a struct loses the fields that are not stored.
 func loadsExactly(t reflect.Type) bool {
 	if implements[proto.Message](t) {
 		return true
 	}
-	return riskOf(t) == safe && storesEverything(t)
+	return riskOf(t) == lossless && storesEverything(t)
 }
 
-// storesEverything implements loadsExactly for a safe type, which cannot be recursive.
+// storesEverything implements loadsExactly for a lossless type, which cannot be recursive.
 func storesEverything(t reflect.Type) bool {
 	switch t.Kind() {
 	case reflect.Map:
@@ -103,7 +106,7 @@ func storesEverything(t reflect.Type) bool {
 // storedFields returns the fields of a struct that are meant to be stored.
 func storedFields(t reflect.Type) (fields []reflect.StructField) {
 	for f := range t.Fields() {
-		embedded := f.Anonymous && indirect(f.Type).Kind() == reflect.Struct && !opaque(indirect(f.Type))
+		embedded := f.Anonymous && indirect(f.Type).Kind() == reflect.Struct && !hidesAllFields(indirect(f.Type))
 		visible := f.IsExported() || embedded
 		if visible && f.Tag.Get("json") != "-" && indirect(f.Type).PkgPath() != "sync" {
 			fields = append(fields, f)
@@ -130,9 +133,9 @@ func hasNameConflict(t reflect.Type, names map[string]bool, outer []reflect.Type
 	})
 }
 
-// opaque reports whether t is a struct that has fields, but none that JSON can see.
-func opaque(t reflect.Type) bool {
-	if t.Kind() != reflect.Struct || t.NumField() == 0 || marshals(t) || implements[proto.Message](t) {
+// hidesAllFields reports whether t is a struct that has fields, but none that JSON can see.
+func hidesAllFields(t reflect.Type) bool {
+	if t.Kind() != reflect.Struct || t.NumField() == 0 || hasMarshaler(t) || implements[proto.Message](t) {
 		return false
 	}
 	for f := range t.Fields() {
@@ -146,20 +149,20 @@ func opaque(t reflect.Type) bool {
 // embedsMarshaler reports whether t may have inherited its encoding from an embedded field,
 // in which case its other fields are omitted.
 func embedsMarshaler(t reflect.Type) bool {
-	return t.Kind() == reflect.Struct && marshals(t) &&
-		slices.ContainsFunc(storedFields(t), func(f reflect.StructField) bool { return f.Anonymous && marshals(f.Type) })
+	return t.Kind() == reflect.Struct && hasMarshaler(t) &&
+		slices.ContainsFunc(storedFields(t), func(f reflect.StructField) bool { return f.Anonymous && hasMarshaler(f.Type) })
 }
 
-func marshals(t reflect.Type) bool {
+func hasMarshaler(t reflect.Type) bool {
 	return implements[json.Marshaler](t) || implements[encoding.TextMarshaler](t)
 }
 
-// customJSON reports whether the non-pointer type t has its own encoder or decoder.
-func customJSON(t reflect.Type) bool {
+// hasCustomJSON reports whether the non-pointer type t has its own encoder or decoder.
+func hasCustomJSON(t reflect.Type) bool {
 	if t.Kind() == reflect.Pointer {
 		return false
 	}
-	return marshals(t) || implements[json.Unmarshaler](t) || implements[encoding.TextUnmarshaler](t)
+	return hasMarshaler(t) || implements[json.Unmarshaler](t) || implements[encoding.TextUnmarshaler](t)
 }
 
 // implements reports whether t or *t implements the interface I.

@@ -13,31 +13,36 @@ import (
 	"time"
 )
 
+// This file makes up JSON data for a shape (shape.go), with which older.go tests an application's Lift and Lower functions. A tree is
+// JSON that has been decoded into an any, and a path names a part of it, such as ".items[].price".
+
 // A sampler makes up a tree. Unless the tree is sparse, as few values as possible are zero or equal, so that a lost or
 // misplaced value shows.
 type sampler struct {
-	focus  string // the path of a part that the tree must include, even if it is in a variant or a oneof
-	choice int    // the index of the value that a bool or an enum takes when it has the focus; the others take their last
-	round  bool   // numbers are multiples of their shape's unit
-	sparse bool   // everything is zero, except for the pointers and collections that lead to the focus
-	count  int64  // of the values so far
+	focus            string // the path of a part that the tree must include, even if it is in a variant or a oneof
+	choice           int    // the index of the value that a bool or an enum takes when it has the focus; the others take their last
+	multipliesByUnit bool   // numbers are multiples of their shape's unitFactor
+	sparse           bool   // everything is zero, except for the pointers and collections that lead to the focus
+	count            int64  // of the values so far
 }
 
 // sample returns a tree of the shape, or nil if it knows none.
-func (s *shape) sample() any { return new(sampler).tree("", s) }
+func (s *shape) sample() any { return new(sampler).makeTree("", s) }
 
 // samples returns JSON of the shape. The full samples include each variant, each alternative of a oneof and each value of
 // a bool or an enum. The sparse samples have each pointer and collection nil, empty, and holding a zero value.
 func (s *shape) samples() (full, sparse [][]byte) {
-	seen, parts := map[string]bool{"null": true}, s.parts(nil)
+	seen := map[string]bool{"null": true}
+	parts := s.partsByPath(nil)
 	add := func(to *[][]byte, m sampler) {
-		if data := text(m.tree("", s)); !seen[string(data)] {
-			*to, seen[string(data)] = append(*to, data), true
+		if data := encodeTree(m.makeTree("", s)); !seen[string(data)] {
+			*to = append(*to, data)
+			seen[string(data)] = true
 		}
 	}
 	for _, path := range sortedKeys(parts) {
 		for choice := max(len(parts[path].choices())-1, 0); choice >= 0; choice-- {
-			add(&full, sampler{focus: path, choice: choice, round: true})
+			add(&full, sampler{focus: path, choice: choice, multipliesByUnit: true})
 		}
 		add(&sparse, sampler{focus: path, sparse: true})
 	}
@@ -52,121 +57,127 @@ func (s *shape) choices() []int64 {
 	return slices.Sorted(maps.Values(s.Values))
 }
 
-// unit returns a factor that lets a number survive the usual changes of unit, such as from cents or to minutes, without
+// unitFactor returns a factor that lets a number survive the usual changes of unit, such as from cents or to minutes, without
 // overflowing in the opposite direction.
-func (s *shape) unit() int64 {
+func (s *shape) unitFactor() int64 {
 	const day = 24 * time.Hour
+	const centsTimesMinutes = 100 * 60
+	isWideNumber := strings.Contains(s.Type, "32") || strings.Contains(s.Type, "64")
 	switch {
 	case s.Duration:
 		return int64(day)
 	case s.Type == "google.protobuf.Duration":
 		return int64(day / time.Second)
-	case s.leaf() && !strings.HasPrefix(s.Type, customType) && (strings.Contains(s.Type, "32") || strings.Contains(s.Type, "64")):
-		return 6000
+	case s.isLeaf() && !strings.HasPrefix(s.Type, customType) && isWideNumber:
+		return centsTimesMinutes
 	}
 	return 1
 }
 
-func (m *sampler) tree(path string, s *shape) any {
+func (sm *sampler) makeTree(path string, s *shape) any {
 	switch {
 	case s.Sample != nil:
-		return parse(s.Sample)
-	case m.sparse && s.Nullable && !within(m.focus, path):
+		return parseTree(s.Sample)
+	case sm.sparse && s.Nullable && !isWithin(sm.focus, path):
 		return nil
 	case s.Type == variantsType:
 		for _, name := range sortedKeys(s.Fields) {
-			if !within(m.focus, path+"."+name) {
+			if !isWithin(sm.focus, path+"."+name) {
 				continue
 			}
-			if v := m.tree(path+"."+name, s.Fields[name]); v != nil {
+			if v := sm.makeTree(path+"."+name, s.Fields[name]); v != nil {
 				return map[string]any{name: v}
 			}
 		}
 		return nil
 	case s.Type == objectType:
-		return m.object(path, s)
+		return sm.makeObject(path, s)
 	case s.Elem != nil:
-		return m.collection(path, s)
-	case m.sparse:
+		return sm.makeCollection(path, s)
+	case sm.sparse:
 		return zeroScalar(s.Type)
 	}
-	return scalar(s.Type, m.number(path, s))
+	return makeScalar(s.Type, sm.nextNumber(path, s))
 }
 
-// number returns the number from which the next scalar or key is made.
-func (m *sampler) number(path string, s *shape) int64 {
-	if choices := s.choices(); len(choices) > 0 && path == m.focus {
-		return choices[m.choice]
+// nextNumber returns the number from which the next scalar or key is made.
+func (sm *sampler) nextNumber(path string, s *shape) int64 {
+	if choices := s.choices(); len(choices) > 0 && path == sm.focus {
+		return choices[sm.choice]
 	} else if len(choices) > 0 {
 		return choices[len(choices)-1]
 	}
-	m.count = m.count%math.MaxInt8 + 1
-	if m.round {
-		return m.count * s.unit()
+	sm.count = sm.count%math.MaxInt8 + 1 // fits any integer type
+	if sm.multipliesByUnit {
+		return sm.count * s.unitFactor()
 	}
-	return m.count
+	return sm.count
 }
 
-func (m *sampler) object(path string, s *shape) any {
+func (sm *sampler) makeObject(path string, s *shape) any {
 	object, chosen := map[string]any{}, map[string]string{}
 	for _, name := range sortedKeys(s.Fields) {
-		if oneof := s.Fields[name].Oneof; chosen[oneof] == "" || within(m.focus, path+"."+name) {
+		if oneof := s.Fields[name].Oneof; chosen[oneof] == "" || isWithin(sm.focus, path+"."+name) {
 			chosen[oneof] = name
 		}
 	}
 	for _, name := range sortedKeys(s.Fields) {
 		f := s.Fields[name]
-		needed := f.Sample != nil || within(m.focus, path+"."+name) && (f.Nullable || !f.leaf())
-		if f.Oneof != "" && chosen[f.Oneof] != name || m.sparse && f.Omitted && !needed {
+		needed := f.Sample != nil || isWithin(sm.focus, path+"."+name) && (f.Nullable || !f.isLeaf())
+		otherAlternativeChosen := f.Oneof != "" && chosen[f.Oneof] != name
+		leftOut := sm.sparse && f.Omitted && !needed
+		if otherAlternativeChosen || leftOut {
 			continue
 		}
-		if v := m.tree(path+"."+name, f); v != nil || m.sparse && !f.Omitted && f.Sample == nil {
+		writesNull := sm.sparse && !f.Omitted && f.Sample == nil
+		if v := sm.makeTree(path+"."+name, f); v != nil || writesNull {
 			object[name] = v
 		}
 	}
 	return object
 }
 
-func (m *sampler) collection(path string, s *shape) any {
+func (sm *sampler) makeCollection(path string, s *shape) any {
 	key, isMap := strings.CutPrefix(s.Type, mapType)
 	length, _ := strconv.Atoi(strings.TrimPrefix(s.Type, arrayType)) // 0 for a list or a map
 	switch {
-	case !m.sparse, length > 0, within(m.focus, path+"[]"):
-	case m.focus != path:
+	case !sm.sparse, length > 0, isWithin(sm.focus, path+"[]"): // it needs an element
+	case sm.focus != path:
 		return nil
 	case isMap:
 		return map[string]any{}
 	default:
 		return []any{}
 	}
-	elem := m.tree(path+"[]", s.Elem)
+	elem := sm.makeTree(path+"[]", s.Elem)
 	if elem == nil {
 		return nil
 	}
-	if isList := !isMap && length == 0; isList && !m.sparse && !s.Elem.hasFixedPart() { // Lift may make any part the key of a map
-		if second := m.tree(path+"[]", s.Elem); !bytes.Equal(text(second), text(elem)) {
+	if isList := !isMap && length == 0; isList && !sm.sparse && !s.Elem.hasFixedPart() { // Lift may make any part the key of a map
+		if second := sm.makeTree(path+"[]", s.Elem); !bytes.Equal(encodeTree(second), encodeTree(elem)) {
 			return []any{elem, second}
 		}
 	}
 	if !isMap {
 		return slices.Repeat([]any{elem}, max(length, 1))
 	}
-	if name := scalar(key, m.number(path, s)); name != nil {
-		return map[string]any{strings.Trim(string(text(name)), `"`): elem}
+	if name := makeScalar(key, sm.nextNumber(path, s)); name != nil {
+		return map[string]any{strings.Trim(string(encodeTree(name)), `"`): elem}
 	}
 	return nil
 }
 
 // hasFixedPart reports whether a part of the shape, other than a bool, has the same value in any two trees of one sample.
 func (s *shape) hasFixedPart() bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(s.parts(nil))), func(p part) bool { return p.Sample != nil || len(p.Values) > 0 })
+	parts := slices.Collect(maps.Values(s.partsByPath(nil)))
+	return slices.ContainsFunc(parts, func(p part) bool { return p.Sample != nil || len(p.Values) > 0 })
 }
 
 // zeroScalar returns the zero value of the type t.
 func zeroScalar(t string) any {
 	if custom, ok := strings.CutPrefix(t, customType); ok {
 		_, zero, _ := strings.Cut(custom, " ")
-		return parse([]byte(zero))
+		return parseTree([]byte(zero))
 	}
 	switch t {
 	case "any", "bytes":
@@ -178,15 +189,15 @@ func zeroScalar(t string) any {
 	case "time":
 		return "0001-01-01T00:00:00Z"
 	}
-	return scalar(t, 0)
+	return makeScalar(t, 0)
 }
 
-// scalar returns the nth value of the type t, or nil if it knows none.
-func scalar(t string, n int64) any {
-	if inner, ok := strings.CutPrefix(t, quotedType); ok && scalar(inner, n) != nil {
-		return string(text(scalar(inner, n)))
+// makeScalar returns the nth value of the type t, or nil if it knows none.
+func makeScalar(t string, n int64) any {
+	if inner, ok := strings.CutPrefix(t, quotedType); ok && makeScalar(inner, n) != nil {
+		return string(encodeTree(makeScalar(inner, n)))
 	}
-	switch number := strconv.FormatInt(n, 10); family(t) {
+	switch number := strconv.FormatInt(n, 10); baseTypeName(t) {
 	case "int", "uint", "float", "number", enumType, "big.Int", "Int32Value", "UInt32Value", "FloatValue", "DoubleValue":
 		return json.Number(number)
 	case "bool", "BoolValue":
@@ -209,8 +220,8 @@ func scalar(t string, n int64) any {
 	return nil
 }
 
-// family returns the type t without its size, its zero value or the package of the well-known protobuf types.
-func family(t string) string {
+// baseTypeName returns the type t without its size, its zero value or the package of the well-known protobuf types.
+func baseTypeName(t string) string {
 	if custom, ok := strings.CutPrefix(t, customType); ok {
 		name, _, _ := strings.Cut(custom, " ")
 		return name

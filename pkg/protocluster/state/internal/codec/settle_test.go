@@ -83,12 +83,12 @@ func TestSettle_BehavesLikeALoad(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			p := new(plan)
 			set(p)
-			version, data, err := c.Value(p)
+			version, data, err := c.StoredValue(p)
 			require.NoError(t, err)
 			loaded, err := c.Read(version, data)
 			require.NoError(t, err)
 
-			c.Settle(p)
+			c.Unalias(p)
 			after, err := c.Encode(p)
 			require.NoError(t, err)
 			assert.Equal(t, string(data), string(after))
@@ -101,7 +101,7 @@ func TestSettle_LeavesTheRestAlone(t *testing.T) {
 	only, now := new(item), time.Now().UTC()
 	p := &plan{Own: item{Due: now}, Selected: only, Cache: only, Items: []*item{{}}}
 	p.Items = append(p.Items, p.Items[0])
-	codecOf[plan](t, nil).Settle(p)
+	codecOf[plan](t, nil).Unalias(p)
 	assert.Same(t, only, p.Selected)
 	assert.Same(t, only, p.Cache)
 	assert.Equal(t, now, p.Own.Due)
@@ -110,7 +110,7 @@ func TestSettle_LeavesTheRestAlone(t *testing.T) {
 func TestSettle_Protobuf(t *testing.T) {
 	f := &typepb.Field{Name: "a"}
 	m := &typepb.Type{Fields: []*typepb.Field{f, f}}
-	codecOf[typepb.Type](t, nil).Settle(m)
+	codecOf[typepb.Type](t, nil).Unalias(m)
 	m.Fields[1].Name = "b"
 	assert.True(t, proto.Equal(&typepb.Type{Fields: []*typepb.Field{{Name: "a"}, {Name: "b"}}}, m), "%v", m)
 }
@@ -124,7 +124,7 @@ func TestSettle_AnElementKeepsTheOriginal(t *testing.T) {
 	}
 	listed, named, all := new(item), new(item), make([]item, 1)
 	c := &cart{Last: listed, Best: named, First: &all[0], Items: []*item{listed}, ByName: map[string]*item{"a": named}, All: all}
-	codecOf[cart](t, nil).Settle(c)
+	codecOf[cart](t, nil).Unalias(c)
 	listed.Count, named.Count, all[0].Count = 1, 1, 1
 	assert.Equal(t, []int{1, 1, 1}, []int{c.Items[0].Count, c.ByName["a"].Count, c.All[0].Count})
 	assert.Equal(t, []int{0, 0, 0}, []int{c.Last.Count, c.Best.Count, c.First.Count})
@@ -138,7 +138,7 @@ func TestSettle_KeepsAnIndexValid(t *testing.T) {
 	tags := map[string]int{}
 	c := &cart{Items: []*item{{Tags: tags}, {Tags: tags}}}
 	c.byID = map[int]*item{1: c.Items[1]}
-	codecOf[cart](t, nil).Settle(c)
+	codecOf[cart](t, nil).Unalias(c)
 	c.byID[1].Count++
 	c.byID[1].Tags["a"]++
 	assert.Equal(t, []*item{{Tags: map[string]int{}}, {Count: 1, Tags: map[string]int{"a": 1}}}, c.Items)
@@ -156,7 +156,7 @@ func TestSettle_DoesNotWriteToSharedMemory(t *testing.T) {
 	shared := &catalog{n, n, []*int{n, n}, map[string]*int{"a": n, "b": n}, field}
 
 	o := &order{shared}
-	codecOf[order](t, nil).Settle(o)
+	codecOf[order](t, nil).Unalias(o)
 	for _, p := range []*int{shared.A, shared.B, shared.List[0], shared.List[1], shared.ByName["a"], shared.ByName["b"]} {
 		assert.Same(t, n, p)
 	}

@@ -18,6 +18,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 )
 
+// This file describes the JSON of a Go type or protobuf message as a tree of shapes. Comparing the shapes of two releases shows
+// whether they can read each other's data.
+
 // A shape describes the JSON of a type, without the names of Go types and messages, which are not stored. Only a type
 // with its own encoding is named. Applications check the JSON of a shape in, so later releases must describe the same type
 // in the same way.
@@ -50,7 +53,7 @@ const (
 
 func (c *Codec) shape() *shape {
 	if c.variants == nil {
-		return rootShape(reflect.TypeOf(c.fresh()).Elem())
+		return rootShape(reflect.TypeOf(c.newValue()).Elem())
 	}
 	s := &shape{Type: variantsType, Fields: map[string]*shape{}}
 	for name, t := range c.variants.types {
@@ -70,14 +73,14 @@ func rootShape(t reflect.Type) *shape {
 // goShape returns the shape of t, which is nested in the types of outer.
 func goShape(t reflect.Type, outer []reflect.Type) *shape {
 	if i := slices.Index(outer, t); i >= 0 {
-		return recursion(len(outer) - i)
+		return recursiveShape(len(outer) - i)
 	}
 	inner := append(slices.Clip(outer), t)
 	switch k := t.Kind(); {
 	case k == reflect.Pointer && t.Name() == "":
-		return goShape(t.Elem(), outer).nullable()
+		return goShape(t.Elem(), outer).asPointer()
 	case k == reflect.Pointer:
-		return goShape(t.Elem(), inner).nullable()
+		return goShape(t.Elem(), inner).asPointer()
 	case k == reflect.Interface:
 		return &shape{Type: "any"}
 	case t == reflect.TypeFor[time.Time]():
@@ -86,27 +89,32 @@ func goShape(t reflect.Type, outer []reflect.Type) *shape {
 		return &shape{Type: "int64", Duration: true}
 	case t == reflect.TypeFor[json.Number]():
 		return &shape{Type: "number"}
-	case marshals(t), k != reflect.String && implements[encoding.TextUnmarshaler](t) && !implements[json.Unmarshaler](t):
+	case hasMarshaler(t), decodesOnlyFromText(t):
 		return customShape(t)
-	case k == reflect.Slice && t.Elem().Kind() == reflect.Uint8 && !marshals(t.Elem()):
+	case k == reflect.Slice && t.Elem().Kind() == reflect.Uint8 && !hasMarshaler(t.Elem()):
 		return &shape{Type: "bytes"}
 	case k == reflect.Slice:
 		return &shape{Type: listType, Elem: goShape(t.Elem(), inner)}
 	case k == reflect.Array:
 		return &shape{Type: arrayType + strconv.Itoa(t.Len()), Elem: goShape(t.Elem(), inner)}
 	case k == reflect.Map:
-		return &shape{Type: mapType + goShape(t.Key(), inner).Type, Values: constants(t.Key()), Elem: goShape(t.Elem(), inner)}
+		return &shape{Type: mapType + goShape(t.Key(), inner).Type, Values: enumValuesOf(t.Key()), Elem: goShape(t.Elem(), inner)}
 	case k == reflect.Struct:
 		return structShape(t, inner)
 	case k == reflect.Int, k == reflect.Uint:
-		return &shape{Type: k.String() + "64", Values: constants(t)}
+		return &shape{Type: k.String() + "64", Values: enumValuesOf(t)}
 	default:
-		return &shape{Type: k.String(), Values: constants(t)}
+		return &shape{Type: k.String(), Values: enumValuesOf(t)}
 	}
 }
 
-// nullable turns s into the shape of a pointer. A list or a map can be null without one.
-func (s *shape) nullable() *shape {
+// decodesOnlyFromText reports whether t is not a string, but is decoded from one by its own UnmarshalText method.
+func decodesOnlyFromText(t reflect.Type) bool {
+	return t.Kind() != reflect.String && implements[encoding.TextUnmarshaler](t) && !implements[json.Unmarshaler](t)
+}
+
+// asPointer turns s into the shape of a pointer. A list or a map can be null without one.
+func (s *shape) asPointer() *shape {
 	s.Nullable = s.Elem == nil
 	return s
 }
@@ -116,13 +124,15 @@ func structShape(t reflect.Type, inner []reflect.Type) *shape {
 	s := &shape{Type: objectType, Fields: map[string]*shape{}}
 	for _, m := range stablejson.Members(t) {
 		f := goShape(m.Type, inner)
-		if f.Omitted = m.Omitted; m.Quoted {
+		f.Omitted = m.Omitted
+		if m.Quoted {
 			f.Type = quotedType + f.Type
 		}
 		s.Fields[m.Name] = f
 	}
 	for _, field := range reflect.VisibleFields(t) {
-		if !field.Anonymous || field.Type.Kind() != reflect.Pointer || field.Type.Elem().Kind() != reflect.Struct {
+		embedsStructPointer := field.Anonymous && field.Type.Kind() == reflect.Pointer && field.Type.Elem().Kind() == reflect.Struct
+		if !embedsStructPointer {
 			continue
 		}
 		for _, m := range stablejson.Members(field.Type.Elem()) {
@@ -134,49 +144,51 @@ func structShape(t reflect.Type, inner []reflect.Type) *shape {
 	return s
 }
 
-func recursion(levels int) *shape {
+func recursiveShape(levels int) *shape {
 	return &shape{Type: fmt.Sprintf("%s%d levels up", recursiveType, levels)}
 }
 
 // customShape describes a type with its own encoding by its name and its zero value, which is all that can be known.
 func customShape(t reflect.Type) *shape {
 	var zero []byte
-	_ = safely(func() (err error) { // a type need not accept its zero value
+	_ = catchPanic(func() (err error) { // a type need not accept its zero value
 		zero, err = stablejson.Marshal(reflect.New(t).Interface())
 		return err
 	})
 	return &shape{Type: strings.TrimSpace(customType + stablejson.TypeString(t) + " " + string(zero))}
 }
 
-// constants returns the values below 1000 of an integer type by the names that its String method gives them. It leaves out
+// enumValuesOf returns the values below 1000 of an integer type by the names that its String method gives them. It leaves out
 // the fallbacks for undefined values, which are repeated or only format the number.
-func constants(t reflect.Type) map[string]int64 {
+func enumValuesOf(t reflect.Type) map[string]int64 {
 	const limit, maxAlike = 1000, 50 // more names than maxAlike that differ only in digits are formatted numbers
 	v := reflect.New(t)
 	s, ok := reflect.TypeAssert[fmt.Stringer](v)
-	if !ok || marshals(t) || !v.Elem().CanInt() && !v.Elem().CanUint() {
+	if !ok || hasMarshaler(t) || !v.Elem().CanInt() && !v.Elem().CanUint() {
 		return nil
 	}
 	values, uses, alike := map[string]int64{}, map[string]int{}, map[string]int{}
 	for n := range int64(limit) {
-		if v.Elem().CanInt() && t.OverflowInt(n) || v.Elem().CanUint() && t.OverflowUint(uint64(n)) {
+		overflows := v.Elem().CanInt() && t.OverflowInt(n) || v.Elem().CanUint() && t.OverflowUint(uint64(n))
+		if overflows {
 			break
 		}
 		v.Elem().Set(reflect.ValueOf(n).Convert(t))
 		var name string
-		_ = safely(func() error { name = s.String(); return nil }) // it may index a table
+		_ = catchPanic(func() error { name = s.String(); return nil }) // it may index a table
 		values[name] = n
 		uses[name]++
 		alike[withoutDigits(name)]++
 	}
 	maps.DeleteFunc(values, func(name string, n int64) bool {
-		return name == "" || uses[name] > 1 || alike[withoutDigits(name)] > maxAlike || strings.HasPrefix(name, strconv.FormatInt(n, 10))
+		onlyFormatsNumber := alike[withoutDigits(name)] > maxAlike || strings.HasPrefix(name, strconv.FormatInt(n, 10))
+		return name == "" || uses[name] > 1 || onlyFormatsNumber
 	})
 	return values
 }
 
-// constant returns the number of the named value of an enum. Only protobuf stores names, so Go's may differ in case.
-func (s *shape) constant(name string) (int64, bool) {
+// enumValue returns the number of the named value of an enum. Only protobuf stores names, so Go's may differ in case.
+func (s *shape) enumValue(name string) (int64, bool) {
 	if n, ok := s.Values[name]; ok || s.Type == enumType {
 		return n, ok
 	}
@@ -196,7 +208,7 @@ func messageShape(d protoreflect.MessageDescriptor, outer []protoreflect.FullNam
 		return &shape{Type: string(d.FullName())}
 	}
 	if i := slices.Index(outer, d.FullName()); i >= 0 {
-		return recursion(len(outer) - i)
+		return recursiveShape(len(outer) - i)
 	}
 	inner := append(slices.Clip(outer), d.FullName())
 	s := &shape{Type: objectType, Fields: map[string]*shape{}}
@@ -250,8 +262,8 @@ func valueShape(field protoreflect.FieldDescriptor, outer []protoreflect.FullNam
 	}
 }
 
-// safely calls f, which runs the application's code, and returns a panic as an error.
-func safely(f func() error) (err error) {
+// catchPanic calls f, which runs the application's code, and returns a panic as an error.
+func catchPanic(f func() error) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
 			err = fmt.Errorf("panic: %v", v)

@@ -10,10 +10,12 @@ import (
 	"time"
 )
 
-// The functions in this file work on trees: JSON that has been decoded into an any, with a json.Number for each number.
+// The functions in this file work on trees: JSON that has been decoded into an any, with a json.Number for each number. They
+// match a tree against a shape, which describes the JSON of a type (shape.go). A path names a part of a tree: "" is the whole, and
+// ".items[].price" is a field of an element of a collection.
 
-// parse returns the tree of data, or nil if data is not JSON.
-func parse(data []byte) (tree any) {
+// parseTree returns the tree of data, or nil if data is not JSON.
+func parseTree(data []byte) (tree any) {
 	d := json.NewDecoder(bytes.NewReader(data))
 	d.UseNumber()
 	if !json.Valid(data) || d.Decode(&tree) != nil {
@@ -22,44 +24,44 @@ func parse(data []byte) (tree any) {
 	return tree
 }
 
-func text(tree any) []byte {
+func encodeTree(tree any) []byte {
 	data, _ := json.Marshal(tree) // a tree can always be encoded
 	return data
 }
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
-// A stray is a member of an object that the object's shape lacks.
-type stray struct {
+// An unknownMember is a member of an object that the object's shape lacks.
+type unknownMember struct {
 	path, name string
 	object     map[string]any
 	shape      *shape // of the object
 }
 
-// strays returns the strays of tree, whose path is given.
-func (s *shape) strays(path string, tree any) (found []stray) {
+// unknownMembers returns the unknown members of tree, whose path is given.
+func (s *shape) unknownMembers(path string, tree any) (found []unknownMember) {
 	switch tree := tree.(type) {
 	case []any:
 		for i := 0; i < len(tree) && s.Elem != nil; i++ {
-			found = append(found, s.Elem.strays(path+"[]", tree[i])...)
+			found = append(found, s.Elem.unknownMembers(path+"[]", tree[i])...)
 		}
 	case map[string]any:
 		for _, name := range sortedKeys(tree) {
-			switch f := s.field(name); {
+			switch f := s.fieldForMember(name); {
 			case s.Elem != nil:
-				found = append(found, s.Elem.strays(path+"[]", tree[name])...)
+				found = append(found, s.Elem.unknownMembers(path+"[]", tree[name])...)
 			case f != nil:
-				found = append(found, f.strays(path+"."+name, tree[name])...)
+				found = append(found, f.unknownMembers(path+"."+name, tree[name])...)
 			case s.Type == objectType, s.Type == variantsType:
-				found = append(found, stray{path + "." + name, name, tree, s})
+				found = append(found, unknownMember{path + "." + name, name, tree, s})
 			}
 		}
 	}
 	return found
 }
 
-// field returns the field that a decoder may read the named member into, or nil.
-func (s *shape) field(name string) *shape {
+// fieldForMember returns the field that a decoder may read the named member into, or nil.
+func (s *shape) fieldForMember(name string) *shape {
 	if f := s.Fields[name]; f != nil {
 		return f
 	}
@@ -89,18 +91,18 @@ type part struct {
 	value any // nil if the tree lacks it
 }
 
-// A layout holds the parts of a tree by their paths.
-type layout map[string]part
+// A partsByPath holds the parts of a tree by their paths.
+type partsByPath map[string]part
 
-// within reports whether path is that of the part at outer, or of a part inside it.
-func within(path, outer string) bool {
+// isWithin reports whether path is that of the part at outer, or of a part inside it.
+func isWithin(path, outer string) bool {
 	return path == outer || strings.HasPrefix(path, outer+".") || strings.HasPrefix(path, outer+"[]")
 }
 
-// parts returns every part of the shape by its path, with its value in tree. The least element stands for a collection,
+// partsByPath returns every part of the shape by its path, with its value in tree. The least element stands for a collection,
 // because its order may come from a map.
-func (s *shape) parts(tree any) layout {
-	all := layout{}
+func (s *shape) partsByPath(tree any) partsByPath {
+	all := partsByPath{}
 	var add func(path string, s *shape, tree any)
 	add = func(path string, s *shape, tree any) {
 		all[path] = part{s, tree}
@@ -111,19 +113,19 @@ func (s *shape) parts(tree any) layout {
 		if s.Elem == nil {
 			return
 		}
-		var first any
+		var representative any
 		if list, _ := tree.([]any); len(list) > 0 {
-			first = slices.MinFunc(list, func(a, b any) int { return bytes.Compare(text(a), text(b)) })
+			representative = slices.MinFunc(list, func(a, b any) int { return bytes.Compare(encodeTree(a), encodeTree(b)) })
 		} else if len(object) > 0 {
-			first = object[sortedKeys(object)[0]]
+			representative = object[sortedKeys(object)[0]]
 		}
-		add(path+"[]", s.Elem, first)
+		add(path+"[]", s.Elem, representative)
 	}
 	add("", s, tree)
 	return all
 }
 
-func (s *shape) leaf() bool { return s.Elem == nil && s.Type != objectType && s.Type != variantsType }
+func (s *shape) isLeaf() bool { return s.Elem == nil && s.Type != objectType && s.Type != variantsType }
 
 // content returns what the part holds apart from its fields and elements, as JSON that is equal for equal values.
 // For a map, that is the first key, and for variants the name.
@@ -134,23 +136,23 @@ func (p part) content() string {
 		return strconv.FormatInt(n, 10)
 	}
 	if t, err := time.Parse(time.RFC3339, s); err == nil && p.Type == "time" {
-		return string(text(t.UTC()))
+		return string(encodeTree(t.UTC()))
 	}
 	switch {
-	case p.leaf():
-		return string(text(p.value))
+	case p.isLeaf():
+		return string(encodeTree(p.value))
 	case len(object) > 0 && p.Type != objectType:
-		return string(text(sortedKeys(object)[0]))
+		return string(encodeTree(sortedKeys(object)[0]))
 	}
 	return "null"
 }
 
-// empty reports whether the content of the part is a zero value.
-func (p part) empty() bool {
+// isZero reports whether the content of the part is a zero value.
+func (p part) isZero() bool {
 	return slices.Contains([]string{`null`, `0`, `"0"`, `""`, `false`, `"false"`, `"0001-01-01T00:00:00Z"`}, p.content())
 }
 
-// holds reports whether the content of the part is the number n. A part that is left out holds 0.
-func (p part) holds(n int64) bool {
-	return n == 0 && p.empty() || strings.Trim(p.content(), `"`) == strconv.FormatInt(n, 10)
+// equalsNumber reports whether the content of the part is the number n. A part that is left out holds 0.
+func (p part) equalsNumber(n int64) bool {
+	return n == 0 && p.isZero() || strings.Trim(p.content(), `"`) == strconv.FormatInt(n, 10)
 }

@@ -8,24 +8,27 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
 )
 
-// A visitor is called by walk for each stored part of a value that is not flat, before the parts that it contains.
+// This file traverses a value by reflection, to find its times (times.go) and its pointers, slices and maps (unalias.go). It covers
+// only what is stored, and skips the parts whose type can hold none of those, as their walkPlan says.
+
+// A visitor is called by walk for each stored part of a value that may hold a time or a reference, before the parts that it contains.
 type visitor interface {
 	// visit must not set v. It reports whether walk should continue with the contents of v.
-	visit(v reflect.Value, plan *walkPlan, at place) (enter bool, err error)
+	visit(v reflect.Value, plan *walkPlan, at container) (enter bool, err error)
 }
 
-// A place says what holds a part of a value. The order matters: see claim.
-type place int
+// A container says what holds a part of a value. The order matters: see reference.
+type container int
 
 const (
-	inRoot    place = iota // the value itself, or a field that no reference leads to
-	inField                // any other field, or the target of a pointer
-	inElement              // a slice, an array or a map
-	inKey                  // a key of a map, or a field of one
+	inRoot    container = iota // the value itself, or a field that no reference leads to
+	inField                    // any other field, or the target of a pointer
+	inElement                  // a slice, an array or a map
+	inKey                      // a key of a map, or a field of one
 )
 
-// ofFields returns the place of the fields of a struct that is in p.
-func (p place) ofFields() place {
+// ofFields returns the container of the fields of a struct that is in p.
+func (p container) ofFields() container {
 	if p == inElement {
 		return inField
 	}
@@ -42,49 +45,49 @@ type walker struct {
 var errCycle = errors.New(" contains a cycle")
 
 // walk visits v, which must be addressable, and its contents. The text of an error begins with the path from v.
-func (w *walker) walk(v reflect.Value, plan *walkPlan, at place) error {
-	if plan.flat {
+func (w *walker) walk(v reflect.Value, plan *walkPlan, at container) error {
+	if plan.nothingToVisit {
 		return nil
 	}
 	if w.depth > maxDepth {
 		return errCycle
 	}
 	enter, err := w.visit(v, plan, at)
-	if err != nil || !enter || plan.custom {
+	if err != nil || !enter || plan.hasOwnMarshaler {
 		return err
 	}
 
 	w.depth++
-	err = w.contents(v, plan, at)
+	err = w.walkContents(v, plan, at)
 	w.depth--
 	return err
 }
 
-func (w *walker) contents(v reflect.Value, plan *walkPlan, at place) error {
+func (w *walker) walkContents(v reflect.Value, plan *walkPlan, at container) error {
 	switch kind := v.Kind(); {
 	case kind == reflect.Struct:
-		for _, i := range plan.fields {
+		for _, i := range plan.fieldsToVisit {
 			f := detach.Field(v, i)
 			if err := w.walk(f, walkPlanOf(f.Type()), at.ofFields()); err != nil {
 				return fmt.Errorf(".%s%.300w", v.Type().Field(i).Name, err)
 			}
 		}
 	case kind == reflect.Array, kind == reflect.Slice:
-		return w.elements(v)
-	case v.IsNil():
+		return w.walkElements(v)
+	case v.IsNil(): // it has no contents
 	case kind == reflect.Pointer:
 		return w.walk(v.Elem(), walkPlanOf(v.Type().Elem()), inField)
 	case kind == reflect.Map:
-		return w.entries(v)
-	default:
+		return w.walkEntries(v)
+	default: // an interface
 		return w.walk(addressable(v.Elem()), walkPlanOf(v.Elem().Type()), at)
 	}
 	return nil
 }
 
-func (w *walker) elements(v reflect.Value) error {
+func (w *walker) walkElements(v reflect.Value) error {
 	plan := walkPlanOf(v.Type().Elem())
-	for i := 0; !plan.flat && i < v.Len(); i++ {
+	for i := 0; !plan.nothingToVisit && i < v.Len(); i++ {
 		if err := w.walk(v.Index(i), plan, inElement); err != nil {
 			return fmt.Errorf("[%d]%.300w", i, err)
 		}
@@ -92,9 +95,9 @@ func (w *walker) elements(v reflect.Value) error {
 	return nil
 }
 
-func (w *walker) entries(m reflect.Value) error {
-	keys, values := walkPlanOf(m.Type().Key()), walkPlanOf(m.Type().Elem())
-	if values.flat && !keys.hasTimes {
+func (w *walker) walkEntries(m reflect.Value) error {
+	keyPlan, valuePlan := walkPlanOf(m.Type().Key()), walkPlanOf(m.Type().Elem())
+	if valuePlan.nothingToVisit && !keyPlan.hasTimes {
 		return nil
 	}
 
@@ -102,9 +105,9 @@ func (w *walker) entries(m reflect.Value) error {
 	for each := m.MapRange(); each.Next(); {
 		key.SetIterKey(each)
 		value.SetIterValue(each)
-		err := w.walk(value, values, inElement)
-		if err == nil && keys.hasTimes {
-			err = w.walk(key, keys, inKey)
+		err := w.walk(value, valuePlan, inElement)
+		if err == nil && keyPlan.hasTimes {
+			err = w.walk(key, keyPlan, inKey)
 		}
 		if err != nil {
 			return fmt.Errorf("[%v]%.300w", key, err)

@@ -1,7 +1,7 @@
 // Package dedupe implements idempotency keys, so that a request that is sent twice takes effect once.
 //
 // The reply to a request is stored under a hash of its key, in the transaction that saves the request's changes. The caller
-// chooses the key, or the library generates one for its own retries. A [Call] (call.go) is one request's key, and encodes
+// chooses the key, or the library generates one for its own retries. A [KeyedRequest] (request.go) is one request's key, and encodes
 // that reply. A [Table] (table.go) looks for an earlier reply. It remembers which keys its identity has stored, so a new key
 // usually costs no read. id.go derives state.MessageID from a key.
 // Package digest hashes the request itself, which detects a key that is reused for another request.

@@ -10,6 +10,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/digest"
 )
 
+// This file gives each message an ID that stays the same when it is retried, which a handler can pass to an external system. A posted
+// message brings its own. That of a request is a hash of its idempotency key.
+
 // MessageID implements state.MessageID. The ID of a request must not change between releases, because an external system
 // may have received it before an upgrade.
 func MessageID(ctx context.Context) string {
@@ -30,8 +33,8 @@ func MessageID(ctx context.Context) string {
 		key = alias
 	}
 	var content string // a key without a stored answer can be used for another request, which is another operation
-	if c, ok := ctx.Value(callKey{}).(*Call); ok {
-		content = digest.Canonical(c.row.Request)
+	if r, ok := ctx.Value(requestContextKey{}).(*KeyedRequest); ok {
+		content = digest.Canonical(r.row.Request)
 	}
 	return digest.Of(fmt.Appendf(nil, "%q %q %q %s", id.Kind, id.Identity, content, key))
 }

@@ -16,12 +16,12 @@ func Copy(value any) any {
 	case nil, error, string, bool, int, int64:
 		return value
 	case proto.Message:
-		if !embeds(m) {
+		if !hasEmbeddedField(m) {
 			return proto.Clone(m)
 		}
 	}
 	t := reflect.TypeOf(value)
-	if planOf(t).kept {
+	if planOf(t).needsNoCopy {
 		return value
 	}
 
@@ -31,9 +31,9 @@ func Copy(value any) any {
 	return v.Interface()
 }
 
-// embeds reports whether m has an embedded field, and so may only have inherited the method of a
+// hasEmbeddedField reports whether m has an embedded field, and so may only have inherited the method of a
 // protobuf message. proto.Clone would return just that field.
-func embeds(m proto.Message) bool {
+func hasEmbeddedField(m proto.Message) bool {
 	t := reflect.TypeOf(m)
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
@@ -59,14 +59,14 @@ type reference struct {
 func (c copier) unshare(v reflect.Value) {
 	p := planOf(v.Type())
 	switch kind := v.Kind(); {
-	case p.kept:
-	case p.syncMap:
+	case p.needsNoCopy: // there is nothing to do
+	case p.isSyncMap:
 		c.unshareSyncMap(v)
 	case kind == reflect.Struct:
-		for _, i := range p.locks {
+		for _, i := range p.locksToReset {
 			Field(v, i).SetZero()
 		}
-		for _, i := range p.fields {
+		for _, i := range p.fieldsToCopy {
 			c.unshare(Field(v, i))
 		}
 	case kind == reflect.Array:
@@ -83,7 +83,7 @@ func (c copier) unshare(v reflect.Value) {
 }
 
 func (c copier) unshareElements(v reflect.Value) {
-	if !planOf(v.Type().Elem()).kept {
+	if !planOf(v.Type().Elem()).needsNoCopy {
 		for i := range v.Len() {
 			c.unshare(v.Index(i))
 		}
@@ -110,7 +110,7 @@ func (c copier) copyOf(v reflect.Value) reflect.Value {
 	if known, ok := c[r]; ok {
 		return known
 	}
-	if m, ok := reflect.TypeAssert[proto.Message](v); ok && !embeds(m) {
+	if m, ok := reflect.TypeAssert[proto.Message](v); ok && !hasEmbeddedField(m) {
 		return reflect.ValueOf(proto.Clone(m))
 	}
 

@@ -11,58 +11,61 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// A plan says how to copy the values of a type. It is immutable.
-type plan struct {
-	kept    bool  // an assignment is all that the value needs
-	syncMap bool  // the type is sync.Map
-	fields  []int // of a struct, those that are not kept
-	locks   []int // of a struct; the copy starts unlocked
+// This file works out once for each type what Copy has to do for its values. A handle is a value that stands for something other than
+// its data, such as a PID or a connection. It is shared rather than copied.
+
+// A copyPlan says how to copy the values of a type. It is immutable.
+type copyPlan struct {
+	needsNoCopy  bool  // an assignment is all that the value needs
+	isSyncMap    bool  // the type is sync.Map
+	fieldsToCopy []int // of a struct, the indexes of those that need a copy
+	locksToReset []int // of a struct, the indexes of its locks; the copy starts unlocked
 }
 
 // plans caches a *plan for each reflect.Type. It is global because a plan depends on nothing but its type.
 var plans sync.Map //nolint:gochecknoglobals // see above
 
-func planOf(t reflect.Type) *plan {
+func planOf(t reflect.Type) *copyPlan {
 	p, ok := plans.Load(t)
 	if !ok {
 		p, _ = plans.LoadOrStore(t, newPlan(t))
 	}
-	return p.(*plan)
+	return p.(*copyPlan)
 }
 
-func newPlan(t reflect.Type) *plan {
+func newPlan(t reflect.Type) *copyPlan {
 	switch t.Kind() {
 	case reflect.Struct:
 		return structPlan(t)
 	case reflect.Array:
-		return &plan{kept: planOf(t.Elem()).kept}
+		return &copyPlan{needsNoCopy: planOf(t.Elem()).needsNoCopy}
 	case reflect.Pointer:
-		return &plan{kept: isError(t) || t.Elem().Size() == 0 || IsHandle(t.Elem())}
+		return &copyPlan{needsNoCopy: isError(t) || t.Elem().Size() == 0 || IsHandle(t.Elem())}
 	case reflect.Interface, reflect.Slice, reflect.Map:
-		return &plan{kept: isError(t)}
+		return &copyPlan{needsNoCopy: isError(t)}
 	default:
-		return &plan{kept: true}
+		return &copyPlan{needsNoCopy: true}
 	}
 }
 
-func structPlan(t reflect.Type) *plan {
+func structPlan(t reflect.Type) *copyPlan {
 	if IsHandle(t) {
-		return &plan{kept: true}
+		return &copyPlan{needsNoCopy: true}
 	}
 	if t == reflect.TypeFor[sync.Map]() {
-		return &plan{syncMap: true}
+		return &copyPlan{isSyncMap: true}
 	}
 
-	p := new(plan)
+	p := new(copyPlan)
 	for f := range t.Fields() {
 		switch {
 		case isLock(f.Type):
-			p.locks = append(p.locks, f.Index[0])
-		case f.Tag.Get("remote") != "-" && !planOf(f.Type).kept:
-			p.fields = append(p.fields, f.Index[0])
+			p.locksToReset = append(p.locksToReset, f.Index[0])
+		case f.Tag.Get("remote") != "-" && !planOf(f.Type).needsNoCopy:
+			p.fieldsToCopy = append(p.fieldsToCopy, f.Index[0])
 		}
 	}
-	p.kept = len(p.fields)+len(p.locks) == 0
+	p.needsNoCopy = len(p.fieldsToCopy)+len(p.locksToReset) == 0
 	return p
 }
 
@@ -73,10 +76,10 @@ func isLock(t reflect.Type) bool {
 
 func isError(t reflect.Type) bool { return t.Implements(reflect.TypeFor[error]()) }
 
-// identityPackages are the packages whose structs are immutable, or would not work as copies.
+// handlePackages are the packages whose structs are immutable, or would not work as copies.
 //
 //nolint:gochecknoglobals // a table
-var identityPackages = []string{
+var handlePackages = []string{
 	"context", "reflect", "sync", "sync/atomic", "time", "unique", "weak", "google.golang.org/protobuf/internal/impl",
 	"github.com/protocluster/workshop/pkg/protocluster/actor",
 }
@@ -88,24 +91,25 @@ func IsHandle(t reflect.Type) bool {
 	if t.Kind() != reflect.Struct || t == reflect.TypeFor[time.Time]() || t == reflect.TypeFor[sync.Map]() {
 		return false
 	}
-	if slices.Contains(identityPackages, t.PkgPath()) {
+	if slices.Contains(handlePackages, t.PkgPath()) {
 		return true
 	}
-	is := reflect.PointerTo(t).Implements
-	if is(reflect.TypeFor[json.Marshaler]()) || is(reflect.TypeFor[encoding.TextMarshaler]()) || is(reflect.TypeFor[proto.Message]()) {
+	implements := reflect.PointerTo(t).Implements
+	hasMarshaler := implements(reflect.TypeFor[json.Marshaler]()) || implements(reflect.TypeFor[encoding.TextMarshaler]())
+	if hasMarshaler || implements(reflect.TypeFor[proto.Message]()) {
 		return false
 	}
 
 	var hasLock, hasPrivateData bool
 	for f := range t.Fields() {
-		inside := f.Type
-		if inside.Kind() == reflect.Pointer {
-			inside = inside.Elem()
+		fieldType := f.Type
+		if fieldType.Kind() == reflect.Pointer {
+			fieldType = fieldType.Elem()
 		}
-		switch kind := inside.Kind(); {
-		case inside.PkgPath() == "sync", inside.PkgPath() == "sync/atomic":
+		switch kind := fieldType.Kind(); {
+		case fieldType.PkgPath() == "sync", fieldType.PkgPath() == "sync/atomic":
 			hasLock = true
-		case f.IsExported(), f.Anonymous && kind == reflect.Struct, f.Tag.Get("json") == "-", f.Type.Size() == 0, f.Name == "_":
+		case f.IsExported(), f.Anonymous && kind == reflect.Struct, f.Tag.Get("json") == "-", f.Type.Size() == 0, f.Name == "_": // no evidence
 		case kind == reflect.Chan, kind == reflect.Func, kind == reflect.UnsafePointer:
 			return true
 		default:

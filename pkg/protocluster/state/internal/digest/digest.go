@@ -30,7 +30,8 @@ func Request(method string, message any) string {
 func Matches(stored, method string, message any) bool {
 	names := []string{TypeName(message)}
 	if _, ok := message.(proto.Message); !ok { // the first caller may have sent a pointer instead of a value, or the reverse
-		names = append(names, strings.TrimPrefix("*"+names[0], "**"))
+		otherForm := strings.TrimPrefix("*"+names[0], "**") // adds or removes one asterisk
+		names = append(names, otherForm)
 	}
 	for _, name := range names {
 		if shareHalf(stored, digestAs(method, name, message)) {
@@ -60,8 +61,8 @@ func shareHalf(a, b string) bool {
 func Content(method string, message any) string {
 	name := strings.TrimPrefix(TypeName(message), "*")
 	if m, ok := message.(proto.Message); ok {
-		_, sorted := canonicalProto(m)
-		return digestOfEncoding(sorted, method, name)
+		_, asMaps := canonicalProto(m)
+		return digestOfEncoding(asMaps, method, name)
 	}
 	return digestAs(method, name, message)
 }
@@ -74,12 +75,12 @@ func digestAs(method, name string, message any) string {
 	if !ok {
 		return digestOfEncoding(canonicalJSON(message), method, name)
 	}
-	listed, sorted := canonicalProto(m)
-	d := digestOfEncoding(listed, method, name)
-	if string(listed) == string(sorted) {
+	asLists, asMaps := canonicalProto(m)
+	d := digestOfEncoding(asLists, method, name)
+	if string(asLists) == string(asMaps) {
 		return d
 	}
-	return d[:len(d)/2] + digestOfEncoding(sorted, method, name)[len(d)/2:]
+	return d[:len(d)/2] + digestOfEncoding(asMaps, method, name)[len(d)/2:]
 }
 
 // digestOfEncoding hashes an encoded message with its method and the name of its type. It may
@@ -104,19 +105,19 @@ func TypeName(message any) string {
 // encoded, only its type counts.
 func standardEncoding(message any) []byte {
 	if m, ok := message.(proto.Message); ok {
-		data, _ := proto.MarshalOptions{Deterministic: true}.MarshalAppend(make([]byte, 0, digestBuffer), m)
+		data, _ := proto.MarshalOptions{Deterministic: true}.MarshalAppend(make([]byte, 0, initialBufferSize), m)
 		return data
 	}
 	data, _ := stablejson.Marshal(message)
 	return data
 }
 
-// digestBuffer is enough room for a small message, its method and the name of its type.
-const digestBuffer = 128
+// initialBufferSize is enough room for a small message, its method and the name of its type.
+const initialBufferSize = 128
 
 // Of returns a 128-bit hash of data. Keys are stored as digests, so they can have any
 // length and content.
 func Of(data []byte) string {
 	sum := sha256.Sum256(data)
-	return hex.EncodeToString(sum[:16])
+	return hex.EncodeToString(sum[:128/8])
 }

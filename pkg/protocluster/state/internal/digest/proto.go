@@ -11,6 +11,9 @@ import (
 	"google.golang.org/protobuf/types/known/anypb"
 )
 
+// This file encodes a protobuf message for hashing, so that two members get the same bytes even if one of them doesn't know all of its
+// fields. It rewrites the wire format, in which unknown fields and the payload of an Any have no fixed order.
+
 // maxProtoDepth is how many levels of a protobuf message are normalized. Each level is copied,
 // so the limit bounds the work that a request can cause.
 const maxProtoDepth = 16
@@ -22,7 +25,7 @@ const anyName = "google.protobuf.Any"
 //
 // An unknown map looks like a list of messages with two fields, but its order is random. The
 // first result treats such fields as lists, and the second as maps.
-func canonicalProto(m proto.Message) (listed, sorted []byte) {
+func canonicalProto(m proto.Message) (asLists, asMaps []byte) {
 	data := standardEncoding(m)
 	desc := m.ProtoReflect().Descriptor()
 	if fullyKnown(data, desc, maxProtoDepth) {
@@ -38,21 +41,21 @@ func fullyKnown(data []byte, desc protoreflect.MessageDescriptor, depth int) boo
 	}
 
 	for fields := desc.Fields(); len(data) > 0 && depth > 0; {
-		number, typ, tag := protowire.ConsumeTag(data) // faster than nextField
-		known := fieldByNumber(fields, number)
-		if known == nil {
+		number, typ, tagSize := protowire.ConsumeTag(data) // faster than nextField
+		field := fieldByNumber(fields, number)
+		if field == nil {
 			return false
 		}
-		n := protowire.ConsumeFieldValue(number, typ, data[tag:])
+		n := protowire.ConsumeFieldValue(number, typ, data[tagSize:])
 		if n < 0 {
 			return false
 		}
-		if typ == protowire.BytesType && known.Kind() == protoreflect.MessageKind {
-			if content, _ := protowire.ConsumeBytes(data[tag:]); !fullyKnown(content, known.Message(), depth-1) {
+		if typ == protowire.BytesType && field.Kind() == protoreflect.MessageKind {
+			if content, _ := protowire.ConsumeBytes(data[tagSize:]); !fullyKnown(content, field.Message(), depth-1) {
 				return false
 			}
 		}
-		data = data[tag+n:]
+		data = data[tagSize+n:]
 	}
 	return true
 }
@@ -70,8 +73,8 @@ func fieldByNumber(fields protoreflect.FieldDescriptors, number protowire.Number
 // normalizeProto returns the canonical form of data, which is a deterministic encoding apart from
 // its unknown fields. If desc is nil, the type is unknown, and data may not be a message at all.
 func normalizeProto(data []byte, desc protoreflect.MessageDescriptor, depth int, sortMaps bool) []byte {
-	opaque := desc == nil && !sortMaps
-	if depth == 0 || opaque {
+	nothingToNormalize := desc == nil && !sortMaps
+	if depth == 0 || nothingToNormalize {
 		return data
 	}
 	if desc != nil && desc.FullName() == anyName {
@@ -87,19 +90,19 @@ func normalizeProto(data []byte, desc protoreflect.MessageDescriptor, depth int,
 		f := &fields[i]
 		var inner protoreflect.MessageDescriptor
 		if desc != nil {
-			f.known = desc.Fields().ByNumber(f.number)
-			if f.known != nil {
-				inner = f.known.Message()
+			f.descriptor = desc.Fields().ByNumber(f.number)
+			if f.descriptor != nil {
+				inner = f.descriptor.Message()
 			}
 		}
-		mayBeMessage := f.known == nil || inner != nil
+		mayBeMessage := f.descriptor == nil || inner != nil
 		if f.content != nil && mayBeMessage {
 			f.setContent(normalizeProto(f.content, inner, depth-1, sortMaps))
 		}
 	}
 
 	if desc != nil {
-		slices.SortStableFunc(fields, func(a, b wireField) int { return cmp.Compare(a.rank(), b.rank()) })
+		slices.SortStableFunc(fields, func(a, b wireField) int { return cmp.Compare(a.sortOrder(), b.sortOrder()) })
 	}
 	if sortMaps {
 		sortUnknownMaps(fields)
@@ -134,7 +137,7 @@ func sortUnknownMaps(fields []wireField) {
 		if n < 0 {
 			n = len(fields)
 		}
-		if n > 1 && fields[0].known == nil && couldBeMap(fields[:n]) {
+		if n > 1 && fields[0].descriptor == nil && couldBeMap(fields[:n]) {
 			slices.SortFunc(fields[:n], compareMapKeys)
 		}
 		fields = fields[n:]
@@ -146,7 +149,9 @@ func couldBeMap(entries []wireField) bool {
 	keys := map[string]bool{}
 	for _, e := range entries {
 		pair := splitFields(e.content)
-		if len(pair) != 2 || pair[0].number != 1 || pair[1].number != 2 || keys[string(pair[0].encoded)] {
+		const keyField, valueField = 1, 2
+		isEntry := len(pair) == 2 && pair[0].number == keyField && pair[1].number == valueField
+		if !isEntry || keys[string(pair[0].encoded)] {
 			return false
 		}
 		keys[string(pair[0].encoded)] = true
@@ -164,26 +169,26 @@ func compareMapKeys(a, b wireField) int {
 
 // A wireField is one field of an encoded message, or one element of a repeated field.
 type wireField struct {
-	number  protowire.Number
-	encoded []byte                       // includes the tag
-	content []byte                       // nil unless the field is length-delimited
-	known   protoreflect.FieldDescriptor // set by normalizeProto; nil for an unknown field
+	number     protowire.Number
+	encoded    []byte                       // includes the tag
+	content    []byte                       // nil unless the field is length-delimited
+	descriptor protoreflect.FieldDescriptor // set by normalizeProto; nil for an unknown field
 }
 
 // nextField returns the first field of data, or false if it is malformed.
 func nextField(data []byte) (wireField, bool) {
-	number, typ, tag := protowire.ConsumeTag(data)
-	if tag < 0 {
+	number, typ, tagSize := protowire.ConsumeTag(data)
+	if tagSize < 0 {
 		return wireField{}, false
 	}
 	f := wireField{number: number}
 	var n int
 	if typ == protowire.BytesType {
-		f.content, n = protowire.ConsumeBytes(data[tag:])
+		f.content, n = protowire.ConsumeBytes(data[tagSize:])
 	} else {
-		n = protowire.ConsumeFieldValue(number, typ, data[tag:])
+		n = protowire.ConsumeFieldValue(number, typ, data[tagSize:])
 	}
-	f.encoded = data[:tag+max(n, 0)]
+	f.encoded = data[:tagSize+max(n, 0)]
 	return f, n >= 0
 }
 
@@ -206,9 +211,9 @@ func (f *wireField) setContent(content []byte) {
 	}
 }
 
-// rank returns the position of f in a deterministic encoding, which puts oneofs last.
-func (f *wireField) rank() protowire.Number {
-	if f.known != nil && f.known.ContainingOneof() != nil && !f.known.ContainingOneof().IsSynthetic() {
+// sortOrder returns the position of f in a deterministic encoding, which puts oneofs last.
+func (f *wireField) sortOrder() protowire.Number {
+	if f.descriptor != nil && f.descriptor.ContainingOneof() != nil && !f.descriptor.ContainingOneof().IsSynthetic() {
 		return protowire.MaxValidNumber + 1
 	}
 	return f.number
@@ -216,10 +221,10 @@ func (f *wireField) rank() protowire.Number {
 
 // integer returns the value of a varint field, or zero for any other.
 func (f *wireField) integer() int64 {
-	_, typ, tag := protowire.ConsumeTag(f.encoded)
+	_, typ, tagSize := protowire.ConsumeTag(f.encoded)
 	if typ != protowire.VarintType {
 		return 0
 	}
-	v, _ := protowire.ConsumeVarint(f.encoded[tag:])
+	v, _ := protowire.ConsumeVarint(f.encoded[tagSize:])
 	return int64(v)
 }

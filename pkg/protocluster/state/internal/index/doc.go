@@ -9,7 +9,7 @@
 //   - An indexer (indexer.go) runs on each host. It builds a new index from the identities that are already stored. It also
 //     catches up with stale identities: those that a member without the index has saved, as in a rolling update.
 //   - A repairer (repair.go) runs beside it. It rewrites all entries if the keys may have changed: when the executable is
-//     another one (build.go), when the sample at its start disagrees (sample.go), and when a member has left that may
+//     another one (build.go), when the sample at its start finds a wrong entry (sample.go), and when a member has left that may
 //     have saved other keys. The hosts share what they know in a stored record (record.go).
 //   - A query (query.go) reads entries together with their states, and checks that they match.
 //

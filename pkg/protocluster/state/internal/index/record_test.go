@@ -32,12 +32,12 @@ func TestRecord_ScansAgainWhenOtherCodeHasSaved(t *testing.T) {
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
-			r := record{Build: row.build, Done: true, Hosts: row.hosts}
+			r := repairRecord{Build: row.build, Done: true, Hosts: row.hosts}
 			changed := r.updateHosts(row.view, a)
 			assert.Equal(t, row.scans, !r.Done)
 			if row.scans {
 				assert.True(t, changed)
-				assert.Equal(t, a.ID, r.scanner())
+				assert.Equal(t, a.ID, r.scannerID())
 				assert.Equal(t, a.Build, r.Build)
 			}
 			assert.False(t, r.updateHosts(row.view, a), "a second call has changed the record")
@@ -46,9 +46,9 @@ func TestRecord_ScansAgainWhenOtherCodeHasSaved(t *testing.T) {
 }
 
 func TestRecord_IsMixedWithAHostThatDoesNotRegister(t *testing.T) {
-	var r record
+	var r repairRecord
 	r.updateHosts([]string{"a", "b"}, host{ID: "a", Build: "new"})
-	assert.True(t, r.isMixed())
+	assert.True(t, r.hasMixedBuilds())
 	r.updateHosts([]string{"a", "b"}, host{ID: "b", Build: "new"})
-	assert.False(t, r.isMixed())
+	assert.False(t, r.hasMixedBuilds())
 }

@@ -11,6 +11,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
+// This file spot-checks an index when a member starts, by comparing a few stored entries with the keys that this program computes. A
+// difference makes repair.go rewrite all entries.
+
 const (
 	// A sample has the first sampleSize entries, and the first sampleSize identities.
 	sampleSize = 50
@@ -18,14 +21,14 @@ const (
 	sampleKeys = 4
 )
 
-// sample reports whether some entries are right, and whether some identities have theirs. It ignores the identities that are
+// checkSample reports whether some entries are right, and whether some identities have theirs. It ignores the identities that are
 // unreadable or change meanwhile. It returns ErrIndexNotReady until the index is built.
-func (w indexer) sample(ctx context.Context) (agrees bool, _ error) {
-	entries, err := w.store.Entries(ctx, driver.IndexQuery{IndexID: w.id, End: indexkey.End, Limit: sampleSize, AllowStale: true})
+func (in indexer) checkSample(ctx context.Context) (correct bool, _ error) {
+	entries, err := in.store.Entries(ctx, driver.IndexQuery{IndexID: in.id, End: indexkey.End, Limit: sampleSize, AllowStale: true})
 	if err != nil {
 		return false, err
 	}
-	identities, err := w.store.Identities(ctx, w.id.Kind, "", "", sampleSize)
+	identities, err := in.store.Identities(ctx, in.id.Kind, "", "", sampleSize)
 	if err != nil {
 		return false, err
 	}
@@ -33,7 +36,7 @@ func (w indexer) sample(ctx context.Context) (agrees bool, _ error) {
 		identities = append(identities, e.Identity)
 	}
 	slices.Sort(identities)
-	batch, err := w.readKeys(ctx, slices.Compact(identities))
+	batch, err := in.readKeys(ctx, slices.Compact(identities))
 	if err != nil {
 		return false, err
 	}
@@ -48,7 +51,7 @@ func (w indexer) sample(ctx context.Context) (agrees bool, _ error) {
 			return e.Identity == r.Identity && e.Record.Version == r.Version && !slices.Contains(r.Keys, e.Key)
 		})
 		if !wrong[i] {
-			wrong[i], err = w.lacksEntry(ctx, r)
+			wrong[i], err = in.lacksEntry(ctx, r)
 		}
 		return err
 	})
@@ -56,17 +59,17 @@ func (w indexer) sample(ctx context.Context) (agrees bool, _ error) {
 }
 
 // lacksEntry reports whether one of the first keys of r has no entry, although r is still the stored version.
-func (w indexer) lacksEntry(ctx context.Context, r driver.Reindexed) (bool, error) {
+func (in indexer) lacksEntry(ctx context.Context, r driver.Reindexed) (bool, error) {
 	for _, key := range r.Keys[:min(len(r.Keys), sampleKeys)] {
 		// No identity contains NUL, so none lies between r.Identity and this position.
 		above := r.Identity + "\x01"
-		q := driver.IndexQuery{IndexID: w.id, Descending: true, Key: key, Identity: above, End: key, Limit: 1, AllowStale: true}
-		found, err := w.store.Entries(ctx, q)
+		q := driver.IndexQuery{IndexID: in.id, Descending: true, Key: key, Identity: above, End: key, Limit: 1, AllowStale: true}
+		found, err := in.store.Entries(ctx, q)
 		if err != nil {
 			return false, err
 		}
 		if len(found) == 0 || found[0].Identity != r.Identity {
-			now, err := w.store.Load(ctx, cluster.Identity{Kind: w.id.Kind, Identity: r.Identity}, actor.Token{})
+			now, err := in.store.Load(ctx, cluster.Identity{Kind: in.id.Kind, Identity: r.Identity}, actor.Token{})
 			return now.Version == r.Version, err
 		}
 	}

@@ -12,11 +12,11 @@ import (
 func TestStamp_RoundTrips(t *testing.T) {
 	random := soak.Rand(t)
 	for range 100_000 {
-		want := Tally{counted: true, count: random.Uint64N(1 << random.IntN(32)), gaps: random.Uint64N(maxGaps + 1)}
-		version := want.count + want.gaps + random.Uint64N(1<<random.IntN(40))
+		want := Tally{eventCountKnown: true, eventCount: random.Uint64N(1 << random.IntN(32)), gapsSinceSnapshot: random.Uint64N(maxGaps + 1)}
+		version := want.eventCount + want.gapsSinceSnapshot + random.Uint64N(1<<random.IntN(40))
 		r := driver.Record{Version: version, Writer: want.stamp(version)}
-		if count, gaps, stamped := readStamp(r); !stamped || count != want.count || gaps != want.gaps || r.Writer >= 1<<63 {
-			t.Fatalf("readStamp(%+v) = %d, %d, %t, want %d, %d, true", r, count, gaps, stamped, want.count, want.gaps)
+		if count, gaps, stamped := readStamp(r); !stamped || count != want.eventCount || gaps != want.gapsSinceSnapshot || r.Writer >= 1<<63 {
+			t.Fatalf("readStamp(%+v) = %d, %d, %t, want %d, %d, true", r, count, gaps, stamped, want.eventCount, want.gapsSinceSnapshot)
 		}
 	}
 }

@@ -120,10 +120,10 @@ func (sf *stepFinisher) classifyAnswer() {
 	if s.rejectedByFilter && sf.facts.Answer == commit.Error {
 		sf.facts.Answer = commit.Filtered
 	}
-	if s.keyedCall != nil {
-		s.keyedCall.Describe(&sf.facts, sf.safeToRepeat)
+	if s.keyed != nil {
+		s.keyed.DescribeCalls(&sf.facts, sf.safeToRepeat)
 		if unclassified := sf.facts.Answer; unclassified == commit.Error || unclassified == commit.Temporary {
-			sf.facts.Answer = s.keyedCall.Classify(s.ctx, sf.answerError(), unclassified)
+			sf.facts.Answer = s.keyed.Classify(s.ctx, sf.answerError(), unclassified)
 		}
 	}
 }
@@ -208,7 +208,7 @@ func (sf *stepFinisher) undoChanges(e *batchEntry) {
 // storedAnswer returns what plan stores under the key of the step's request, if anything.
 func (sf *stepFinisher) storedAnswer(plan commit.Plan) ([]driver.Reply, error) {
 	s := sf.step
-	if s.keyedCall == nil || plan.Store == commit.Nothing {
+	if s.keyed == nil || plan.Store == commit.Nothing {
 		return nil, nil
 	}
 
@@ -217,7 +217,7 @@ func (sf *stepFinisher) storedAnswer(plan commit.Plan) ([]driver.Reply, error) {
 		answer = sf.outputs[sf.answerIndex].reply(plan.Outcome)
 	}
 
-	r, err := s.keyedCall.Encode(plan.Store, answer, sf.client.Types())
+	r, err := s.keyed.Encode(plan.Store, answer, sf.client.Types())
 	// A reply that cannot be encoded fails the step only if the caller chose the key or the request has had an effect.
 	// Otherwise the key is stored without the reply.
 	keepsChanges := plan.KeepChanges && sf.facts.Changed
@@ -249,7 +249,7 @@ func (sf *stepFinisher) addResults(e *batchEntry, plan commit.Plan) {
 	if plan.Outcome == commit.AskForRetry {
 		sf.client.Warn("state: a handler failed after it was canceled or a call of its own got no answer, so its caller was "+
 			"told to retry; wrap that cause with %w, or use state.Final to make the error stand", "error", ownResult.cause)
-		ownResult.cause = dedupe.ErrConcealed(s.ctx)
+		ownResult.cause = dedupe.ErrInPlaceOfMasked(s.ctx)
 		answered = true
 	}
 	ownResult.interrupted = plan.Outcome == commit.Redeliver || plan.Outcome == commit.Rerun

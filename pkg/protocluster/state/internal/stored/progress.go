@@ -146,8 +146,8 @@ func (rp *replier) noteErasure(eraser *request) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	for _, r := range rp.requests.byKey {
-		if r != eraser && r.keyedCall != nil && r.Unanswered() {
-			r.keyedCall.Erased()
+		if r != eraser && r.keyed != nil && r.Unanswered() {
+			r.keyed.MarkErased()
 		}
 	}
 }

@@ -69,7 +69,7 @@ func (s *step) alwaysAudited() bool {
 
 // An auditor decides which reads of an activation are audited.
 type auditor struct {
-	limiter codec.Pace
+	limiter codec.CheckLimiter
 	// unaudited holds the read-only code that has run since the state was last compared. Any of them may have made the change
 	// that the next audit finds.
 	unaudited []*readOnlyCode

@@ -72,7 +72,7 @@ func (sv *saver) resumeFrom(stored driver.Record, history *journal.History, inde
 	sv.version = stored.Version
 	sv.record = recordSummary{
 		hasState:     stored.State.JSON != nil,
-		hasEvents:    history != nil && !history.Blank(),
+		hasEvents:    history != nil && !history.NothingStored(),
 		stateVersion: stored.Taken,
 		writer:       stored.Writer,
 	}

@@ -29,7 +29,7 @@ func (sf *stepFinisher) computeIndexKeys() {
 		return
 	}
 
-	sf.indexKeys, sf.unstorableErr = w.index.Next(w.value, sf.encoded.data)
+	sf.indexKeys, sf.unstorableErr = w.index.KeysWithClaims(w.value, sf.encoded.data)
 	if !index.HasClaims(sf.indexKeys) {
 		return
 	}

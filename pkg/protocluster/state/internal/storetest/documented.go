@@ -7,6 +7,8 @@ import (
 	"testing"
 )
 
+// This file lets a store's tests run the commands that the manual gives to administrators, so that they can't go out of date.
+
 // Documented returns the code block of docs/databases.md that begins with start. The caller
 // must be the test of a store's package.
 func Documented(t testing.TB, start string) string {

@@ -15,6 +15,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 )
 
+// This file checks a store's outbox against that of package memory. An inbox is the messages that can be delivered to one receiver
+// now, and the scan finds the receivers that have any. A message's Wake is when it is next deliverable, or zero if it is parked: it
+// has failed too often, and waits for an operator.
+
 // TestOutbox fills s with random messages in every condition, and compares its inboxes and its scan with
 // those of package memory. The store must be empty.
 func TestOutbox(t testing.TB, s driver.Store) {
@@ -22,27 +26,27 @@ func TestOutbox(t testing.TB, s driver.Store) {
 	const receivers = 60
 	now := time.Now().Truncate(time.Second)
 	random := soak.Rand(t)
-	model := memory.New()
+	reference := memory.New()
 	for r := range receivers {
 		change, failed := randomInbox(random, account(r), now)
-		for _, store := range []driver.Store{s, model} {
+		for _, store := range []driver.Store{s, reference} {
 			must(t, store.Save(t.Context(), change))
 			for _, m := range failed {
 				must(t, store.Postpone(t.Context(), m))
 				if m.Delayed {
-					must(t, second(store.RetryParked(t.Context(), m.ID)))
+					must(t, errorOf(store.RetryParked(t.Context(), m.ID)))
 				}
 			}
 		}
 	}
 
 	for r := range receivers {
-		all, err := model.Inbox(t.Context(), driver.InboxQuery{To: account(r), Now: now, Limit: 1000})
+		all, err := reference.Inbox(t.Context(), driver.InboxQuery{To: account(r), Now: now, Limit: 1000})
 		must(t, err)
 		for _, limit := range []int{1, 2, 5, 1000} {
 			got, err := s.Inbox(t.Context(), driver.InboxQuery{To: account(r), Now: now, Limit: limit})
 			must(t, err)
-			if fault := pageFault(got.Messages, all.Messages, limit); fault != "" {
+			if fault := describePageFault(got.Messages, all.Messages, limit); fault != "" {
 				t.Errorf("Inbox(%v, limit %d) = %v %s; the deliverable messages are %v",
 					account(r), limit, ids(got.Messages), fault, ids(all.Messages))
 			}
@@ -50,12 +54,12 @@ func TestOutbox(t testing.TB, s driver.Store) {
 	}
 
 	for r := range receivers {
-		checkSearch(t, s, model, account(r), now)
-		checkSearch(t, model, model, account(r), now)
+		checkSearch(t, s, reference, account(r), now)
+		checkSearch(t, reference, reference, account(r), now)
 	}
 
-	checkNoneHidden(t, scan.Of(s), model, now)
-	if got, want := heads(t, scan.Of(s), now), heads(t, scan.Of(model), now); !slices.Equal(got, want) {
+	checkNoneHidden(t, scan.Of(s), reference, now)
+	if got, want := scanAll(t, scan.Of(s), now), scanAll(t, scan.Of(reference), now); !slices.Equal(got, want) {
 		t.Errorf("the scan found %v, want %v", got, want)
 	}
 }
@@ -74,9 +78,10 @@ func must(t testing.TB, err error) {
 // randomInbox returns a change that posts messages to an identity, and those of them that then fail.
 func randomInbox(random *rand.Rand, to cluster.Identity, now time.Time) (c *driver.Change, failed []driver.Message) {
 	c = &driver.Change{ID: to, Writer: 1, Version: 1, Keep: true}
-	around := func() time.Time { return now.Add(time.Duration(random.IntN(9)-5) * time.Second) }
-	failures := 2 + random.IntN(8)
-	for i := range random.IntN(2) * 2 * schema.InboxSlack { // these make the store search its indexes
+	aroundNow := func() time.Time { return now.Add(time.Duration(random.IntN(9)-5) * time.Second) }
+	failsOneIn := 2 + random.IntN(8)
+	timers := random.IntN(2) * 2 * schema.InboxSlack // none, or enough to make the store search its indexes
+	for i := range timers {
 		c.Posted = append(c.Posted, driver.Message{ID: fmt.Sprint(to.Identity, "-timer-", i), From: to, To: to, Due: now,
 			Delayed: true, Wake: now.Add(time.Hour)})
 	}
@@ -85,13 +90,13 @@ func randomInbox(random *rand.Rand, to cluster.Identity, now time.Time) (c *driv
 			Due: now, Wake: scan.Immediately()}
 		if random.IntN(4) == 0 {
 			m.Delayed = true
-			m.Wake = around()
+			m.Wake = aroundNow()
 		}
 		c.Posted = append(c.Posted, m)
 
-		if fails := random.IntN(failures) == 0; fails {
+		if fails := random.IntN(failsOneIn) == 0; fails {
 			m.Attempts = 1
-			m.Wake = around()
+			m.Wake = aroundNow()
 			if parked := random.IntN(5) == 0; parked {
 				m.Wake = time.Time{}
 			}
@@ -101,8 +106,8 @@ func randomInbox(random *rand.Rand, to cluster.Identity, now time.Time) (c *driv
 	return c, failed
 }
 
-// pageFault says what is wrong with a page of the deliverable messages, or returns "".
-func pageFault(page, all []driver.Message, limit int) string {
+// describePageFault says what is wrong with a page of the deliverable messages, or returns "".
+func describePageFault(page, all []driver.Message, limit int) string {
 	if len(page) != min(limit, len(all)) {
 		return "has the wrong length"
 	}
@@ -118,7 +123,7 @@ func pageFault(page, all []driver.Message, limit int) string {
 	starved := ""
 	for _, m := range all {
 		switch {
-		case m.Delayed:
+		case m.Delayed: // it has no order among the others
 		case !slices.Contains(got, m.ID):
 			if !skipped[m.From] && m.Attempts == 0 {
 				starved = m.ID
@@ -140,8 +145,8 @@ func ids(messages []driver.Message) (all []string) {
 	return all
 }
 
-// heads scans the whole outbox in small pages.
-func heads(t testing.TB, f scan.Func, until time.Time) (all []string) {
+// scanAll scans the whole outbox in small pages.
+func scanAll(t testing.TB, f scan.Func, until time.Time) (all []string) {
 	t.Helper()
 	for after := (scan.Key{}); ; {
 		page, err := f(t.Context(), after, until, 7)
@@ -157,12 +162,12 @@ func heads(t testing.TB, f scan.Func, until time.Time) (all []string) {
 }
 
 // checkNoneHidden checks that a scan finds every sender and receiver that have a deliverable message.
-func checkNoneHidden(t testing.TB, f scan.Func, model driver.Store, now time.Time) {
+func checkNoneHidden(t testing.TB, f scan.Func, reference driver.Store, now time.Time) {
 	t.Helper()
 	all, err := f(t.Context(), scan.Key{}, now, 10_000)
 	must(t, err)
 	for _, h := range all {
-		inbox, err := model.Inbox(t.Context(), driver.InboxQuery{To: h.To, Now: now, Limit: 1000})
+		inbox, err := reference.Inbox(t.Context(), driver.InboxQuery{To: h.To, Now: now, Limit: 1000})
 		must(t, err)
 		for _, m := range inbox.Messages {
 			leadsToIt := func(h scan.Head) bool { return h.To == m.To && h.From == m.From && !h.Blocked && h.Wake.Equal(m.Wake) }

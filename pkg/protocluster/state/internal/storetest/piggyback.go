@@ -9,6 +9,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 )
 
+// This file checks the question that a save may carry along: whether the message that it posts is the first in its receiver's inbox.
+// If so, the sender can deliver it at once. A change's Writer is a number that identifies that save.
+
 // TestInboxCheck checks the answers of s to a [piggyback.Check]. The store must be empty.
 func TestInboxCheck(t testing.TB, s driver.Store) {
 	t.Helper()

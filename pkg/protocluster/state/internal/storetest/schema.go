@@ -17,7 +17,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 )
 
-// A Bare is a database without tables.
+// This file checks how a store behaves while its database lacks some of the schema's files, and that it can add them itself.
+
+// The arguments of Bare.Open.
+const migrate, leaveSchema = true, false
+
+// A Bare is a database that has no tables yet.
 type Bare struct {
 	Exec func(statements string)
 	// Open opens a store, which may change the schema only if migrate is set.
@@ -58,7 +63,7 @@ func TestMissingFiles(t *testing.T, db Bare) {
 	db.Exec(SchemaFile(t, names[0]))
 	saved := make(map[cluster.Identity]bool) // whether the identity has state
 	for i, name := range names[1:] {
-		s := db.Open(false)
+		s := db.Open(leaveSchema)
 		wantRefusal(t, s, name)
 		wantRefusal(t, struct{ driver.Store }{s}, name)
 
@@ -67,7 +72,9 @@ func TestMissingFiles(t *testing.T, db Bare) {
 		saved[id] = s.Save(t.Context(), fullChange(id)) == nil
 		must(t, s.Save(t.Context(), &driver.Change{ID: erased, Version: 1, State: driver.Value{Type: 1, JSON: []byte(`1`)}}))
 		err := s.Erase(t.Context(), &driver.Change{ID: erased, Writer: 1, From: 1, Version: 2})
-		if r, loadErr := s.Load(t.Context(), erased, actor.Token{}); loadErr != nil || (r.State.JSON == nil) != (err == nil) {
+		r, loadErr := s.Load(t.Context(), erased, actor.Token{})
+		isGone, reportedGone := r.State.JSON == nil, err == nil
+		if loadErr != nil || isGone != reportedGone {
 			t.Errorf("without %s, Erase = %v, and then Load = %+v, %v", name, err, r, loadErr)
 		}
 		if page, err := state.List(t.Context(), s, id.Kind, state.Type[int]{}, state.Paging{}); err != nil || len(page.Items) == 0 {
@@ -82,10 +89,10 @@ func TestMissingFiles(t *testing.T, db Bare) {
 		db.Exec(SchemaFile(t, name))
 	}
 
-	s := db.Open(false)
+	s := db.Open(leaveSchema)
 	must(t, s.Check())
 	for id, want := range saved {
-		wantWhole(t, s, id, want)
+		wantAllOrNothing(t, s, id, want)
 	}
 }
 
@@ -100,7 +107,7 @@ func TestMigration(t *testing.T, db Bare, n int) {
 		go func() {
 			var s driver.Store
 			defer func() { opened <- s }() // also if Open fails the test
-			s = db.Open(true)
+			s = db.Open(migrate)
 		}()
 	}
 	for range members {
@@ -109,10 +116,10 @@ func TestMigration(t *testing.T, db Bare, n int) {
 		}
 	}
 
-	s := db.Open(false) // it fails if the schema version has changed, as the previous release would
+	s := db.Open(leaveSchema) // it fails if the schema version has changed, as the previous release would
 	must(t, s.Check())
 	must(t, s.Save(t.Context(), fullChange(account(0))))
-	wantWhole(t, s, account(0), true)
+	wantAllOrNothing(t, s, account(0), true)
 }
 
 // wantRefusal checks that every kind that uses s is invalid, with an error that names a file first.
@@ -140,8 +147,8 @@ func fullChange(id cluster.Identity) *driver.Change {
 	}
 }
 
-// wantWhole checks that s has all of the fullChange of id if saved is set, and otherwise none of it.
-func wantWhole(t testing.TB, s driver.Store, id cluster.Identity, saved bool) {
+// wantAllOrNothing checks that s has all of the fullChange of id if saved is set, and otherwise none of it.
+func wantAllOrNothing(t testing.TB, s driver.Store, id cluster.Identity, saved bool) {
 	t.Helper()
 	record, err := s.Load(t.Context(), id, actor.Token{})
 	must(t, err)

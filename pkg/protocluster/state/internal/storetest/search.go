@@ -11,6 +11,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 )
 
+// This file checks two queries that may skip rows of the outbox. Queue lists holds, which are the messages that wait for a concurrency
+// limit. An inbox search names the senders that it is interested in, so that the store need not read past the blocked messages of
+// others.
+
 // TestQueuedFrom checks that Queue leaves out the holds that were queued before [driver.QueueQuery.From]. The store must be empty.
 func TestQueuedFrom(t *testing.T, s driver.Store) {
 	now := time.Now().Truncate(time.Second)
@@ -48,12 +52,12 @@ func TestQueuedFrom(t *testing.T, s driver.Store) {
 }
 
 // checkSearch checks that a [driver.InboxSearch] finds the deliverable messages of id in order, and leaves out only those that it may.
-// The store model has the same messages as s.
-func checkSearch(t testing.TB, s, model driver.Store, id cluster.Identity, now time.Time) {
+// The store reference has the same messages as s.
+func checkSearch(t testing.TB, s, reference driver.Store, id cluster.Identity, now time.Time) {
 	t.Helper()
 	const limit = 31 // more than randomInbox makes deliverable, and few enough for its timers to cause a search
 	q := driver.InboxQuery{To: id, Now: now, Limit: limit}
-	deliverable, err := model.Inbox(t.Context(), q)
+	deliverable, err := reference.Inbox(t.Context(), q)
 	must(t, err)
 
 	needsEscaping := cluster.Identity{Kind: "account", Identity: `"é\`}

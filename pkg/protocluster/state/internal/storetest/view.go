@@ -8,6 +8,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
+// This file opens the membership view that a store can keep for a cluster, without starting a member.
+
 // A ViewHolder is a store that can also keep the membership view.
 type ViewHolder interface {
 	Provider(ctx context.Context) (cluster.ViewStore, error)

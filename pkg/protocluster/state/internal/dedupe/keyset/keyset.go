@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// A Set holds up to maxRecentKeys keys in a map, and then moves them to a run, a sorted slice of hashes. It keeps up to
-// maxRuns runs. It therefore uses at most 20 MB.
+// A Set holds up to maxRecentKeys keys in a map, and then moves them to a block, a sorted slice of hashes. It keeps up to
+// maxBlocks blocks. It therefore uses at most 20 MB.
 const (
 	maxRecentKeys = 1 << 16
-	maxRuns       = 64
+	maxBlocks     = 64
 )
 
 // A Set is the set of keys that an identity may have stored. It spares a request with a
@@ -21,12 +21,12 @@ const (
 type Set struct {
 	recent  map[uint32]int64 // expiry by hash of the key
 	pruneAt int              // size of recent at which expired keys are next removed
-	runs    []run            // oldest first
+	blocks  []sortedBlock    // oldest first
 	Partial bool             // stored keys may be missing from the set; waiting doesn't clear this, since a key can outlast the retention
 }
 
-// A run is a compact set of keys, which is dropped once they have all expired.
-type run struct {
+// A sortedBlock is a compact set of keys, which is dropped once they have all expired.
+type sortedBlock struct {
 	hashes  []uint32 // sorted
 	expires int64
 }
@@ -52,14 +52,14 @@ func (s *Set) Add(key string, expires time.Time) {
 // prune removes the expired keys, and compacts the rest if there are many.
 func (s *Set) prune(now int64) {
 	maps.DeleteFunc(s.recent, func(_ uint32, expires int64) bool { return expires < now })
-	s.runs = slices.DeleteFunc(s.runs, func(r run) bool { return r.expires < now })
+	s.blocks = slices.DeleteFunc(s.blocks, func(r sortedBlock) bool { return r.expires < now })
 	if len(s.recent) > maxRecentKeys/2 {
-		s.runs = append(s.runs, run{slices.Sorted(maps.Keys(s.recent)), slices.Max(slices.Collect(maps.Values(s.recent)))})
+		s.blocks = append(s.blocks, sortedBlock{slices.Sorted(maps.Keys(s.recent)), slices.Max(slices.Collect(maps.Values(s.recent)))})
 		clear(s.recent)
 	}
-	if len(s.runs) > maxRuns {
+	if len(s.blocks) > maxBlocks {
 		s.Partial = true
-		s.runs = slices.Delete(s.runs, 0, 1)
+		s.blocks = slices.Delete(s.blocks, 0, 1)
 	}
 	s.pruneAt = min(2*len(s.recent)+16, maxRecentKeys)
 }
@@ -67,7 +67,7 @@ func (s *Set) prune(now int64) {
 // Has reports whether key, or one with the same hash, has been added and has not expired.
 func (s *Set) Has(key string, now time.Time) bool {
 	h := hash(key)
-	return s.recent[h] >= now.UnixMilli() || slices.ContainsFunc(s.runs, func(r run) bool {
+	return s.recent[h] >= now.UnixMilli() || slices.ContainsFunc(s.blocks, func(r sortedBlock) bool {
 		_, found := slices.BinarySearch(r.hashes, h)
 		return found
 	})

@@ -29,7 +29,7 @@ func TestSet(t *testing.T) {
 	if falsePositives > 10 {
 		t.Errorf("got %d false positives, want at most 10", falsePositives)
 	}
-	if s.prune(now.Add(2 * time.Hour).UnixMilli()); len(s.recent)+len(s.runs) > 0 {
-		t.Errorf("%d keys and %d runs remain after they expired", len(s.recent), len(s.runs))
+	if s.prune(now.Add(2 * time.Hour).UnixMilli()); len(s.recent)+len(s.blocks) > 0 {
+		t.Errorf("%d keys and %d runs remain after they expired", len(s.recent), len(s.blocks))
 	}
 }

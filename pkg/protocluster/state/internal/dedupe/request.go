@@ -16,56 +16,60 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/digest"
 )
 
-// A Call is the idempotency key of one request.
-type Call struct {
+// This file describes a request with an idempotency key, and encodes the row that stores its reply. The caller has chosen the key, or
+// the library has generated it for its own retries. A repeat is a later request with the same key. A nested call is one that the
+// request's handler makes to another actor.
+
+// A KeyedRequest is one request with an idempotency key.
+type KeyedRequest struct {
 	key, alias string       // see KeysOf
 	row        driver.Reply // as it is stored, but without the payload
 
-	source string // hash of the key or its alias, whichever is shorter; nested calls derive their keys from it
-	owner  string // the only principal that can use the key, or "" if there is none
-	reader string // identifies the caller of a streaming method
-	nested nestedCalls
-	erased bool // the identity was erased while the request was in progress
+	derivationSeed string // hash of the key or its alias, whichever is shorter; nested calls derive their keys from it
+	keyOwner       string // the only principal that can use the key, or "" if there is none
+	streamReader   string // identifies the caller of a streaming method
+	nested         nestedCalls
+	erased         bool // the identity was erased while the request was in progress
 }
 
-// NewCall returns the call of the request of ctx, which has a key and is addressed to id, and the way in which it arrived.
-func NewCall(ctx actor.Context, id cluster.Identity, retention time.Duration) (*Call, commit.Arrival) {
-	c := new(Call)
+// NewKeyedRequest describes the request of ctx, which has a key and is addressed to id. It also returns what sort of key that is.
+func NewKeyedRequest(ctx actor.Context, id cluster.Identity, retention time.Duration) (*KeyedRequest, commit.Arrival) {
+	r := new(KeyedRequest)
 	arrival := commit.RetriedKey
-	c.key, c.alias = KeysOf(ctx.Envelope().Meta.Header)
-	c.nested.id = id
-	c.nested.call = c
+	r.key, r.alias = KeysOf(ctx.Envelope().Meta.Header)
+	r.nested.id = id
+	r.nested.request = r
 	switch ctx.Header(grains.Generated) {
-	case "":
+	case "": // the caller has chosen the key
 		arrival = commit.CallerKey
-		c.row.Request = digest.Request(ctx.Method(), ctx.Message())
-		c.reader = ctx.Header(grains.Reader)
+		r.row.Request = digest.Request(ctx.Method(), ctx.Message())
+		r.streamReader = ctx.Header(grains.Reader)
 	case grains.FirstAttempt:
 		arrival = commit.GeneratedKey
 	}
 
 	if arrival != commit.CallerKey || ctx.Header(grains.KeyScope) != "" {
-		c.owner = ctx.Header(grains.PrincipalHeader)
+		r.keyOwner = ctx.Header(grains.PrincipalHeader)
 	}
-	c.row.Key = digest.Of([]byte(c.key))
-	c.row.Expires = keyExpiry(ctx, arrival, retention).Truncate(time.Millisecond)
-	return c, arrival
+	r.row.Key = digest.Of([]byte(r.key))
+	r.row.Expires = keyExpiry(ctx, arrival, retention).Truncate(time.Millisecond)
+	return r, arrival
 }
 
 // Keys returns the request's key and its alias; see [KeysOf].
-func (c *Call) Keys() (key, alias string) { return c.key, c.alias }
+func (r *KeyedRequest) Keys() (key, alias string) { return r.key, r.alias }
 
 // Expires returns the time until which the reply is kept.
-func (c *Call) Expires() time.Time { return c.row.Expires }
+func (r *KeyedRequest) Expires() time.Time { return r.row.Expires }
 
-// Repeats reports whether c, the call of ctx, is the same request as first, which has the same key and is in progress.
-func (c *Call) Repeats(ctx actor.Context, first *Call) bool {
-	return c.matches(first.row.Request, ctx) && c.reader == first.reader
+// IsRepeatOf reports whether r, the request of ctx, is the same request as first, which has the same key and is in progress.
+func (r *KeyedRequest) IsRepeatOf(ctx actor.Context, first *KeyedRequest) bool {
+	return r.matchesDigest(first.row.Request, ctx) && r.streamReader == first.streamReader
 }
 
-// Erased records that the identity has been erased while the request is in progress. Its reply could hold erased data, so
+// MarkErased records that the identity has been erased while the request is in progress. Its reply could hold erased data, so
 // only its key is stored.
-func (c *Call) Erased() { c.erased = true }
+func (r *KeyedRequest) MarkErased() { r.erased = true }
 
 // GeneratedGrace is how long a generated key is kept after its request's deadline. It allows
 // for clock skew and for attempts that were delayed in the network.
@@ -80,7 +84,8 @@ func KeysOf(header map[string]string) (key, alias string) {
 	if scope == "" || key == "" {
 		return key, alias
 	}
-	scope = "\xfe" + scope + "\xfe"
+	const delimiter = "\xfe"
+	scope = delimiter + scope + delimiter
 	if alias != "" {
 		alias = scope + alias
 	}
@@ -101,39 +106,41 @@ func keyExpiry(ctx actor.Context, arrival commit.Arrival, retention time.Duratio
 	return deadline.Add(GeneratedGrace)
 }
 
-// Forwarded returns meta for forwarding the request to another actor. Keys are unique only within an identity, so the
+// MetaForForwarding returns meta for forwarding the request to another actor. Keys are unique only within an identity, so the
 // new key includes the forwarding identity.
-func (c *Call) Forwarded(meta *actor.Meta) *actor.Meta {
+func (r *KeyedRequest) MetaForForwarding(meta *actor.Meta) *actor.Meta {
 	if meta == nil {
 		return nil
 	}
 	header := maps.Clone(meta.Header)
 	if header[grains.Key] != "" {
-		header[grains.Key] = digest.Of(fmt.Appendf(nil, "%q %s", c.nested.id, c.source))
+		header[grains.Key] = digest.Of(fmt.Appendf(nil, "%q %s", r.nested.id, r.derivationSeed))
 		delete(header, grains.KeyAlias)
-		delete(header, grains.KeyScope) // source includes it
+		delete(header, grains.KeyScope) // derivationSeed includes it
 	}
 	return &actor.Meta{Deadline: meta.Deadline, Method: meta.Method, Header: header}
 }
 
-// matches reports whether c, the call of ctx, repeats the request with the given digest.
-func (c *Call) matches(first string, ctx actor.Context) bool {
+// matchesDigest reports whether r, the request of ctx, repeats the request with the given digest.
+func (r *KeyedRequest) matchesDigest(firstDigest string, ctx actor.Context) bool {
 	switch {
-	case first == "", first == c.row.Request:
+	case firstDigest == "", firstDigest == r.row.Request: // a generated key has no digest
 		return true
-	case c.reader != "" && first == c.streamDigest():
+	case r.streamReader != "" && firstDigest == r.streamDigest():
 		return true
 	}
-	return c.row.Request != "" && digest.Matches(first, ctx.Method(), ctx.Message())
+	return r.row.Request != "" && digest.Matches(firstDigest, ctx.Method(), ctx.Message())
 }
 
 // streamDigest returns the digest of a request that has opened a stream. A stream has one reader, so only the
 // retries of the same call match it.
-func (c *Call) streamDigest() string { return digest.Of([]byte(c.row.Request + c.reader)) }
+func (r *KeyedRequest) streamDigest() string {
+	return digest.Of([]byte(r.row.Request + r.streamReader))
+}
 
-// ErrReused returns the reply to c if its key belongs to another request.
-func (c *Call) ErrReused() error {
-	if c.reader == "" {
+// ErrReused returns the reply to r if its key belongs to another request.
+func (r *KeyedRequest) ErrReused() error {
+	if r.streamReader == "" {
 		return grains.ErrKeyReused
 	}
 	return fmt.Errorf("%w, or has already opened a stream; to read the stream again, use a new key or none", grains.ErrKeyReused)
@@ -142,50 +149,50 @@ func (c *Call) ErrReused() error {
 // nilType is the Payload.Type of a nil reply, which has no encoding.
 const nilType = "nil"
 
-// NoReply returns the response to a duplicate whose original may have had an effect, and is no longer in progress. A retry
+// ErrNoReply returns the response to a repeat whose original may have had an effect, and is no longer in progress. A retry
 // finds out what the original has stored.
-func NoReply() error {
+func ErrNoReply() error {
 	return &actor.RejectedError{Reason: fmt.Errorf("%w: %s", actor.ErrUnknownOutcome, grains.ErrNoStoredReply.Error())}
 }
 
-// Encode returns the row to store under the key of c. record selects what the row contains, such as the encoded answer.
+// Encode returns the row to store under the key of r. record selects what the row contains, such as the encoded answer.
 // If Encode returns an error, the row has the key but no reply.
-func (c *Call) Encode(record commit.Record, answer any, types *remote.Types) (driver.Reply, error) {
-	r := c.row
+func (r *KeyedRequest) Encode(record commit.Record, answer any, types *remote.Types) (driver.Reply, error) {
+	row := r.row
 	switch {
-	case record == commit.KeyDeleted && len(c.nested.salt) == 0:
-		return driver.Reply{Key: c.row.Key, Expires: time.UnixMilli(0)}, nil // it has expired by any member's clock
+	case record == commit.KeyDeleted && len(r.nested.salt) == 0:
+		return driver.Reply{Key: r.row.Key, Expires: time.UnixMilli(0)}, nil // it has expired by any member's clock
 	case record == commit.KeyDeleted: // without a rejection, the next run's calls would get the keys of a run that was rejected
-		return c.Encode(commit.KeyAndRejection, nil, types)
-	case c.erased && record != commit.KeyAndRejection:
-		return driver.Reply{Key: c.row.Key, Expires: c.row.Expires}, nil
+		return r.Encode(commit.KeyAndRejection, nil, types)
+	case r.erased && record != commit.KeyAndRejection:
+		return driver.Reply{Key: r.row.Key, Expires: r.row.Expires}, nil
 	case record == commit.KeyOnly:
-		return r, nil
+		return row, nil
 	case record == commit.KeyAndRejection:
 		// A rejection frees the key for any request. The random text becomes nestedCalls.salt, so the next run's calls get new keys.
-		r.Request = ""
+		row.Request = ""
 		answer = &actor.RejectedError{Reason: fmt.Errorf("%w: rejection %s", actor.ErrNotDelivered, rand.Text())}
 	case answer == nil:
-		r.Payload.Type = nilType
-		return r, nil
+		row.Payload.Type = nilType
+		return row, nil
 	}
 
-	if _, stream := answer.(*actor.PID); stream && c.reader != "" {
-		r.Request = c.streamDigest()
+	if _, stream := answer.(*actor.PID); stream && r.streamReader != "" {
+		row.Request = r.streamDigest()
 	}
 
 	name, data, err := types.Encode(answer)
 	if err != nil {
-		return r, fmt.Errorf("the reply cannot be stored: %v", err) //nolint:errorlint // err is not about the request
+		return row, fmt.Errorf("the reply cannot be stored: %v", err) //nolint:errorlint // err is not about the request
 	}
-	r.Payload = driver.Payload{Type: name, Data: data}
-	return r, nil
+	row.Payload = driver.Payload{Type: name, Data: data}
+	return row, nil
 }
 
-// decodeReply returns the response to a duplicate of a request that stored p.
+// decodeReply returns the response to a repeat of a request that stored p.
 func decodeReply(types *remote.Types, p driver.Payload) any {
 	switch p.Type {
-	case "":
+	case "": // only the key was stored
 		return &actor.RejectedError{RetryAfter: time.Second, Reason: fmt.Errorf("%w: %w", actor.ErrUnknownOutcome, grains.ErrNoStoredReply)}
 	case nilType:
 		return nil

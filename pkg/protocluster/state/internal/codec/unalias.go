@@ -1,0 +1,164 @@
+package codec
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"reflect"
+	"slices"
+	"sync"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protopath"
+	"google.golang.org/protobuf/reflect/protorange"
+
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
+)
+
+// This file finds aliases in a state: pointers, slices and maps that lead to the same memory. JSON doesn't keep that sharing. So that
+// an actor behaves the same before and after its state is reloaded, the state in memory gives it up too (rewrite.go). Copying only
+// the affected parts is much cheaper than decoding, and keeps the fields tagged `json:"-"`.
+
+// Unalias separates the references of v, a *T, to the same memory: all but one of them get a copy. A pointer into v may then
+// lead to a part that v no longer has. It leaves alone a value that cannot be stored, which a journal allows.
+func (c *Codec) Unalias(v any) {
+	if priorities, err := findAliases(v); err == nil && len(priorities) > 0 {
+		root := reflect.ValueOf(v).Elem()
+		r := rewriter{priorityToKeep: priorities, rewrittenInPlace: typesBehindUnstoredFields(root.Type())}
+		r.setInPlace(root, inRoot)
+	}
+}
+
+// CheckProtobufFields returns an error if v, a *T, has unknown protobuf fields, which its encoding would lack. If it has looked for
+// them, it also knows whether v is free of aliases, which spares the caller the same walk in Unalias.
+func (c *Codec) CheckProtobufFields(v any) (aliasFree bool, err error) {
+	if !c.hasMessages {
+		return false, nil
+	}
+	priorities, err := findAliases(v)
+	if err != nil {
+		return false, fmt.Errorf("%s%w", c.name, err)
+	}
+	return len(priorities) == 0, nil
+}
+
+// findAliases returns the result of overlappingSpans for the references of v, a *T.
+func findAliases(v any) (priorities map[memorySpan]int, err error) {
+	root := reflect.ValueOf(v)
+	plan := walkPlanOf(root.Type().Elem())
+	if plan.nothingToVisit {
+		return priorities, nil
+	}
+
+	s := aliasFinders.Get().(*aliasFinder)
+	defer aliasFinders.Put(s)
+	*s = aliasFinder{visitor: s, references: append(s.references[:0], reference{spanOf(root), rootPriority})}
+	rootIsMessage := plan.unknownFieldsPath != nil
+	s.unpacksAny = rootIsMessage || root.Elem().Kind() == reflect.Interface && holdsMessage(root.Elem())
+	if err := s.walk(root.Elem(), plan, inRoot); err != nil {
+		return nil, err
+	}
+	return overlappingSpans(s.references), nil
+}
+
+// holdsMessage reports whether the interface v holds a protobuf message, or a pointer to one.
+func holdsMessage(v reflect.Value) bool { return !v.IsNil() && isMessage(indirect(v.Elem().Type())) }
+
+// aliasFinders holds idle finders for the sake of their buffers.
+var aliasFinders = sync.Pool{New: func() any { return new(aliasFinder) }} //nolint:gochecknoglobals // holds no state
+
+// An aliasFinder is a visitor that collects the references of a value, and fails at an unknown protobuf field.
+type aliasFinder struct {
+	walker
+
+	references []reference
+	unpacksAny bool // the value is a message, whose encoding unpacks each Any; that of a Go struct keeps the bytes
+}
+
+var errUnknownProtobuf = errors.New(" has a protobuf field that this release doesn't know, and would lose it; " +
+	"try again once every member is updated, or copy only the known fields from the request")
+
+func (s *aliasFinder) visit(v reflect.Value, plan *walkPlan, at container) (enter bool, _ error) {
+	if plan.unknownFieldsPath != nil && detach.Field(v, plan.unknownFieldsPath[0]).Len() > 0 {
+		return false, errUnknownProtobuf
+	}
+	if plan.isAny && s.unpacksAny && packsUnknown(v.Addr().Interface().(proto.Message)) {
+		return false, errUnknownProtobuf
+	}
+	if ref := referenceOf(v, at); ref.memorySpan != (memorySpan{}) {
+		s.references = append(s.references, ref)
+	}
+	return true, nil
+}
+
+// packsUnknown reports whether the Any m holds a message with unknown fields, at any depth.
+func packsUnknown(m proto.Message) bool {
+	return protorange.Range(m.ProtoReflect(), func(p protopath.Values) error {
+		if p.Index(-1).Step.Kind() == protopath.UnknownAccessStep {
+			return errUnknownProtobuf
+		}
+		return nil
+	}) != nil
+}
+
+// A memorySpan is the range of addresses that a reference leads to. For a slice, it includes the room that append may use.
+type memorySpan struct{ start, end uintptr }
+
+// spanOf returns the zero span unless v is a pointer, slice or map that leads to some memory.
+func spanOf(v reflect.Value) memorySpan {
+	var size uintptr
+	switch v.Kind() {
+	case reflect.Pointer:
+		size = v.Type().Elem().Size()
+	case reflect.Slice:
+		size = v.Type().Elem().Size() * uintptr(v.Cap())
+	case reflect.Map:
+		size = 1
+	default:
+	}
+	if size == 0 || v.IsNil() {
+		return memorySpan{}
+	}
+	return memorySpan{v.Pointer(), v.Pointer() + size}
+}
+
+// A reference is a pointer, slice or map. Of those that share memory, the one with the highest priority keeps it. An element outranks
+// a field, because other pointers to it, such as those of an index, are meant to lead into the collection.
+type reference struct {
+	memorySpan
+
+	priority int
+}
+
+// rootPriority is higher than the priority of any reference inside the value.
+const rootPriority = math.MaxInt
+
+func referenceOf(v reflect.Value, at container) reference {
+	ref := reference{spanOf(v), 2 * int(at)} // doubled to leave room for the tiebreak below
+	if v.Kind() == reflect.Slice {
+		ref.priority++ // it outranks a pointer to its only element
+	}
+	return ref
+}
+
+// overlappingSpans returns the spans that overlap another, and for each the priority that a reference needs to keep it. Those that
+// can be kept don't overlap each other. It sorts references.
+func overlappingSpans(references []reference) (priorities map[memorySpan]int) {
+	slices.SortFunc(references, func(a, b reference) int {
+		return cmp.Or(cmp.Compare(a.start, b.start), cmp.Compare(b.end, a.end), cmp.Compare(b.priority, a.priority))
+	})
+	var owner reference
+	for _, ref := range references {
+		if ref.start >= owner.end {
+			owner = ref
+			continue
+		}
+		if priorities == nil {
+			priorities = map[memorySpan]int{}
+		}
+		priorities[ref.memorySpan] = rootPriority
+		priorities[owner.memorySpan] = owner.priority
+	}
+	return priorities
+}
