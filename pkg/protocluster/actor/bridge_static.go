@@ -55,6 +55,6 @@ func (statics) Limits(p *Props) (policy *grains.Shedding, mailboxLimit int) {
 
 func (statics) NoRoom(policy *grains.Shedding, c grains.Claim) error { return noRoom(policy, c) }
 
-func (statics) Cost(policy *grains.Shedding, e Envelope) int64 { return cost(policy, e) }
+func (statics) Cost(policy *grains.Shedding, e Envelope) int64 { return backlogBytes(policy, e) }
 
 func (statics) Forwarded(e Envelope) bool { return e.forwarded() }

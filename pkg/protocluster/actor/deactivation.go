@@ -77,14 +77,14 @@ func (c *cell) screensMailbox() bool { return c.draining() && c.extras.behind.Le
 // screenMailbox passes the queued messages of a draining actor to setAside.
 func (c *cell) screenMailbox() {
 	for range turnBudget {
-		if !c.screensMailbox() || c.run.Empty() && !c.fetch() {
+		if !c.screensMailbox() || c.batch.Empty() && !c.fetch() {
 			break
 		}
 		if c.limit > 0 {
 			c.waiting.Add(-1)
 		}
-		c.setAside(c.run.Next())
-		c.run.Done()
+		c.setAside(c.batch.Next())
+		c.batch.Done()
 	}
 	c.countBatch()
 	c.stopMeasuring() // waiting for the children is not overload
@@ -99,7 +99,7 @@ func (c *cell) setAside(message any, with attached) {
 	case waits && c.props.succession == nil:
 		if e, ok := c.unhandled(c.release(message), with); ok {
 			var one backlog
-			one.Push(e, cost(nil, e))
+			one.Push(e, backlogBytes(nil, e))
 			c.disposeUndelivered(one)
 		}
 	case (waits || c.deactivates()) && c.isDescendantsRequest(with.sender):

@@ -36,9 +36,9 @@ func (c *cell) stamped(item any) any {
 	if _, own := item.(*tick); own || private(item) || grains.IsPrivate(item) {
 		return item
 	}
-	w, ok := item.(*weighed)
+	w, ok := item.(*sizedMessage)
 	if !ok {
-		w = &weighed{message: item}
+		w = &sizedMessage{message: item}
 	}
 	w.arrived = max(time.Since(c.epoch()), 1)
 	return w
@@ -46,8 +46,8 @@ func (c *cell) stamped(item any) any {
 
 // waited returns how long the current message was in the mailbox. Only the actor may call it.
 func (c *cell) waited() time.Duration {
-	item, _ := c.run.Last()
-	if w, ok := item.(*weighed); ok && w.arrived != 0 {
+	item, _ := c.batch.Last()
+	if w, ok := item.(*sizedMessage); ok && w.arrived != 0 {
 		return max(time.Since(c.epoch())-w.arrived, 0)
 	}
 	return 0

@@ -193,7 +193,7 @@ func (c *cell) startFinishTimer() {
 // finish runs the queued continuations and sets other messages aside as undelivered.
 func (c *cell) finish() {
 	for c.phase == finishing && c.unfinished() {
-		empty := c.run.Empty() && !c.fetch()
+		empty := c.batch.Empty() && !c.fetch()
 		if empty && c.mayInterrupt() {
 			break
 		}
@@ -203,14 +203,14 @@ func (c *cell) finish() {
 		if c.limit > 0 {
 			c.waiting.Add(-1)
 		}
-		message, with := c.run.Next()
+		message, with := c.batch.Next()
 		if k, ok := message.(*continuation); ok {
 			c.reenter(k)
 			c.returned(with.sender)
 		} else {
 			c.setAside(message, with)
 		}
-		c.run.Done()
+		c.batch.Done()
 	}
 	if c.phase == finishing {
 		c.stopGracefully()

@@ -69,7 +69,7 @@ func (c *cell) weigh(e Envelope, size int) (item any, err error) {
 	}
 
 	m.count(claim.Size)
-	return &weighed{message: e.Message, size: claim.Size}, nil
+	return &sizedMessage{message: e.Message, size: claim.Size}, nil
 }
 
 // count adds bytes to those of the actor and of its kind. All actors of the kind contend for its counter, so that one gets only
@@ -83,7 +83,7 @@ func (m *meter) count(bytes int64) {
 
 // release stops counting item, and returns its message.
 func (c *cell) release(item any) any {
-	if w, ok := item.(*weighed); ok {
+	if w, ok := item.(*sizedMessage); ok {
 		if w.size > 0 {
 			c.meter.Load().count(-w.size)
 		}

@@ -5,8 +5,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 )
 
-// This file passes the unhandled messages of a virtual actor to its next activation. That activation takes them into its batch a
-// page at a time, so a stop costs no more than one page and the messages that have arrived since the start.
+// This file passes the unhandled messages of a virtual actor to its next activation, which inherits them. An actor's batch is the
+// messages that it has taken from its mailbox, c.user, and handles next. Inherited messages enter the batch a page at a time, so a stop
+// costs no more than one page and the messages that have arrived since the start. The meter counts the bytes of a long mailbox.
 
 // pageSize is the number of inherited messages in one batch.
 const pageSize = 64
@@ -23,8 +24,8 @@ type succession struct {
 
 func withSuccession(s *succession) PropsOption { return func(p *Props) { p.own().succession = s } }
 
-// cost returns the bytes that e counts in a backlog. The policy is nil for an actor that is not virtual.
-func cost(policy *grains.Shedding, e Envelope) int64 {
+// backlogBytes returns the bytes that e counts in a backlog. The policy is nil for an actor that is not virtual.
+func backlogBytes(policy *grains.Shedding, e Envelope) int64 {
 	switch {
 	case e.Sender.isFuture():
 		return 0
@@ -36,10 +37,11 @@ func cost(policy *grains.Shedding, e Envelope) int64 {
 
 // inherit puts b ahead of the mailbox of a virtual actor that is starting. Its messages have been accepted, so no limit applies.
 func (c *cell) inherit(b backlog) {
-	if light := b.Len() <= grains.Unweighed && b.Bytes() <= grains.Unweighed*heavyWeight; light { // it needs no meter
+	const maxUnmeteredBytes = grains.Unweighed * heavyWeight
+	if needsNoMeter := b.Len() <= grains.Unweighed && b.Bytes() <= maxUnmeteredBytes; needsNoMeter {
 		var first messages
 		for b.Len() > 0 {
-			if e, _ := b.Pop(); FutureOf(e.Sender).MarkSent() {
+			if e, _ := b.Pop(); markSentIfWanted(e) {
 				first.Add(e.Message, attached{e.Sender, e.Meta})
 			}
 		}
@@ -53,31 +55,35 @@ func (c *cell) inherit(b backlog) {
 	c.countBatch()
 }
 
-// inherited returns the number of inherited messages that are not yet in the actor's batch.
-func (c *cell) inherited() int {
+// markSentIfWanted marks the request e as sent, and reports false if its caller has already stopped waiting. A one-way message is
+// always wanted.
+func markSentIfWanted(e Envelope) bool { return FutureOf(e.Sender).MarkSent() }
+
+// inheritedCount returns the number of inherited messages that are not yet in the actor's batch.
+func (c *cell) inheritedCount() int {
 	if c.extras == nil {
 		return 0
 	}
 	return c.extras.inherited.Len()
 }
 
-// taken returns the number of messages that are ahead of those in c.user.
-func (c *cell) taken() int { return c.run.Len() + c.inherited() }
+// takenFromMailbox returns the number of messages that are ahead of those in c.user.
+func (c *cell) takenFromMailbox() int { return c.batch.Len() + c.inheritedCount() }
 
 // fetchInherited replaces the batch, which must be empty, with the next page of inherited messages. It reports whether there are any.
 func (c *cell) fetchInherited() bool {
-	c.run = messages{}
-	for b := &c.extras.inherited; b.Len() > 0 && c.run.Len() < pageSize; {
+	c.batch = messages{}
+	for b := &c.extras.inherited; b.Len() > 0 && c.batch.Len() < pageSize; {
 		switch e, bytes := b.Pop(); {
 		case bytes > 0:
-			c.run.Add(&weighed{message: e.Message, size: bytes}, attached{e.Sender, e.Meta})
-		case FutureOf(e.Sender).MarkSent():
-			c.run.Add(e.Message, attached{e.Sender, e.Meta})
+			c.batch.Add(&sizedMessage{message: e.Message, size: bytes}, attached{e.Sender, e.Meta})
+		case markSentIfWanted(e):
+			c.batch.Add(e.Message, attached{e.Sender, e.Meta})
 		default: // its caller has stopped waiting
 			c.waiting.Add(-1)
 		}
 	}
-	return !c.run.Empty()
+	return !c.batch.Empty()
 }
 
 // closeMailbox makes further sends fail, and returns the messages that the actor has not handled, oldest first.
@@ -85,7 +91,7 @@ func (c *cell) closeMailbox() (rest backlog) {
 	if s := c.props.succession; s != nil && s.older != nil {
 		rest = s.older(&c.pid) // first, because newer messages wait in the same place once the mailbox is closed
 	}
-	c.leaveRun(&rest)
+	c.drainBatch(&rest)
 
 	if inherited := c.extras.inherited; inherited.Len() > 0 {
 		c.meter.Load().count(-inherited.Bytes())
@@ -93,30 +99,34 @@ func (c *cell) closeMailbox() (rest backlog) {
 		rest.Append(inherited)
 	}
 
-	c.user.Close(&c.run)
-	c.leaveRun(&rest)
+	c.user.Close(&c.batch)
+	c.drainBatch(&rest)
 	return rest
 }
 
-// leaveRun moves the messages of the actor's batch to rest. An actor that got no further than *Started leaves none of those that it
+// drainBatch moves the messages of the actor's batch to rest. An actor that got no further than *Started leaves none of those that it
 // has sent to itself, since each failed start would add more.
-func (c *cell) leaveRun(rest *backlog) {
-	for !c.run.Empty() {
-		item, with := c.run.Next()
-		w, _ := item.(*weighed)
+func (c *cell) drainBatch(rest *backlog) {
+	for !c.batch.Empty() {
+		item, with := c.batch.Next()
+		sized, _ := item.(*sizedMessage)
 		e, ok := c.unhandled(c.release(item), with)
+		sentByFailedStart := sized != nil && sized.fromStart && !c.madeProgress()
 		switch {
-		case !ok, w != nil && w.fromStart && !c.madeProgress():
-		case w != nil && w.size > 0:
-			rest.Push(e, max(w.size, grains.MessageCost))
+		case !ok, sentByFailedStart: // dropped
+		case sized != nil && sized.size > 0:
+			rest.Push(e, max(sized.size, grains.MessageCost))
 		default:
-			rest.Push(e, cost(c.props.shedding, e))
+			rest.Push(e, backlogBytes(c.props.shedding, e))
 		}
 	}
 }
 
 // madeProgress reports whether the actor has reached any message after its first *Started.
-func (c *cell) madeProgress() bool { return c.life.Number() > 1 }
+func (c *cell) madeProgress() bool {
+	const started = 1 // c.life numbers the messages, beginning with that one
+	return c.life.Number() > started
+}
 
 // unhandled returns the envelope of message. It returns false if the message is meaningful only to this actor, or this actor has stashed
 // and refused it.
@@ -125,14 +135,15 @@ func (c *cell) unhandled(message any, with attached) (Envelope, bool) {
 	if wasStashed {
 		message = u.message
 	}
-	_, own := message.(*tick)
+	_, isTick := message.(*tick)
 	e := Envelope{message, with.sender, with.meta}
 
 	switch state := with.sender.requestState(); {
-	case own, private(message), wasStashed && state == requestRefused:
+	case isTick, private(message), wasStashed && state == requestRefused:
 		return Envelope{}, false
 	case wasStashed && state == requestAnswered && c.isVirtual():
-		return e.oneWay(true), true // the grain has seen its key; as a request, it would be rejected in a move or a failed start
+		const keyChecked = true           // the grain has seen its idempotency key
+		return e.oneWay(keyChecked), true // as a request, it would be rejected in a move or a failed start
 	}
 	return e.onward(), true
 }

@@ -1,7 +1,5 @@
 package actor
 
-import "github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
-
 // A Transport delivers messages to actors on other nodes. A system has at most one, which
 // is set by [System.Attach]. Its methods are called concurrently and must not block on
 // the network.
@@ -12,23 +10,6 @@ type Transport interface {
 	// DeliverSystem queues a Watch, Unwatch or Stop for an actor on another node, or a
 	// Terminated for a watcher on another node.
 	DeliverSystem(to *PID, m SystemMessage)
-}
-
-// A feeder is a Transport that can wait for room before it sends a reply.
-type feeder interface{ Feed(f *grains.Feed) }
-
-// respondThrough is like Respond, but a reply to the other node that f belongs to waits in f, and skips any middleware.
-func (c Context) respondThrough(f *grains.Feed, message any) {
-	node, to := c.cell.system.attachment.Load(), c.sender
-	t, feeds := node.transport.(feeder)
-	remote := to.isFuture() && to.future == nil && !node.local(to.Address)
-	if !feeds || !remote || to.Address != f.Address {
-		c.Respond(message)
-		return
-	}
-	if f.Add(grains.FeedReply{To: to.ID, Message: asReply(message)}) {
-		t.Feed(f)
-	}
 }
 
 // A SystemMessage is handled ahead of all queued messages. It is one of [*Watch],

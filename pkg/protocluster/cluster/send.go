@@ -166,7 +166,7 @@ func (n *node) settleSends(ctx context.Context) {
 
 // boundWait limits a leaving node's wait for other members to take its messages, unless ctx has a deadline. A grain can be full forever.
 func boundWait(ctx context.Context) (context.Context, context.CancelFunc) {
-	return timers.Bound(ctx, timers.Unless(ctx, time.Now().Add(grains.LeaveTimeout)))
+	return timers.Bound(ctx, timers.FallbackDeadline(ctx, time.Now().Add(grains.LeaveTimeout)))
 }
 
 // stopSends gives the node's one-way messages a last chance, and returns an error if its shutdown has lost any.

@@ -48,7 +48,7 @@ func readHistory[E any](ctx context.Context, store Store, id cluster.Identity, t
 
 	c, err := t.codec()
 	limit, limitErr := p.limit()
-	cursor, cursorErr := p.version()
+	cursor, cursorErr := p.cursorVersion()
 	if err := cmp.Or(err, limitErr, cursorErr, id.Validate(), storecall.CheckIdentity(id)); err != nil {
 		return page, err
 	}
@@ -64,7 +64,7 @@ func readHistory[E any](ctx context.Context, store Store, id cluster.Identity, t
 	}
 	if len(events) > limit {
 		events = events[:limit]
-		page.Next = p.direction() + strconv.FormatUint(events[limit-1].Version, 10)
+		page.Next = p.cursorPrefix() + strconv.FormatUint(events[limit-1].Version, 10)
 	}
 
 	for _, e := range events {
@@ -77,12 +77,12 @@ func readHistory[E any](ctx context.Context, store Store, id cluster.Identity, t
 	return page, nil
 }
 
-// version returns the version that the cursor of a history holds, or 0 for the first page.
-func (p Paging) version() (uint64, error) {
+// cursorVersion returns the version that the cursor of a history holds, or 0 for the first page.
+func (p Paging) cursorVersion() (uint64, error) {
 	if p.After == "" {
 		return 0, nil
 	}
-	digits, ok := strings.CutPrefix(p.After, p.direction())
+	digits, ok := strings.CutPrefix(p.After, p.cursorPrefix())
 	version, err := strconv.ParseUint(digits, 10, 63)
 	if !ok || err != nil {
 		return 0, errForeignCursor

@@ -53,9 +53,9 @@ func (x *barrierExchange) release(e Released) {
 // monitor, gather schedules the relay and returns true. The oldest monitor relays
 // immediately, and the others follow in turn unless the recipients have acknowledged.
 func (x *barrierExchange) gather(from string, view Stamp) bool {
-	before := x.gate.complete()
+	before := x.gate.allReleased()
 	x.gate.Barrier(from, view, true)
-	if before || !x.peers.isMonitor || !x.gate.complete() {
+	if before || !x.peers.isMonitor || !x.gate.allReleased() {
 		return false
 	}
 	staggerDelay := x.peers.staggerDelay()
@@ -84,7 +84,7 @@ func (x *barrierExchange) retransmit() {
 		}
 		if x.dueToSend(&p.relay) {
 			if of == "" {
-				of = x.gate.gathered()
+				of = x.gate.barrierBitmap()
 			}
 			x.do(Send{p.Member, Barrier{View: x.view.Stamp, All: true, Of: of}})
 		}
@@ -132,8 +132,8 @@ func (x *barrierExchange) receive(p *peer, b Barrier) bool {
 // receiveRelayed handles barriers relayed by a monitor. The first complete set is acknowledged
 // to every monitor, so that they all stop relaying.
 func (x *barrierExchange) receiveRelayed(p *peer, b Barrier) {
-	before := x.gate.complete()
-	if !x.gate.relayed(b.Of) {
+	before := x.gate.allReleased()
+	if !x.gate.recordBitmap(b.Of) {
 		return
 	}
 	for _, c := range x.peers.monitors {

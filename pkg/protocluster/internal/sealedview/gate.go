@@ -15,20 +15,20 @@ const maxHistory = 64
 // A member announces a release with a barrier, which means "I have installed this view, I
 // hold nothing that it assigns to you, and I will never activate under an older view." A
 // barrier addressed to all members covers everything that the view assigns to other
-// members. Once every member has sent one, the view is complete and earlier views can be
+// members. Once every member has sent one, earlier views can be
 // forgotten.
 type Gate struct {
-	self     string
-	history  []*View // consecutive views; the last is installed
-	whole    bool    // views before history[0] are irrelevant
-	barriers map[string]barrier
-	rules    *Params
+	self            string
+	history         []*View // consecutive views; the last is installed
+	historyComplete bool    // views before history[0] are irrelevant
+	barriers        map[string]barrier
+	rules           *Params // every rule is on, except in the tests that turn one off to show that it is needed
 }
 
 // barrier is the latest barrier from a member.
 type barrier struct {
-	view Stamp
-	all  bool
+	view  Stamp
+	toAll bool
 }
 
 func newGate(self string, rules *Params) *Gate {
@@ -40,10 +40,10 @@ func newGate(self string, rules *Params) *Gate {
 func (g *Gate) install(v *View) {
 	last := len(g.history) - 1
 	switch {
-	case v.Before.Epoch == 0 && !v.Forced:
-		g.history, g.whole = nil, true
+	case v.Before.Epoch == 0 && !v.Forced: // the cluster's first view
+		g.history, g.historyComplete = nil, true
 	case last < 0 || v.Forced || g.history[last].Stamp != v.Before || last >= maxHistory:
-		g.history, g.whole = nil, false
+		g.history, g.historyComplete = nil, false
 	}
 	g.history = append(g.history, v)
 	for id := range g.barriers {
@@ -55,16 +55,16 @@ func (g *Gate) install(v *View) {
 }
 
 // Barrier records a barrier, which may be for a view that is not installed yet.
-func (g *Gate) Barrier(from string, view Stamp, all bool) {
+func (g *Gate) Barrier(from string, view Stamp, toAll bool) {
 	b := g.barriers[from]
 	switch {
 	case view == b.view:
-		all = all || b.all
+		toAll = toAll || b.toAll
 	case view.Epoch <= b.view.Epoch:
 		return
 	}
-	g.barriers[from] = barrier{view, all}
-	if all {
+	g.barriers[from] = barrier{view, toAll}
+	if toAll {
 		g.prune()
 	}
 }
@@ -73,53 +73,56 @@ func (g *Gate) Barrier(from string, view Stamp, all bool) {
 // view assigns elsewhere.
 func (g *Gate) prune() {
 	last := len(g.history) - 1
-	if last < 0 || last == 0 && g.whole {
+	if last < 0 || last == 0 && g.historyComplete {
 		return
 	}
 	v := g.history[last]
 	for i := range v.Members {
-		if id := v.Members[i].ID; id != g.self && !g.free(id, v) {
+		if id := v.Members[i].ID; id != g.self && !g.releasedToAll(id, v) {
 			return
 		}
 	}
-	g.history, g.whole = []*View{v}, true
+	g.history, g.historyComplete = []*View{v}, true
 }
 
-// free reports whether member has released everything that v assigns to other members.
-func (g *Gate) free(member string, v *View) bool { return g.barriers[member] == barrier{v.Stamp, true} }
+// releasedToAll reports whether member has released everything that v assigns to other members.
+func (g *Gate) releasedToAll(member string, v *View) bool {
+	return g.barriers[member] == barrier{view: v.Stamp, toAll: true}
+}
 
-// complete reports whether every member, including this one, has released what the
+// allReleased reports whether every member, including this one, has released what the
 // installed view assigns elsewhere.
-func (g *Gate) complete() bool {
+func (g *Gate) allReleased() bool {
 	v := g.history[len(g.history)-1]
-	return !slices.ContainsFunc(v.Members, func(m Member) bool { return !g.free(m.ID, v) })
+	return !slices.ContainsFunc(v.Members, func(m Member) bool { return !g.releasedToAll(m.ID, v) })
 }
 
-// gathered returns a bitmap of the members that have done so. Member i of the view is bit
+// barrierBitmap returns a bitmap of the members for which releasedToAll is true. Member i of the view is bit
 // i%8 of byte i/8. A barrier remains true forever, so any member can relay it at any
 // time.
-func (g *Gate) gathered() string {
+func (g *Gate) barrierBitmap() string {
 	v := g.history[len(g.history)-1]
-	of := make([]byte, (len(v.Members)+7)/8)
+	bitmap := make([]byte, (len(v.Members)+7)/8)
 	for i := range v.Members {
-		if g.free(v.Members[i].ID, v) {
-			of[i/8] |= 1 << (i % 8)
+		if g.releasedToAll(v.Members[i].ID, v) {
+			bitmap[i/8] |= 1 << (i % 8)
 		}
 	}
-	return string(of)
+	return string(bitmap)
 }
 
-// relayed records the barriers in another member's bitmap for the installed view, and
+// recordBitmap records the barriers in another member's bitmap for the installed view, and
 // reports whether the bitmap covers every member.
-func (g *Gate) relayed(of string) (all bool) {
+func (g *Gate) recordBitmap(bitmap string) (all bool) {
 	v := g.history[len(g.history)-1]
 	all = true
 	for i := range v.Members {
+		isSet := i/8 < len(bitmap) && bitmap[i/8]>>(i%8)&1 == 1
 		switch id := v.Members[i].ID; {
-		case i/8 >= len(of) || of[i/8]>>(i%8)&1 == 0:
+		case !isSet:
 			all = false
 		case id != g.self && g.barriers[id].view.Epoch <= v.Epoch: // never accept a relayed barrier for this node itself
-			g.barriers[id] = barrier{v.Stamp, true}
+			g.barriers[id] = barrier{view: v.Stamp, toAll: true}
 		}
 	}
 	g.prune()
@@ -129,10 +132,10 @@ func (g *Gate) relayed(of string) (all bool) {
 // Open reports whether an identity may be activated here. owner returns the member to
 // which a view assigns the identity.
 func (g *Gate) Open(owner func(*View) string) bool {
-	if !g.mine(owner) {
+	if !g.assignedToSelf(owner) {
 		return false
 	}
-	for range g.closedBy(owner) {
+	for range g.possibleHolders(owner) {
 		return false
 	}
 	return true
@@ -142,10 +145,10 @@ func (g *Gate) Open(owner func(*View) string) bool {
 // may be activated here, and whether the installed view assigns the identity to this
 // member. Open is equivalent to mine && len(members) == 0.
 func (g *Gate) Owing(owner func(*View) string) (members []string, mine bool) {
-	if !g.mine(owner) {
+	if !g.assignedToSelf(owner) {
 		return nil, false
 	}
-	for id := range g.closedBy(owner) {
+	for id := range g.possibleHolders(owner) {
 		if !slices.Contains(members, id) {
 			members = append(members, id)
 		}
@@ -153,17 +156,17 @@ func (g *Gate) Owing(owner func(*View) string) (members []string, mine bool) {
 	return members, true
 }
 
-// mine reports whether the installed view assigns an identity to this member.
-func (g *Gate) mine(owner func(*View) string) bool {
+// assignedToSelf reports whether the installed view assigns an identity to this member.
+func (g *Gate) assignedToSelf(owner func(*View) string) bool {
 	last := len(g.history) - 1
 	return last >= 0 && owner(g.history[last]) == g.self
 }
 
-// closedBy yields the members that may still hold an identity that the installed view
+// possibleHolders yields the members that may still hold an identity that the installed view
 // assigns to this member. It may yield duplicates.
-func (g *Gate) closedBy(owner func(*View) string) iter.Seq[string] {
+func (g *Gate) possibleHolders(owner func(*View) string) iter.Seq[string] {
 	last := len(g.history) - 1
-	now, past := g.history[last], g.history[:last]
+	installed, past := g.history[last], g.history[:last]
 	if !g.rules.keeps(allBarriers) {
 		past = past[max(0, last-1):]
 	}
@@ -171,24 +174,24 @@ func (g *Gate) closedBy(owner func(*View) string) iter.Seq[string] {
 		if !g.rules.keeps(barriers) {
 			return
 		}
-		if !g.whole && g.rules.keeps(allBarriers) { // any member may have owned it
-			for i := range now.Members {
-				if id := now.Members[i].ID; !g.released(id, now) && !yield(id) {
+		if !g.historyComplete && g.rules.keeps(allBarriers) { // any member may have owned it
+			for i := range installed.Members {
+				if id := installed.Members[i].ID; !g.releasedToSelf(id, installed) && !yield(id) {
 					return
 				}
 			}
 			return
 		}
 		for _, v := range past {
-			if o := owner(v); now.Has(o) && !g.released(o, now) && !yield(o) {
+			if o := owner(v); installed.Has(o) && !g.releasedToSelf(o, installed) && !yield(o) {
 				return
 			}
 		}
 	}
 }
 
-// released reports whether member has released what the view now assigns to this member.
+// releasedToSelf reports whether member has released what the installed view assigns to this member.
 // Barriers for other views do not count, because their assignments differ.
-func (g *Gate) released(member string, now *View) bool {
-	return member == g.self || g.barriers[member].view == now.Stamp
+func (g *Gate) releasedToSelf(member string, installed *View) bool {
+	return member == g.self || g.barriers[member].view == installed.Stamp
 }

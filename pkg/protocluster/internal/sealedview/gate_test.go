@@ -95,15 +95,15 @@ func TestGate_AcceptsRelayedBarriers(t *testing.T) {
 	monitors.Barrier("a", two.Stamp, true)
 	monitors.Barrier("b", one.Stamp, true)
 	monitors.Barrier("c", two.Stamp, true)
-	if g.relayed(monitors.gathered()) || monitors.complete() {
+	if g.recordBitmap(monitors.barrierBitmap()) || monitors.allReleased() {
 		t.Error("barriers are complete without b's")
 	}
 	checkOwing(t, g, owner, []string{"b"}, true)
-	if g.free("c", two) {
+	if g.releasedToAll("c", two) {
 		t.Error("c accepted a relayed barrier for itself")
 	}
 	monitors.Barrier("b", two.Stamp, true)
-	if !monitors.complete() || !g.relayed(monitors.gathered()) {
+	if !monitors.allReleased() || !g.recordBitmap(monitors.barrierBitmap()) {
 		t.Error("barriers are incomplete although every member sent one")
 	}
 	checkOwing(t, g, owner, nil, true)
@@ -114,7 +114,7 @@ func TestGate_IgnoresInvalidBitmap(t *testing.T) {
 	v := viewFor(7, Stamp{6, "s6"}, "a", "b", "c")
 	for _, of := range []string{"", "\xf8", "\x00\xff"} {
 		g := openGate(t, "c", v)
-		if g.relayed(of) {
+		if g.recordBitmap(of) {
 			t.Errorf("relayed(%q) = true, want false", of)
 		}
 		checkOwing(t, g, owners(map[uint64]string{7: "c"}), []string{"a", "b"}, true)

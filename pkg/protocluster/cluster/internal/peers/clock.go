@@ -35,25 +35,32 @@ const (
 type Clock struct {
 	Config
 
-	stores   []store
-	began    time.Time
-	skew     atomic.Pointer[func() time.Duration] // added to the wall clock; nil until Enable
-	standing *latest.Value[standing]              // only compare replaces it
-	jumps    chan struct{}                        // signals that Admit has noticed a jump
-	warned   logs.Throttle
+	stores []store
+	began  time.Time
+	skew   atomic.Pointer[func() time.Duration] // added to the wall clock; nil until Enable
+	state  *latest.Value[clockState]            // only holdVote replaces it
+	jumps  chan struct{}                        // signals that Admit has noticed a jump
+	warned logs.Throttle
 }
 
-// A standing is the result of the comparisons so far. The clock is trusted, wrong, or neither until a witness answers.
-type standing struct {
-	origin  time.Time // what the wall clock would have shown at Clock.began; a jump changes it
-	steady  time.Time // when the clock last jumped, or Clock.began
-	trusted bool
-	wrong   error
-	silence error // why the clock is neither trusted nor wrong, if that is known
+// A clockState is the result of the comparisons so far. A witness is a member or database that takes part in one.
+type clockState struct {
+	origin   time.Time // what the wall clock would have shown at Clock.began; a jump changes it
+	lastJump time.Time // when the clock last jumped, or Clock.began
+	status   clockStatus
+	reason   error // why the clock is wrong, or why it is undecided, if that is known
 }
+
+type clockStatus uint8
+
+const (
+	clockUndecided clockStatus = iota // no witness has answered since the start or the last jump
+	clockTrusted
+	clockWrong
+)
 
 func newClock(c Config, stores []store) *Clock {
-	return &Clock{Config: c, stores: stores, began: time.Now(), standing: latest.New(standing{}), jumps: make(chan struct{}, 1)}
+	return &Clock{Config: c, stores: stores, began: time.Now(), state: latest.New(clockState{}), jumps: make(chan struct{}, 1)}
 }
 
 // Enable must precede the other methods, and reports whether the member has to use them. It doesn't if it has no store, or
@@ -67,7 +74,7 @@ func (c *Clock) Enable(skew func() time.Duration) bool {
 		skew = func() time.Duration { return 0 }
 	}
 	c.skew.Store(&skew)
-	c.standing.Store(standing{origin: c.origin(), steady: c.began})
+	c.state.Store(clockState{origin: c.origin(), lastJump: c.began})
 	return len(c.stores) > 0
 }
 
@@ -79,35 +86,37 @@ func (c *Clock) origin() time.Time {
 	return c.wall(now).Add(-now.Sub(c.began))
 }
 
-func (c *Clock) hasJumped(s standing) bool { return c.origin().Sub(s.origin).Abs() >= minJump }
+func (c *Clock) hasJumped(s clockState) bool { return c.origin().Sub(s.origin).Abs() >= minJump }
 
 // Wrong returns why this member has to step aside, or nil.
 func (c *Clock) Wrong() error {
-	s, _ := c.standing.Load()
-	return s.wrong
+	if s, _ := c.state.Load(); s.status == clockWrong {
+		return s.reason
+	}
+	return nil
 }
 
 // Admit returns nil if the member may call a store. After a jump, it waits for the next vote. Its error matches
 // [actor.ErrNotDelivered].
 func (c *Clock) Admit(ctx context.Context) error {
 	for {
-		s, changed := c.standing.Load()
+		s, changed := c.state.Load()
 		switch {
-		case s.wrong != nil:
-			return fmt.Errorf("%w: %w", actor.ErrNotDelivered, s.wrong)
+		case s.status == clockWrong:
+			return fmt.Errorf("%w: %w", actor.ErrNotDelivered, s.reason)
 		case c.hasJumped(s):
 			select {
 			case c.jumps <- struct{}{}:
 			default:
 			}
-		case s.trusted:
+		case s.status == clockTrusted:
 			return nil
 		}
 
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			cause := s.silence
+			cause := s.reason
 			if cause == nil {
 				cause = context.Cause(ctx)
 			}
@@ -119,7 +128,7 @@ func (c *Clock) Admit(ctx context.Context) error {
 // Start holds the first vote, and returns an error if the clock has lost it. Otherwise it starts the task that holds the later ones.
 func (c *Clock) Start(ctx context.Context) error {
 	members := c.panel()
-	c.compare(ctx, members)
+	c.holdVote(ctx, members)
 	if err := c.Wrong(); err != nil {
 		return err
 	}
@@ -139,41 +148,46 @@ func (c *Clock) watch(ctx context.Context, members []roster.Member) {
 			return
 		}
 
-		s, _ := c.standing.Load()
+		s, _ := c.state.Load()
 		panel := c.panel()
 		samePanel := slices.EqualFunc(panel, members, func(a, b roster.Member) bool { return a.ID == b.ID })
-		if !s.trusted || c.hasJumped(s) || !samePanel || time.Since(compared) >= compareEvery {
-			c.compare(ctx, panel)
+		if s.status != clockTrusted || c.hasJumped(s) || !samePanel || time.Since(compared) >= compareEvery {
+			c.holdVote(ctx, panel)
 			members, compared = panel, time.Now()
 		}
 	}
 }
 
-// compare holds a vote among this member, the given ones and the stores, and records its result.
-func (c *Clock) compare(ctx context.Context, members []roster.Member) {
-	s, _ := c.standing.Load()
+// holdVote holds a vote among this member, the given ones and the stores, and records its result.
+func (c *Clock) holdVote(ctx context.Context, members []roster.Member) {
+	s, _ := c.state.Load()
 	if c.hasJumped(s) {
-		s = standing{origin: c.origin(), steady: time.Now(), wrong: s.wrong}
-		c.standing.Store(s)
+		s.origin, s.lastJump = c.origin(), time.Now()
+		if s.status != clockWrong { // a wrong clock stays so until it wins a vote
+			s.status, s.reason = clockUndecided, nil
+		}
+		c.state.Store(s)
 	}
 
-	v := vote{trusted: s.trusted, steadyFor: time.Since(s.steady)}
+	v := vote{trusted: s.status == clockTrusted, steadyFor: time.Since(s.lastJump)}
 	c.collect(ctx, &v, members)
 	if ctx.Err() != nil || c.hasJumped(s) {
 		return
 	}
 
-	s.origin, s.wrong, s.silence = c.origin(), nil, nil
-	if undecided := !s.trusted && len(v.readings) == 0 && len(v.silent) > 0; undecided {
-		s.silence = v.silent[0] // a member that has stepped aside returns, since its view may be too old to name a witness
-	} else if winners := v.winners(); winners != nil {
-		s.trusted = false
-		s.wrong = fmt.Errorf("%w: %s; synchronize the clocks, for example with NTP", grains.ErrWrongClock, describe(winners))
+	s.origin = c.origin()
+	noWitnessAnswered := len(v.readings) == 0 && len(v.silent) > 0
+	if s.status != clockTrusted && noWitnessAnswered {
+		// A member that has stepped aside returns, since its view may be too old to name a witness.
+		s.status, s.reason = clockUndecided, v.silent[0]
+	} else if majority := v.outvotedBy(); majority != nil {
+		s.status = clockWrong
+		s.reason = fmt.Errorf("%w: %s; synchronize the clocks, for example with NTP", grains.ErrWrongClock, describe(majority))
 	} else {
-		s.trusted = true
+		s.status, s.reason = clockTrusted, nil
 		c.warnOfStores(v.readings)
 	}
-	c.standing.Store(s)
+	c.state.Store(s)
 }
 
 // warnOfStores warns of a database whose clock has lost the vote, because it cannot step aside.
@@ -186,12 +200,12 @@ func (c *Clock) warnOfStores(readings []reading) {
 	}
 }
 
-// tell answers another member's request for the time. Only a trusted clock votes, or members that share a machine could
+// answerTimeRequest answers another member's request for the time. Only a trusted clock votes, or members that share a machine could
 // confirm each other's jump. The clock of a member without state is never trusted.
-func (c *Clock) tell() *clusterpb.ContractReply {
-	s, _ := c.standing.Load()
-	if !s.trusted || c.hasJumped(s) {
+func (c *Clock) answerTimeRequest() *clusterpb.ContractReply {
+	s, _ := c.state.Load()
+	if s.status != clockTrusted || c.hasJumped(s) {
 		return new(clusterpb.ContractReply)
 	}
-	return &clusterpb.ContractReply{ClockMs: c.wall(time.Now()).UnixMilli(), SteadyNs: int64(time.Since(s.steady))}
+	return &clusterpb.ContractReply{ClockMs: c.wall(time.Now()).UnixMilli(), SteadyNs: int64(time.Since(s.lastJump))}
 }

@@ -159,7 +159,7 @@ func (r *Reach) verdict(ctx context.Context, against bool) error {
 	for ctx.Err() == nil {
 		look, unreached := r.Remote.Internal(bridge.Key{}).Unreached()
 		_, accessChanged := r.Access.lost.Load()
-		_, clockChanged := r.Access.Clock.standing.Load()
+		_, clockChanged := r.Access.Clock.state.Load()
 		if (cmp.Or(unreached, r.Access.Lost()) != nil) == against {
 			background.Sleep(ctx, settling)
 			_, unreached = r.Remote.Internal(bridge.Key{}).Unreached()

@@ -43,7 +43,7 @@ func TestVote(t *testing.T) {
 			for range row.silent {
 				v.silent = append(v.silent, context.DeadlineExceeded)
 			}
-			assert.Equal(t, row.loses, v.winners() != nil)
+			assert.Equal(t, row.loses, v.outvotedBy() != nil)
 		})
 	}
 }

@@ -25,19 +25,19 @@ type Row struct {
 	Paused    bool             `json:"paused"`
 	NoHost    bool             `json:"noHost,omitempty"`
 
-	Remaining float64 `json:"remainingSeconds,omitempty"` // until the calls that wait for the limit are done
-	Stalled   float64 `json:"stalledSeconds,omitempty"`   // for how much longer than usual no queued call has started
-	Failing   float64 `json:"failingSeconds,omitempty"`   // the longest time that a call has been failing
-	Error     string  `json:"error,omitempty"`            // of that call, or else of a parked one
-	Longest   string  `json:"longestRunning,omitempty"`   // the identity whose call has been running the longest
-	LongestID string  `json:"longestRunningId,omitempty"` // the ID of that call
+	Remaining       float64 `json:"remainingSeconds,omitempty"` // until the calls that wait for the limit are done
+	Stalled         float64 `json:"stalledSeconds,omitempty"`   // for how much longer than usual no queued call has started
+	Failing         float64 `json:"failingSeconds,omitempty"`   // the longest time that a call has been failing
+	Error           string  `json:"error,omitempty"`            // of that call, or else of a parked one
+	LongestReceiver string  `json:"longestRunning,omitempty"`   // the identity whose call has been running the longest
+	LongestID       string  `json:"longestRunningId,omitempty"` // the ID of that call
 
 	Groups []Group `json:"groups,omitempty"` // those with the most waiting calls
 
-	BehindFailures int     `json:"behindFailures,omitempty"` // those of the calls that are behind which follow one that has failed
-	Overrun        bool    `json:"overrun,omitempty"`        // a call has been running for far longer than usual
-	Ignored        float64 `json:"ignoredSeconds,omitempty"` // the longest time that a call has had its turn without starting
-	IgnoredBy      string  `json:"ignoredBy,omitempty"`      // its receiver
+	BlockedByFailure int     `json:"behindFailures,omitempty"` // calls that wait behind their sender's failed call
+	Overrun          bool    `json:"overrun,omitempty"`        // a call has been running for far longer than usual
+	ReceiverBusyFor  float64 `json:"ignoredSeconds,omitempty"` // the longest time that a call has had its turn without starting
+	BusyReceiver     string  `json:"ignoredBy,omitempty"`      // its receiver
 }
 
 // A Group counts the waiting calls in one group of a method's limit.
@@ -55,13 +55,13 @@ type Tally struct {
 // NewRow converts the census of one method.
 func NewRow(w *inspect.MethodWork) Row {
 	r := Row{Kind: display.Field(w.Kind), Method: display.Field(w.Method), Calls: make(map[string]Tally),
-		Estimated: w.Estimated, Paused: w.Paused, NoHost: !w.Hosted, BehindFailures: w.BehindFailures, Overrun: w.Overrun() > 0,
+		Estimated: w.Estimated, Paused: w.Paused, NoHost: !w.Hosted, BlockedByFailure: w.BehindFailures, Overrun: w.Overrun() > 0,
 		Remaining: w.Remaining.Seconds(), Stalled: w.Stalled.Seconds(), Failing: w.FailingFor.Seconds(), Error: display.Field(w.Error)}
 	if w.Receiver != "" {
-		r.Longest, r.LongestID = display.Field(w.Kind+"/"+w.Receiver), display.Field(w.Longest)
+		r.LongestReceiver, r.LongestID = display.Field(w.Kind+"/"+w.Receiver), display.Field(w.Longest)
 	}
 	if w.Ignored > 0 {
-		r.Ignored, r.IgnoredBy = w.Ignored.Seconds(), display.Field(w.Kind+"/"+w.IgnoredBy)
+		r.ReceiverBusyFor, r.BusyReceiver = w.Ignored.Seconds(), display.Field(w.Kind+"/"+w.IgnoredBy)
 	}
 	for _, g := range w.Groups {
 		r.Groups = append(r.Groups, Group{display.Field(g.Name), g.Waiting})
@@ -82,7 +82,7 @@ func (r *Row) Tally(s delivery.Status) Tally { return r.Calls[s.String()] }
 
 // waiting returns the number of calls that Remaining is about.
 func (r *Row) waiting() int {
-	return r.Tally(delivery.Queued).Count + r.Tally(delivery.Behind).Count - r.BehindFailures
+	return r.Tally(delivery.Queued).Count + r.Tally(delivery.Behind).Count - r.BlockedByFailure
 }
 
 // IsStalled reports whether the method's queue has stopped for long enough to be pointed out.
@@ -90,10 +90,11 @@ func (r *Row) IsStalled() bool { return r.Stalled >= stuckThreshold.Seconds() }
 
 // Count formats a number of calls. An estimate has two significant digits, and a small one is only what has been seen.
 func (r *Row) Count(n int) string {
+	const minEstimate = 500
 	switch exact := strings.TrimSpace(display.Number(n, "", "")); {
 	case !r.Estimated:
 		return exact
-	case n < 500:
+	case n < minEstimate:
 		return exact + "+"
 	}
 	unit := 1
@@ -105,38 +106,44 @@ func (r *Row) Count(n int) string {
 
 // Findings returns what an operator should know about r, most serious first. Unless detailed is true, they name no identity or error.
 func (r *Row) Findings(detailed bool) (all []document.Finding) {
-	detail := func(text string) string {
+	ifDetailed := func(text string) string {
 		if !detailed {
 			return ""
 		}
 		return text
 	}
 	running := r.Tally(delivery.Running)
-	long, longest := running.Oldest >= stuckThreshold.Seconds(), "; the longest is call "+r.LongestID+" to "+r.Longest
+	runsLong := running.Oldest >= stuckThreshold.Seconds()
+	aboutLongest := "; the longest is call " + r.LongestID + " to " + r.LongestReceiver
+
+	// A detailed report also mentions what is not yet a problem.
+	hasWaitingCalls := r.Tally(delivery.Queued).Count+r.Tally(delivery.Ready).Count > 0
+	mentionWaiting := r.IsStalled() || detailed && hasWaitingCalls
+	mentionLongCall := r.Overrun || detailed && runsLong
 	switch {
-	case r.NoHost && (r.IsStalled() || detailed && r.Tally(delivery.Queued).Count+r.Tally(delivery.Ready).Count > 0):
+	case r.NoHost && mentionWaiting:
 		all = append(all, document.Finding{Problem: true,
 			Text: fmt.Sprintf("Calls of %s are waiting, and no member hosts its kind", r.Name())})
-	case r.IsStalled() && long:
-		all = append(all, document.Finding{Problem: true, See: detail(r.Longest), Text: fmt.Sprintf(
+	case r.IsStalled() && runsLong:
+		all = append(all, document.Finding{Problem: true, See: ifDetailed(r.LongestReceiver), Text: fmt.Sprintf(
 			"The queue of %s has stopped for %s, behind %s for up to %s%s", r.Name(), display.Span(r.Stalled),
 			display.Number(running.Count, "call that has been running", "calls that have been running"),
-			display.Span(running.Oldest), detail(longest))})
+			display.Span(running.Oldest), ifDetailed(aboutLongest))})
 	case r.IsStalled():
 		all = append(all, document.Finding{Problem: true,
 			Text: fmt.Sprintf("The queue of %s has stopped for %s", r.Name(), display.Span(r.Stalled))})
-	case r.Overrun, long && detailed:
-		all = append(all, document.Finding{Problem: r.Overrun, See: detail(r.Longest),
-			Text: fmt.Sprintf("A call of %s has been running for %s%s", r.Name(), display.Span(running.Oldest), detail(longest))})
+	case mentionLongCall:
+		all = append(all, document.Finding{Problem: r.Overrun, See: ifDetailed(r.LongestReceiver),
+			Text: fmt.Sprintf("A call of %s has been running for %s%s", r.Name(), display.Span(running.Oldest), ifDetailed(aboutLongest))})
 	}
-	if r.Ignored > 0 {
-		all = append(all, document.Finding{Problem: true, See: detail(r.IgnoredBy), Text: fmt.Sprintf(
+	if r.ReceiverBusyFor > 0 {
+		all = append(all, document.Finding{Problem: true, See: ifDetailed(r.BusyReceiver), Text: fmt.Sprintf(
 			"A call of %s has had its turn for %s, but its receiver%s is busy",
-			r.Name(), display.Span(r.Ignored), detail(" "+r.IgnoredBy))})
+			r.Name(), display.Span(r.ReceiverBusyFor), ifDetailed(" "+r.BusyReceiver))})
 	}
 	if r.Failing >= stuckThreshold.Seconds() {
 		all = append(all, document.Finding{Problem: true,
-			Text: fmt.Sprintf("Calls of %s have been failing for up to %s%s", r.Name(), display.Span(r.Failing), detail(": "+r.Error))})
+			Text: fmt.Sprintf("Calls of %s have been failing for up to %s%s", r.Name(), display.Span(r.Failing), ifDetailed(": "+r.Error))})
 	}
 	if parked := r.Tally(delivery.Parked); parked.Count > 0 && detailed {
 		all = append(all, document.Finding{Problem: true, Text: fmt.Sprintf("%s has parked calls, which wait for an operator", r.Name())})
@@ -150,21 +157,22 @@ func (r *Row) Findings(detailed bool) (all []document.Finding) {
 
 // Summarize returns the first problem and the first backlog in a census, for the verdict. Either may be empty.
 func Summarize(methods []inspect.MethodWork, derived inspect.Derived) (problem, backlog string) {
+	const detailed = false
 	var all []document.Finding
 	for i := range methods {
 		r := NewRow(&methods[i])
-		all = append(all, r.Findings(false)...)
+		all = append(all, r.Findings(detailed)...)
 	}
 	for i := range derived.Projections {
 		p := NewProjection(&derived.Projections[i])
-		for _, f := range p.Findings(false) {
+		for _, f := range p.Findings(detailed) {
 			f.Problem = derived.Projections[i].Overdue >= lagThreshold // otherwise it is a backlog that moves
 			all = append(all, f)
 		}
 	}
 	for i := range derived.Indexes {
 		ix := NewIndex(&derived.Indexes[i])
-		all = append(all, ix.Findings(false)...)
+		all = append(all, ix.Findings(detailed)...)
 	}
 	for _, f := range all {
 		if f.Problem {

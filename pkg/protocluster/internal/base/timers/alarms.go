@@ -25,7 +25,7 @@ func (a *Alarms) Wait(ctx context.Context, done <-chan struct{}, until time.Time
 }
 
 func (a *Alarms) wait(ctx context.Context, done <-chan struct{}, until time.Time) error {
-	t := a.set(time.Until(until))
+	t := a.startTimer(time.Until(until))
 	defer a.put(t)
 	select {
 	case <-done:
@@ -37,7 +37,7 @@ func (a *Alarms) wait(ctx context.Context, done <-chan struct{}, until time.Time
 	}
 }
 
-func (a *Alarms) set(delay time.Duration) *time.Timer {
+func (a *Alarms) startTimer(delay time.Duration) *time.Timer {
 	t, ok := a.idle.Get().(*time.Timer)
 	if !ok {
 		return time.NewTimer(delay)
@@ -52,21 +52,21 @@ func (a *Alarms) put(t *time.Timer) {
 	a.idle.Put(t)
 }
 
-// End combines the deadline of ctx with until, where zero means no deadline. end is the
-// earlier of the two. rest is until if ctx does not already enforce it, and zero
-// otherwise. over is non-nil if ctx is already done or until has passed.
-func End(ctx context.Context, until time.Time) (end, rest time.Time, over error) {
-	if deadline, ok := ctx.Deadline(); ok && (until.IsZero() || !deadline.After(until)) {
-		return deadline, time.Time{}, ctx.Err()
+// EffectiveDeadline combines the deadline of ctx with until, where zero means no deadline. deadline is the earlier of the two. timerAt is
+// when the caller needs a timer of its own: until, or zero if ctx already enforces it. err is not nil if ctx is already done or until
+// has passed.
+func EffectiveDeadline(ctx context.Context, until time.Time) (deadline, timerAt time.Time, err error) {
+	if ctxDeadline, ok := ctx.Deadline(); ok && (until.IsZero() || !ctxDeadline.After(until)) {
+		return ctxDeadline, time.Time{}, ctx.Err()
 	}
-	if over = ctx.Err(); over == nil && !until.IsZero() && time.Until(until) <= 0 {
-		over = context.DeadlineExceeded
+	if err = ctx.Err(); err == nil && !until.IsZero() && time.Until(until) <= 0 {
+		err = context.DeadlineExceeded
 	}
-	return until, until, over
+	return until, until, err
 }
 
-// Unless returns until, or zero if ctx has any deadline.
-func Unless(ctx context.Context, until time.Time) time.Time {
+// FallbackDeadline returns until, or zero if ctx has any deadline.
+func FallbackDeadline(ctx context.Context, until time.Time) time.Time {
 	if _, bounded := ctx.Deadline(); bounded {
 		return time.Time{}
 	}

@@ -82,7 +82,7 @@ func TestEnd(t *testing.T) {
 			{"ctx is done", ended, at(1), at(-time.Second), time.Time{}, context.DeadlineExceeded},
 		}
 		for _, row := range rows {
-			end, rest, over := timers.End(row.ctx, row.until)
+			end, rest, over := timers.EffectiveDeadline(row.ctx, row.until)
 			if !end.Equal(row.end) || !rest.Equal(row.rest) || !errors.Is(over, row.over) {
 				t.Errorf("%s: End = %v, %v, %v; want %v, %v, %v", row.name, end, rest, over, row.end, row.rest, row.over)
 			}
@@ -92,10 +92,10 @@ func TestEnd(t *testing.T) {
 
 func TestUnless(t *testing.T) {
 	at := time.Now().Add(time.Hour)
-	if got := timers.Unless(t.Context(), at); got != at {
+	if got := timers.FallbackDeadline(t.Context(), at); got != at {
 		t.Errorf("without a deadline: %v, want %v", got, at)
 	}
-	if got := timers.Unless(deadline(t, at.Add(time.Hour)), at); !got.IsZero() {
+	if got := timers.FallbackDeadline(deadline(t, at.Add(time.Hour)), at); !got.IsZero() {
 		t.Errorf("with a later deadline: %v, want none", got)
 	}
 }

@@ -59,7 +59,7 @@ func (f Format) Read(ctx context.Context, store driver.Store, id cluster.Identit
 		}
 	}()
 
-	for f.journal != nil {
+	for f.journal != nil { // repeats after an erasure
 		var complete bool
 		value, complete, err = f.journal.Read(ctx, store, id, *r)
 		if complete {
@@ -127,12 +127,12 @@ func (f Format) EvolveSchema(recorded []byte) (record []byte, breaking, cautions
 		}
 	}
 
-	evolve := func(name string, old *codec.Record, by func(*codec.Record) (*codec.Record, codec.Findings)) *codec.Record {
+	evolve := func(name string, old *codec.Record, evolveType func(*codec.Record) (*codec.Record, codec.Findings)) *codec.Record {
 		if old != nil && old.Shape == nil {
 			err = errors.New("a shape is missing")
 			return nil
 		}
-		next, found := by(old)
+		next, found := evolveType(old)
 		for _, text := range found.Breaking {
 			breaking = append(breaking, name+": "+text)
 		}

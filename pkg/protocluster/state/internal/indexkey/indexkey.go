@@ -61,6 +61,8 @@ func Prefix[K comparable](key K, n int) (from, to string, err error) {
 	}
 
 	from = string(b)
+
+	// The upper bound is the prefix plus one.
 	for b[len(b)-1] == 0xff { // ends at Start, if not before
 		b = b[:len(b)-1]
 	}
@@ -68,6 +70,8 @@ func Prefix[K comparable](key K, n int) (from, to string, err error) {
 	return from, string(b), nil
 }
 
+// appendKey appends v in a form that sorts like v. Flipping the sign bit puts negative numbers first, and a negative float is
+// inverted so that larger magnitudes come first. A string ends with the bytes 0 and 1, and a 0 within it is followed by 0xff.
 func appendKey(b []byte, v reflect.Value) []byte {
 	const sign = 1 << 63
 	switch t, isTime := reflect.TypeAssert[time.Time](v); {

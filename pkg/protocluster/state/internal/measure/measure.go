@@ -25,11 +25,11 @@ type account struct {
 // caller has its own virtual actor and sends one request at a time.
 func Changes(b *testing.B, store state.Store, callers int) time.Duration {
 	b.Helper()
-	return Concurrently(b, callers, accounts(b, store, callers))
+	return Concurrently(b, callers, startAccounts(b, store, callers))
 }
 
-// accounts starts a member, and returns a function that changes the state of a caller's virtual actor.
-func accounts(b *testing.B, store state.Store, callers int, opts ...cluster.KindOption) func(caller, i int) error {
+// startAccounts starts a member, and returns a function that changes the state of a caller's virtual actor.
+func startAccounts(b *testing.B, store state.Store, callers int, opts ...cluster.KindOption) func(caller, i int) error {
 	b.Helper()
 	kind := cluster.NewKind("account", actor.PropsFromFunc(func(ctx actor.Context) {
 		if cents, ok := ctx.Message().(int64); ok {
@@ -83,9 +83,9 @@ func concurrently(b *testing.B, callers, calls int, f func(caller, i int) error)
 
 // Report reports the library's throughput, both absolute and relative to the plain
 // driver.
-func Report(b *testing.B, kept, plain time.Duration) {
+func Report(b *testing.B, library, plain time.Duration) {
 	b.Helper()
-	b.ReportMetric(float64(plain)/float64(kept), "x-plain")
-	b.ReportMetric(float64(b.N)/kept.Seconds(), "changes/s")
+	b.ReportMetric(float64(plain)/float64(library), "x-plain")
+	b.ReportMetric(float64(b.N)/library.Seconds(), "changes/s")
 	b.ReportMetric(0, "ns/op") // suppress it, since it would cover both measurements
 }

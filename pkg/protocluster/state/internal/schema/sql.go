@@ -5,6 +5,11 @@ import (
 	"unicode"
 )
 
+// This file has the SQL that SQLite and PostgreSQL both accept. grain_outbox holds posted messages, and an inbox is those for one
+// receiver. A message's wake is when it is next deliverable. A hold, in grain_hold, says that a message waits in the queue of a
+// concurrency limit, or has begun under that limit. It ends when the message's wake changes. An identity is stale if it was saved
+// without an index's keys.
+
 // Erasable is an SQL condition on a row m of grain_outbox. It is true if erasing the receiver
 // deletes the message. The type's prefix marks a message whose handling has begun.
 const Erasable = `(m.delayed AND m.type NOT LIKE 'unfinished %' OR m.from_kind = m.kind AND m.from_identity = m.identity)`
@@ -22,7 +27,8 @@ const HasData = `(s.state IS NOT NULL OR s.version > s.taken AND (SELECT e.versi
 
 // PrefixEnd returns a string that sorts after every identity with the given prefix, and before all later ones.
 func PrefixEnd(prefix string) string {
-	return prefix + strings.Repeat(string(unicode.MaxRune), 251) // longer than any identity
+	const runes = 251 // of four bytes each, which is longer than any identity
+	return prefix + strings.Repeat(string(unicode.MaxRune), runes)
 }
 
 // IndexBuilt is an SQL condition that is true if the index named $2 of the kind $1 has been built.
