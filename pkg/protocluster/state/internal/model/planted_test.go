@@ -24,5 +24,5 @@ var mutations = []mutation{
 	{"a reminder is completed after its changes", "internal/stored/finish.go", "sf.completeReminder(plan, &e.changes)", ""},
 	{"every call is safe to repeat", "internal/dedupe/nested.go", "n.unsafeToRepeat = true", ""},
 	{"a derived key ignores the identity", "internal/dedupe/request.go", "r.nested.id = id", ""},
-	{"a posted message overtakes an unfinished one", "internal/outbox/inbox.go", "return in.blocker(&p.Message) == nil", "return true"},
+	{"a posted message overtakes an unfinished one", "internal/outbox/inbox.go", "in.findAndMarkBlocker(&p.Message) == nil", "true"},
 }
