@@ -24,21 +24,22 @@ var (
 )
 
 // whyCannotKeep returns why the struct at path can't keep an unknown field with the given name, or nil if it can.
-func (l partsByPath) whyCannotKeep(path, name string, hasFieldPath bool) error {
-	own, paths := l[path], sortedKeys(l)
+func (parts partsByPath) whyCannotKeep(path, name string, hasFieldPath bool) error {
+	own, paths := parts[path], sortedKeys(parts)
+	isInCollection := strings.Contains(path, "[]")
 	mayHoldCopy := func(other string) bool {
-		hasSameFields := other != path && l[other].Type == objectType && slices.Equal(sortedKeys(l[other].Fields), sortedKeys(own.Fields))
-		return hasSameFields || strings.HasPrefix(l[other].Type, recursiveType) // a recursive shape doesn't describe all of its places
+		hasSameFields := other != path && parts[other].Type == objectType && slices.Equal(sortedKeys(parts[other].Fields), sortedKeys(own.Fields))
+		return hasSameFields || strings.HasPrefix(parts[other].Type, recursiveType) // a recursive shape doesn't describe all of its places
 	}
 	switch {
-	case strings.Contains(path, "[]"), slices.ContainsFunc(paths, mayHoldCopy):
+	case isInCollection, slices.ContainsFunc(paths, mayHoldCopy):
 		return errMovable
-	case l[""].Type == variantsType:
+	case parts[""].Type == variantsType:
 		return errVariant
 	}
 
 	for _, other := range paths {
-		switch p := l[other]; {
+		switch p := parts[other]; {
 		case p.Omitted:
 			return fmt.Errorf("%s is left out while empty, so the new field could be that one renamed (protobuf always leaves "+
 				"fields out; in Go, a release without omitzero and omitempty lets later ones add fields at once)", other)
@@ -55,17 +56,18 @@ func (l partsByPath) whyCannotKeep(path, name string, hasFieldPath bool) error {
 // A fieldPath leads from a state to one of its structs. It holds the index of each field on the way.
 type fieldPath [][]int
 
-// structIn returns a pointer to the struct of r in the state v, or the zero Value if v lacks it.
-func (r fieldPath) structIn(v any) reflect.Value {
+// structIn returns a pointer to the struct of fp in the state v, or the zero Value if v lacks it.
+func (fp fieldPath) structIn(v any) reflect.Value {
 	at := reflect.ValueOf(v)
 	for at.Kind() == reflect.Pointer {
 		at = at.Elem()
 	}
-	for _, index := range r {
+	for _, index := range fp {
 		if !at.IsValid() {
 			break
 		}
-		for at = at.FieldByIndex(index); at.Kind() == reflect.Pointer; {
+		at = at.FieldByIndex(index)
+		for at.Kind() == reflect.Pointer {
 			at = at.Elem()
 		}
 	}
@@ -75,11 +77,11 @@ func (r fieldPath) structIn(v any) reflect.Value {
 	return at.Addr()
 }
 
-// countNonzeroFields returns the number of nonzero fields in each struct along r, starting with the state v itself.
-func (r fieldPath) countNonzeroFields(v any) []int {
-	counts := make([]int, len(r)+1)
+// countNonzeroFields returns the number of nonzero fields in each struct along fp, starting with the state v itself.
+func (fp fieldPath) countNonzeroFields(v any) []int {
+	counts := make([]int, len(fp)+1)
 	for depth := range counts {
-		counts[depth] = nonzeroFields(reflect.Indirect(r[:depth].structIn(v)))
+		counts[depth] = nonzeroFields(reflect.Indirect(fp[:depth].structIn(v)))
 	}
 	return counts
 }
@@ -101,8 +103,8 @@ func nonzeroFields(v reflect.Value) (n int) {
 // or a variant, and those that errNoFieldPath describes.
 func (c *Codec) fieldPaths(s *shape) map[string]fieldPath {
 	byPath := map[string]fieldPath{}
-	var add func(path string, s *shape, t reflect.Type, r fieldPath)
-	add = func(path string, s *shape, t reflect.Type, r fieldPath) {
+	var add func(path string, s *shape, t reflect.Type, fp fieldPath)
+	add = func(path string, s *shape, t reflect.Type, fp fieldPath) {
 		if s.Type != objectType {
 			return
 		}
@@ -115,10 +117,10 @@ func (c *Codec) fieldPaths(s *shape) map[string]fieldPath {
 
 		members := stablejson.Members(t)
 		if embeds := slices.ContainsFunc(members, func(m stablejson.Member) bool { return len(m.Index) > 1 }); !embeds {
-			byPath[path] = r
+			byPath[path] = fp
 		}
 		for _, m := range members {
-			add(path+"."+m.Name, s.Fields[m.Name], m.Type, append(slices.Clip(r), m.Index))
+			add(path+"."+m.Name, s.Fields[m.Name], m.Type, append(slices.Clip(fp), m.Index))
 		}
 	}
 	add("", s, reflect.TypeOf(c.newValue()), nil)
@@ -126,17 +128,17 @@ func (c *Codec) fieldPaths(s *shape) map[string]fieldPath {
 }
 
 // structsThatKeepNone returns the paths of the structs that keep no unknown fields, although their JSON would allow it.
-func (l partsByPath) structsThatKeepNone(fieldPaths map[string]fieldPath) []string {
-	return slices.DeleteFunc(sortedKeys(l), func(path string) bool {
+func (parts partsByPath) structsThatKeepNone(fieldPaths map[string]fieldPath) []string {
+	return slices.DeleteFunc(sortedKeys(parts), func(path string) bool {
 		_, hasFieldPath := fieldPaths[path]
 		const anyName, assumeFieldPath = "", true
-		return hasFieldPath || l[path].Type != objectType || l.whyCannotKeep(path, anyName, assumeFieldPath) != nil
+		return hasFieldPath || parts[path].Type != objectType || parts.whyCannotKeep(path, anyName, assumeFieldPath) != nil
 	})
 }
 
-// firstOmittedIn returns the path of a field of l that next leaves out while it is empty, or "" if there is none.
-func (l partsByPath) firstOmittedIn(next partsByPath) string {
-	for _, path := range sortedKeys(l) {
+// firstOmittedIn returns the path of a field in parts that next leaves out while it is empty, or "" if there is none.
+func (parts partsByPath) firstOmittedIn(next partsByPath) string {
+	for _, path := range sortedKeys(parts) {
 		if p, ok := next[path]; ok && p.Omitted {
 			return path
 		}
@@ -149,8 +151,9 @@ func (l partsByPath) firstOmittedIn(next partsByPath) string {
 // hand lacks.
 func (r *Record) whyNotKept(path, name string, next partsByPath, fieldPaths map[string]fieldPath) string {
 	_, hasFieldPath := fieldPaths[path]
+	hadFieldPath := hasFieldPath && !slices.Contains(r.StructsKeepingNone, path)
 	old := r.Shape.partsByPath(nil)
-	switch err := old.whyCannotKeep(path, name, hasFieldPath && !slices.Contains(r.StructsKeepingNone, path)); {
+	switch err := old.whyCannotKeep(path, name, hadFieldPath); {
 	case r.HasLower:
 		return "the last release has a Lower function"
 	case err != nil:

@@ -117,12 +117,12 @@ func (c *Codec) checkLower(previous *shape, stored, value any) error {
 	return nil
 }
 
-// firstLostIn returns the first path whose content is not zero in l, and differs in other.
-func (l partsByPath) firstLostIn(other partsByPath) (path string, lost bool) {
-	for _, path := range sortedKeys(l) {
-		list, _ := l[path].value.([]any)
+// firstLostIn returns the first path whose content is not zero in parts, and differs in other.
+func (parts partsByPath) firstLostIn(other partsByPath) (path string, lost bool) {
+	for _, path := range sortedKeys(parts) {
+		list, _ := parts[path].value.([]any)
 		now, _ := other[path].value.([]any)
-		changed := !l[path].isZero() && l[path].content() != other[path].content()
+		changed := !parts[path].isZero() && parts[path].content() != other[path].content()
 		lostElements := len(now) < len(list)
 		if changed || lostElements {
 			return path, true
@@ -159,8 +159,8 @@ func checkEnums(before, now partsByPath) error {
 }
 
 // enumPathsWith returns the paths of the enums that have the named value.
-func (l partsByPath) enumPathsWith(name string) []string {
-	return slices.DeleteFunc(sortedKeys(l), func(path string) bool { _, ok := l[path].enumValue(name); return !ok })
+func (parts partsByPath) enumPathsWith(name string) []string {
+	return slices.DeleteFunc(sortedKeys(parts), func(path string) bool { _, ok := parts[path].enumValue(name); return !ok })
 }
 
 // checkLiftOfZero warns if Lift makes something of nothing. A zero state is not stored, so it never passes through Lift.

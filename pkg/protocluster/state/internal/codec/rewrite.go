@@ -23,8 +23,8 @@ type rewriter struct {
 func (r rewriter) setInPlace(v reflect.Value, at container) {
 	plan := walkPlanOf(v.Type())
 	if v.Kind() != reflect.Struct || plan.hasOwnMarshaler {
-		if changed, ok := r.rewritten(v, at); ok {
-			v.Set(changed)
+		if replacement, ok := r.rewritten(v, at); ok {
+			v.Set(replacement)
 		}
 		return
 	}
@@ -180,7 +180,7 @@ var typesBehindUnstoredFields = perType(func(t reflect.Type) map[reflect.Type]bo
 	type step struct {
 		reflect.Type
 
-		inIndex bool
+		inIndex bool // a field on the way to it is tagged `json:"-"`
 	}
 	indexed, seen := map[reflect.Type]bool{}, map[step]bool{}
 	var search func(step)
@@ -200,6 +200,6 @@ var typesBehindUnstoredFields = perType(func(t reflect.Type) map[reflect.Type]bo
 			}
 		}
 	}
-	search(step{t, false})
+	search(step{Type: t})
 	return indexed
 })

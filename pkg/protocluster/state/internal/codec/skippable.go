@@ -40,6 +40,7 @@ var simpleJSONTag = regexp.MustCompile(`^[\w-]*(,omitempty|,omitzero)*$`)
 // fieldDecodesIdentically is like decodesIdentically for a field of a struct.
 func fieldDecodesIdentically(f reflect.StructField) bool {
 	tag := f.Tag.Get("json")
+	// An omitted field loads as zero, which -0 is not, and neither is every value whose IsZero method says so.
 	mayHoldNegativeZero := slices.Contains([]reflect.Kind{reflect.Float32, reflect.Float64, reflect.Struct, reflect.Array}, f.Type.Kind())
 	omitsNonzero := strings.Contains(tag, ",omit") && (mayHoldNegativeZero || implements[interface{ IsZero() bool }](f.Type))
 	return f.IsExported() && simpleJSONTag.MatchString(tag) && !omitsNonzero && decodesIdentically(f.Type)
@@ -88,7 +89,8 @@ func (c *Codec) withoutLongCollections(v any, data []byte) partToDecode {
 			omittedSize += overestimateSize(whole.Field(i))
 		}
 	}
-	if omittedSize <= len(data) { // most of the state would be encoded twice, and still be decoded
+	// The estimate is too high, so if even it is below the total, the collections are a small part of the state.
+	if worthEncodingAgain := omittedSize > len(data); !worthEncodingAgain {
 		return partToDecode{value: v, data: data}
 	}
 
@@ -117,17 +119,17 @@ func overestimateSize(collection reflect.Value) int {
 
 // reload is like Read for data, the stored form of v. The result shares no memory with v, so its user may modify it.
 func (c *Codec) reload(v any, version int, data []byte) (any, error) {
-	rest := c.withoutLongCollections(v, data)
-	loaded, err := c.Read(version, rest.data)
+	toDecode := c.withoutLongCollections(v, data)
+	loaded, err := c.Read(version, toDecode.data)
 	if err != nil {
 		return nil, err
 	}
 
-	for _, i := range rest.omitted {
+	for _, i := range toDecode.omitted {
 		field := detach.Copy(reflect.ValueOf(v).Elem().Field(i).Interface())
 		reflect.ValueOf(loaded).Elem().Field(i).Set(reflect.ValueOf(field))
 	}
-	if len(rest.omitted) > 0 {
+	if len(toDecode.omitted) > 0 {
 		c.Unalias(loaded)
 	}
 	return loaded, nil

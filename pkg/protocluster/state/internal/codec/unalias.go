@@ -51,15 +51,15 @@ func findAliases(v any) (priorities map[memorySpan]int, err error) {
 		return priorities, nil
 	}
 
-	s := aliasFinders.Get().(*aliasFinder)
-	defer aliasFinders.Put(s)
-	*s = aliasFinder{visitor: s, references: append(s.references[:0], reference{spanOf(root), rootPriority})}
+	finder := aliasFinders.Get().(*aliasFinder)
+	defer aliasFinders.Put(finder)
+	*finder = aliasFinder{visitor: finder, references: append(finder.references[:0], reference{spanOf(root), rootPriority})}
 	rootIsMessage := plan.unknownFieldsPath != nil
-	s.unpacksAny = rootIsMessage || root.Elem().Kind() == reflect.Interface && holdsMessage(root.Elem())
-	if err := s.walk(root.Elem(), plan, inRoot); err != nil {
+	finder.unpacksAny = rootIsMessage || root.Elem().Kind() == reflect.Interface && holdsMessage(root.Elem())
+	if err := finder.walk(root.Elem(), plan, inRoot); err != nil {
 		return nil, err
 	}
-	return overlappingSpans(s.references), nil
+	return overlappingSpans(finder.references), nil
 }
 
 // holdsMessage reports whether the interface v holds a protobuf message, or a pointer to one.
@@ -79,15 +79,16 @@ type aliasFinder struct {
 var errUnknownProtobuf = errors.New(" has a protobuf field that this release doesn't know, and would lose it; " +
 	"try again once every member is updated, or copy only the known fields from the request")
 
-func (s *aliasFinder) visit(v reflect.Value, plan *walkPlan, at container) (enter bool, _ error) {
-	if plan.unknownFieldsPath != nil && detach.Field(v, plan.unknownFieldsPath[0]).Len() > 0 {
+func (f *aliasFinder) visit(v reflect.Value, plan *walkPlan, at container) (enter bool, _ error) {
+	hasUnknownFields := plan.unknownFieldsPath != nil && detach.Field(v, plan.unknownFieldsPath[0]).Len() > 0
+	if hasUnknownFields {
 		return false, errUnknownProtobuf
 	}
-	if plan.isAny && s.unpacksAny && packsUnknown(v.Addr().Interface().(proto.Message)) {
+	if plan.isAny && f.unpacksAny && packsUnknown(v.Addr().Interface().(proto.Message)) {
 		return false, errUnknownProtobuf
 	}
 	if ref := referenceOf(v, at); ref.memorySpan != (memorySpan{}) {
-		s.references = append(s.references, ref)
+		f.references = append(f.references, ref)
 	}
 	return true, nil
 }
@@ -114,7 +115,7 @@ func spanOf(v reflect.Value) memorySpan {
 	case reflect.Slice:
 		size = v.Type().Elem().Size() * uintptr(v.Cap())
 	case reflect.Map:
-		size = 1
+		size = 1 // maps can't overlap in part, so its address is enough
 	default:
 	}
 	if size == 0 || v.IsNil() {
@@ -148,6 +149,8 @@ func overlappingSpans(references []reference) (priorities map[memorySpan]int) {
 	slices.SortFunc(references, func(a, b reference) int {
 		return cmp.Or(cmp.Compare(a.start, b.start), cmp.Compare(b.end, a.end), cmp.Compare(b.priority, a.priority))
 	})
+
+	// Of the references to overlapping memory, the first in that order can keep it.
 	var owner reference
 	for _, ref := range references {
 		if ref.start >= owner.end {
@@ -157,7 +160,7 @@ func overlappingSpans(references []reference) (priorities map[memorySpan]int) {
 		if priorities == nil {
 			priorities = map[memorySpan]int{}
 		}
-		priorities[ref.memorySpan] = rootPriority
+		priorities[ref.memorySpan] = rootPriority // no reference is that high; the next line lowers it if the spans are equal
 		priorities[owner.memorySpan] = owner.priority
 	}
 	return priorities

@@ -70,7 +70,7 @@ func (s *step) alwaysAudited() bool {
 // An auditor decides which reads of an activation are audited.
 type auditor struct {
 	limiter codec.CheckLimiter
-	// unaudited holds the read-only code that has run since the state was last compared. Any of them may have made the change
+	// unaudited holds the read-only code that has run since the state was last compared. Any of it may have made the change
 	// that the next audit finds.
 	unaudited []*readOnlyCode
 }
@@ -93,7 +93,7 @@ func (a *auditor) decideAudit(s *step) bool {
 func (sf *stepFinisher) encodeAndAudit() {
 	s, w := sf.step, sf.workingCopy
 	suspects := sf.auditor.unaudited
-	sf.auditor.unaudited = suspects[:0]
+	sf.auditor.unaudited = suspects[:0]                      // this comparison covers them
 	isReadOnly := s.readOnlyCode != nil && !sf.savesManually // a Manual kind's state may have earlier changes
 	if !isReadOnly {
 		sf.encoded, sf.unstorableErr = w.encode()
