@@ -11,17 +11,22 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
 )
 
+// This file reads which of the store's tables, columns and indexes exist, and decides whether the store can add the missing ones
+// itself. Each schema.File is an SQL script that creates some of them.
+
 // A catalog describes the schema that holds the store's tables.
 type catalog struct {
 	schema       string   // its quoted name
 	owner        string   // the quoted name of the role that owns grain_outbox, or else the tables of 1.sql
-	objects      []string // as in schema.File
+	objects      []string // the names of the tables and usable indexes, and of the outbox's columns as grain_outbox.NAME
 	invalid      []string // the indexes that cannot be used, which are not among the objects
 	outboxBytes  int64
 	columnGrants bool // a role has privileges on single columns of the outbox
 }
 
-// selectCatalog reads pg_class directly, because to_regclass may not see what another member has just created.
+// selectCatalog returns the fields of a catalog, in order. Its step home finds the schema that has the table grain_schema, relations
+// lists the store's tables and indexes there, and outbox lists the columns of grain_outbox. It reads pg_class directly, because
+// to_regclass may not see what another member has just created.
 const selectCatalog = `WITH home AS (SELECT relnamespace, relowner FROM pg_class WHERE oid = to_regclass('grain_schema')),
 		relations AS (SELECT c.oid, c.relowner, relname::text, indisvalid IS NOT false AS valid
 			FROM home JOIN pg_class c USING (relnamespace) LEFT JOIN pg_index ON indexrelid = c.oid WHERE relname LIKE 'grain%'),

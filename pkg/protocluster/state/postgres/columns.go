@@ -5,6 +5,9 @@ import (
 	"time"
 )
 
+// This file passes many rows to one statement. Each column becomes an array parameter, which the SQL function unnest turns back
+// into rows.
+
 // columns contains rows in the form that unnest expects: a pointer to one array per column.
 //
 // A statement with many columns should unnest each in a select list. In a FROM clause, the server would set up a
@@ -39,6 +42,7 @@ func (c *columns) add(values ...any) {
 	}
 }
 
+// push appends v to column i, which it creates if this is the first row.
 func push[T any](c columns, i int, v T) {
 	column, ok := c[i].(*[]T)
 	if !ok {

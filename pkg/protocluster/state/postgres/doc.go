@@ -15,6 +15,9 @@
 // [Store.Provider] keeps the cluster's membership in the same database, so that strict kinds
 // need no other server.
 //
+// Some of the SQL is written so that only one plan remains, whatever the statistics say. "x = ANY (ARRAY[y])" and "x BETWEEN y AND y"
+// both mean x = y, and OFFSET 0 changes no result. The constant fixPlans in internal/connection gives the reasons.
+//
 // Apart from the pool's goroutines, the store runs goroutines only while it has work to
 // do. [Store.Close] waits for them. A node that uses the provider has its own pool, and a
 // goroutine that renews its join request. It stops both when it leaves.

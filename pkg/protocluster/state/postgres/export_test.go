@@ -21,9 +21,13 @@ func (s *Store) ExpectsLocks() bool { return s.conns.ExpectsLocks() }
 func (s *Store) SaveBatch(ctx context.Context, changes ...*driver.Change) (each []error, err error) {
 	var batch []*saveCall
 	for _, c := range changes {
-		batch = append(batch, &saveCall{Key: c.ID, In: save{Change: c}})
+		batch = append(batch, &saveCall{Key: c.ID, In: saveInput{Change: c}})
 	}
-	err = s.save(ctx, batch, s.ExpectsLocks())
+	mode := waitForLockedRows
+	if s.ExpectsLocks() {
+		mode = skipLockedRows
+	}
+	err = s.saveBatch(ctx, batch, mode)
 	for _, c := range batch {
 		each = append(each, c.Err)
 	}

@@ -13,9 +13,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
 )
 
+// This file stores holds. A hold is a row beside a posted message that says since when it is queued for a limit, and how often it
+// has crashed a member. It copies the message's wake, and ends once that changes or the message is deleted. The reads delete the
+// holds that have ended.
+
 const (
-	// hold takes the arguments of postpone, followed by the columns queued and crashes.
-	hold = `WITH held AS (` + postponeFrom + `
+	// upsertHolds postpones messages and replaces their holds. It takes the arguments of postponeMessages, and then queued and crashes.
+	upsertHolds = `WITH held AS (` + postponeFrom + `
 			unnest($1::text[], $2::integer[], $3::timestamptz[], $4::text[], $5::timestamptz[], $6::integer[])
 				AS p (id, attempts, wake, error, queued, crashes)
 			WHERE m.id = ANY (ARRAY[p.id]) RETURNING m.id, m.kind, m.method, m.wake, p.queued, p.crashes)
@@ -25,7 +29,8 @@ const (
 	findHolds = selectMessage + `payload, queued, crashes FROM grain_outbox m, LATERAL (
 			SELECT queued, crashes FROM grain_hold h WHERE h.id = m.id AND h.wake IS NOT DISTINCT FROM m.wake OFFSET 0) h
 		WHERE id = ANY ($1::text[])`
-	release = `WITH woken AS (UPDATE grain_outbox SET wake = $3 WHERE id = $1 AND wake IS NOT DISTINCT FROM $2 RETURNING id)
+	// releaseHold takes a message out of its queue and gives it the wake $3, if it still has the wake $2.
+	releaseHold = `WITH woken AS (UPDATE grain_outbox SET wake = $3 WHERE id = $1 AND wake IS NOT DISTINCT FROM $2 RETURNING id)
 		UPDATE grain_hold SET wake = $3, queued = NULL WHERE id = (SELECT id FROM woken)`
 	deleteHolds = `DELETE FROM grain_hold WHERE ctid = ANY (ARRAY(
 		SELECT h.ctid FROM unnest($1::text[], $2::timestamptz[]) AS q (id, wake), LATERAL (
@@ -41,19 +46,21 @@ func (s *Store) Hold(ctx context.Context, holds []driver.Hold) error {
 	return err
 }
 
-func (s *Store) hold(ctx context.Context, batch []*group.Call[string, []driver.Hold, struct{}]) error {
+func (s *Store) holdBatch(ctx context.Context, batch []*group.Call[string, []driver.Hold, struct{}]) error {
 	var holds []*driver.Hold
 	for _, c := range batch {
 		for i := range c.In {
 			holds = append(holds, &c.In[i])
 		}
 	}
+
+	// Every statement locks messages in the order of their IDs, which avoids deadlocks.
 	slices.SortStableFunc(holds, func(a, b *driver.Hold) int { return cmp.Compare(a.ID, b.ID) })
 	var rows columns
 	for _, h := range holds {
 		rows.add(h.ID, int32(h.Attempts), h.Wake, h.Error, nullIfZero(h.Queued), int32(h.Crashes))
 	}
-	_, err := s.exec(ctx, hold, rows...)
+	_, err := s.exec(ctx, upsertHolds, rows...)
 	return err
 }
 
@@ -62,15 +69,15 @@ func (s *Store) FindHold(ctx context.Context, messageID string) (driver.Hold, er
 	return s.holdFinds.Do(ctx, messageID, struct{}{})
 }
 
-func (s *Store) findHolds(ctx context.Context, batch []*group.Call[string, struct{}, driver.Hold]) error {
+func (s *Store) findHoldBatch(ctx context.Context, batch []*group.Call[string, struct{}, driver.Hold]) error {
 	var ids columns
-	calls := make(map[string]*driver.Hold, len(batch))
+	resultByID := make(map[string]*driver.Hold, len(batch))
 	for _, c := range batch {
 		ids.add(c.Key)
-		calls[c.Key] = &c.Out
+		resultByID[c.Key] = &c.Out
 	}
 
-	found, err := queryDurable(ctx, s, func(row pgx.CollectableRow) (h driver.Hold, err error) {
+	found, err := queryAllDurable(ctx, s, func(row pgx.CollectableRow) (h driver.Hold, err error) {
 		var queued *time.Time
 		h.Message, err = scanMessageAnd(row, &queued, &h.Crashes)
 		h.Queued = zeroIfNull(queued)
@@ -78,7 +85,7 @@ func (s *Store) findHolds(ctx context.Context, batch []*group.Call[string, struc
 	}, findHolds, ids...)
 
 	for _, h := range found {
-		*calls[h.ID] = h
+		*resultByID[h.ID] = h
 	}
 	return err
 }
@@ -86,8 +93,8 @@ func (s *Store) findHolds(ctx context.Context, batch []*group.Call[string, struc
 // Queue implements [driver.WorkStore].
 func (s *Store) Queue(ctx context.Context, q driver.QueueQuery) ([]driver.Hold, error) {
 	for {
-		found, ended, err := s.readHolds(ctx, schema.QueuedHolds, q.Kind, q.Method, q.Limit, q.From)
-		if err != nil || ended <= q.Limit/2 {
+		found, ended, err := s.readAndPruneHolds(ctx, schema.QueuedHolds, q.Kind, q.Method, q.Limit, q.From)
+		if err != nil || ended <= q.Limit/2 { // otherwise the page is less than half full, although the queue may have more
 			return found, err
 		}
 	}
@@ -95,15 +102,16 @@ func (s *Store) Queue(ctx context.Context, q driver.QueueQuery) ([]driver.Hold, 
 
 // QueuedMethods implements [driver.WorkStore].
 func (s *Store) QueuedMethods(ctx context.Context, kind string) ([]string, error) {
-	if _, _, err := s.readHolds(ctx, schema.BegunHolds, kind); err != nil {
+	// Queue never reads the holds that only count crashes, so delete those that have ended here.
+	if _, _, err := s.readAndPruneHolds(ctx, schema.BegunHolds, kind); err != nil {
 		return nil, err
 	}
-	return query(ctx, s, pgx.RowTo[string], schema.QueuedMethods, kind)
+	return queryAll(ctx, s, pgx.RowTo[string], schema.QueuedMethods, kind)
 }
 
-// readHolds runs a query for the holds of a kind. It deletes and counts those that have ended, and returns the others.
-func (s *Store) readHolds(ctx context.Context, text, kind string, more ...any) (found []driver.Hold, ended int, err error) {
-	rows, err := query(ctx, s, func(row pgx.CollectableRow) (h driver.Hold, err error) {
+// readAndPruneHolds runs a query for the holds of a kind. It deletes and counts those that have ended, and returns the others.
+func (s *Store) readAndPruneHolds(ctx context.Context, statement, kind string, more ...any) (found []driver.Hold, ended int, err error) {
+	rows, err := queryAll(ctx, s, func(row pgx.CollectableRow) (h driver.Hold, err error) {
 		var queued *time.Time
 		var receiver *string
 		err = row.Scan(&h.ID, &h.Wake, &queued, &receiver)
@@ -112,11 +120,11 @@ func (s *Store) readHolds(ctx context.Context, text, kind string, more ...any) (
 		}
 		h.Queued = zeroIfNull(queued)
 		return h, err
-	}, text, append([]any{kind}, more...)...)
+	}, statement, append([]any{kind}, more...)...)
 
 	var gone columns
 	for _, h := range rows {
-		if h.To.Kind == "" {
+		if hasEnded := h.To.Kind == ""; hasEnded { // the query has found no message for it
 			gone.add(h.ID, h.Wake)
 		} else {
 			found = append(found, h)
@@ -131,6 +139,6 @@ func (s *Store) readHolds(ctx context.Context, text, kind string, more ...any) (
 
 // Release implements [driver.WorkStore].
 func (s *Store) Release(ctx context.Context, h driver.Hold, wake time.Time) error {
-	_, err := s.exec(ctx, release, h.ID, h.Wake, wake)
+	_, err := s.exec(ctx, releaseHold, h.ID, h.Wake, wake)
 	return err
 }

@@ -6,14 +6,17 @@ import (
 	"strings"
 )
 
+// This file passes the large states of a batch of saves to the statement of change.go, whose other parameters are arrays.
+//
 // The driver and the server copy an array several times, and need new memory for each copy of a large one. The large states of a
 // batch therefore share a parameter of their own. A statement for each would do as well, but the server would then lock the first
 // rows while it still receives the others, and a member that vanishes meanwhile would leave them locked.
 
-// largeState is the size from which a state is taken out of the array.
-const largeState = 16 << 10
+// minLargeStateBytes is the size from which a state is taken out of the array.
+const minLargeStateBytes = 16 << 10
 
-// stateFromEither replaces stateFromArray. Its parameters are the fields of largeStates. Like a text parameter, the bytes are
+// stateFromEither replaces stateFromArray. It is the state of change number c.n: that in the array, or else its slice of joined, or
+// NULL if that is empty. Its operands are the numbers of the parameters offsets and joined. Like a text parameter, the bytes are
 // in the connection's encoding.
 const stateFromEither = `coalesce(` + stateFromArray + `, nullif(convert_from(substr($%[2]d::bytea,
 	($%[1]d::integer[])[c.n] + 1, ($%[1]d::integer[])[c.n + 1] - ($%[1]d::integer[])[c.n]), pg_client_encoding()), ''))`
@@ -24,20 +27,20 @@ type largeStates struct {
 	joined  []byte
 }
 
-// divideStates returns the array of the states of calls, in which the large ones are null, and those large ones.
+// separateLargeStates returns the array of the states of calls, in which the large ones are null, and those large ones.
 // Several calls must be numbered from 1. A single call is left alone, because its statement usually has no arrays.
-func divideStates(calls []*saveCall) (array []*string, large largeStates) {
+func separateLargeStates(calls []*saveCall) (array []*string, large largeStates) {
 	var parts [][]byte
 	array = make([]*string, len(calls))
 	large.offsets = make([]int32, len(calls)+1)
 	for i, c := range calls {
 		json := c.In.State.JSON
 		large.offsets[i+1] = large.offsets[i]
-		if len(calls) > 1 && len(json) >= largeState {
+		if len(calls) > 1 && len(json) >= minLargeStateBytes {
 			parts = append(parts, json)
 			large.offsets[i+1] += int32(len(json))
 		} else {
-			array[i] = text(json)
+			array[i] = jsonOrNull(json)
 		}
 	}
 

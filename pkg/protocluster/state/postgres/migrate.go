@@ -15,11 +15,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres/internal/connection"
 )
 
+// This file creates and upgrades the tables when a store is opened. The numbered files of the schema directory set the schema
+// version. The named ones add features, and each is applied if the database lacks one of its objects.
+
 //go:embed schema/*.sql
 var schemas embed.FS
 
-// files lists what every database needs after 1.sql, in order. Those that a large outbox leaves to an administrator come last.
-func files() []schema.File {
+// featureFiles lists what every database needs after 1.sql, in order. Those that a large outbox leaves to an administrator come last.
+func featureFiles() []schema.File {
 	return []schema.File{
 		{Name: "effects.sql", Objects: []string{"grain_outbox", "grain_reply"}},
 		{Name: "work.sql", Objects: []string{"grain_schedule", "grain_hold", "grain_pause"}},
@@ -40,28 +43,28 @@ const (
 	lockEvents
 )
 
-// migrate brings the schema up to date as far as it can, and sets s.unusable if that is not enough.
+// migrate brings the schema up to date as far as it can, and sets s.checkErr if that is not enough.
 func (s *Store) migrate(ctx context.Context) error {
 	if err := s.migrateVersion(ctx); err != nil {
 		return err
 	}
 
 	var unusable error
-	err := s.require(ctx, files()...)
+	err := s.ensureApplied(ctx, featureFiles()...)
 	if _, lacks := errors.AsType[*schema.LackError](err); lacks {
 		unusable, err = err, nil // a program that only reads must still start
 	} else if err == nil {
 		unusable, err = s.checkGrants(ctx)
 	}
 	if unusable != nil {
-		s.unusable = fmt.Errorf("postgres: %s: %w", connection.Where(s.pool.Config().ConnConfig), unusable)
+		s.checkErr = fmt.Errorf("postgres: %s: %w", connection.Where(s.pool.Config().ConnConfig), unusable)
 	}
 	return err
 }
 
 // Check implements [driver.Store]. It returns an error if, when the store was opened, the database lacked part of the
 // schema, or the role lacked a privilege on a table. The error names the schema files or the statement to run.
-func (s *Store) Check() error { return s.unusable }
+func (s *Store) Check() error { return s.checkErr }
 
 // migrateVersion upgrades the tables to this program's schema version. With
 // WithoutMigration, it only checks the version.
@@ -111,22 +114,22 @@ func withSchemaLock(ctx context.Context, pool *pgxpool.Pool, f func(tx pgx.Tx) e
 // 0 if there are none.
 func schemaVersion(ctx context.Context, tx pgx.Tx) (version int, err error) {
 	// Read pg_class directly: to_regclass uses a cache that may predate the lock.
-	var found, first string
+	var tablesSchema, firstSchema string
 	err = tx.QueryRow(ctx, `SELECT coalesce(current_schema(), ''), coalesce((
 		SELECT nspname FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 		WHERE relname = 'grain_schema' AND nspname = ANY (current_schemas(false))
-		ORDER BY array_position(current_schemas(false), nspname) LIMIT 1), '')`, pgx.QueryExecModeExec).Scan(&first, &found)
-	if err != nil || found == "" {
+		ORDER BY array_position(current_schemas(false), nspname) LIMIT 1), '')`, pgx.QueryExecModeExec).Scan(&firstSchema, &tablesSchema)
+	if err != nil || tablesSchema == "" {
 		return 0, err
 	}
 
-	if found != first {
+	if tablesSchema != firstSchema {
 		// Creating empty tables in the first schema would hide the existing data.
 		slog.WarnContext(ctx, "postgres: using existing tables from a later schema on the search path; "+
-			"if they belong to another service, set search_path to a single schema", "schema", found, "first", first)
+			"if they belong to another service, set search_path to a single schema", "schema", tablesSchema, "first", firstSchema)
 	}
 
-	err = tx.QueryRow(ctx, "SELECT coalesce(max(version), -1) FROM "+pgx.Identifier{found, "grain_schema"}.Sanitize(),
+	err = tx.QueryRow(ctx, "SELECT coalesce(max(version), -1) FROM "+pgx.Identifier{tablesSchema, "grain_schema"}.Sanitize(),
 		pgx.QueryExecModeExec).Scan(&version)
 	if version < 0 {
 		return 0, errors.New("the table grain_schema is empty; if a restore is in progress, start this program after it has finished")
@@ -137,9 +140,9 @@ func schemaVersion(ctx context.Context, tx pgx.Tx) (version int, err error) {
 // lockAttempts is how often the store tries a file that needs a lock on a table that running members are using.
 const lockAttempts = 3
 
-// require applies those of the given files that the database lacks. It returns a *schema.LackError if it has to leave
+// ensureApplied applies those of the given files that the database lacks. It returns a *schema.LackError if it has to leave
 // one to an administrator.
-func (s *Store) require(ctx context.Context, files ...schema.File) error {
+func (s *Store) ensureApplied(ctx context.Context, files ...schema.File) error {
 	var found catalog
 	err := withSchemaLock(ctx, s.pool, func(tx pgx.Tx) (err error) {
 		found, err = readCatalog(ctx, tx)
@@ -151,9 +154,9 @@ func (s *Store) require(ctx context.Context, files ...schema.File) error {
 
 	lacking := schema.Lacking(found.objects, files...)
 	for i, f := range lacking {
-		refusal, err := s.apply(ctx, f)
-		for n := 1; n < lockAttempts && mayPass(refusal); n++ {
-			refusal, err = s.apply(ctx, f)
+		refusal, err := s.applyFile(ctx, f)
+		for n := 1; n < lockAttempts && isTemporary(refusal); n++ {
+			refusal, err = s.applyFile(ctx, f)
 		}
 		if err != nil {
 			return fmt.Errorf("apply %s: %w", f.Name, err)
@@ -165,16 +168,16 @@ func (s *Store) require(ctx context.Context, files ...schema.File) error {
 	return nil
 }
 
-// mayPass reports whether a refusal is temporary: a lock timed out, or an administrator applied the same file concurrently.
-func mayPass(refusal error) bool {
+// isTemporary reports whether a refusal is temporary: a lock timed out, or an administrator applied the same file concurrently.
+func isTemporary(refusal error) bool {
 	code := connection.SQLState(refusal)
 	return code == connection.CodeLockTimeout || code == connection.CodeDuplicate
 }
 
-// apply runs f in a transaction, unless another member has applied it. It returns a refusal if the store may not run f
+// applyFile runs f in a transaction, unless another member has applied it. It returns a refusal if the store may not run f
 // or the server rejects it, and an error if the server cannot be reached.
-func (s *Store) apply(ctx context.Context, f schema.File) (refusal, err error) {
-	text, err := schemas.ReadFile("schema/" + f.Name)
+func (s *Store) applyFile(ctx context.Context, f schema.File) (refusal, err error) {
+	script, err := schemas.ReadFile("schema/" + f.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -191,14 +194,17 @@ func (s *Store) apply(ctx context.Context, f schema.File) (refusal, err error) {
 			return refusal
 		}
 
+		// Saves wait behind a statement that waits for its lock, so that wait must be short.
+		settings := "SET LOCAL lock_timeout = '400ms'; SET LOCAL search_path = " + found.schema + ";\n"
 		// The owner of the existing tables could not use those of another role, such as an administrator who runs a tool.
-		// Saves wait behind a statement that waits for its lock. A transaction cannot build an index concurrently.
-		_, err = tx.Exec(ctx, "SET LOCAL lock_timeout = '400ms'; SET LOCAL search_path = "+found.schema+";\n"+
-			"SET LOCAL ROLE "+found.owner+";\n"+strings.ReplaceAll(string(text), "INDEX CONCURRENTLY", "INDEX"))
+		settings += "SET LOCAL ROLE " + found.owner + ";\n"
+		// A transaction cannot build an index concurrently.
+		statements := strings.ReplaceAll(string(script), "INDEX CONCURRENTLY", "INDEX")
+		_, err = tx.Exec(ctx, settings+statements)
 		return err
 	})
 	if refusal != nil || connection.IsRejection(err) {
-		return err, nil
+		return err, nil // err is the refusal
 	}
 	return nil, err
 }

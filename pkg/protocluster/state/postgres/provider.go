@@ -39,14 +39,14 @@ const (
 func (s *Store) Provider(ctx context.Context) (cluster.ViewStore, error) {
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
-	if err := s.require(ctx, schema.File{Name: "membership.sql", Objects: []string{"grain_view", "grain_join"}}); err != nil {
+	if err := s.ensureApplied(ctx, schema.File{Name: "membership.sql", Objects: []string{"grain_view", "grain_join"}}); err != nil {
 		return nil, fmt.Errorf("postgres: open %s: %w", s.where(), connection.Explain(err))
 	}
 
 	connections := viewstore.Connections{PerMember: int(s.pool.Config().MaxConns) + 1, Limit: connectionLimit(ctx, s.pool)}
 	lasting := context.WithoutCancel(ctx)
 	return viewstore.Provider(func(node cluster.Node) (*viewstore.Store, error) {
-		conn, err := s.conns.Single(lasting, node.Client())
+		conn, err := s.conns.MembershipConn(lasting, node.Client())
 		if err != nil {
 			return nil, fmt.Errorf("postgres: %w", err)
 		}
@@ -76,7 +76,8 @@ func connectionLimit(ctx context.Context, pool *pgxpool.Pool) (limit int) {
 	defer conn.Release()
 	var pid uint32
 	err = conn.QueryRow(ctx, selectConnectionLimit, pgx.QueryExecModeExec).Scan(&pid, &limit)
-	if err != nil || pid != conn.Conn().PgConn().PID() {
+	behindPooler := pid != conn.Conn().PgConn().PID() // a pooler gives its clients an invented process ID
+	if err != nil || behindPooler {
 		return 0
 	}
 	return limit

@@ -12,9 +12,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/prefetch"
 )
 
-// The condition on expires cannot use its index, which stale statistics would make look cheap.
+// This file reads and expires replies, the stored answers to requests with an idempotency key. Each query serves a batch of calls,
+// and returns with each row the number n of its call, counted from 1.
+
 const (
-	selectKeys = `SELECT n, key, '', '', NULL::bytea, expires
+	// selectReplyKeys has "IS TRUE" so that it cannot use the index on expires, which stale statistics would make look cheap.
+	selectReplyKeys = `SELECT n, key, '', '', NULL::bytea, expires
 		FROM unnest($1::text[], $2::text[], $3::timestamptz[], $4::bigint[]) WITH ORDINALITY AS q (kind, identity, now, most, n), LATERAL (
 			SELECT key, expires FROM grain_reply r WHERE r.kind = q.kind AND r.identity = q.identity
 				AND (expires > now) IS TRUE LIMIT most) r`
@@ -23,8 +26,8 @@ const (
 		WHERE r.kind = q.kind AND r.identity = q.identity AND r.key = q.key LIMIT 1) r`
 )
 
-// keysQuery is the input of a ReplyKeys call.
-type keysQuery struct {
+// replyKeysQuery is the input of a ReplyKeys call.
+type replyKeysQuery struct {
 	now   time.Time
 	limit int
 }
@@ -32,19 +35,19 @@ type keysQuery struct {
 // ReplyKeys implements [driver.EffectStore].
 func (s *Store) ReplyKeys(ctx context.Context, id cluster.Identity, now time.Time, limit int) ([]driver.Reply, error) {
 	if ahead := readAheadOf(ctx, s, id); ahead != nil && ahead.hasKeys && limit == prefetch.Limit {
-		return ahead.keys, nil // some may have expired since
+		return ahead.keys, nil // Load has read them, and some may have expired since
 	}
-	return s.keys.Do(ctx, id, keysQuery{now, limit})
+	return s.replyKeys.Do(ctx, id, replyKeysQuery{now, limit})
 }
 
-func (s *Store) readKeys(ctx context.Context, batch []*group.Call[cluster.Identity, keysQuery, []driver.Reply]) error {
+func (s *Store) replyKeysBatch(ctx context.Context, batch []*group.Call[cluster.Identity, replyKeysQuery, []driver.Reply]) error {
 	var rows columns
 	for _, c := range batch {
 		c.Out = nil
 		rows.add(c.Key.Kind, c.Key.Identity, c.In.now, int64(c.In.limit))
 	}
 	p := newPipeline()
-	queueReplies(p, selectKeys, rows, func(i int, r driver.Reply) { batch[i].Out = append(batch[i].Out, r) })
+	queueReplies(p, selectReplyKeys, rows, func(i int, r driver.Reply) { batch[i].Out = append(batch[i].Out, r) })
 	return s.send(ctx, p)
 }
 
@@ -53,7 +56,7 @@ func (s *Store) FindReply(ctx context.Context, id cluster.Identity, key string) 
 	return s.replies.Do(ctx, namedKey{id, key}, struct{}{})
 }
 
-func (s *Store) findReplies(ctx context.Context, batch []*group.Call[namedKey, struct{}, driver.Reply]) error {
+func (s *Store) findReplyBatch(ctx context.Context, batch []*group.Call[namedKey, struct{}, driver.Reply]) error {
 	var rows columns
 	for _, c := range batch {
 		rows.add(c.Key.id.Kind, c.Key.id.Identity, c.Key.name)

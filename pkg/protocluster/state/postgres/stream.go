@@ -10,34 +10,36 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres/internal/connection"
 )
 
+// This file reads large states.
+//
 // On a slow link, a large state can take longer than any fixed timeout. A batch of loads or a page of an index therefore leaves it
 // out, and its caller reads the record or the page again as a stream of slices, each of which shows progress.
 
 const (
 	wholeState = `state::text`
-	// unlessLarge is the state of a row, or the empty string, which is not JSON, if that has more than 256 KiB.
-	unlessLarge = `CASE WHEN octet_length(state::text) > 262144 THEN '' ELSE state::text END`
+	// stateUnlessLarge is the state of a row, or the empty string, which is not JSON, if that has more than 256 KiB.
+	stateUnlessLarge = `CASE WHEN octet_length(state::text) > 262144 THEN '' ELSE state::text END`
 
-	// A query between beforeSliced and afterSliced, which has the columns of an index entry, returns each of its rows once for every
+	// A query between slicedPrefix and slicedSuffix, which has the columns of an index entry, returns each of its rows once for every
 	// 64 KiB of the state, with that slice. Like text, it is in the connection's encoding. A row without a state has one empty slice.
-	beforeSliced = `SELECT key, identity, version, type, taken, changed, writer, length(data),
+	slicedPrefix = `SELECT key, identity, version, type, taken, changed, writer, length(data),
 			substr(data, generate_series(1, greatest(length(data), 1), 65536), 65536)
 		FROM (SELECT key, identity, version, type, taken, changed, writer, convert_to(coalesce(state, ''), pg_client_encoding()) AS data
 			FROM (`
-	afterSliced = `) AS e (key, identity, version, type, state, taken, changed, writer) OFFSET 0) s`
+	slicedSuffix = `) AS e (key, identity, version, type, state, taken, changed, writer) OFFSET 0) s`
 
 	// selectAsEntry returns one record as an index entry without a key.
 	selectAsEntry = `SELECT NULL::bytea, identity, version, type, ` + wholeState + `, taken, changed, writer
 		FROM grain_state WHERE kind = $1 AND identity = $2`
 )
 
-// isLeftOut reports whether unlessLarge has left out the state.
-func isLeftOut(state driver.Value) bool { return state.JSON != nil && len(state.JSON) == 0 }
+// stateWasOmitted reports whether stateUnlessLarge has left out the state.
+func stateWasOmitted(state driver.Value) bool { return state.JSON != nil && len(state.JSON) == 0 }
 
-// streamSlots limits the connections that streams occupy. It has a value for each stream in progress.
-type streamSlots chan struct{}
+// streamSemaphore limits the connections that streams occupy. It has a value for each stream in progress.
+type streamSemaphore chan struct{}
 
-func (s streamSlots) acquire(ctx context.Context) error {
+func (s streamSemaphore) acquire(ctx context.Context) error {
 	select {
 	case s <- struct{}{}:
 		return nil
@@ -46,15 +48,16 @@ func (s streamSlots) acquire(ctx context.Context) error {
 	}
 }
 
-func (s streamSlots) release() { <-s }
+func (s streamSemaphore) release() { <-s }
 
-// loadLarge reads the record of l again, with its state. If patient is set, ctx limits only the wait for its turn.
-func (s *Store) loadLarge(ctx context.Context, l *loaded, patient bool) error {
+// loadLarge reads the record of l again, with its state. If ignoreDeadline is set, ctx limits only the wait for the stream to
+// begin.
+func (s *Store) loadLarge(ctx context.Context, l *loadResult, ignoreDeadline bool) error {
 	if err := s.largeLoads.acquire(ctx); err != nil {
 		return err
 	}
 	defer s.largeLoads.release()
-	if patient {
+	if ignoreDeadline {
 		ctx = context.WithoutCancel(ctx)
 	}
 
@@ -68,7 +71,9 @@ func (s *Store) loadLarge(ctx context.Context, l *loaded, patient bool) error {
 	}
 
 	if changed := r.Version != l.Version || r.Writer != l.Writer; changed {
-		l.hasEvents, l.hasKeys = false, false
+		// What was read ahead belongs to the older record.
+		l.hasEvents = false
+		l.hasKeys = false
 	}
 	l.Record = r
 	return nil
@@ -83,8 +88,8 @@ func (s *Store) readLargePage(ctx context.Context, q driver.IndexQuery) ([]drive
 
 	p := newPipeline()
 	p.Workload = connection.Queries
-	statement, args := selectPage(q, wholeState)
-	return checkReady(s.streamEntries(ctx, p, s.send, statement, args...))
+	statement, args := pageStatement(q, wholeState)
+	return failOnSentinel(s.streamEntries(ctx, p, s.send, statement, args...))
 }
 
 // streamEntries adds a query for index entries to p, sends it, and joins the slices of their states.
@@ -103,13 +108,13 @@ func (s *Store) streamEntries(
 	)
 	r := &e.Record
 	row := []any{&key, &e.Identity, &r.Version, &r.State.Type, &r.Taken, &r.Changed, &r.Writer, &size, &slice}
-	p.QueueStream(beforeSliced+query+afterSliced, args, row, func() error {
+	p.QueueStream(slicedPrefix+query+slicedSuffix, args, row, func() error {
 		if s.closing.Load() {
 			cancel() // or the driver would read the remaining rows
 			return group.ErrClosed
 		}
 		r.State.JSON = append(slices.Grow(r.State.JSON, size-len(r.State.JSON)), slice...)
-		if len(r.State.JSON) == size {
+		if isComplete := len(r.State.JSON) == size; isComplete {
 			e.Key = string(key)
 			entries = append(entries, e)
 			r.State.JSON = nil

@@ -10,6 +10,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres/internal/connection"
 )
 
+// This file keeps a cluster's membership in the database, for package viewstore. The view is the row that lists the members, and a
+// join request is a row with which a node asks to be admitted.
+
 const (
 	// The settings last for one transaction. Under a stricter isolation level, the loser of a race
 	// would get an error instead of a conflict.
@@ -19,6 +22,7 @@ const (
 		`, set_config('statement_timeout', '5s', true), set_config('lock_timeout', '1s', true),
 		CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) END`
 
+	// selectView returns the view and the unexpired join requests. It includes their data only if $2 is true.
 	selectView = `SELECT true, version, CASE WHEN $2 THEN data END FROM grain_view WHERE cluster = $1
 		UNION ALL SELECT false, version, CASE WHEN $2 THEN data END FROM grain_join WHERE cluster = $1 AND expires > now()`
 	selectOtherViews = `SELECT cluster, version, data FROM grain_view WHERE cluster <> $1`
@@ -35,7 +39,7 @@ const (
 
 // viewTables implements [viewstore.Tables].
 type viewTables struct {
-	conn    *connection.Single
+	conn    *connection.MembershipConn
 	cluster string
 }
 
@@ -106,9 +110,9 @@ func (t *viewTables) Close(ctx context.Context) error {
 // send runs the statements that queue adds, as one transaction on the primary.
 func (t *viewTables) send(ctx context.Context, w connection.Workload, queue func(*pgx.Batch)) error {
 	var b pgx.Batch
-	var has connection.Access
+	var access connection.Access
 	b.Queue(connection.Marker + setViewIsolation)
-	b.Queue(setViewLimits).QueryRow(func(row pgx.Row) error { return row.Scan(&has.Standby, &has.ReadOnly, nil, nil, nil) })
+	b.Queue(setViewLimits).QueryRow(func(row pgx.Row) error { return row.Scan(&access.Standby, &access.ReadOnly, nil, nil, nil) })
 	queue(&b)
-	return t.conn.Send(ctx, &b, w, &has)
+	return t.conn.Send(ctx, &b, w, &access)
 }

@@ -17,9 +17,9 @@ var errFileLost = errors.New("was deleted, moved or replaced while this process 
 // open. SQLite would keep committing to those files, while a new process would create others
 // and start a second cluster.
 type openFiles struct {
-	once  sync.Once
-	conn  *sql.Conn // prevents SQLite from deleting the write-ahead log, as the last connection does
-	known atomic.Pointer[map[string]fs.FileInfo]
+	once     sync.Once
+	conn     *sql.Conn // prevents SQLite from deleting the write-ahead log, as the last connection does
+	recorded atomic.Pointer[map[string]fs.FileInfo]
 }
 
 // watch records the files of the database at path. Only the first call has an effect.
@@ -28,24 +28,24 @@ func (f *openFiles) watch(ctx context.Context, db *sql.DB, path string) error {
 	if err != nil {
 		return err
 	}
-	if _, err := version(ctx, conn); err != nil { // the first query opens the log
+	if _, err := schemaVersion(ctx, conn); err != nil { // the first query opens the log
 		return errors.Join(err, conn.Close())
 	}
 
 	f.once.Do(func() {
-		db.SetMaxOpenConns(readers + 1)
+		db.SetMaxOpenConns(readConnections + 1) // conn stays out of the pool
 		f.conn = conn
-		known := make(map[string]fs.FileInfo)
+		recorded := make(map[string]fs.FileInfo)
 		for _, name := range [...]string{path, path + "-wal", path + "-shm"} {
-			// On Windows, it is SameFile that reads the file's identity.
+			// On Windows, Stat doesn't read the file's identity. Calling SameFile does that now, while the path is still right.
 			if info, err := os.Stat(name); err == nil && os.SameFile(info, info) {
-				known[name] = info
+				recorded[name] = info
 			}
 		}
-		f.known.Store(&known)
+		f.recorded.Store(&recorded)
 	})
 
-	if f.conn != conn {
+	if f.conn != conn { // an earlier call keeps its own
 		return conn.Close()
 	}
 	return nil
@@ -54,12 +54,14 @@ func (f *openFiles) watch(ctx context.Context, db *sql.DB, path string) error {
 // check returns an error that wraps errFileLost if a recorded file is no longer at its path. It
 // must not open the files, because closing one would release SQLite's locks.
 func (f *openFiles) check() error {
-	known := f.known.Load()
-	if known == nil {
+	recorded := f.recorded.Load()
+	if recorded == nil {
 		return nil
 	}
-	for name, was := range *known {
-		if is, err := os.Stat(name); errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(was, is) {
+	for name, original := range *recorded {
+		current, err := os.Stat(name)
+		isReplaced := err == nil && !os.SameFile(original, current)
+		if isReplaced || errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("sqlite: the file %s %w", name, errFileLost)
 		}
 	}
@@ -67,7 +69,7 @@ func (f *openFiles) check() error {
 }
 
 func (f *openFiles) close() {
-	if f.known.Load() != nil {
+	if f.recorded.Load() != nil {
 		_ = f.conn.Close() // returns it to the pool
 	}
 }

@@ -12,11 +12,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
 )
 
+// This file creates and upgrades the tables when a store is opened. The numbered files of the schema directory set the schema
+// version. The named ones add features, and each is applied if the database lacks one of its objects.
+
 //go:embed schema/*.sql
 var schemas embed.FS
 
-// files lists what every database needs after 1.sql, in order. Those that a large outbox leaves to an administrator come last.
-func files() []schema.File {
+// featureFiles lists what every database needs after 1.sql, in order. Those that a large outbox leaves to an administrator come last.
+func featureFiles() []schema.File {
 	return []schema.File{
 		{Name: "effects.sql", Objects: []string{"grain_outbox", "grain_reply"}},
 		{Name: "work.sql", Objects: []string{"grain_schedule", "grain_hold", "grain_pause"}},
@@ -35,14 +38,9 @@ const (
 	selectLarge = `SELECT EXISTS (SELECT 1 FROM grain_outbox LIMIT 1 OFFSET 100000)`
 )
 
-// migrate brings the schema up to date as far as it can, and sets s.unusable if that is not enough.
+// migrate brings the schema up to date as far as it can, and sets s.checkErr if that is not enough.
 func (s *Store) migrate(ctx context.Context) error {
-	err := s.migrateVersion(ctx)
-	// When several processes switch a new file to WAL mode at once, SQLite fails
-	// all but one of them immediately, ignoring the busy timeout.
-	for deadline := time.Now().Add(txTimeout); code(err) == codeBusy && time.Now().Before(deadline) && background.Sleep(ctx, gap); {
-		err = s.migrateVersion(ctx)
-	}
+	err := retryFirstOpen(ctx, func() error { return s.migrateVersion(ctx) })
 	if err != nil {
 		return err
 	}
@@ -50,13 +48,24 @@ func (s *Store) migrate(ctx context.Context) error {
 		return err
 	}
 
-	err = s.require(ctx, files()...)
-	if _, lacks := errors.AsType[*schema.LackError](err); lacks || code(err) == codeBusy {
-		s.unusable = fmt.Errorf("sqlite: %s: %w", s.path, withAdvice(err)) // a program that only reads must still start
+	err = s.ensureApplied(ctx, featureFiles()...)
+	if _, lacks := errors.AsType[*schema.LackError](err); lacks || resultCode(err) == codeBusy {
+		s.checkErr = fmt.Errorf("sqlite: %s: %w", s.path, withAdvice(err)) // a program that only reads must still start
 		return nil
 	}
 	if err == nil {
-		s.unusable = s.checkWritable(ctx)
+		s.checkErr = s.checkWritable(ctx)
+	}
+	return err
+}
+
+// retryFirstOpen calls open until the file is not busy, for up to txTimeout. When several processes switch a new file to WAL mode at
+// once, SQLite fails all but one of them immediately, ignoring the busy timeout.
+func retryFirstOpen(ctx context.Context, open func() error) error {
+	err := open()
+	deadline := time.Now().Add(txTimeout)
+	for resultCode(err) == codeBusy && time.Now().Before(deadline) && background.Sleep(ctx, txGap) {
+		err = open()
 	}
 	return err
 }
@@ -68,11 +77,11 @@ func (s *Store) migrateVersion(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := skipLostPositions(ctx, s.file); err != nil {
+	if err := skipLostPositions(ctx, s.absPath); err != nil {
 		return err
 	}
 	// The tables are usually up to date, so check before waiting for the write lock.
-	if version, err := version(ctx, s.reader.db); err != nil || version == len(steps) {
+	if current, err := schemaVersion(ctx, s.reader.db); err != nil || current == len(steps) {
 		return err
 	}
 
@@ -81,12 +90,12 @@ func (s *Store) migrateVersion(ctx context.Context) error {
 		return err
 	}
 	defer tx.Rollback() //nolint:errcheck // a no-op after Commit
-	known, err := version(ctx, tx)
+	current, err := schemaVersion(ctx, tx)
 	if err != nil {
 		return err
 	}
 
-	missing, err := schema.Missing(steps, known, !s.noMigration)
+	missing, err := schema.Missing(steps, current, !s.noMigration)
 	if err != nil {
 		return err
 	}
@@ -99,37 +108,37 @@ func (s *Store) migrateVersion(ctx context.Context) error {
 	return txError(ctx, tx.Commit())
 }
 
-// version returns the schema version, or 0 if there are no tables.
-func version(ctx context.Context, db interface {
+// schemaVersion returns the schema version, or 0 if there are no tables.
+func schemaVersion(ctx context.Context, db interface {
 	QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row
-}) (version int, err error) {
-	err = db.QueryRowContext(ctx, "SELECT count(*) FROM sqlite_schema WHERE name = 'grain_schema'").Scan(&version)
-	if err == nil && version > 0 {
-		err = db.QueryRowContext(ctx, "SELECT coalesce(max(version), -1) FROM grain_schema").Scan(&version)
+}) (n int, err error) {
+	err = db.QueryRowContext(ctx, "SELECT count(*) FROM sqlite_schema WHERE name = 'grain_schema'").Scan(&n)
+	if err == nil && n > 0 {
+		err = db.QueryRowContext(ctx, "SELECT coalesce(max(version), -1) FROM grain_schema").Scan(&n)
 	}
-	if version < 0 {
+	if n < 0 {
 		return 0, errors.New("the table grain_schema is empty; if a restore is in progress, start this program after it has finished")
 	}
-	return version, err
+	return n, err
 }
 
-// require applies those of the given files that the database lacks. It returns a *schema.LackError if it has to leave
+// ensureApplied applies those of the given files that the database lacks. It returns a *schema.LackError if it has to leave
 // one to an administrator.
-func (s *Store) require(ctx context.Context, files ...schema.File) error {
-	objects, err := collect(ctx, s.reader.db.QueryContext, scanString, selectObjects) // without waiting for the write lock
+func (s *Store) ensureApplied(ctx context.Context, files ...schema.File) error {
+	objects, err := queryAll(ctx, s.reader.db.QueryContext, scanString, selectObjects) // without waiting for the write lock
 	if err != nil {
 		return err
 	}
 
 	lacking := schema.Lacking(objects, files...)
 	for i, f := range lacking {
-		err := s.apply(ctx, f)
-		for deadline := time.Now().Add(txTimeout); code(err) == codeBusy && time.Now().Before(deadline); {
-			err = s.apply(ctx, f)
+		err := s.applyFile(ctx, f)
+		for deadline := time.Now().Add(txTimeout); resultCode(err) == codeBusy && time.Now().Before(deadline); {
+			err = s.applyFile(ctx, f)
 		}
 		switch {
 		case err == nil:
-		case code(err) == codeBusy, ctx.Err() != nil: // the next attempt may succeed
+		case resultCode(err) == codeBusy, ctx.Err() != nil: // the next attempt may succeed
 			return fmt.Errorf("the store could not apply %s, and tries again when this program restarts: %w", f.Name, err)
 		default:
 			return &schema.LackError{Files: lacking[i:], Cause: err}
@@ -138,12 +147,12 @@ func (s *Store) require(ctx context.Context, files ...schema.File) error {
 	return nil
 }
 
-// apply runs f in a transaction, unless another process has applied it.
-func (s *Store) apply(ctx context.Context, f schema.File) error {
+// applyFile runs f in a transaction, unless another process has applied it.
+func (s *Store) applyFile(ctx context.Context, f schema.File) error {
 	if s.noMigration {
 		return schema.ErrNoMigration
 	}
-	text, err := schemas.ReadFile("schema/" + f.Name)
+	script, err := schemas.ReadFile("schema/" + f.Name)
 	if err != nil {
 		return err
 	}
@@ -153,7 +162,7 @@ func (s *Store) apply(ctx context.Context, f schema.File) error {
 	}
 	defer tx.Rollback() //nolint:errcheck // a no-op after Commit
 
-	objects, err := collect(ctx, tx.QueryContext, scanString, selectObjects)
+	objects, err := queryAll(ctx, tx.QueryContext, scanString, selectObjects)
 	if err != nil || len(schema.Lacking(objects, f)) == 0 {
 		return err
 	}
@@ -167,7 +176,7 @@ func (s *Store) apply(ctx context.Context, f schema.File) error {
 		}
 	}
 
-	if _, err := tx.ExecContext(ctx, string(text)); err != nil {
+	if _, err := tx.ExecContext(ctx, string(script)); err != nil {
 		return err
 	}
 	return txError(ctx, tx.Commit())
@@ -176,7 +185,7 @@ func (s *Store) apply(ctx context.Context, f schema.File) error {
 // checkWritable returns an error if the file is read-only, which SQLite reports only when a
 // statement tries to write. Other errors, such as a locked file, may be temporary.
 func (s *Store) checkWritable(ctx context.Context) error {
-	if _, err := s.writer.db.ExecContext(ctx, `DELETE FROM grain_outbox WHERE false`); code(err) == codeReadOnly {
+	if _, err := s.writer.db.ExecContext(ctx, `DELETE FROM grain_outbox WHERE false`); resultCode(err) == codeReadOnly {
 		return fmt.Errorf("%w, and must then be restarted", s.explain(err))
 	}
 	return nil
@@ -184,4 +193,4 @@ func (s *Store) checkWritable(ctx context.Context) error {
 
 // Check implements [driver.Store]. It returns an error if, when the store was opened, the file was read-only or
 // lacked part of the schema. The error names the schema files to apply.
-func (s *Store) Check() error { return s.unusable }
+func (s *Store) Check() error { return s.checkErr }

@@ -23,7 +23,7 @@ func TestURI_UnixAndWindowsPaths(t *testing.T) {
 		"C:/Users/Ann Lee/50%.db": "file:///C:/Users/Ann%20Lee/50%25.db",
 		"//server/share/shop.db":  "file:////server/share/shop.db",
 	} {
-		if got := uri(path); got != want {
+		if got := fileURI(path); got != want {
 			t.Errorf("uri(%q) = %q, want %q", path, got, want)
 		}
 	}

@@ -13,40 +13,52 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
 )
 
+// This file reads the outbox, the table of posted messages; driver.EffectStore defines when one is deliverable or blocked. The
+// inbox of an identity is the rows that are addressed to it. A row's position is the order in which it was saved. Its wake is the
+// earliest time of its next attempt: NULL if it is parked, and the start of 1970 if it is neither delayed nor has failed. A head
+// is the first message with a given wake, receiver and sender. In the queries, "x || char(1)" is the next string after x, and a
+// plus sign before a column keeps SQLite from using an index for that term.
+
 const (
 	// selectMessage must be followed by the payload column, or by NULL.
-	selectMessage = `SELECT id, from_kind, from_identity, kind, identity, method, type, due, delayed, wake, attempts, error, traceparent, `
-	toReceiver    = ` kind = $2 AND identity = $3 `
-	immediately   = `'1970-01-01 00:00:00.000'` // scan.Immediately
+	selectMessage = `SELECT id, from_kind, from_identity, kind, identity, method, type, due, delayed, wake, attempts, error,
+		traceparent, `
+	toReceiver      = ` kind = $2 AND identity = $3 `
+	wakeImmediately = `'1970-01-01 00:00:00.000'` // scan.Immediately
 	// notBlocked is true of a row m unless an earlier message of the same sender and receiver is parked or
 	// is waiting for a retry at time $1.
 	notBlocked = `(m.delayed OR NOT EXISTS (SELECT 1 FROM grain_outbox b
 		WHERE b.attempts > 0 AND b.kind = m.kind AND b.identity = m.identity AND b.from_kind = m.from_kind
 			AND b.from_identity = m.from_identity AND b.position < m.position AND NOT b.delayed AND (b.wake IS NULL OR b.wake > $1)))`
 
-	// firstMessages reads the start of an inbox, and whether each message is deliverable. That is all of
+	// selectInboxStart reads the start of an inbox, and whether each message is deliverable. That is all of
 	// most inboxes.
-	firstMessages = selectMessage + `iif(ready, payload, NULL), ready FROM (
+	selectInboxStart = selectMessage + `iif(ready, payload, NULL), ready FROM (
 		SELECT *, coalesce(wake <= $1 AND ` + notBlocked + `, false) AS ready
 		FROM grain_outbox m INDEXED BY grain_outbox_inbox WHERE` + toReceiver + `ORDER BY position LIMIT $4) ORDER BY position`
-	// searchInbox finds the deliverable messages without reading those that wait. It visits the first
-	// undelayed message of each sender, and the delayed and failed messages that are due. For each sender
-	// that it finds, it then reads all that may precede them.
+	// searchInboxSQL finds up to $4 messages that are deliverable at time $1, without reading those that wait. $5 has the senders to
+	// visit, in the form of scan.JSON, or is NULL to visit all. Its steps are:
 	//
-	// $5 has the senders to visit, in the form of scan.JSON, or is NULL to visit all.
-	searchInbox = `WITH RECURSIVE every_head (head) AS (
-			SELECT (` + undelayed + byKey + `1) WHERE $5 IS NULL
+	//   - every_head: if $5 is NULL, the first undelayed message of each sender, found by skipping from one sender to the next.
+	//   - heads: those, or the first undelayed message of each sender in $5.
+	//   - timed: the delayed and failed messages that are due.
+	//   - senders: those with a head that is not blocked, or with a failed message that is due.
+	//
+	// The result has the delayed messages of timed, and the first undelayed and failed messages of senders.
+	searchInboxSQL = `WITH RECURSIVE every_head (head) AS (
+			SELECT (` + undelayedToReceiver + inKeyOrderLimit + `1) WHERE $5 IS NULL
 			UNION ALL
-			SELECT (` + undelayed + `AND (from_kind, from_identity) >= (+h.from_kind, h.from_identity || char(1))` + byKey + `1)
+			SELECT (` + undelayedToReceiver + `AND (from_kind, from_identity) >= (+h.from_kind, h.from_identity || char(1))` +
+		inKeyOrderLimit + `1)
 			FROM every_head JOIN grain_outbox h ON h.position = head
 		), heads (head) AS (
 			SELECT head FROM every_head
 			UNION ALL
-			SELECT (` + undelayed + fromSender + byKey + `1)
+			SELECT (` + undelayedToReceiver + fromSender + inKeyOrderLimit + `1)
 			FROM (SELECT value ->> 0 AS sender_kind, value ->> 1 AS sender_identity FROM json_each($5))
 		), timed AS MATERIALIZED (
 			SELECT position, from_kind, from_identity, delayed FROM grain_outbox m INDEXED BY grain_outbox_timed
-			WHERE` + toReceiver + `AND wake <> ` + immediately + ` AND wake <= $1 AND ` + notBlocked + ` ORDER BY wake LIMIT $4
+			WHERE` + toReceiver + `AND wake <> ` + wakeImmediately + ` AND wake <= $1 AND ` + notBlocked + ` ORDER BY wake LIMIT $4
 		), senders (sender_kind, sender_identity) AS MATERIALIZED (
 			SELECT * FROM (SELECT from_kind, from_identity FROM (
 				SELECT from_kind, from_identity, position FROM heads CROSS JOIN grain_outbox m ON m.position = head
@@ -55,36 +67,38 @@ const (
 		) ` + selectMessage + `payload FROM grain_outbox m WHERE position IN (
 			SELECT position FROM timed WHERE delayed
 			UNION ALL
-			SELECT f.position FROM senders CROSS JOIN grain_outbox f ON f.position IN (` + undelayed + fromSender + byKey + `$4)
+			SELECT f.position FROM senders CROSS JOIN grain_outbox f
+			ON f.position IN (` + undelayedToReceiver + fromSender + inKeyOrderLimit + `$4)
 			UNION ALL
 			SELECT position FROM senders CROSS JOIN grain_outbox INDEXED BY grain_outbox_holding
 			WHERE attempts > 0 AND` + toReceiver + fromSender + `AND wake <= $1 AND NOT delayed
 		) AND ` + notBlocked + ` ORDER BY position LIMIT $4`
-	undelayed  = `SELECT position FROM grain_outbox INDEXED BY grain_outbox_ready WHERE wake = ` + immediately + ` AND` + toReceiver
-	fromSender = `AND from_kind = sender_kind AND from_identity = sender_identity `
-	byKey      = ` ORDER BY wake, kind, identity, from_kind, from_identity, position LIMIT `
+	undelayedToReceiver = `SELECT position FROM grain_outbox INDEXED BY grain_outbox_ready
+		WHERE wake = ` + wakeImmediately + ` AND` + toReceiver
+	fromSender      = `AND from_kind = sender_kind AND from_identity = sender_identity `
+	inKeyOrderLimit = ` ORDER BY wake, kind, identity, from_kind, from_identity, position LIMIT `
 
 	// scanOutbox skips from the first message of each key to that of the next. With the operator >, or
 	// without the plus signs, SQLite would read the messages in between.
 	scanOutbox = `WITH RECURSIVE heads (head) AS (
-			SELECT (` + firstFrom + `($2, $3, $4, $5, $6 || char(1))` + byKey + `1)
+			SELECT (` + dueFromKey + `($2, $3, $4, $5, $6 || char(1))` + inKeyOrderLimit + `1)
 			UNION ALL
-			SELECT (` + firstFrom + `(+h.wake, +h.kind, +h.identity, +h.from_kind, h.from_identity || char(1))` + byKey + `1)
+			SELECT (` + dueFromKey + `(+h.wake, +h.kind, +h.identity, +h.from_kind, h.from_identity || char(1))` + inKeyOrderLimit + `1)
 			FROM heads JOIN grain_outbox h ON h.position = head LIMIT $7
 		)
-		SELECT wake, kind, identity, from_kind, from_identity, id, due, attempts, wake = ` + immediately + ` AND NOT ` + notBlocked + `
+		SELECT wake, kind, identity, from_kind, from_identity, id, due, attempts, wake = ` + wakeImmediately + ` AND NOT ` + notBlocked + `
 		FROM heads CROSS JOIN grain_outbox m ON m.position = head`
-	firstFrom = `SELECT position FROM grain_outbox INDEXED BY grain_outbox_ready
+	dueFromKey = `SELECT position FROM grain_outbox INDEXED BY grain_outbox_ready
 		WHERE wake <= $1 AND (wake, kind, identity, from_kind, from_identity) >= `
 
-	// backlog names its index so that it never scans the messages that are not due yet.
-	backlog = selectMessage + `NULL FROM grain_outbox WHERE position IN (
+	// selectBacklog names its index so that it never scans the messages that are not due yet.
+	selectBacklog = selectMessage + `NULL FROM grain_outbox WHERE position IN (
 			SELECT min(position) FROM grain_outbox m INDEXED BY grain_outbox_wake
 			WHERE wake <= $1 AND (kind, identity) > ($2, $3) AND ` + notBlocked + `
 			GROUP BY kind, identity ORDER BY kind, identity LIMIT $4)
 		ORDER BY kind, identity`
 
-	postpone = `UPDATE grain_outbox SET attempts = ?, wake = ?, error = ? WHERE id = ?`
+	postponeMessage = `UPDATE grain_outbox SET attempts = ?, wake = ?, error = ? WHERE id = ?`
 )
 
 // Inbox implements [driver.EffectStore].
@@ -95,14 +109,14 @@ func (s *Store) Inbox(ctx context.Context, q driver.InboxQuery) (driver.InboxPag
 
 	var found []driver.Message
 	startLength := q.Limit + schema.InboxSlack
-	start, err := collect(ctx, s.reader.query, func(rows *sql.Rows, ready *bool) error {
+	start, err := queryAll(ctx, s.reader.query, func(rows *sql.Rows, ready *bool) error {
 		var m driver.Message
 		err := scanMessage(rows, &m, ready)
 		if *ready {
 			found = append(found, m)
 		}
 		return err
-	}, firstMessages, text(q.Now), q.To.Kind, q.To.Identity, startLength)
+	}, selectInboxStart, formatTime(q.Now), q.To.Kind, q.To.Identity, startLength)
 	if err != nil {
 		return driver.InboxPage{}, s.notApplied(err)
 	}
@@ -119,13 +133,13 @@ func (s *Store) searchInbox(ctx context.Context, q driver.InboxQuery, atStart []
 	if q.Search != nil {
 		senders = sql.NullString{String: scan.JSON(scan.Senders(q.Search, atStart)), Valid: true}
 	}
-	messages, err := s.messages(ctx, searchInbox, text(q.Now), q.To.Kind, q.To.Identity, q.Limit, senders)
+	messages, err := s.messages(ctx, searchInboxSQL, formatTime(q.Now), q.To.Kind, q.To.Identity, q.Limit, senders)
 	return driver.InboxPage{Messages: messages, Narrowed: q.Search != nil}, err
 }
 
 // Backlog implements [driver.EffectStore].
 func (s *Store) Backlog(ctx context.Context, now time.Time, after cluster.Identity, limit int) ([]driver.Message, error) {
-	return s.messages(ctx, backlog, text(now), after.Kind, after.Identity, limit)
+	return s.messages(ctx, selectBacklog, formatTime(now), after.Kind, after.Identity, limit)
 }
 
 // Internal gives package state access to an operation that programs do not need. Its first argument can
@@ -139,11 +153,11 @@ func (s *Store) Internal(_ bridge.Key, store any) scan.Func {
 
 // scan is a scan.Func.
 func (s *Store) scan(ctx context.Context, after scan.Key, until time.Time, limit int) ([]scan.Head, error) {
-	found, err := collect(ctx, s.reader.query, func(rows *sql.Rows, h *scan.Head) error {
+	found, err := queryAll(ctx, s.reader.query, func(rows *sql.Rows, h *scan.Head) error {
 		var wake, due string
 		err := rows.Scan(&wake, &h.To.Kind, &h.To.Identity, &h.From.Kind, &h.From.Identity, &h.ID, &due, &h.Attempts, &h.Blocked)
 		return errors.Join(err, parseTime(wake, &h.Wake), parseTime(due, &h.Due))
-	}, scanOutbox, text(until), text(after.Wake), after.To.Kind, after.To.Identity, after.From.Kind, after.From.Identity, limit)
+	}, scanOutbox, formatTime(until), formatTime(after.Wake), after.To.Kind, after.To.Identity, after.From.Kind, after.From.Identity, limit)
 	return found, s.notApplied(err)
 }
 
@@ -154,7 +168,7 @@ func (s *Store) Parked(ctx context.Context, limit int) ([]driver.Message, error)
 }
 
 func (s *Store) messages(ctx context.Context, query string, args ...any) ([]driver.Message, error) {
-	found, err := collect(ctx, s.reader.query, func(r *sql.Rows, m *driver.Message) error { return scanMessage(r, m) }, query, args...)
+	found, err := queryAll(ctx, s.reader.query, func(r *sql.Rows, m *driver.Message) error { return scanMessage(r, m) }, query, args...)
 	return found, s.notApplied(err)
 }
 
@@ -172,17 +186,20 @@ func scanMessage(rows *sql.Rows, m *driver.Message, more ...any) error {
 
 // Postpone implements [driver.EffectStore].
 func (s *Store) Postpone(ctx context.Context, m driver.Message) error {
-	_, err := s.exec(ctx, postpone, m.Attempts, nullIfZero(m.Wake), m.Error, m.ID)
+	_, err := s.exec(ctx, postponeMessage, m.Attempts, nullIfZero(m.Wake), m.Error, m.ID)
 	return err
 }
 
-// RetryParked implements [driver.EffectStore]. A delayed message wakes a second after the undelayed ones, so that
-// it is never blocked with them.
+// RetryParked implements [driver.EffectStore].
 func (s *Store) RetryParked(ctx context.Context, messageID string) (bool, error) {
-	n, err := s.exec(ctx, `UPDATE grain_outbox SET attempts = 0, wake = iif(delayed, ?, `+immediately+`) WHERE id = ? AND wake IS NULL`,
-		text(scan.Immediately().Add(time.Second)), messageID)
+	n, err := s.exec(ctx, `UPDATE grain_outbox SET attempts = 0, wake = iif(delayed, ?, `+wakeImmediately+`) WHERE id = ? AND wake IS NULL`,
+		retriedDelayedWake(), messageID)
 	return n > 0, err
 }
+
+// retriedDelayedWake returns the wake of a delayed message that an operator retries. It is a second after that of the undelayed
+// ones, so that it is never blocked with them.
+func retriedDelayedWake() string { return formatTime(scan.Immediately().Add(time.Second)) }
 
 // DropParked implements [driver.EffectStore].
 func (s *Store) DropParked(ctx context.Context, messageID string) (bool, error) {

@@ -12,7 +12,7 @@ import (
 // A store leaves its file in WAL mode, but VACUUM INTO and .dump don't preserve that mode. This function must
 // therefore run before the store's own connections set it.
 func skipLostPositions(ctx context.Context, file string) error {
-	db, err := sql.Open("sqlite", uri(filepath.ToSlash(file))+"?mode=rw&_pragma=busy_timeout(4000)")
+	db, err := sql.Open("sqlite", fileURI(filepath.ToSlash(file))+"?mode=rw&_pragma=busy_timeout(4000)")
 	if err != nil {
 		return err
 	}
@@ -24,7 +24,7 @@ func skipLostPositions(ctx context.Context, file string) error {
 		_, err = db.ExecContext(ctx, `UPDATE sqlite_sequence SET seq = max(seq, CAST(unixepoch('subsec') * 1e6 AS INTEGER))
 			WHERE name = 'grain_event'`)
 	}
-	if code(err) == codeCannotOpen { // the file may not exist yet
+	if resultCode(err) == codeCannotOpen { // the file may not exist yet
 		return nil
 	}
 	return err

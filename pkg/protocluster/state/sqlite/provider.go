@@ -32,9 +32,9 @@ const viewPoll = 100 * time.Millisecond
 // After a call to Provider, the store's methods fail if its file is deleted, moved or replaced,
 // because another process could then start a second cluster at the same path.
 func (s *Store) Provider(ctx context.Context) (cluster.ViewStore, error) {
-	file, err := filepath.EvalSymlinks(s.file) // as SQLite does, so that all members use the same locks
+	file, err := filepath.EvalSymlinks(s.absPath) // as SQLite does, so that all members use the same locks
 	if err == nil {
-		err = s.require(ctx, schema.File{Name: "membership.sql", Objects: []string{"grain_view", "grain_join"}})
+		err = s.ensureApplied(ctx, schema.File{Name: "membership.sql", Objects: []string{"grain_view", "grain_join"}})
 	}
 	if err == nil {
 		err = s.files.watch(ctx, s.reader.db, file)
@@ -52,8 +52,9 @@ func (s *Store) Provider(ctx context.Context) (cluster.ViewStore, error) {
 		if node.Client() {
 			return viewstore.New(node, config), nil
 		}
-		name := sha256.Sum256([]byte(node.ClusterName()))
-		if t.lock, err = membership.LockFile(filepath.Join(file+"-locks", fmt.Sprintf("%x", name[:8]))); err == nil {
+		nameHash := sha256.Sum256([]byte(node.ClusterName()))
+		t.lock, err = membership.LockFile(filepath.Join(file+"-locks", fmt.Sprintf("%x", nameHash[:8])))
+		if err == nil {
 			config.Processes = t.lock
 		} else {
 			node.Logger().Warn("sqlite: failed to lock a file next to the database, so recovery after a crash may be slower", "error", err)
@@ -68,7 +69,7 @@ func (s *Store) hasFileOf(store driver.Store) bool {
 	if !ok {
 		return false
 	}
-	mine, _ := os.Stat(s.file) // a missing file equals no other
-	theirs, _ := os.Stat(other.file)
+	mine, _ := os.Stat(s.absPath) // a missing file equals no other
+	theirs, _ := os.Stat(other.absPath)
 	return os.SameFile(mine, theirs)
 }

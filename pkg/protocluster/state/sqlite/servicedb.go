@@ -6,12 +6,12 @@ import (
 	"database/sql/driver"
 	"fmt"
 	"path/filepath"
-	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/servicedb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/servicesqlite"
 )
+
+// This file provides service.DB, the database in which a service keeps its own tables.
 
 type serviceDB = servicedb.Slot //nolint:unused // it keeps the embedded field unexported
 
@@ -30,20 +30,19 @@ type serviceConnector struct{ store *Store }
 func (c serviceConnector) Driver() driver.Driver { return c.store.reader.db.Driver() }
 
 func (c serviceConnector) Connect(ctx context.Context) (driver.Conn, error) {
-	file, err := filepath.EvalSymlinks(c.store.file) // so that all members use the same file
+	file, err := filepath.EvalSymlinks(c.store.absPath) // so that all members use the same file
 	if err != nil {
 		return nil, fmt.Errorf("sqlite: open the service's tables: %w", err)
 	}
 
 	file += "-tables"
 	createPrivate(file)
-	source := uri(filepath.ToSlash(file)) + durableSettings
-	conn, err := servicesqlite.Connect(c.Driver(), source)
-	// As in Open, switching a new file to WAL mode ignores the busy timeout.
-	for deadline := time.Now().Add(txTimeout); code(err) == codeBusy && time.Now().Before(deadline) && background.Sleep(ctx, gap); {
+	source := fileURI(filepath.ToSlash(file)) + durableSettings
+	var conn driver.Conn
+	err = retryFirstOpen(ctx, func() (err error) {
 		conn, err = servicesqlite.Connect(c.Driver(), source)
-	}
-
+		return err
+	})
 	if err != nil {
 		return nil, fmt.Errorf("sqlite: open %s: %w", file, err)
 	}

@@ -6,19 +6,29 @@ import (
 	"sync"
 )
 
+// This file has the SQL for the state, events and reminders of an identity, and caches prepared statements. In grain_state, the
+// columns epoch and counter are the fencing token of the latest activation. Writer is the random ID of the last change, and taken
+// is the version at which the column state was written.
+
 const (
 	selectState = `SELECT version, epoch, counter, writer, type, state, taken, changed FROM grain_state WHERE kind = ? AND identity = ?`
-	// claim reads or creates a row and records the fencing token, so that writes with an
+	// claimState reads or creates a row and records the fencing token, so that writes with an
 	// older token are rejected. It returns no row if a newer activation has claimed the
 	// identity.
-	claim = `INSERT INTO grain_state (kind, identity, version, epoch, counter, writer, type, taken, changed)
+	claimState = `INSERT INTO grain_state (kind, identity, version, epoch, counter, writer, type, taken, changed)
 		VALUES (?, ?, 0, ?, ?, 0, 0, 0, ?)
 		ON CONFLICT DO UPDATE SET epoch = excluded.epoch, counter = excluded.counter
 			WHERE (epoch, counter) <= (excluded.epoch, excluded.counter)
 		RETURNING version, epoch, counter, writer, type, state, taken, changed`
-	// change updates a row whose version is ?11 and whose fencing token is not newer than
-	// (?6, ?7). If ?12 is true, it must not be older either.
-	change = `UPDATE grain_state SET version = ?3, writer = ?4, changed = ?5,
+	// updateState applies a driver.Change, if the row has the version that it is based on and no newer fencing token. A change without
+	// a token keeps the stored one. The parameters are these fields of the change:
+	//
+	//	?1, ?2  ID         ?6, ?7   Token
+	//	?3      Version    ?8       Keep, which leaves the state as it is
+	//	?4      Writer     ?9, ?10  State
+	//	?5      the time   ?11      From
+	//	                   ?12      Claimed, which requires exactly the same token
+	updateState = `UPDATE grain_state SET version = ?3, writer = ?4, changed = ?5,
 			epoch   = CASE WHEN ?6 = 0 AND ?7 = 0 THEN epoch   ELSE ?6 END,
 			counter = CASE WHEN ?6 = 0 AND ?7 = 0 THEN counter ELSE ?7 END,
 			type    = CASE WHEN ?8 THEN type  ELSE ?9  END,
@@ -26,8 +36,8 @@ const (
 			taken   = CASE WHEN ?8 THEN taken ELSE ?3  END
 		WHERE kind = ?1 AND identity = ?2 AND version = ?11 AND (?6 = 0 AND ?7 = 0 OR (epoch, counter) <= (?6, ?7))
 			AND (NOT ?12 OR (epoch, counter) = (?6, ?7))`
-	// create takes the first eleven parameters of change, for an identity that has no row yet.
-	create = `INSERT INTO grain_state (kind, identity, version, writer, changed, epoch, counter, type, state, taken)
+	// insertState takes the first eleven parameters of updateState, for an identity that has no row yet.
+	insertState = `INSERT INTO grain_state (kind, identity, version, writer, changed, epoch, counter, type, state, taken)
 		SELECT ?1, ?2, ?3, ?4, ?5, ?6, ?7, ?9, ?10, CASE WHEN ?8 THEN 0 ELSE ?3 END WHERE ?11 = 0`
 
 	insertEvent    = `INSERT INTO grain_event (kind, identity, version, type, event, recorded) VALUES (?, ?, ?, ?, ?, ?)`
@@ -36,7 +46,7 @@ const (
 		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`
 	deleteSettled = `DELETE FROM grain_reminder WHERE kind = ? AND identity = ? AND name = ? AND serial = ?`
 	updateSettled = `UPDATE grain_reminder SET due = ?, wake = ? WHERE kind = ? AND identity = ? AND name = ? AND serial = ?`
-	due           = `SELECT kind, identity, name, serial, slot, due, every_ms, each, wake FROM grain_reminder
+	selectDue     = `SELECT kind, identity, name, serial, slot, due, every_ms, each, wake FROM grain_reminder
 		WHERE slot = ? AND wake <= ? ORDER BY wake LIMIT ?`
 	findReminder = `SELECT kind, identity, name, serial, slot, due, every_ms, each, wake FROM grain_reminder
 		WHERE kind = ? AND identity = ? AND name = ?`
@@ -44,36 +54,36 @@ const (
 	eraseReminders = `DELETE FROM grain_reminder WHERE kind = ? AND identity = ?`
 )
 
-// statements caches the prepared statements of a database. SQLite takes longer to prepare
+// statementCache caches the prepared statements of a database. SQLite takes longer to prepare
 // most of these statements than to run them.
-type statements struct {
-	db    *sql.DB
-	files *openFiles
-	known sync.Map // query text to *sql.Stmt
+type statementCache struct {
+	db      *sql.DB
+	files   *openFiles
+	byQuery sync.Map // query text to *sql.Stmt
 }
 
-// get returns the prepared statement for query, or nil if it cannot be prepared. The
+// prepared returns the prepared statement for query, or nil if it cannot be prepared. The
 // caller then runs the query directly, which reports the error.
-func (s *statements) get(ctx context.Context, query string) *sql.Stmt {
-	if known, ok := s.known.Load(query); ok {
+func (s *statementCache) prepared(ctx context.Context, query string) *sql.Stmt {
+	if known, ok := s.byQuery.Load(query); ok {
 		return known.(*sql.Stmt)
 	}
 	statement, err := s.db.PrepareContext(ctx, query)
 	if err != nil {
 		return nil
 	}
-	first, before := s.known.LoadOrStore(query, statement)
-	if before {
+	cached, alreadyCached := s.byQuery.LoadOrStore(query, statement)
+	if alreadyCached {
 		_ = statement.Close()
 	}
-	return first.(*sql.Stmt)
+	return cached.(*sql.Stmt)
 }
 
-func (s *statements) query(ctx context.Context, query string, args ...any) (*sql.Rows, error) {
+func (s *statementCache) query(ctx context.Context, query string, args ...any) (*sql.Rows, error) {
 	if err := s.files.check(); err != nil {
 		return nil, err
 	}
-	if statement := s.get(ctx, query); statement != nil {
+	if statement := s.prepared(ctx, query); statement != nil {
 		return statement.QueryContext(ctx, args...)
 	}
 	return s.db.QueryContext(ctx, query, args...)
@@ -83,12 +93,12 @@ func (s *statements) query(ctx context.Context, query string, args ...any) (*sql
 type transaction struct {
 	*sql.Tx
 
-	ready map[string]*sql.Stmt
+	prepared map[string]*sql.Stmt
 }
 
 func (t transaction) exec(ctx context.Context, query string, args ...any) (changed int64, err error) {
 	var result sql.Result
-	if statement := t.ready[query]; statement != nil {
+	if statement := t.prepared[query]; statement != nil {
 		result, err = t.StmtContext(ctx, statement).ExecContext(ctx, args...)
 	} else {
 		result, err = t.ExecContext(ctx, query, args...)
@@ -100,7 +110,7 @@ func (t transaction) exec(ctx context.Context, query string, args ...any) (chang
 }
 
 func (t transaction) query(ctx context.Context, query string, args ...any) (*sql.Rows, error) {
-	if statement := t.ready[query]; statement != nil {
+	if statement := t.prepared[query]; statement != nil {
 		return t.StmtContext(ctx, statement).QueryContext(ctx, args...)
 	}
 	return t.QueryContext(ctx, query, args...)

@@ -22,7 +22,7 @@ func TestWrite_ReportsATimeout(t *testing.T) {
 				s, err := Open(t.Context(), filepath.Join(t.TempDir(), "shop.db"))
 				require.NoError(t, err)
 				defer s.Close()
-				_, err = s.do(t.Context(), func(ctx context.Context, tx transaction) (none driver.Record, err error) {
+				_, err = s.inTransaction(t.Context(), func(ctx context.Context, tx transaction) (none driver.Record, err error) {
 					if _, err = tx.exec(ctx, "CREATE TABLE late (x)"); err != nil {
 						return none, err
 					}

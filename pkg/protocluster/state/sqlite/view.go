@@ -14,7 +14,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/viewstore"
 )
 
+// This file keeps a cluster's membership in the database, for package viewstore. The view is the row that lists the members, and a
+// join request is a row with which a node asks to be admitted.
+
 const (
+	// selectView returns the view and the join requests that expire after ?3. It includes their data only if ?2 is true.
 	selectView = `SELECT true, version, CASE WHEN ?2 THEN data END FROM grain_view WHERE cluster = ?1
 		UNION ALL SELECT false, version, CASE WHEN ?2 THEN data END FROM grain_join WHERE cluster = ?1 AND expires > ?3`
 	selectOtherViews = `SELECT cluster, version, data FROM grain_view WHERE cluster <> ?`
@@ -38,7 +42,7 @@ type viewTables struct {
 }
 
 func openViewTables(file string, files *openFiles, clusterName string) (t *viewTables, err error) {
-	source := uri(filepath.ToSlash(file)) + "?mode=rw&_pragma=busy_timeout(1)&_pragma=synchronous(full)&_pragma=fullfsync(1)"
+	source := fileURI(filepath.ToSlash(file)) + "?mode=rw&_pragma=busy_timeout(1)&_pragma=synchronous(full)&_pragma=fullfsync(1)"
 	t = &viewTables{files: files, cluster: clusterName}
 	if t.reader, err = sql.Open("sqlite", source); err != nil {
 		return nil, err
@@ -53,8 +57,8 @@ func openViewTables(file string, files *openFiles, clusterName string) (t *viewT
 
 func (t *viewTables) Rows(ctx context.Context, withData bool) (all []viewstore.Row, err error) {
 	scan := func(rows *sql.Rows, r *viewstore.Row) error { return rows.Scan(&r.IsView, &r.Version, &r.Data) }
-	err = t.use(ctx, t.reader, func(ctx context.Context, conn *sql.Conn) (err error) {
-		all, err = collect(ctx, conn.QueryContext, scan, selectView, t.cluster, withData, text(time.Now()))
+	err = t.withCheckedConn(ctx, t.reader, func(ctx context.Context, conn *sql.Conn) (err error) {
+		all, err = queryAll(ctx, conn.QueryContext, scan, selectView, t.cluster, withData, formatTime(time.Now()))
 		return err
 	})
 	return all, viewError(err)
@@ -68,8 +72,8 @@ func (t *viewTables) Others(ctx context.Context) (map[string]viewstore.Row, erro
 		views[*name] = row
 		return err
 	}
-	err := t.use(ctx, t.reader, func(ctx context.Context, conn *sql.Conn) error {
-		_, err := collect(ctx, conn.QueryContext, scan, selectOtherViews, t.cluster)
+	err := t.withCheckedConn(ctx, t.reader, func(ctx context.Context, conn *sql.Conn) error {
+		_, err := queryAll(ctx, conn.QueryContext, scan, selectOtherViews, t.cluster)
 		return err
 	})
 	return views, viewError(err)
@@ -83,9 +87,9 @@ func (t *viewTables) Swap(ctx context.Context, name string, version int64, next 
 }
 
 func (t *viewTables) Put(ctx context.Context, id string, request viewstore.Row) error {
-	_, err := t.exec(ctx, expireJoins, t.cluster, text(time.Now()))
+	_, err := t.exec(ctx, expireJoins, t.cluster, formatTime(time.Now()))
 	if err == nil {
-		_, err = t.exec(ctx, upsertJoin, t.cluster, id, request.Version, request.Data, text(time.Now().Add(viewstore.TTL)))
+		_, err = t.exec(ctx, upsertJoin, t.cluster, id, request.Version, request.Data, formatTime(time.Now().Add(viewstore.TTL)))
 	}
 	return err
 }
@@ -96,7 +100,7 @@ func (t *viewTables) Delete(ctx context.Context, id string) error {
 }
 
 func (t *viewTables) LastEpoch(ctx context.Context) (epoch int64, err error) {
-	err = t.use(ctx, t.reader, func(_ context.Context, conn *sql.Conn) error {
+	err = t.withCheckedConn(ctx, t.reader, func(_ context.Context, conn *sql.Conn) error {
 		return conn.QueryRowContext(ctx, selectLastEpoch, t.cluster).Scan(&epoch) // may scan a large table, so it is cancelable
 	})
 	return epoch, viewError(err)
@@ -109,7 +113,7 @@ func (t *viewTables) Close(context.Context) error {
 // exec runs a statement in its own transaction, and reports whether it changed a row.
 func (t *viewTables) exec(ctx context.Context, statement string, args ...any) (bool, error) {
 	var changed int64
-	err := t.use(ctx, t.writer, func(ctx context.Context, conn *sql.Conn) error {
+	err := t.withCheckedConn(ctx, t.writer, func(ctx context.Context, conn *sql.Conn) error {
 		result, err := conn.ExecContext(ctx, statement, args...)
 		if err == nil {
 			changed, err = result.RowsAffected()
@@ -119,29 +123,29 @@ func (t *viewTables) exec(ctx context.Context, statement string, args ...any) (b
 	return changed > 0, viewError(err)
 }
 
-// use is like whileBusy, but fails if the database's files are lost before f returns.
-func (t *viewTables) use(ctx context.Context, db *sql.DB, f func(context.Context, *sql.Conn) error) error {
+// withCheckedConn is like retryWhileBusy, but fails if the database's files are lost before f returns.
+func (t *viewTables) withCheckedConn(ctx context.Context, db *sql.DB, f func(context.Context, *sql.Conn) error) error {
 	if err := t.files.check(); err != nil {
 		return err
 	}
-	if err := whileBusy(ctx, db, f); err != nil {
+	if err := retryWhileBusy(ctx, db, f); err != nil {
 		return err
 	}
 	return t.files.check()
 }
 
-// whileBusy calls f until the file is not locked or ctx is done. It doesn't interrupt f.
-func whileBusy(ctx context.Context, db *sql.DB, f func(context.Context, *sql.Conn) error) error {
+// retryWhileBusy calls f until the file is not locked or ctx is done. It doesn't interrupt f.
+func retryWhileBusy(ctx context.Context, db *sql.DB, f func(context.Context, *sql.Conn) error) error {
 	for {
 		conn, err := db.Conn(ctx)
 		if err == nil {
 			err = f(context.WithoutCancel(ctx), conn)
 			_ = conn.Close() // returns it to the pool
 		}
-		if code(err) != codeBusy {
+		if resultCode(err) != codeBusy {
 			return err
 		}
-		if !background.Sleep(ctx, poll) || ctx.Err() != nil {
+		if !background.Sleep(ctx, lockPoll) || ctx.Err() != nil {
 			return fmt.Errorf("%w: %w", ctx.Err(), err)
 		}
 	}
@@ -149,7 +153,7 @@ func whileBusy(ctx context.Context, db *sql.DB, f func(context.Context, *sql.Con
 
 // viewError adds the cause and the remedy to err.
 func viewError(err error) error {
-	if code(err) == codeReadOnly {
+	if resultCode(err) == codeReadOnly {
 		return fmt.Errorf("%w: %w", cluster.ErrDenied, withAdvice(err))
 	}
 	return withAdvice(err)

@@ -8,73 +8,77 @@ import (
 	"time"
 )
 
-// A call can be slow by itself, as when a trigger works on its row. It would hold up its batch, and its retries would
-// hold up every later one. A Group that Isolates therefore finds such calls, and keeps them apart:
+// A call can be slow by itself, as when a trigger works on its row. It would hold up its batch, and its retries would hold up
+// every later one. A Group that Isolates finds such calls in four steps, and keeps them apart.
 //
-//   - While all of its batches have been in flight for slowBatch, it runs a spare one. That has a single call, or it would add to
-//     an overload. If all batches have been overtaken, there is no overload, and the spare one takes the keys that are not
-//     suspected at once.
-//   - A batch is overtaken if a later one succeeds at a pace at which it would long have ended. The store is then healthy, so the
-//     batch is interrupted, and its calls are queued again. A slow store overtakes nothing, so none of its work is wasted.
-//   - The keys of a batch that was overtaken or has timed out are divided into parts, which never share a batch. The parts
-//     of an overtaken batch are held to the same pace. A key leaves its part when one of its calls succeeds.
-//   - A key that was overtaken or has timed out on its own is slow, until one of its calls is quick. One slow call at a time may
-//     take as long as it needs.
+//  1. Probe. Once all regular batches have been in flight for slowBatch, the Group runs one more, the spare batch. That has a single
+//     call, or it would add to an overload. If all batches have been overtaken, there is no overload, and it takes every key that
+//     is not suspected.
+//  2. Interrupt. A batch is overtaken if a later one succeeds at a pace at which it would long have ended. The store is then healthy,
+//     so the batch is interrupted, and its calls are queued again. A slow store overtakes nothing, so none of its work is wasted.
+//  3. Narrow down. The keys of a batch that was overtaken or has timed out are split into suspect sets, which never share a batch. The
+//     sets of an overtaken batch keep its time limit. A key leaves its set when one of its calls succeeds.
+//  4. Isolate. A key that was overtaken or has timed out on its own is slow, until one of its calls is quick. One slow call at a time
+//     may take as long as it needs.
 
 const (
-	maxParts = 16          // few, because a call may wait for all the parts before it, but enough to divide a batch in three rounds
-	partFor  = time.Minute // how long an unused part is remembered
+	maxSuspectSets = 16          // few, because a call may wait for all the sets before it, but enough to split a batch in three rounds
+	suspectSetTTL  = time.Minute // how long an unused set is remembered
 )
 
 var errInterrupted = errors.New("interrupted, because its batch was slow")
 
-// A part is a set of keys, one of which may be slow. The nil part holds all the keys that are not suspected.
-type part struct {
-	slow  bool      // it has a single key, which is slow
-	tried time.Time // when its keys were last in a batch
-	seen  time.Time // when it was made, or its slow key was last in the queue
+// A suspectSet is a set of keys, one of which may be slow. The nil set holds all the keys that are not suspected.
+type suspectSet struct {
+	slow       bool      // it has a single key, which is slow
+	lastRunAt  time.Time // when its keys were last in a batch
+	lastSeenAt time.Time // when it was made, or its slow key was last in the queue
 
-	allowed time.Duration // that of the batch that it comes from; see flight
+	timeLimit time.Duration // that of the batch that it comes from; see runningBatch
 }
 
-func (p *part) isSlow() bool { return p != nil && p.slow }
+func (p *suspectSet) isSlow() bool { return p != nil && p.slow }
 
-// A flight is a batch that has started. Its mutable fields are guarded by Group.mu.
-type flight[K comparable, In, Out any] struct {
+// A runningBatch is a batch that has started. Its mutable fields are guarded by Group.mu.
+type runningBatch[K comparable, In, Out any] struct {
 	began          time.Time
-	batch          []*Call[K, In, Out]
+	calls          []*Call[K, In, Out]
 	carriesSuspect bool // it is a spare batch with a suspected key, so it must soon make room for the others
 
-	slow      bool          // it is the one slow call that may run
-	overtaken bool          // it has taken longer than allowed
-	allowed   time.Duration // ample for it at the pace of the batch that has overtaken it or its keys; 0 if none has
-	interrupt func()        // nil unless the whole batch is running
+	isSlowCall bool          // it is the one slow call that may run
+	overtaken  bool          // it has taken longer than timeLimit
+	timeLimit  time.Duration // how long it may take, judging by a later batch that has overtaken it or its keys; 0 if none has
+	interrupt  func()        // nil unless the whole batch is running
 }
 
-// slots returns the maximum number of batches in flight.
-func (g *Group[K, In, Out]) slots() int {
+// maxInFlight returns the maximum number of batches in flight.
+func (g *Group[K, In, Out]) maxInFlight() int {
 	if g.Isolates {
 		return g.Parallel + 1
 	}
 	return g.Parallel
 }
 
-// nextSpare dequeues the call of a spare batch, if there is one, and returns its part. It prefers a key that is not suspected, and
-// avoids large calls and the keys in flight, whose rows may be locked. The caller holds g.mu, as it does for the next six methods.
-func (g *Group[K, In, Out]) nextSpare() ([]*Call[K, In, Out], *part) {
+// takeSpareBatch dequeues the call of a spare batch, if there is one, and returns its suspect set. It prefers a key that is not
+// suspected, and avoids large calls and the keys in flight, whose rows may be locked. The caller holds g.mu, as it does for the next
+// six methods.
+func (g *Group[K, In, Out]) takeSpareBatch() ([]*Call[K, In, Out], *suspectSet) {
 	inFlight := make(map[K]bool)
 	for _, f := range g.inFlight {
-		for _, c := range f.batch {
+		for _, c := range f.calls {
 			inFlight[c.Key] = true
 		}
 	}
 	eligible := func(c *Call[K, In, Out]) bool {
-		return !c.withdrawn && !inFlight[c.Key] && !g.parts[c.Key].isSlow() && (g.Size == nil || g.Size(c.In) < maxBytes)
+		if c.withdrawn || inFlight[c.Key] || g.suspects[c.Key].isSlow() {
+			return false
+		}
+		return g.Size == nil || g.Size(c.In) < maxBytes
 	}
 
 	i := slices.IndexFunc(g.waiting, eligible)
 	for newest, c := range slices.Backward(g.waiting) { // the oldest have arrived with the slow calls, and may be like them
-		if eligible(c) && g.parts[c.Key] == nil {
+		if eligible(c) && g.suspects[c.Key] == nil {
 			i = newest
 			break
 		}
@@ -85,37 +89,37 @@ func (g *Group[K, In, Out]) nextSpare() ([]*Call[K, In, Out], *part) {
 	c := g.waiting[i]
 	c.started = true
 	g.waiting = slices.Delete(g.waiting, i, i+1)
-	return []*Call[K, In, Out]{c}, g.parts[c.Key]
+	return []*Call[K, In, Out]{c}, g.suspects[c.Key]
 }
 
-// nextPart returns the part that the next regular batch is taken from.
-func (g *Group[K, In, Out]) nextPart() *part {
-	if len(g.parts) == 0 {
+// nextSuspectSet returns the set that the next regular batch is taken from. A slow key goes first, unless one is running.
+func (g *Group[K, In, Out]) nextSuspectSet() *suspectSet {
+	if len(g.suspects) == 0 {
 		return nil
 	}
 	now := time.Now()
-	if now.After(g.sweepAt) {
-		maps.DeleteFunc(g.parts, func(_ K, p *part) bool { return now.Sub(p.seen) > partFor })
-		g.sweepAt = now.Add(time.Second)
+	if now.After(g.nextCleanupAt) {
+		maps.DeleteFunc(g.suspects, func(_ K, p *suspectSet) bool { return now.Sub(p.lastSeenAt) > suspectSetTTL })
+		g.nextCleanupAt = now.Add(time.Second)
 	}
 
-	var others []*part // in the order of the queue
-	var slow *part     // the one that has gone longest without a turn
+	var others []*suspectSet // in the order of the queue
+	var slow *suspectSet     // the one that has gone longest without running
 	for _, c := range g.waiting {
-		switch p := g.parts[c.Key]; {
+		switch p := g.suspects[c.Key]; {
 		case c.withdrawn:
 		case !p.isSlow():
 			others = append(others, p)
 		default:
-			p.seen = now
-			if slow == nil || p.tried.Before(slow.tried) {
+			p.lastSeenAt = now
+			if slow == nil || p.lastRunAt.Before(slow.lastRunAt) {
 				slow = p
 			}
 		}
 	}
 	switch {
-	case slow != nil && !g.hasSlowFlight():
-		slow.tried = now
+	case slow != nil && !g.slowCallIsRunning():
+		slow.lastRunAt = now
 		return slow
 	case len(others) == 0:
 		return nil
@@ -123,66 +127,66 @@ func (g *Group[K, In, Out]) nextPart() *part {
 	return others[0]
 }
 
-func (g *Group[K, In, Out]) hasSlowFlight() bool {
-	return slices.ContainsFunc(g.inFlight, func(f *flight[K, In, Out]) bool { return f.slow })
+func (g *Group[K, In, Out]) slowCallIsRunning() bool {
+	return slices.ContainsFunc(g.inFlight, func(f *runningBatch[K, In, Out]) bool { return f.isSlowCall })
 }
 
 // allOvertaken reports whether each batch in flight has been overtaken, or comes from one that was.
 func (g *Group[K, In, Out]) allOvertaken() bool {
-	return !slices.ContainsFunc(g.inFlight, func(f *flight[K, In, Out]) bool { return f.allowed == 0 })
+	return !slices.ContainsFunc(g.inFlight, func(f *runningBatch[K, In, Out]) bool { return f.timeLimit == 0 })
 }
 
-// overtake deals with the batches that quick, which has just succeeded, has overtaken.
-func (g *Group[K, In, Out]) overtake(quick *flight[K, In, Out]) {
+// interruptOvertaken interrupts the earlier batches that would long have ended at the pace of quick, which has just succeeded.
+func (g *Group[K, In, Out]) interruptOvertaken(quick *runningBatch[K, In, Out]) {
 	took := time.Since(quick.began)
 	for _, f := range g.inFlight[:slices.Index(g.inFlight, quick)] {
-		expected := took * time.Duration(max(1, len(f.batch)/len(quick.batch)))
-		if allowed := slowBatch + 2*expected; time.Since(f.began) >= allowed {
-			f.allowed = allowed
+		expected := took * time.Duration(max(1, len(f.calls)/len(quick.calls)))
+		if timeLimit := slowBatch + 2*expected; time.Since(f.began) >= timeLimit {
+			f.timeLimit = timeLimit
 			g.markOvertaken(f)
 		}
 	}
 }
 
 // markOvertaken interrupts f, unless it can be the one slow call.
-func (g *Group[K, In, Out]) markOvertaken(f *flight[K, In, Out]) {
+func (g *Group[K, In, Out]) markOvertaken(f *runningBatch[K, In, Out]) {
 	if f.interrupt == nil {
 		return
 	}
 	f.overtaken = true
-	if len(f.batch) == 1 && !g.hasSlowFlight() {
-		f.slow = true
+	if len(f.calls) == 1 && !g.slowCallIsRunning() {
+		f.isSlowCall = true
 	}
-	if !f.slow {
+	if !f.isSlowCall {
 		f.interrupt()
 	}
 }
 
-// divide assigns the keys of batch to new parts.
-func (g *Group[K, In, Out]) divide(batch []*Call[K, In, Out], allowed time.Duration) {
-	if g.parts == nil {
-		g.parts = make(map[K]*part)
+// splitIntoSuspectSets assigns the keys of batch to new suspect sets.
+func (g *Group[K, In, Out]) splitIntoSuspectSets(batch []*Call[K, In, Out], timeLimit time.Duration) {
+	if g.suspects == nil {
+		g.suspects = make(map[K]*suspectSet)
 	}
-	for calls := range slices.Chunk(batch, (len(batch)+maxParts-1)/maxParts) {
-		p := &part{slow: len(batch) == 1, tried: time.Now(), seen: time.Now(), allowed: allowed}
+	for calls := range slices.Chunk(batch, (len(batch)+maxSuspectSets-1)/maxSuspectSets) {
+		p := &suspectSet{slow: len(batch) == 1, lastRunAt: time.Now(), lastSeenAt: time.Now(), timeLimit: timeLimit}
 		for _, c := range calls {
-			if p.slow || !g.parts[c.Key].isSlow() {
-				g.parts[c.Key] = p
+			if p.slow || !g.suspects[c.Key].isSlow() {
+				g.suspects[c.Key] = p
 			}
 		}
 	}
 }
 
-// runWatched is like run for the whole batch of f, which it lets a later batch interrupt.
-func (g *Group[K, In, Out]) runWatched(ctx context.Context, f *flight[K, In, Out]) error {
+// runInterruptibly is like run for the whole batch of f, which it lets a later batch interrupt.
+func (g *Group[K, In, Out]) runInterruptibly(ctx context.Context, f *runningBatch[K, In, Out]) error {
 	ctx, interrupt := context.WithCancel(ctx)
 	defer interrupt()
 	g.mu.Lock()
 	f.interrupt = interrupt
 	switch {
-	case f.slow:
-	case f.allowed > 0:
-		defer time.AfterFunc(f.allowed, func() {
+	case f.isSlowCall: // it may take as long as it needs
+	case f.timeLimit > 0:
+		defer time.AfterFunc(f.timeLimit, func() {
 			g.mu.Lock()
 			defer g.mu.Unlock()
 			g.markOvertaken(f)
@@ -192,16 +196,16 @@ func (g *Group[K, In, Out]) runWatched(ctx context.Context, f *flight[K, In, Out
 	}
 	g.mu.Unlock()
 
-	err := g.run(ctx, f.batch)
+	err := g.run(ctx, f.calls)
 	if err != nil && ctx.Err() != nil {
-		err = fail(f.batch, errInterrupted)
+		err = failAll(f.calls, errInterrupted)
 	}
-	g.updateParts(f, err)
+	g.updateSuspects(f, err)
 	return err
 }
 
-// updateParts updates the parts after the batch of f has ended with err.
-func (g *Group[K, In, Out]) updateParts(f *flight[K, In, Out], err error) {
+// updateSuspects updates the suspect sets after the batch of f has ended with err.
+func (g *Group[K, In, Out]) updateSuspects(f *runningBatch[K, In, Out], err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
@@ -209,17 +213,18 @@ func (g *Group[K, In, Out]) updateParts(f *flight[K, In, Out], err error) {
 	took := time.Since(f.began)
 	switch {
 	case f.overtaken:
-		g.divide(f.batch, f.allowed)
+		g.splitIntoSuspectSets(f.calls, f.timeLimit)
 	case took >= g.Timeout:
-		g.divide(f.batch, 0)
+		g.splitIntoSuspectSets(f.calls, 0)
 	case err == nil:
-		g.overtake(f)
-		if stillSlow := f.slow && took > slowBatch+g.fastest; stillSlow || len(g.parts) == 0 {
+		g.interruptOvertaken(f)
+		if stillSlow := f.isSlowCall && took > slowBatch+g.fastest; stillSlow || len(g.suspects) == 0 {
 			return
 		}
-		for _, c := range f.batch {
-			if c.Err == nil && (f.slow || !g.parts[c.Key].isSlow()) {
-				delete(g.parts, c.Key)
+		for _, c := range f.calls {
+			mayClear := f.isSlowCall || !g.suspects[c.Key].isSlow() // a slow key is cleared only by a quick call of its own
+			if c.Err == nil && mayClear {
+				delete(g.suspects, c.Key)
 			}
 		}
 	}

@@ -24,68 +24,68 @@ const (
 )
 
 // decideClaims decides the claims that have been made. It tries the routes in order.
-func (s *memberPermits) decideClaims(ctx context.Context) {
-	s.mu.Lock()
-	pending := slices.DeleteFunc(s.claims, func(pm *permit) bool { return pm.freed })
+func (mp *memberPermits) decideClaims(ctx context.Context) {
+	mp.mu.Lock()
+	pending := slices.DeleteFunc(mp.claims, func(pm *permit) bool { return pm.freed })
 	first := viaOwnWriter
-	s.claims = nil
-	s.claimTimedOut = false
-	if s.link == promptLink {
+	mp.claims = nil
+	mp.claimTimedOut = false
+	if mp.link == promptLink {
 		first = viaPromptLeader
 	}
-	s.mu.Unlock()
+	mp.mu.Unlock()
 	if len(pending) == 0 {
 		return
 	}
 
 	began := time.Now()
-	err := s.sendClaims(ctx, pending, first)
+	err := mp.sendClaims(ctx, pending, first)
 	if err != nil && !errors.Is(err, errLeaveToLeader) {
-		err = s.sendClaims(ctx, pending, viaOwnWriter)
+		err = mp.sendClaims(ctx, pending, viaOwnWriter)
 		if errors.Is(err, errOutdated) && !errors.Is(err, errLeaveToLeader) { // a report has overtaken the claims, so renumber them
-			err = s.sendClaims(ctx, pending, viaOwnWriter)
+			err = mp.sendClaims(ctx, pending, viaOwnWriter)
 		}
 	}
 
 	if errors.Is(err, errLeaveToLeader) {
-		err = s.sendClaims(ctx, pending, viaSlowLeader)
+		err = mp.sendClaims(ctx, pending, viaSlowLeader)
 	}
 
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.claimTimedOut = false
+	mp.mu.Lock()
+	defer mp.mu.Unlock()
+	mp.claimTimedOut = false
 	for _, pm := range pending {
 		if err != nil {
 			pm.err = err
 		} else if pm.err == nil {
-			s.lastGrantTime = time.Since(began)
+			mp.lastGrantTime = time.Since(began)
 		}
 		close(pm.decided)
 	}
-	time.AfterFunc(unusedClaimTTL, func() { s.freeUntaken(pending) })
+	time.AfterFunc(unusedClaimTTL, func() { mp.freeUntaken(pending) })
 }
 
 // sendClaims sends one update with the given claims. Unless it fails, it sets the result of each.
-func (s *memberPermits) sendClaims(ctx context.Context, pending []*permit, via route) error {
+func (mp *memberPermits) sendClaims(ctx context.Context, pending []*permit, via route) error {
 	claims := make([]ledger.Claim, len(pending))
 	for i, pm := range pending {
 		claims[i] = pm.Claim
 	}
 
-	s.mu.Lock()
-	n := s.newNotice(s.holder.Claim(claims), nil)
-	leader := s.remoteLeader()
+	mp.mu.Lock()
+	n := mp.newNotice(mp.holder.Claim(claims), nil)
+	leader := mp.remoteLeader()
 	var reply *actor.Future
 	viaLeader := via != viaOwnWriter && leader != nil
 	switch {
 	case viaLeader && via == viaSlowLeader:
-		reply = s.node.System().RequestFuture(leader, n.toProto(s.name), slowLeaderTimeout)
+		reply = mp.node.System().RequestFuture(leader, n.toProto(mp.name), slowLeaderTimeout)
 	case viaLeader:
-		timeout := leaderTimeout + max(s.expectedStoreTime(), leaderWrites*s.ledgerWriter.saveTime())
-		reply = s.node.System().RequestFuture(leader, n.toProto(s.name), timeout)
+		timeout := leaderTimeout + max(mp.expectedStoreTime(), leaderWrites*mp.ledgerWriter.saveTime())
+		reply = mp.node.System().RequestFuture(leader, n.toProto(mp.name), timeout)
 	default:
-		reply = s.node.System().NewFuture(0)
-		s.ledgerWriter.submit(n, func(grants []ledger.Grant, err error) {
+		reply = mp.node.System().NewFuture(0)
+		mp.ledgerWriter.submit(n, func(grants []ledger.Grant, err error) {
 			if err != nil {
 				reply.Fail(err)
 			} else {
@@ -93,29 +93,29 @@ func (s *memberPermits) sendClaims(ctx context.Context, pending []*permit, via r
 			}
 		})
 	}
-	s.mu.Unlock()
-	grants, err := s.awaitGrants(ctx, reply)
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	mp.mu.Unlock()
+	grants, err := mp.awaitGrants(ctx, reply)
+	mp.mu.Lock()
+	defer mp.mu.Unlock()
 	if viaLeader && err != nil {
-		s.link = slowLink
+		mp.link = slowLink
 	}
-	if !s.holder.Settle(n.Serial, stillWanted(grants, pending)) {
+	if !mp.holder.Settle(n.Serial, stillWanted(grants, pending)) {
 		return errors.Join(err, errNoResult)
 	}
 
-	started := s.applyGrants(pending, grants)
+	started := mp.applyGrants(pending, grants)
 	leaderKnows := viaLeader || leader == nil
 	someUnused := len(started) < len(pending) // an earlier report may have counted them as held
 	if !leaderKnows || someUnused {
-		s.report(started...)
+		mp.report(started...)
 	}
 	return nil
 }
 
 // expectedStoreTime returns how long a healthy leader may need the store for a claim, judging by the calls of this member's activations.
-func (s *memberPermits) expectedStoreTime() time.Duration {
-	return min(leaderWrites*s.backend.Latency(), slowLeaderTimeout)
+func (mp *memberPermits) expectedStoreTime() time.Duration {
+	return min(leaderWrites*mp.backend.Latency(), slowLeaderTimeout)
 }
 
 // stillWanted returns grants without those of the claims that have been given up, so that the ledger can take back their start.
@@ -128,20 +128,20 @@ func stillWanted(grants []ledger.Grant, pending []*permit) []ledger.Grant {
 	return wanted
 }
 
-// applyGrants sets the result of each claim, and returns the IDs of the calls that now hold a permit. The caller must hold s.mu.
-func (s *memberPermits) applyGrants(pending []*permit, grants []ledger.Grant) (started []string) {
+// applyGrants sets the result of each claim, and returns the IDs of the calls that now hold a permit. The caller must hold mp.mu.
+func (mp *memberPermits) applyGrants(pending []*permit, grants []ledger.Grant) (started []string) {
 	for i, pm := range pending {
 		pm.startAt = time.Now().Add(grants[i].Wait)
 		switch {
 		case !grants[i].OK:
-			s.refusedAt = time.Now()
+			mp.refusedAt = time.Now()
 			pm.err = errNoRoom
 		case !pm.freed:
-			s.held[pm] = true
-			s.lastStart = laterOf(s.lastStart, pm.startAt)
+			mp.held[pm] = true
+			mp.lastStart = laterOf(mp.lastStart, pm.startAt)
 			started = append(started, pm.ID)
 			if !pm.Invited {
-				s.unqueued++
+				mp.unqueued++
 			}
 		}
 	}
@@ -149,7 +149,7 @@ func (s *memberPermits) applyGrants(pending []*permit, grants []ledger.Grant) (s
 }
 
 // awaitGrants waits for the reply to an update.
-func (s *memberPermits) awaitGrants(ctx context.Context, reply *actor.Future) ([]ledger.Grant, error) {
+func (mp *memberPermits) awaitGrants(ctx context.Context, reply *actor.Future) ([]ledger.Grant, error) {
 	result, err := reply.Wait(ctx)
 	m, _ := result.(*statepb.Grants)
 	return grantsFromProto(m), err

@@ -21,8 +21,8 @@ import (
 // the call, and passes the answers back as events.
 
 const (
-	// inviteTimeout limits the first request for an invitation. The attempt or the receiver's mailbox may take longer, and the request is then
-	// repeated with repeatTimeout. That is longer, because a refusal that comes after the timeout is lost.
+	// inviteTimeout limits the first request for an invitation. The attempt or the receiver's mailbox may take longer, and the
+	// request is then repeated with repeatTimeout. That is longer, because a refusal that comes after the timeout is lost.
 	inviteTimeout, repeatTimeout = 10 * time.Second, 2 * time.Minute
 	// refreshEvery is how often an inviter checks the pause and the ledger.
 	refreshEvery = pauseLag / 2
@@ -51,35 +51,35 @@ type inviter struct {
 }
 
 // A plannerEvent tells a dispatch.Planner something.
-type plannerEvent func(l *dispatch.Planner, now time.Time)
+type plannerEvent func(planner *dispatch.Planner, now time.Time)
 
 func newInviter(m *method) *inviter { return &inviter{method: m, wake: make(chan struct{}, 1)} }
 
 // start runs the inviter, unless it is running.
-func (l *inviter) start() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if !l.active {
-		l.active = l.tasks.Go("lane", l.run) != nil
+func (iv *inviter) start() {
+	iv.mu.Lock()
+	defer iv.mu.Unlock()
+	if !iv.active {
+		iv.active = iv.tasks.Go("lane", iv.run) != nil
 	}
 }
 
 // sendEvent passes e to the inviter, if it is running.
-func (l *inviter) sendEvent(e plannerEvent) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.active {
-		l.events = append(l.events, e)
-		signal(l.wake)
+func (iv *inviter) sendEvent(e plannerEvent) {
+	iv.mu.Lock()
+	defer iv.mu.Unlock()
+	if iv.active {
+		iv.events = append(iv.events, e)
+		signal(iv.wake)
 	}
 }
 
 // handleQueued handles a member's report of the calls that it has queued.
-func (l *inviter) handleQueued(m *statepb.Queued) {
-	if l.isLeader() {
-		l.start()
+func (iv *inviter) handleQueued(m *statepb.Queued) {
+	if iv.isLeader() {
+		iv.start()
 	}
-	l.sendEvent(func(planner *dispatch.Planner, _ time.Time) {
+	iv.sendEvent(func(planner *dispatch.Planner, _ time.Time) {
 		for _, ms := range m.GetQueuedMs() {
 			planner.OnQueued(time.UnixMilli(ms))
 		}
@@ -89,114 +89,119 @@ func (l *inviter) handleQueued(m *statepb.Queued) {
 	})
 }
 
-func (l *inviter) noteAsync() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.isAsync = true
+func (iv *inviter) noteAsync() {
+	iv.mu.Lock()
+	defer iv.mu.Unlock()
+	iv.isAsync = true
 }
 
-// passEvents passes the events to machine.
-func (l *inviter) passEvents(planner *dispatch.Planner) {
-	l.mu.Lock()
-	events, awaits := l.events, l.isAsync
-	l.events = nil
-	l.mu.Unlock()
+// passEvents passes the events to planner.
+func (iv *inviter) passEvents(planner *dispatch.Planner) {
+	iv.mu.Lock()
+	events, isAsync := iv.events, iv.isAsync
+	iv.events = nil
+	iv.mu.Unlock()
 	for _, e := range events {
 		e(planner, time.Now())
 	}
-	planner.OnMembersChanged(*l.viewChangedAt.Load())
-	if awaits {
+	planner.OnMembersChanged(*iv.viewChangedAt.Load())
+	if isAsync {
 		planner.OnMethodAsync()
 	}
 }
 
 // run invites calls until the queue has been empty for a while, or this member no longer leads.
-func (l *inviter) run(ctx context.Context) {
+func (iv *inviter) run(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	var requests sync.WaitGroup
-	defer l.markStopped()
+	defer iv.markStopped()
 	defer requests.Wait()
 	defer cancel()
-	l.ledgerWriter.refresh()
-	saved := l.loadCheckpoint(ctx)
-	planner := dispatch.NewPlanner(l.limit, l.groupOf, saved.LastStart, time.Now())
-	var paused bool
-	var pauseErr error // why paused is unknown
-	for refreshedAt := (time.Time{}); ctx.Err() == nil && l.isLeader(); {
+
+	iv.ledgerWriter.refresh()
+	saved := iv.loadCheckpoint(ctx)
+	planner := dispatch.NewPlanner(iv.limit, iv.groupOf, saved.LastStart, time.Now())
+	var (
+		paused   bool
+		pauseErr error // why paused is unknown
+	)
+	for refreshedAt := (time.Time{}); ctx.Err() == nil && iv.isLeader(); {
 		if time.Since(refreshedAt) >= refreshEvery { // counted from the end of the read, which may be slow
-			l.ledgerWriter.refresh()
-			l.surveyIfDue(ctx, planner, &requests)
-			paused, pauseErr = l.isPaused(ctx)
+			iv.ledgerWriter.refresh()
+			iv.surveyIfDue(ctx, planner, &requests)
+			paused, pauseErr = iv.isPaused(ctx)
 			refreshedAt = time.Now()
-			lastStart := laterOf(l.permits.timing().lastStart, planner.LastStart())
-			if pauseErr == nil && !l.updateCheckpoint(ctx, &saved, lastStart, paused) {
+			lastStart := laterOf(iv.permits.timing().lastStart, planner.LastStart())
+			if pauseErr == nil && !iv.updateCheckpoint(ctx, &saved, lastStart, paused) {
 				return // another member has taken over
 			}
 		}
-		l.passEvents(planner)
+
+		iv.passEvents(planner)
 		// While a cluster starts, no member has a lease. Invitations would pile up, and their receivers would then claim in any order.
-		if !l.mayServe() {
+		if !iv.mayServe() {
 			background.Sleep(ctx, leasePoll)
 			continue
 		}
-		mustNotInvite := paused || l.isWindingDown() || pauseErr != nil
+
+		mustNotInvite := paused || iv.isWindingDown() || pauseErr != nil
 		action := planner.Next(time.Now(), mustNotInvite)
-		l.ledgerWriter.setWaiting(paused || planner.HasWaitingCalls())
+		iv.ledgerWriter.setWaiting(paused || planner.HasWaitingCalls())
 		switch a := action.(type) {
 		case dispatch.Read:
-			l.readQueue(ctx, planner, a)
+			iv.readQueue(ctx, planner, a)
 		case dispatch.Invite:
-			l.inviteAll(ctx, a, saved.Resumed, &requests)
+			iv.inviteAll(ctx, a, saved.Resumed, &requests)
 		case dispatch.Probe:
-			requests.Go(func() { l.probe(ctx, a.Call) })
+			requests.Go(func() { iv.probe(ctx, a.Call) })
 		case dispatch.Release:
-			l.release(ctx, a.Call)
+			iv.release(ctx, a.Call)
 		case dispatch.Wait:
-			l.waitForEvent(ctx, min(time.Until(a.Until), refreshEvery-time.Since(refreshedAt)))
+			iv.waitForEvent(ctx, min(time.Until(a.Until), refreshEvery-time.Since(refreshedAt)))
 		case dispatch.Stop:
-			l.reportEmpty()
+			iv.reportEmpty()
 			return
 		}
 	}
-	l.surveyedEpoch = 0
+	iv.surveyedEpoch = 0
 }
 
 // markStopped records that run has returned. If a call has been queued meanwhile, the dispatcher's next poll finds it.
-func (l *inviter) markStopped() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.active = false
-	l.events = nil
+func (iv *inviter) markStopped() {
+	iv.mu.Lock()
+	defer iv.mu.Unlock()
+	iv.active = false
+	iv.events = nil
 }
 
 // waitForEvent waits up to d for an event.
-func (l *inviter) waitForEvent(ctx context.Context, d time.Duration) {
+func (iv *inviter) waitForEvent(ctx context.Context, d time.Duration) {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
-	case <-l.wake:
+	case <-iv.wake:
 	case <-timer.C:
 	case <-ctx.Done():
 	}
 }
 
-// surveyIfDue asks the members what they are running, if they have changed or machine depends on that. The first time, it waits a
+// surveyIfDue asks the members what they are running, if they have changed or planner depends on that. The first time, it waits a
 // moment for their answers.
-func (l *inviter) surveyIfDue(ctx context.Context, planner *dispatch.Planner, requests *sync.WaitGroup) {
-	epoch := l.node.View().Epoch
-	if isCurrent := epoch == l.surveyedEpoch && !planner.NeedsSurvey(); isCurrent || time.Since(l.surveyedAt) < surveyEvery {
+func (iv *inviter) surveyIfDue(ctx context.Context, planner *dispatch.Planner, requests *sync.WaitGroup) {
+	epoch := iv.node.View().Epoch
+	if isCurrent := epoch == iv.surveyedEpoch && !planner.NeedsSurvey(); isCurrent || time.Since(iv.surveyedAt) < surveyEvery {
 		return
 	}
 
-	first := l.surveyedEpoch == 0
-	l.surveyedEpoch = epoch
-	l.surveyedAt = time.Now()
-	replies := census.Send(l.node, l.kind, &statepb.Census{}, surveyEvery)
+	first := iv.surveyedEpoch == 0
+	iv.surveyedEpoch = epoch
+	iv.surveyedAt = time.Now()
+	replies := census.Send(iv.node, iv.kind, &statepb.Census{}, surveyEvery)
 	firstAnswers, done := context.WithTimeout(ctx, refreshEvery/2)
 	requests.Go(func() {
 		defer done()
-		s := l.collectSurvey(ctx, replies)
-		l.sendEvent(func(planner *dispatch.Planner, now time.Time) { planner.OnSurvey(now, s) })
+		s := iv.collectSurvey(ctx, replies)
+		iv.sendEvent(func(planner *dispatch.Planner, now time.Time) { planner.OnSurvey(now, s) })
 	})
 	if first {
 		<-firstAnswers.Done()
@@ -204,13 +209,13 @@ func (l *inviter) surveyIfDue(ctx context.Context, planner *dispatch.Planner, re
 }
 
 // collectSurvey returns the survey that results from the members' replies to a census.
-func (l *inviter) collectSurvey(ctx context.Context, replies map[string]*actor.Future) dispatch.Survey {
+func (iv *inviter) collectSurvey(ctx context.Context, replies map[string]*actor.Future) dispatch.Survey {
 	s := dispatch.Survey{Running: make(map[string]bool)}
 	for _, f := range replies {
 		reply, _ := f.Wait(ctx)
 		m, _ := reply.(*statepb.Attempts)
 		for _, a := range m.GetRunning() {
-			if a.GetMethod() == l.name {
+			if a.GetMethod() == iv.name {
 				s.Running[a.GetId()] = true
 			}
 		}
@@ -218,10 +223,10 @@ func (l *inviter) collectSurvey(ctx context.Context, replies map[string]*actor.F
 	return s
 }
 
-func (l *inviter) isPaused(ctx context.Context) (bool, error) {
-	return l.pauses.isPaused(ctx, l.kind, l.name, func(ctx context.Context) (found []driver.Pause, err error) {
-		err = l.callStore(ctx, func(ctx context.Context) (err error) {
-			found, err = l.backend.Store.Pauses(ctx)
+func (iv *inviter) isPaused(ctx context.Context) (bool, error) {
+	return iv.pauses.isPaused(ctx, iv.kind, iv.name, func(ctx context.Context) (found []driver.Pause, err error) {
+		err = iv.callStore(ctx, func(ctx context.Context) (err error) {
+			found, err = iv.backend.Store.Pauses(ctx)
 			return err
 		})
 		return found, err
@@ -229,10 +234,10 @@ func (l *inviter) isPaused(ctx context.Context) (bool, error) {
 }
 
 // readQueue reads a part of the stored queue, and passes it to planner.
-func (l *inviter) readQueue(ctx context.Context, planner *dispatch.Planner, r dispatch.Read) {
+func (iv *inviter) readQueue(ctx context.Context, planner *dispatch.Planner, r dispatch.Read) {
 	var holds []driver.Hold
-	err := l.callStore(ctx, func(ctx context.Context) (err error) {
-		holds, err = l.backend.Store.Queue(ctx, driver.QueueQuery{Kind: l.kind, Method: l.name, From: r.From, Limit: r.Limit})
+	err := iv.callStore(ctx, func(ctx context.Context) (err error) {
+		holds, err = iv.backend.Store.Queue(ctx, driver.QueueQuery{Kind: iv.kind, Method: iv.name, From: r.From, Limit: r.Limit})
 		return err
 	})
 	if err != nil {
@@ -247,22 +252,22 @@ func (l *inviter) readQueue(ctx context.Context, planner *dispatch.Planner, r di
 	planner.OnRead(time.Now(), r, calls)
 }
 
-func (l *inviter) receiverOf(c dispatch.Call) cluster.Identity {
-	return cluster.Identity{Kind: l.kind, Identity: c.Receiver}
+func (iv *inviter) receiverOf(c dispatch.Call) cluster.Identity {
+	return cluster.Identity{Kind: iv.kind, Identity: c.Receiver}
 }
 
 // request sends m to the receiver of c, and waits up to timeout for the answer.
-func (l *inviter) request(ctx context.Context, c dispatch.Call, m *statepb.Look, timeout time.Duration, opts ...cluster.CallOption,
+func (iv *inviter) request(ctx context.Context, c dispatch.Call, m *statepb.Look, timeout time.Duration, opts ...cluster.CallOption,
 ) (*statepb.Done, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	return cluster.Request[*statepb.Done](ctx, l.node, l.receiverOf(c), m, opts...)
+	return cluster.Request[*statepb.Done](ctx, iv.node, iv.receiverOf(c), m, opts...)
 }
 
 // invitationsFor returns a message for each call of a. The last pause of the method has ended at resumed.
-func (l *inviter) invitationsFor(a dispatch.Invite, resumed time.Time) (invitations []*statepb.Look) {
+func (iv *inviter) invitationsFor(a dispatch.Invite, resumed time.Time) (invitations []*statepb.Look) {
 	for i, c := range a.Calls {
-		invitations = append(invitations, &statepb.Look{TurnOf: c.ID, Method: l.name, WakeMs: c.Wake.UnixMilli(),
+		invitations = append(invitations, &statepb.Look{TurnOf: c.ID, Method: iv.name, WakeMs: c.Wake.UnixMilli(),
 			ResumedMs: max(resumed.UnixMilli(), 0)})
 		if i > 0 {
 			invitations[0].FollowedBy = append(invitations[0].FollowedBy, c.ID)
@@ -272,68 +277,76 @@ func (l *inviter) invitationsFor(a dispatch.Invite, resumed time.Time) (invitati
 }
 
 // reportEmpty lets new calls start without joining the queue.
-func (l *inviter) reportEmpty() {
-	l.ledgerWriter.setWaiting(false)
-	l.ledgerWriter.refresh()
+func (iv *inviter) reportEmpty() {
+	iv.ledgerWriter.setWaiting(false)
+	iv.ledgerWriter.refresh()
 }
 
 // inviteAll carries out a in the background.
-func (l *inviter) inviteAll(ctx context.Context, a dispatch.Invite, resumed time.Time, requests *sync.WaitGroup) {
-	for i, invitation := range l.invitationsFor(a, resumed) {
-		requests.Go(func() { l.invite(ctx, a.Calls[i], invitation) })
+func (iv *inviter) inviteAll(ctx context.Context, a dispatch.Invite, resumed time.Time, requests *sync.WaitGroup) {
+	for i, invitation := range iv.invitationsFor(a, resumed) {
+		requests.Go(func() { iv.invite(ctx, a.Calls[i], invitation) })
 	}
 	if a.ReportActivation {
-		requests.Go(func() { l.awaitActive(ctx, a.Calls[0]) })
+		requests.Go(func() { iv.awaitActive(ctx, a.Calls[0]) })
 	}
 }
 
 // isWindingDown reports whether every receiver would hold its call back, because this member is alone and about to leave.
-func (l *inviter) isWindingDown() bool {
-	return l.permits.methodIsAsync.Load() && inspect.Of(l.node).WindsDown()
+func (iv *inviter) isWindingDown() bool {
+	return iv.permits.methodIsAsync.Load() && inspect.Of(iv.node).WindsDown()
 }
 
 // invite asks the receiver to attempt a call, and reports the result once that has ended or the receiver cannot be reached.
-func (l *inviter) invite(ctx context.Context, c dispatch.Call, invitation *statepb.Look) {
-	l.openInvitations.Store(&c, time.Now())
-	defer l.openInvitations.Delete(&c)
-	done, err := l.request(ctx, c, invitation, inviteTimeout)
+func (iv *inviter) invite(ctx context.Context, c dispatch.Call, invitation *statepb.Look) {
+	iv.openInvitations.Store(&c, time.Now())
+	defer iv.openInvitations.Delete(&c)
+	done, err := iv.request(ctx, c, invitation, inviteTimeout)
 	// Only the first answer can show that the invitation was unused. A repeat gets the same answer if the attempt has ended meanwhile.
 	unused := done.GetTurnUnused() || errors.Is(err, actor.ErrNotDelivered)
-	for running := errors.Is(err, actor.ErrUnknownOutcome); running && ctx.Err() == nil; { // a repeat waits for the same attempt
-		done, err = l.request(ctx, c, invitation, repeatTimeout, cluster.Idempotent())
-		running = errors.Is(err, context.DeadlineExceeded) && errors.Is(err, actor.ErrUnknownOutcome)
+
+	mayBeRunning := errors.Is(err, actor.ErrUnknownOutcome)
+	for mayBeRunning && ctx.Err() == nil { // a repeat waits for the same attempt
+		done, err = iv.request(ctx, c, invitation, repeatTimeout, cluster.Idempotent())
+		mayBeRunning = errors.Is(err, context.DeadlineExceeded) && errors.Is(err, actor.ErrUnknownOutcome)
 	}
-	l.warnIfSilent(ctx, c, err)
-	a := dispatch.Answer{NotAttempted: unused || done.GetNoRoom(), StillQueued: err != nil || done.GetStaysQueued(), NoRoom: done.GetNoRoom()}
-	l.sendEvent(func(planner *dispatch.Planner, now time.Time) { planner.OnAnswer(now, c.ID, a) })
+	iv.warnIfSilent(ctx, c, err)
+
+	a := dispatch.Answer{
+		NotAttempted: unused || done.GetNoRoom(),
+		StillQueued:  err != nil || done.GetStaysQueued(),
+		NoRoom:       done.GetNoRoom(),
+	}
+	iv.sendEvent(func(planner *dispatch.Planner, now time.Time) { planner.OnAnswer(now, c.ID, a) })
 }
 
 // awaitActive reports when the receiver of an invitation is active. Unlike a message, a lookup doesn't wait in a busy mailbox.
-func (l *inviter) awaitActive(ctx context.Context, c dispatch.Call) {
-	forgetAddress := *inspect.Of(l.node).Uncache.Load()
-	forgetAddress(inspect.Identity(l.receiverOf(c))) // a cached address outlives its activation
-	if _, err := l.node.Locate(ctx, l.receiverOf(c)); err == nil {
-		l.sendEvent(func(planner *dispatch.Planner, _ time.Time) { planner.OnReceiverActive() })
+func (iv *inviter) awaitActive(ctx context.Context, c dispatch.Call) {
+	forgetAddress := *inspect.Of(iv.node).Uncache.Load()
+	forgetAddress(inspect.Identity(iv.receiverOf(c))) // a cached address outlives its activation
+	if _, err := iv.node.Locate(ctx, iv.receiverOf(c)); err == nil {
+		iv.sendEvent(func(planner *dispatch.Planner, _ time.Time) { planner.OnReceiverActive() })
 	}
 }
 
 // probe nudges the receiver of a call, and reports whether it has answered.
-func (l *inviter) probe(ctx context.Context, c dispatch.Call) {
-	_, err := l.request(ctx, c, newNudge(l.receiverOf(c)), inviteTimeout)
-	l.warnIfSilent(ctx, c, err)
-	l.sendEvent(func(planner *dispatch.Planner, now time.Time) { planner.OnProbeResult(now, c.ID, err == nil) })
+func (iv *inviter) probe(ctx context.Context, c dispatch.Call) {
+	_, err := iv.request(ctx, c, newNudge(iv.receiverOf(c)), inviteTimeout)
+	iv.warnIfSilent(ctx, c, err)
+	iv.sendEvent(func(planner *dispatch.Planner, now time.Time) { planner.OnProbeResult(now, c.ID, err == nil) })
 }
 
-func (l *inviter) warnIfSilent(ctx context.Context, c dispatch.Call, err error) {
+func (iv *inviter) warnIfSilent(ctx context.Context, c dispatch.Call, err error) {
 	if err != nil {
-		l.warn(ctx, "state: a queued call is delayed because its receiver is not responding", "to", l.receiverOf(c).String(), "error", err)
+		iv.warn(ctx, "state: a queued call is delayed because its receiver is not responding",
+			"to", iv.receiverOf(c).String(), "error", err)
 	}
 }
 
 // release takes c out of the queue. It joins the back once its receiver reads its inbox.
-func (l *inviter) release(ctx context.Context, c dispatch.Call) {
-	_ = l.callStore(ctx, func(ctx context.Context) error { // on error, the inviter finds the call again
+func (iv *inviter) release(ctx context.Context, c dispatch.Call) {
+	_ = iv.callStore(ctx, func(ctx context.Context) error { // on error, the inviter finds the call again
 		h := driver.Hold{ID: c.ID, Wake: c.Wake}
-		return l.backend.Store.Release(ctx, h, time.Now().Truncate(time.Millisecond))
+		return iv.backend.Store.Release(ctx, h, time.Now().Truncate(time.Millisecond))
 	})
 }

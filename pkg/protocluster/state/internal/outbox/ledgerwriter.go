@@ -237,7 +237,8 @@ func (w *ledgerWriter) writeOnce(ctx context.Context, changes []ledgerChange) ([
 		if err := w.save(ctx, next); err != nil {
 			return nil, err
 		}
-	case age > cacheTTL, hasClaims && age > refusalCacheTTL: // nothing has changed, so any claims were refused, but by a copy that is too old
+	case age > cacheTTL, hasClaims && age > refusalCacheTTL:
+		// Nothing has changed, so any claims were refused, but by a copy that is too old.
 		w.verifiedAt = time.Time{}
 		return w.writeOnce(ctx, changes)
 	}
@@ -251,7 +252,8 @@ func (w *ledgerWriter) apply(changes []ledgerChange, inMemory bool) (next ledger
 	grants = make([][]ledger.Grant, len(changes))
 	now := w.clock.Stamp(&next, time.Now().Round(0))
 	changed = w.freeDeparted(&next)
-	if inMemory && !w.isLeader() { // this copy lacks the other members' permits, so it may grant only the claims that the leader has invited
+	if inMemory && !w.isLeader() {
+		// This copy lacks the other members' permits, so it may grant only the claims that the leader has invited.
 		next.Waiting = true
 	}
 

@@ -24,7 +24,10 @@ func (in *Inbox) claimWithoutQueueing(ctx actor.Context, p *Attempt) bool {
 	if alreadyQueued || readLongAgo || !in.activation.Flush() {
 		return false
 	}
-	if m := in.kind.methodOn(in.client.Node(), p.Method); m != nil && m.permits.methodIsAsync.Load() && m.limit.PerSecond == 0 {
+
+	// If the method lets its receiver run several calls at a time, those that follow p can share its write of the ledger.
+	m := in.kind.methodOn(in.client.Node(), p.Method)
+	if m != nil && m.permits.methodIsAsync.Load() && m.limit.PerSecond == 0 {
 		m.permits.claimAhead(p.To.Identity, newCalls, in.concurrentCalls(p)...)
 	}
 	if !in.claimPermit(ctx, p) {
@@ -110,10 +113,15 @@ func (in *Inbox) queueCall(p *Attempt, r delivery.Row) {
 func (in *Inbox) saveQueuedCalls() bool {
 	holds := in.unsavedHolds
 	in.unsavedHolds = nil
-	// handleInvitation runs a queued message without checking the store for earlier ones, so first save the steps that have handled them.
-	if len(holds) == 0 || !in.activation.Flush() {
-		return len(holds) == 0
+	if len(holds) == 0 {
+		return true
 	}
+
+	// handleInvitation runs a queued message without checking the store for earlier ones, so first save the steps that have handled them.
+	if !in.activation.Flush() {
+		return false
+	}
+
 	for i := range holds {
 		if holds[i].Queued.IsZero() { // the dispatcher expects a hold to appear soon after this time
 			holds[i].Queued = time.Now().Truncate(time.Millisecond)
@@ -126,27 +134,27 @@ func (in *Inbox) saveQueuedCalls() bool {
 
 // announceToLeader tells the leader of the given holds, and of the limited attempts that have been interrupted. The leader also polls.
 func (in *Inbox) announceToLeader(holds []driver.Hold, interrupted []*Attempt) {
-	news := make(map[string]*statepb.Queued)
-	about := func(method string) *statepb.Queued {
-		if news[method] == nil {
-			news[method] = &statepb.Queued{Method: method}
+	reports := make(map[string]*statepb.Queued)
+	reportFor := func(method string) *statepb.Queued {
+		if reports[method] == nil {
+			reports[method] = &statepb.Queued{Method: method}
 		}
-		return news[method]
+		return reports[method]
 	}
 
 	for i := range holds {
 		if h := &holds[i]; !h.Queued.IsZero() {
-			about(h.Method).QueuedMs = slices.Compact(append(about(h.Method).QueuedMs, h.Queued.UnixMilli()))
+			reportFor(h.Method).QueuedMs = slices.Compact(append(reportFor(h.Method).QueuedMs, h.Queued.UnixMilli()))
 		}
 	}
 
 	for _, p := range interrupted {
 		if p.invited || !p.startedUnqueuedAt.IsZero() {
-			about(p.Method).Interrupted = append(about(p.Method).Interrupted, p.ID)
+			reportFor(p.Method).Interrupted = append(reportFor(p.Method).Interrupted, p.ID)
 		}
 	}
 
-	for method, queued := range news {
+	for method, queued := range reports {
 		if m := in.kind.methodOn(in.client.Node(), method); m != nil {
 			m.permits.announceQueued(queued)
 		}
@@ -156,13 +164,7 @@ func (in *Inbox) announceToLeader(holds []driver.Hold, interrupted []*Attempt) {
 // handleInvitation attempts the queued message that the dispatcher names, and answers the dispatcher once the attempt has ended.
 func (in *Inbox) handleInvitation(ctx actor.Context, invitation *statepb.Look) {
 	if p := in.tracked[invitation.GetTurnOf()]; p != nil {
-		p.dispatcher = ctx.Sender() // the attempt is already running, and the dispatcher waits only for its latest request
-		p.blocksSuccessor = p.blocksSuccessor || !p.Delayed
-		if p.Interrupted() {
-			in.giveUpIfStashed(p)
-		} else if m := in.kind.methodOn(in.client.Node(), p.Method); m != nil && in.unfinished[OriginalID(p.ID)] == p {
-			m.permits.reportStillRunning(p.ID)
-		}
+		in.handleRepeatedInvitation(ctx, p)
 		return
 	}
 
@@ -184,17 +186,34 @@ func (in *Inbox) handleInvitation(ctx actor.Context, invitation *statepb.Look) {
 		return
 	}
 
+	in.enqueueInvited(ctx, &h, time.UnixMilli(invitation.GetResumedMs()))
+}
+
+// handleRepeatedInvitation handles an invitation for p, which is already in progress.
+func (in *Inbox) handleRepeatedInvitation(ctx actor.Context, p *Attempt) {
+	p.dispatcher = ctx.Sender() // the dispatcher waits only for its latest request
+	p.blocksSuccessor = p.blocksSuccessor || !p.Delayed
+	if p.Interrupted() {
+		in.giveUpIfStashed(p)
+	} else if m := in.kind.methodOn(in.client.Node(), p.Method); m != nil && in.unfinished[OriginalID(p.ID)] == p {
+		m.permits.reportStillRunning(p.ID)
+	}
+}
+
+// enqueueInvited puts an attempt at the queued call h at the front of the mailbox. The method's last pause has ended at pauseEnded.
+func (in *Inbox) enqueueInvited(ctx actor.Context, h *driver.Hold, pauseEnded time.Time) {
 	p, envelope := newAttempt(ctx, h.Message)
 	r := rowOf(&h.Message)
 	r.Queued = h.Queued
 	r.Crashes = h.Crashes
-	pauseEnded := time.UnixMilli(invitation.GetResumedMs())
 	p.call = callOf(callOf(r).AfterPause(pauseEnded))
+
 	p.invited = true
 	p.dispatcher = ctx.Sender()
 	p.invitationAnswer = dispatch.Answer{NotAttempted: true, StillQueued: true}
 	p.blocksSuccessor = !p.Delayed
 	in.track(p)
+
 	actor.Internal(bridge.Key{}).HandleNext(ctx, []actor.Envelope{envelope})
 	if p.reply.Completed() { // the mailbox is full
 		in.endAttempt(p)
@@ -204,7 +223,7 @@ func (in *Inbox) handleInvitation(ctx actor.Context, invitation *statepb.Look) {
 }
 
 // claimAheadForInvitation begins the claims for an invitation and for those that follow it, and returns their method, or nil. It
-// doesn't for a single invitation under a rate, because a call that invitations out to be gone would use up a start. Nor does it
+// doesn't for a single invitation under a rate, because a call that turns out to be gone would use up a start. Nor does it
 // while calls are held back, because the dispatcher would take each grant for a start, and invite the next call.
 func (in *Inbox) claimAheadForInvitation(invitation *statepb.Look) *method {
 	if invitation.GetMethod() == "" || in.hasHeldBackCall {

@@ -78,41 +78,41 @@ func newMemberPermits(m *method) *memberPermits {
 }
 
 // reportStillRunning tells the leader that a call which it has invited again already has a permit.
-func (s *memberPermits) reportStillRunning(id string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.report(id)
+func (mp *memberPermits) reportStillRunning(id string) {
+	mp.mu.Lock()
+	defer mp.mu.Unlock()
+	mp.report(id)
 }
 
 // announceQueued tells the leader of calls in the queue.
-func (s *memberPermits) announceQueued(queued *statepb.Queued) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if leader := s.remoteLeader(); leader == nil {
-		s.inviter.handleQueued(queued)
+func (mp *memberPermits) announceQueued(queued *statepb.Queued) {
+	mp.mu.Lock()
+	defer mp.mu.Unlock()
+	if leader := mp.remoteLeader(); leader == nil {
+		mp.inviter.handleQueued(queued)
 	} else {
-		_ = s.node.System().TrySend(leader, &statepb.Census{Queued: queued})
+		_ = mp.node.System().TrySend(leader, &statepb.Census{Queued: queued})
 	}
 }
 
-func (s *memberPermits) noteStart(at time.Time) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.lastStart = laterOf(s.lastStart, at)
+func (mp *memberPermits) noteStart(at time.Time) {
+	mp.mu.Lock()
+	defer mp.mu.Unlock()
+	mp.lastStart = laterOf(mp.lastStart, at)
 }
 
 // timing returns what this member knows of the method's recent calls.
-func (s *memberPermits) timing() callTiming {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.callTiming
+func (mp *memberPermits) timing() callTiming {
+	mp.mu.Lock()
+	defer mp.mu.Unlock()
+	return mp.callTiming
 }
 
 // noteSuccess records that the attempt in pl has succeeded.
-func (s *memberPermits) noteSuccess(pm *permit) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.meanSuccess = runningMean(s.meanSuccess, time.Since(pm.startAt))
+func (mp *memberPermits) noteSuccess(pm *permit) {
+	mp.mu.Lock()
+	defer mp.mu.Unlock()
+	mp.meanSuccess = runningMean(mp.meanSuccess, time.Since(pm.startAt))
 }
 
 // runningMean adds a sample to a mean of about the last eight, which is zero if there has been none.
@@ -123,67 +123,67 @@ func runningMean(mean, sample time.Duration) time.Duration {
 	return mean + (sample-mean)/8
 }
 
-// newNotice adds this member's ID, view and limit to u. The caller must hold s.mu.
-func (s *memberPermits) newNotice(u ledger.Update, started []string) permitNotice {
-	view := s.node.View() // read before the ID, so that a member which has just been renamed is not taken to have left
-	u.Member = s.node.System().ID()
-	u.Limit = s.limit
-	u.StartedUnqueued = s.unqueued
-	if inspect.Of(s.node).Sealed.Load() != nil {
+// newNotice adds this member's ID, view and limit to u. The caller must hold mp.mu.
+func (mp *memberPermits) newNotice(u ledger.Update, started []string) permitNotice {
+	view := mp.node.View() // read before the ID, so that a member which has just been renamed is not taken to have left
+	u.Member = mp.node.System().ID()
+	u.Limit = mp.limit
+	u.StartedUnqueued = mp.unqueued
+	if inspect.Of(mp.node).Sealed.Load() != nil {
 		u.Epoch = view.Epoch
 	}
 	if len(u.Claims) == 0 {
-		for _, c := range s.holder.OpenClaims() {
+		for _, c := range mp.holder.OpenClaims() {
 			started = append(started, c.ID)
 		}
 	}
-	return permitNotice{Update: u, startedIDs: started, isAsync: s.methodIsAsync.Load()}
+	return permitNotice{Update: u, startedIDs: started, isAsync: mp.methodIsAsync.Load()}
 }
 
-// report tells the leader what this member holds, including the calls with the given IDs. The caller must hold s.mu.
-func (s *memberPermits) report(started ...string) {
-	n := s.newNotice(s.holder.Report(), started)
-	leader := s.remoteLeader()
+// report tells the leader what this member holds, including the calls with the given IDs. The caller must hold mp.mu.
+func (mp *memberPermits) report(started ...string) {
+	n := mp.newNotice(mp.holder.Report(), started)
+	leader := mp.remoteLeader()
 	if leader != nil {
-		_ = s.node.System().TrySend(leader, n.toProto(s.name)) // the next repeatReport repairs a loss
+		_ = mp.node.System().TrySend(leader, n.toProto(mp.name)) // the next repeatReport repairs a loss
 	}
-	if writesItself := leader == nil || s.link != promptLink; writesItself {
-		n.saveNow = !s.isLeader()
-		s.ledgerWriter.submit(n, nil)
+	if writesItself := leader == nil || mp.link != promptLink; writesItself {
+		n.saveNow = !mp.isLeader()
+		mp.ledgerWriter.submit(n, nil)
 	}
 }
 
 // remoteLeader returns the PID of the leader's dispatcher if that is another member's, and otherwise nil.
-func (s *memberPermits) remoteLeader() *actor.PID {
-	if leader := s.leader(); leader != nil && leader.Address != s.node.System().Address() {
+func (mp *memberPermits) remoteLeader() *actor.PID {
+	if leader := mp.leader(); leader != nil && leader.Address != mp.node.System().Address() {
 		return leader
 	}
 	return nil
 }
 
 // run decides the claims, one update at a time, and keeps the ledger in step with the member, until ctx is done.
-func (s *memberPermits) run(ctx context.Context) {
+func (mp *memberPermits) run(ctx context.Context) {
 	interval := minReportEvery
 	timer := time.NewTimer(interval)
 	defer timer.Stop()
 	for {
 		select {
-		case <-s.wake:
-			s.decideClaims(ctx)
+		case <-mp.wake:
+			mp.decideClaims(ctx)
 			if interval > minReportEvery {
 				interval = minReportEvery
 				timer.Reset(interval)
 			}
 			continue
-		case <-s.viewChanged:
+		case <-mp.viewChanged:
 			interval = minReportEvery
 		case <-timer.C:
 			interval = min(2*interval, maxReportEvery)
 		case <-ctx.Done():
 			return
 		}
-		s.repeatReport()
-		if holdsAny := s.checkHeld(); holdsAny {
+		mp.repeatReport()
+		if holdsAny := mp.checkHeld(); holdsAny {
 			interval = minReportEvery
 		}
 		timer.Reset(interval)
@@ -191,49 +191,49 @@ func (s *memberPermits) run(ctx context.Context) {
 }
 
 // repeatReport has the member's count stored, and finds out whether the leader is prompt.
-func (s *memberPermits) repeatReport() {
-	s.mu.Lock()
-	n := s.newNotice(s.holder.Report(), nil)
-	leader := s.remoteLeader()
+func (mp *memberPermits) repeatReport() {
+	mp.mu.Lock()
+	n := mp.newNotice(mp.holder.Report(), nil)
+	leader := mp.remoteLeader()
 	n.saveNow = true
-	if writesItself := leader == nil || s.link != promptLink; writesItself {
-		s.ledgerWriter.submit(n, nil)
+	if writesItself := leader == nil || mp.link != promptLink; writesItself {
+		mp.ledgerWriter.submit(n, nil)
 	}
 	if leader == nil {
-		s.link = promptLink
-		s.mu.Unlock()
+		mp.link = promptLink
+		mp.mu.Unlock()
 		return
 	}
-	reply := s.node.System().RequestFuture(leader, n.toProto(s.name), leaderTimeout)
-	s.mu.Unlock()
-	s.node.System().Internal(bridge.Key{}).OnDone(reply, func(reply any, _ error) { s.noteReply(reply) })
+	reply := mp.node.System().RequestFuture(leader, n.toProto(mp.name), leaderTimeout)
+	mp.mu.Unlock()
+	mp.node.System().Internal(bridge.Key{}).OnDone(reply, func(reply any, _ error) { mp.noteReply(reply) })
 }
 
 // noteReply records how the leader has answered. The reply is nil if it has not.
-func (s *memberPermits) noteReply(reply any) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.link = slowLink
+func (mp *memberPermits) noteReply(reply any) {
+	mp.mu.Lock()
+	defer mp.mu.Unlock()
+	mp.link = slowLink
 	if _, granted := reply.(*statepb.Grants); granted {
-		s.link = promptLink
+		mp.link = promptLink
 	}
 }
 
 // checkHeld warns of an attempt that takes long, and frees the permits of dropped calls that may never leave the stash. It reports whether
 // any permit was held.
-func (s *memberPermits) checkHeld() bool {
-	s.mu.Lock()
-	held := slices.DeleteFunc(slices.Collect(maps.Keys(s.held)), func(pm *permit) bool { return pm.attempt == nil })
-	s.mu.Unlock()
+func (mp *memberPermits) checkHeld() bool {
+	mp.mu.Lock()
+	held := slices.DeleteFunc(slices.Collect(maps.Keys(mp.held)), func(pm *permit) bool { return pm.attempt == nil })
+	mp.mu.Unlock()
 	for _, pm := range held {
 		p := pm.attempt
 		ran := time.Since(pm.startAt)
 		if droppedInStash := p.Interrupted() && p.stashed.Load(); droppedInStash {
 			pm.free()
-		} else if ran > inspect.StuckAfter && s.overdueWarnings.Allow(overdueAfter) {
-			s.node.System().Logger().Warn("state: a posted message is overdue; "+
+		} else if ran > inspect.StuckAfter && mp.overdueWarnings.Allow(overdueAfter) {
+			mp.node.System().Logger().Warn("state: a posted message is overdue; "+
 				"it takes up a place in its method's limit until its handler has finished",
-				"id", pm.ID, "to", p.To.String(), "method", s.name, "ran", ran.Round(time.Second).String())
+				"id", pm.ID, "to", p.To.String(), "method", mp.name, "ran", ran.Round(time.Second).String())
 		}
 	}
 	return len(held) > 0

@@ -16,7 +16,8 @@ import (
 const (
 	// An interrupted attempt keeps its permit until its canceled work has returned, but between minWindDown and maxWindDown.
 	minWindDown, maxWindDown = 100 * time.Millisecond, 10 * time.Second
-	// queueAfterRefusalFor is how long after a refusal a member queues its calls without asking, which spares each call of a backlog a claim.
+	// queueAfterRefusalFor is how long after a refusal a member queues its calls without asking, which spares each call of a
+	// backlog a claim.
 	queueAfterRefusalFor = 100 * time.Millisecond
 	// unusedClaimTTL is how long the result of a claim waits for its attempt to begin.
 	unusedClaimTTL = 500 * time.Millisecond
@@ -53,31 +54,31 @@ const (
 )
 
 // claimAhead claims permits for calls to a receiver that are about to begin, so that they share a write, and it overlaps other work.
-func (s *memberPermits) claimAhead(receiver string, origin callOrigin, ids ...string) {
+func (mp *memberPermits) claimAhead(receiver string, origin callOrigin, ids ...string) {
 	invited := origin == invitedCalls
-	key := s.groupKey(receiver)
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	key := mp.groupKey(receiver)
+	mp.mu.Lock()
+	defer mp.mu.Unlock()
 	for _, id := range ids {
-		if s.claimedAhead[id] == nil && (invited || !s.mustQueue()) {
-			s.claimedAhead[id] = s.addClaim(ledger.Claim{ID: id, GroupKey: key, Invited: invited})
+		if mp.claimedAhead[id] == nil && (invited || !mp.mustQueue()) {
+			mp.claimedAhead[id] = mp.addClaim(ledger.Claim{ID: id, GroupKey: key, Invited: invited})
 		}
 	}
 }
 
 // cancelClaimAhead gives up any claim that has been made ahead for a call.
-func (s *memberPermits) cancelClaimAhead(id string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if pm := s.claimedAhead[id]; pm != nil {
+func (mp *memberPermits) cancelClaimAhead(id string) {
+	mp.mu.Lock()
+	defer mp.mu.Unlock()
+	if pm := mp.claimedAhead[id]; pm != nil {
 		pm.freeLocked()
 	}
 }
 
 // freeUntaken gives up those of the decided claims that no attempt has taken.
-func (s *memberPermits) freeUntaken(decided []*permit) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+func (mp *memberPermits) freeUntaken(decided []*permit) {
+	mp.mu.Lock()
+	defer mp.mu.Unlock()
 	for _, pm := range decided {
 		if pm.attempt == nil {
 			pm.freeLocked()
@@ -86,62 +87,62 @@ func (s *memberPermits) freeUntaken(decided []*permit) {
 }
 
 // claim returns a permit for p. The error is errNoRoom if p has to wait in the queue.
-func (s *memberPermits) claim(p *Attempt) (*permit, error) {
-	key := s.groupKey(p.To.Identity)
-	s.mu.Lock()
-	pm := s.claimedAhead[p.ID]
+func (mp *memberPermits) claim(p *Attempt) (*permit, error) {
+	key := mp.groupKey(p.To.Identity)
+	mp.mu.Lock()
+	pm := mp.claimedAhead[p.ID]
 	if pm != nil && (pm.Invited != p.invited || pm.isStale()) {
 		pm.freeLocked()
 	}
 	if pm == nil || pm.freed {
-		pm = s.addClaim(ledger.Claim{ID: p.ID, GroupKey: key, Invited: p.invited})
+		pm = mp.addClaim(ledger.Claim{ID: p.ID, GroupKey: key, Invited: p.invited})
 	}
 
-	delete(s.claimedAhead, p.ID)
+	delete(mp.claimedAhead, p.ID)
 	pm.attempt = p
-	s.mu.Unlock()
+	mp.mu.Unlock()
 	select {
 	case <-pm.decided:
 		return pm, pm.err
-	case <-s.stopped:
+	case <-mp.stopped:
 		return nil, actor.ErrStopped
 	case <-time.After(time.Until(pm.deadline)):
 	}
 
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	mp.mu.Lock()
+	defer mp.mu.Unlock()
 	if pm.isDecided() {
 		return pm, pm.err
 	}
-	s.claimTimedOut = true
+	mp.claimTimedOut = true
 	pm.freeLocked()
 	return nil, errNoRoom
 }
 
-// mustQueue reports whether a call without an invitation joins the queue instead of claiming. The caller must hold s.mu.
-func (s *memberPermits) mustQueue() bool {
-	return s.claimTimedOut || time.Since(s.refusedAt) < queueAfterRefusalFor
+// mustQueue reports whether a call without an invitation joins the queue instead of claiming. The caller must hold mp.mu.
+func (mp *memberPermits) mustQueue() bool {
+	return mp.claimTimedOut || time.Since(mp.refusedAt) < queueAfterRefusalFor
 }
 
 // groupKey returns the key under which the ledger counts the calls to receiver, which is empty unless groups have a limit.
-func (s *memberPermits) groupKey(receiver string) string {
-	if s.groupOf == nil {
+func (mp *memberPermits) groupKey(receiver string) string {
+	if mp.groupOf == nil {
 		return ""
 	}
-	return s.limit.GroupKey(s.groupOf(receiver))
+	return mp.limit.GroupKey(mp.groupOf(receiver))
 }
 
-// addClaim adds a claim to the next update. The caller must hold s.mu.
-func (s *memberPermits) addClaim(c ledger.Claim) *permit {
-	timeout := claimTimeout + max(s.expectedStoreTime(), 2*s.lastGrantTime)
-	pm := &permit{Claim: c, owner: s, deadline: time.Now().Add(timeout), decided: make(chan struct{})}
-	if !c.Invited && s.mustQueue() {
+// addClaim adds a claim to the next update. The caller must hold mp.mu.
+func (mp *memberPermits) addClaim(c ledger.Claim) *permit {
+	timeout := claimTimeout + max(mp.expectedStoreTime(), 2*mp.lastGrantTime)
+	pm := &permit{Claim: c, owner: mp, deadline: time.Now().Add(timeout), decided: make(chan struct{})}
+	if !c.Invited && mp.mustQueue() {
 		pm.err = errNoRoom
 		close(pm.decided)
 		return pm
 	}
-	s.claims = append(s.claims, pm)
-	signal(s.wake)
+	mp.claims = append(mp.claims, pm)
+	signal(mp.wake)
 	return pm
 }
 
@@ -173,18 +174,18 @@ func (pm *permit) free() {
 }
 
 func (pm *permit) freeLocked() {
-	s := pm.owner
+	mp := pm.owner
 	pm.freed = true
-	if s.claimedAhead[pm.ID] == pm {
-		delete(s.claimedAhead, pm.ID)
+	if mp.claimedAhead[pm.ID] == pm {
+		delete(mp.claimedAhead, pm.ID)
 	}
-	if s.held[pm] {
-		delete(s.held, pm)
-		s.holder.Free(pm.GroupKey)
+	if mp.held[pm] {
+		delete(mp.held, pm)
+		mp.holder.Free(pm.GroupKey)
 		if !pm.Invited {
-			s.unqueued--
+			mp.unqueued--
 		}
-		s.report()
+		mp.report()
 	}
 }
 
@@ -195,11 +196,11 @@ func (pm *permit) end(interrupted bool) {
 		time.AfterFunc(maxWindDown, pm.free)
 		return
 	}
-	s := pm.owner
+	mp := pm.owner
 	took := time.Since(pm.startAt)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.meanDuration = runningMean(s.meanDuration, took)
+	mp.mu.Lock()
+	defer mp.mu.Unlock()
+	mp.meanDuration = runningMean(mp.meanDuration, took)
 	pm.freeLocked()
 }
 
@@ -225,10 +226,10 @@ func (p *Attempt) WorkCounter() func(delta int) {
 
 // noteAsync tells the leader, the first time, that a call of this method can let its receiver go on with other calls.
 func (pm *permit) noteAsync() {
-	s := pm.owner
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if !s.methodIsAsync.Swap(true) {
-		s.report()
+	mp := pm.owner
+	mp.mu.Lock()
+	defer mp.mu.Unlock()
+	if !mp.methodIsAsync.Swap(true) {
+		mp.report()
 	}
 }

@@ -1,5 +1,5 @@
 // Package piggyback decides when a nudge may carry a posted message, which spares its receiver a read of the inbox.
-// Package outbox explains nudges and inboxes.
+// An inbox is the stored messages for one receiver, and a nudge is the network message that tells the receiver to read them.
 //
 // The message is stored as usual. Before the sender's transaction adds it, an inbox check ([Check]) finds that the
 // receiver's inbox is empty, so nothing precedes the message. The check also notes the receiver's latest change. The
@@ -49,8 +49,9 @@ func (g *Guard) Distrust() { *g = Guard{} }
 
 // Admit reports whether the activation may take a message whose inbox check found the given writer. If so, the
 // activation must take it, and g admits no other message until the next save.
-func (g *Guard) Admit(checked uint64) bool {
-	if checked == 0 || !slices.Contains(g.writers[:], checked) {
+func (g *Guard) Admit(writer uint64) bool {
+	inboxWasEmpty := writer != 0
+	if !inboxWasEmpty || !slices.Contains(g.writers[:], writer) {
 		return false
 	}
 	g.Distrust()

@@ -1,4 +1,6 @@
-// Package scan lets package outbox search the outbox and the queues of the library's own stores in steps of bounded cost.
+// Package scan lets package outbox search the outbox of the library's own stores in steps of bounded cost. The outbox is the table of
+// posted messages, and the Wake of a message is the earliest time of its next delivery. A scan returns only the first message from each
+// sender to each receiver with a given Wake, its [Head], and so skips a backlog of any length.
 package scan
 
 import (
@@ -13,7 +15,7 @@ import (
 
 // A Source is one of the library's stores, or a type that embeds one.
 type Source interface {
-	// Internal returns the store's scan, or nil unless store is the receiver itself.
+	// Internal returns the store's scan, or nil if store is another value, such as a wrapper that has inherited this method.
 	Internal(key bridge.Key, store any) Func
 }
 
@@ -53,15 +55,16 @@ func Immediately() time.Time { return time.Unix(0, 0) }
 
 // Compare orders keys by their fields.
 func (k Key) Compare(other Key) int {
-	return cmp.Or(k.Wake.Compare(other.Wake), compare(k.To, other.To), compare(k.From, other.From))
+	return cmp.Or(k.Wake.Compare(other.Wake), compareIdentities(k.To, other.To), compareIdentities(k.From, other.From))
 }
 
-func compare(a, b cluster.Identity) int {
+func compareIdentities(a, b cluster.Identity) int {
 	return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Identity, b.Identity))
 }
 
 // PastReceiver returns the key that follows those of k's receiver with the same Wake.
 func (k Key) PastReceiver() Key {
-	k.To.Identity, k.From = k.To.Identity+"\x01", cluster.Identity{} // no identity has a NUL byte
+	k.To.Identity += "\x01" // the next possible identity, because none has a NUL byte
+	k.From = cluster.Identity{}
 	return k
 }

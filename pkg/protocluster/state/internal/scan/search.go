@@ -8,6 +8,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
 
+// This file helps the stores to read a long inbox, which is the part of the outbox with one receiver. A store first reads the
+// start of the inbox. If too many of those messages have to wait, it looks up only the messages of certain senders.
+
 // Senders returns the senders that a store visits for search: those that it names, and those of the deliverable messages at the
 // start of the inbox, so that they are found again. There are no duplicates.
 func Senders(search *driver.InboxSearch, atStart []driver.Message) []cluster.Identity {
@@ -15,7 +18,7 @@ func Senders(search *driver.InboxSearch, atStart []driver.Message) []cluster.Ide
 	for i := range atStart {
 		senders = append(senders, atStart[i].From)
 	}
-	slices.SortFunc(senders, compare)
+	slices.SortFunc(senders, compareIdentities)
 	return slices.Compact(senders)
 }
 

@@ -9,30 +9,32 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
+// This file logs advice about the stored view, the row that lists a cluster's members.
+
 // An advisor logs the problems that arise from sharing or copying a database, with their remedies.
 type advisor struct {
-	node    cluster.Node
-	log     *slog.Logger
-	waiting sync.Once
-	crowded sync.Once
+	node               cluster.Node
+	log                *slog.Logger
+	waitWarning        sync.Once
+	connectionsWarning sync.Once
 }
 
-// A summary is the part of a stored view that an advisor needs.
-type summary struct {
-	Override string `json:"override"`
+// A viewSummary is the part of a stored view that an advisor needs.
+type viewSummary struct {
+	Override string `json:"override"` // not empty while a node waits to replace members that don't respond
 	Members  []struct {
 		ID    string `json:"id"`
 		State string `json:"state"`
 	} `json:"members"`
 }
 
-func summarize(view []byte) (s summary) {
+func summarize(view []byte) (s viewSummary) {
 	_ = json.Unmarshal(view, &s) // the membership protocol reports a corrupt view
 	return s
 }
 
-// wrote logs how to skip the wait if view shows that this node is waiting to replace all the members.
-func (a *advisor) wrote(view []byte) {
+// warnIfWaitingToReplace logs how to skip the wait if view shows that this node is waiting to replace all the members.
+func (a *advisor) warnIfWaitingToReplace(view []byte) {
 	s := summarize(view)
 	if s.Override == "" {
 		return
@@ -45,12 +47,12 @@ func (a *advisor) wrote(view []byte) {
 		}
 	}
 
-	a.waiting.Do(func() {
+	a.waitWarning.Do(func() {
 		a.log.Warn("membership: the database lists members that don't admit this node, as it does after a copy, a restore or a "+
 			"password change; if you are certain that no running member is configured with this database, "+
 			"skip the wait by running the statement in sql; "+
 			"never do so if a member might be paused, unreachable or unable to log in, because an identity could then be active twice",
-			"sql", deleteView(a.node.ClusterName()))
+			"sql", deleteViewSQL(a.node.ClusterName()))
 	})
 }
 
@@ -72,13 +74,13 @@ func (a *advisor) checkConnections(view []byte, c Connections) {
 		return
 	}
 
-	a.crowded.Do(func() {
+	a.connectionsWarning.Do(func() {
 		a.log.Warn("membership: the members may open more connections than the database accepts; "+
 			"lower pool_max_conns in the URL, or raise the server's limit", "members", members, "each", c.PerMember, "limit", c.Limit)
 	})
 }
 
-// deleteView returns the SQL statement that deletes the view of the named cluster.
-func deleteView(name string) string {
+// deleteViewSQL returns the SQL statement that deletes the view of the named cluster.
+func deleteViewSQL(name string) string {
 	return "DELETE FROM grain_view WHERE cluster = '" + strings.ReplaceAll(name, "'", "''") + "'"
 }

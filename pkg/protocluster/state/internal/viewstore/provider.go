@@ -8,7 +8,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// Provider is a [cluster.ViewStore] that calls itself to open a node's store.
+// This file runs a node's membership on a SQL store, and stops the node if it finds a rival: another running cluster that stores
+// the same kinds in that database.
+
+// Provider is a function that opens a node's store. It implements [cluster.ViewStore].
 type Provider func(node cluster.Node) (*Store, error)
 
 // OpenStore implements [cluster.ViewStore].
@@ -27,7 +30,7 @@ func (p Provider) Run(ctx context.Context, node cluster.Node) error {
 		return err
 	}
 
-	if err := store.rivals.check(ctx); err != nil || ctx.Err() != nil {
+	if err := store.rivals.run(ctx); err != nil || ctx.Err() != nil {
 		closing, cancel := context.WithTimeout(context.WithoutCancel(ctx), pollTimeout)
 		defer cancel()
 		return errors.Join(err, store.Close(closing))
@@ -36,13 +39,13 @@ func (p Provider) Run(ctx context.Context, node cluster.Node) error {
 	// Two clusters that start together both pass the check above. Once both have a view, at least one finds the other.
 	ctx, stop := context.WithCancel(ctx)
 	var rechecking sync.WaitGroup
-	var refusal error
+	var rivalErr error
 	rechecking.Go(func() {
 		if !awaitUp(ctx, node) {
 			return
 		}
-		refusal = store.rivals.check(ctx)
-		if refusal != nil {
+		rivalErr = store.rivals.run(ctx)
+		if rivalErr != nil {
 			stop()
 		}
 	})
@@ -51,9 +54,9 @@ func (p Provider) Run(ctx context.Context, node cluster.Node) error {
 		stop()
 		rechecking.Wait()
 	}
-	err = cluster.Keep(ctx, node, closeAfter{store, endRecheck})
+	err = cluster.Keep(ctx, node, recheckedStore{store, endRecheck})
 	endRecheck() // Keep does not close the store if it rejects the node
-	return errors.Join(refusal, err)
+	return errors.Join(rivalErr, err)
 }
 
 // awaitUp waits until node is a member that is up. It returns false if ctx is done first.
@@ -71,14 +74,14 @@ func awaitUp(ctx context.Context, node cluster.Node) bool {
 	}
 }
 
-// closeAfter is a Store that ends another user of its tables before it closes them.
-type closeAfter struct {
+// A recheckedStore is a Store that ends the second check for rivals, which uses its tables, before it closes them.
+type recheckedStore struct {
 	*Store
 
-	endUser func()
+	endRecheck func()
 }
 
-func (c closeAfter) Close(ctx context.Context) error {
-	c.endUser()
+func (c recheckedStore) Close(ctx context.Context) error {
+	c.endRecheck()
 	return c.Store.Close(ctx)
 }

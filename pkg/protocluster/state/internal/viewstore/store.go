@@ -1,5 +1,6 @@
 // Package viewstore implements [cluster.Store] on the tables of a SQL database. It holds the
-// code that packages postgres and sqlite share.
+// code that packages postgres and sqlite share. The view is the row that lists a cluster's members, and a join request is a row with
+// which a node asks them to admit it.
 //
 // Versions are random. A counter would repeat after a failover or a restore, and a write that
 // was based on a lost record could then replace a different one.
@@ -83,10 +84,10 @@ type Connections struct{ PerMember, Limit int }
 
 // Store is a node's connection to the view store.
 type Store struct {
-	config    Config
-	announced *keepalive.Slot
-	advisor   *advisor
-	rivals    *rivals
+	config      Config
+	joinRequest *keepalive.Slot
+	advisor     *advisor
+	rivals      *rivalCheck
 }
 
 var (
@@ -97,13 +98,13 @@ var (
 // New returns a store for node. Closing it closes config.Tables.
 func New(node cluster.Node, config Config) *Store {
 	log := node.Logger().With("cluster", node.ClusterName())
-	s := &Store{config: config, advisor: &advisor{node: node, log: log}, rivals: newRivals(node, config)}
-	s.announced = keepalive.NewSlot(keepalive.NewOutage(log, config.Name, "join request"), s.failed)
+	s := &Store{config: config, advisor: &advisor{node: node, log: log}, rivals: newRivalCheck(node, config)}
+	s.joinRequest = keepalive.NewSlot(keepalive.NewOutage(log, config.Name, "join request"), s.wrapError)
 	return s
 }
 
-// failed adds the operation and the database to err, unless err is nil.
-func (s *Store) failed(operation string, err error) error {
+// wrapError adds the operation and the database to err, unless err is nil.
+func (s *Store) wrapError(operation string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -112,9 +113,10 @@ func (s *Store) failed(operation string, err error) error {
 
 // Read implements [cluster.Store].
 func (s *Store) Read(ctx context.Context) (cluster.Record, error) {
-	rows, err := s.config.Tables.Rows(ctx, true)
+	const withData = true
+	rows, err := s.config.Tables.Rows(ctx, withData)
 	if err != nil {
-		return cluster.Record{}, s.failed("read the view", err)
+		return cluster.Record{}, s.wrapError("read the view", err)
 	}
 
 	record := cluster.Record{Revision: revision(rows)}
@@ -123,9 +125,9 @@ func (s *Store) Read(ctx context.Context) (cluster.Record, error) {
 		case !r.IsView:
 			record.Joiners = append(record.Joiners, r.Data)
 		case record.Data != nil: // members that chose different rows would form separate clusters
-			return cluster.Record{}, s.failed("read the view", fmt.Errorf("grain_view has several rows for this cluster, "+
+			return cluster.Record{}, s.wrapError("read the view", fmt.Errorf("grain_view has several rows for this cluster, "+
 				"because it lacks its primary key; run %s; ALTER TABLE grain_view ADD PRIMARY KEY (cluster)",
-				deleteView(s.advisor.node.ClusterName())))
+				deleteViewSQL(s.advisor.node.ClusterName())))
 		default:
 			record.Data = append([]byte{}, r.Data...)
 			record.Version = uint64(r.Version)
@@ -152,9 +154,9 @@ func (s *Store) Write(ctx context.Context, data []byte, version uint64) (uint64,
 		err = cluster.ErrConflict
 	}
 	if err != nil {
-		return 0, s.failed("write the view", err)
+		return 0, s.wrapError("write the view", err)
 	}
-	s.advisor.wrote(data)
+	s.advisor.warnIfWaitingToReplace(data)
 	return uint64(next.Version), nil
 }
 
@@ -163,7 +165,7 @@ func (s *Store) Write(ctx context.Context, data []byte, version uint64) (uint64,
 func (s *Store) Wait(ctx context.Context, since cluster.Record) error {
 	for begin := time.Now(); time.Since(begin) < waitTime; {
 		if changed, err := s.poll(ctx, since.Revision); changed || err != nil {
-			return s.failed("watch the view", err)
+			return s.wrapError("watch the view", err)
 		}
 	}
 	return nil
@@ -177,24 +179,25 @@ func (s *Store) poll(ctx context.Context, since uint64) (bool, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
-	rows, err := s.config.Tables.Rows(ctx, false)
+	const withData = false
+	rows, err := s.config.Tables.Rows(ctx, withData)
 	return err != nil || revision(rows) != since, err
 }
 
 // Announce implements [cluster.Store].
 func (s *Store) Announce(ctx context.Context, id string, data []byte) error {
-	return s.announced.Set(ctx, &request{s, id, newRow(data)})
+	return s.joinRequest.Set(ctx, &joinRequest{store: s, id: id, row: newRow(data)})
 }
 
 // Withdraw implements [cluster.Store].
-func (s *Store) Withdraw(ctx context.Context) error { return s.announced.Clear(ctx) }
+func (s *Store) Withdraw(ctx context.Context) error { return s.joinRequest.Clear(ctx) }
 
 // Show implements [cluster.Store]. It does nothing, because the view already lists the members.
 func (s *Store) Show(ctx context.Context, _ cluster.Member) error { return ctx.Err() }
 
 // Close implements [cluster.Store].
 func (s *Store) Close(ctx context.Context) error {
-	return errors.Join(s.Withdraw(ctx), s.failed("close the connection", s.config.Tables.Close(ctx)))
+	return errors.Join(s.Withdraw(ctx), s.wrapError("close the connection", s.config.Tables.Close(ctx)))
 }
 
 // Processes implements [membership.Witness].
@@ -203,22 +206,22 @@ func (s *Store) Processes() membership.Processes { return s.config.Processes }
 // LastEpoch implements [membership.Witness].
 func (s *Store) LastEpoch(ctx context.Context) (uint64, error) {
 	epoch, err := s.config.Tables.LastEpoch(ctx)
-	return uint64(max(epoch, 0)), s.failed("read the fencing tokens", err)
+	return uint64(max(epoch, 0)), s.wrapError("read the fencing tokens", err)
 }
 
-// A request is a join request. It implements [keepalive.Entry].
-type request struct {
+// A joinRequest is a join request. It implements [keepalive.Entry].
+type joinRequest struct {
 	store *Store
 	id    string
 	row   Row
 }
 
-func (r *request) Create(ctx context.Context) error {
-	return r.store.failed("write the join request", r.store.config.Tables.Put(ctx, r.id, r.row))
+func (r *joinRequest) Create(ctx context.Context) error {
+	return r.store.wrapError("write the join request", r.store.config.Tables.Put(ctx, r.id, r.row))
 }
 
-func (r *request) Renew(ctx context.Context) error { return r.Create(ctx) }
+func (r *joinRequest) Renew(ctx context.Context) error { return r.Create(ctx) }
 
-func (r *request) Delete(ctx context.Context) error {
-	return r.store.failed("withdraw the join request", r.store.config.Tables.Delete(ctx, r.id))
+func (r *joinRequest) Delete(ctx context.Context) error {
+	return r.store.wrapError("withdraw the join request", r.store.config.Tables.Delete(ctx, r.id))
 }

@@ -29,63 +29,63 @@ func compareQueueOrder(a, b *entry) int {
 }
 
 // add inserts e at its position.
-func (l *callOrder) add(e *entry) {
-	r := l.receivers[e.Receiver]
+func (o *callOrder) add(e *entry) {
+	r := o.receivers[e.Receiver]
 	if r == nil {
-		if l.receivers == nil {
-			l.receivers = make(map[string]*receiverCalls)
+		if o.receivers == nil {
+			o.receivers = make(map[string]*receiverCalls)
 		}
-		l.receivers[e.Receiver] = &receiverCalls{calls: []*entry{e}}
-		heap.Push(&l.active, l.receivers[e.Receiver])
-		l.activeCalls++
+		o.receivers[e.Receiver] = &receiverCalls{calls: []*entry{e}}
+		heap.Push(&o.active, o.receivers[e.Receiver])
+		o.activeCalls++
 		return
 	}
 
 	i, _ := slices.BinarySearchFunc(r.calls, e, compareQueueOrder)
 	r.calls = slices.Insert(r.calls, i, e)
 	if r.index != setAside {
-		l.activeCalls++
-		heap.Fix(&l.active, r.index)
+		o.activeCalls++
+		heap.Fix(&o.active, r.index)
 	}
 }
 
 // skipUnavailable sets the receivers at the front aside, until it reaches one that is available. It returns the number of their calls.
-func (l *callOrder) skipUnavailable(available func(receiver string) bool) (passed int) {
-	for len(l.active) > 0 && !available(l.active[0].calls[0].Receiver) {
-		passed += len(heap.Pop(&l.active).(*receiverCalls).calls)
+func (o *callOrder) skipUnavailable(available func(receiver string) bool) (passed int) {
+	for len(o.active) > 0 && !available(o.active[0].calls[0].Receiver) {
+		passed += len(heap.Pop(&o.active).(*receiverCalls).calls)
 	}
-	l.activeCalls -= passed
+	o.activeCalls -= passed
 	return passed
 }
 
 // restore undoes skipUnavailable for a receiver, and reports whether it had been set aside.
-func (l *callOrder) restore(name string) bool {
-	r := l.receivers[name]
+func (o *callOrder) restore(name string) bool {
+	r := o.receivers[name]
 	if r == nil || r.index != setAside {
 		return false
 	}
-	l.activeCalls += len(r.calls)
-	heap.Push(&l.active, r)
+	o.activeCalls += len(r.calls)
+	heap.Push(&o.active, r)
 	return true
 }
 
 // empty reports whether all calls have been set aside.
-func (l *callOrder) empty() bool { return len(l.active) == 0 }
+func (o *callOrder) empty() bool { return len(o.active) == 0 }
 
 // first returns the first call that has not been set aside.
-func (l *callOrder) first() *entry { return l.active[0].calls[0] }
+func (o *callOrder) first() *entry { return o.active[0].calls[0] }
 
 // take removes and returns the first call that has not been set aside.
-func (l *callOrder) take() *entry {
-	l.activeCalls--
-	r := l.active[0]
+func (o *callOrder) take() *entry {
+	o.activeCalls--
+	r := o.active[0]
 	e := r.calls[0]
 	if len(r.calls) > 1 {
 		r.calls = r.calls[1:]
-		heap.Fix(&l.active, 0)
+		heap.Fix(&o.active, 0)
 	} else {
-		heap.Pop(&l.active)
-		delete(l.receivers, e.Receiver)
+		heap.Pop(&o.active)
+		delete(o.receivers, e.Receiver)
 	}
 	return e
 }

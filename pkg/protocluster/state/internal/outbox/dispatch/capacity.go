@@ -14,7 +14,7 @@ import (
 const (
 	// A planner promises a permit to an invitation for minAnswerTimeout, plus the time of a few store calls. It does so for
 	// answerTimeoutAfterMove after an interruption or a change of members, because the grain may have to move first. See
-	// room.promisePermit.
+	// capacity.promisePermit.
 	minAnswerTimeout, answerTimeoutAfterMove = 500 * time.Millisecond, 3 * time.Second
 	// maxShortened limits the invitations to silent receivers that get less time than that. They may be slow to activate rather
 	// than busy, and the planner must not activate the whole queue. Each that proves to be active allows one more, as does each start.
@@ -43,7 +43,8 @@ type capacity struct {
 	shortenedCount int                  // see maxShortened
 	reservations   reservationBudget
 
-	// The calls of a departed member (a ledger.Loss) are about to join the front of the queue, so a permit is withheld for each until it has.
+	// The calls of a departed member (a ledger.Loss) are about to join the front of the queue, so a permit is withheld for each
+	// until it has.
 	lostAt   time.Time
 	withheld int
 
@@ -62,218 +63,218 @@ func newCapacity(limit ledger.Limit, lastStart time.Time) capacity {
 		promisedByKey: make(ledger.PermitCounts), lastStart: lastStart}
 }
 
-func (r *capacity) noteMembersChanged(at time.Time) { r.membersChangedAt = at }
-func (r *capacity) noteRead(took time.Duration)     { r.readTook = took }
-func (r *capacity) noteWrite(took time.Duration)    { r.writeTook = took }
+func (c *capacity) noteMembersChanged(at time.Time) { c.membersChangedAt = at }
+func (c *capacity) noteRead(took time.Duration)     { c.readTook = took }
+func (c *capacity) noteWrite(took time.Duration)    { c.writeTook = took }
 
 // noteQueued records that a call has joined the queue with the given time.
-func (r *capacity) noteQueued(at time.Time) {
-	if isRequeued := at.Before(r.lostAt); isRequeued {
-		r.withheld = max(r.withheld-1, 0)
+func (c *capacity) noteQueued(at time.Time) {
+	if isRequeued := at.Before(c.lostAt); isRequeued {
+		c.withheld = max(c.withheld-1, 0)
 	}
 }
 
 // setLedger replaces the ledger, but keeps what it knows from later updates.
-func (r *capacity) setLedger(l ledger.Ledger) {
+func (c *capacity) setLedger(l ledger.Ledger) {
 	l = l.Clone()
 	for member, h := range l.Members {
-		if heard := r.ledger.Members[member]; heard.Serial > h.Serial {
+		if heard := c.ledger.Members[member]; heard.Serial > h.Serial {
 			l.Members[member] = heard
 		}
 	}
-	if l.LastLoss.Calls > 0 && !l.LastLoss.At.Equal(r.lostAt) {
-		r.withheld = l.LastLoss.Calls
-		r.lostAt = l.LastLoss.At
-		r.nextExpiry = time.Time{}
+	if l.LastLoss.Calls > 0 && !l.LastLoss.At.Equal(c.lostAt) {
+		c.withheld = l.LastLoss.Calls
+		c.lostAt = l.LastLoss.At
+		c.nextExpiry = time.Time{}
 	}
-	r.ledger = l
-	r.hasLedger = true
-	r.recount()
+	c.ledger = l
+	c.hasLedger = true
+	c.recount()
 }
 
-func (r *capacity) setHolding(member string, h ledger.Holding) {
-	if r.ledger.Members == nil {
-		r.ledger.Members = make(map[string]ledger.Holding)
+func (c *capacity) setHolding(member string, h ledger.Holding) {
+	if c.ledger.Members == nil {
+		c.ledger.Members = make(map[string]ledger.Holding)
 	}
-	if h.Serial > r.ledger.Members[member].Serial {
-		r.ledger.Members[member] = h
-		r.recount()
+	if h.Serial > c.ledger.Members[member].Serial {
+		c.ledger.Members[member] = h
+		c.recount()
 	}
 }
 
-func (r *capacity) recount() {
-	r.used, r.byKey = r.ledger.Usage()
-	r.limit = r.leaderLimit
-	for h := range maps.Values(r.ledger.Members) {
-		r.limit = r.limit.Strictest(h.Limit)
+func (c *capacity) recount() {
+	c.used, c.byKey = c.ledger.Usage()
+	c.limit = c.leaderLimit
+	for h := range maps.Values(c.ledger.Members) {
+		c.limit = c.limit.Strictest(h.Limit)
 	}
-	if r.leaderLimit.PerGroup == 0 { // the leader may not even know the groups
-		r.limit.PerGroup = 0
+	if c.leaderLimit.PerGroup == 0 { // the leader may not even know the groups
+		c.limit.PerGroup = 0
 	}
 }
 
 // hasSlowRate reports whether a call could not wait for the start after the next. A planner then promises one permit at a time.
-func (r *capacity) hasSlowRate() bool { return r.limit.Interval() > ledger.MaxWait }
+func (c *capacity) hasSlowRate() bool { return c.limit.Interval() > ledger.MaxWait }
 
 // nextOpening returns when the next call may be invited, and the number of permits that are neither held nor promised.
-func (r *capacity) nextOpening() (at time.Time, free int) {
-	if !r.hasLedger {
+func (c *capacity) nextOpening() (at time.Time, free int) {
+	if !c.hasLedger {
 		return at, 0
 	}
-	free = r.limit.Permits() - r.used - r.withheld
-	interval := r.limit.Interval()
+	free = c.limit.Permits() - c.used - c.withheld
+	interval := c.limit.Interval()
 	if interval > 0 {
-		at = later(r.nextInviteAt, r.ledger.LastStart.Add(interval-r.startLag))
+		at = later(c.nextInviteAt, c.ledger.LastStart.Add(interval-c.startLag))
 	}
-	if r.hasSlowRate() {
+	if c.hasSlowRate() {
 		free = min(free, 1)
-		at = later(r.ledger.LastStart, r.lastStart).Add(interval - min(r.startLag, minAnswerTimeout))
+		at = later(c.ledger.LastStart, c.lastStart).Add(interval - min(c.startLag, minAnswerTimeout))
 	}
-	return at, free - len(r.promised)
+	return at, free - len(c.promised)
 }
 
-// tryReserve makes t a reservation if both its method and its group can afford one, and reports whether they can.
-func (r *capacity) tryReserve(t *invitation, now time.Time) bool {
-	method, group := r.maxPromises()
-	if !r.reservations.allows(now, method) || !t.group.reservations.allows(now, group) {
+// tryReserve makes inv a reservation if both its method and its group can afford one, and reports whether they can.
+func (c *capacity) tryReserve(inv *invitation, now time.Time) bool {
+	method, group := c.maxPromises()
+	if !c.reservations.allows(now, method) || !inv.group.reservations.allows(now, group) {
 		return false
 	}
-	r.reservations.inProgress++
-	t.group.reservations.inProgress++
-	t.promisedUntil = now.Add(maxReservation)
-	t.reserved = true
+	c.reservations.inProgress++
+	inv.group.reservations.inProgress++
+	inv.promisedUntil = now.Add(maxReservation)
+	inv.reserved = true
 	return true
 }
 
 // maxPromises returns the number of invitations that can have room at a time, in all and for one group.
-func (r *capacity) maxPromises() (method, group int) {
-	if r.hasSlowRate() {
+func (c *capacity) maxPromises() (method, group int) {
+	if c.hasSlowRate() {
 		return 1, 1
 	}
-	return r.limit.Permits(), r.limit.GroupPermits()
+	return c.limit.Permits(), c.limit.GroupPermits()
 }
 
 // groupHasRoom reports whether a group is below its own limit.
-func (r *capacity) groupHasRoom(group string) bool {
-	return r.limit.PerGroup == 0 || r.byKey[group]+r.promisedByKey[group] < r.limit.PerGroup
+func (c *capacity) groupHasRoom(group string) bool {
+	return c.limit.PerGroup == 0 || c.byKey[group]+c.promisedByKey[group] < c.limit.PerGroup
 }
 
 // answerTimeout returns how long an idle receiver may take to answer an invitation by starting the call.
-func (r *capacity) answerTimeout() time.Duration {
-	return minAnswerTimeout + 4*(r.readTook+r.writeTook)
+func (c *capacity) answerTimeout() time.Duration {
+	return minAnswerTimeout + 4*(c.readTook+c.writeTook)
 }
 
-// promisePermit decides how long the other calls wait for t, and promises it a permit until then.
-func (r *capacity) promisePermit(t *invitation, now time.Time) {
+// promisePermit decides how long the other calls wait for inv, and promises it a permit until then.
+func (c *capacity) promisePermit(inv *invitation, now time.Time) {
 	switch {
-	case t.lateAnswers > 1 && r.tryReserve(t, now): // it has been late twice, and now has a reservation
-	case t.lateAnswers > 0: // it is probably still busy
-		t.promisedUntil = now.Add(r.answerTimeout() / busyTimeoutDivisor)
-	case t.wasInterrupted:
-		t.promisedUntil = now.Add(max(r.answerTimeout(), answerTimeoutAfterMove))
+	case inv.lateAnswers > 1 && c.tryReserve(inv, now): // it has been late twice, and now has a reservation
+	case inv.lateAnswers > 0: // it is probably still busy
+		inv.promisedUntil = now.Add(c.answerTimeout() / busyTimeoutDivisor)
+	case inv.wasInterrupted:
+		inv.promisedUntil = now.Add(max(c.answerTimeout(), answerTimeoutAfterMove))
 	default:
-		wait := r.answerTimeout()
-		speedup := t.group.expiredInvitations / silentPerSpeedup
-		if speedup > 0 && r.shortenedCount < maxShortened { // pass over a series of silent receivers quickly
+		wait := c.answerTimeout()
+		speedup := inv.group.expiredInvitations / silentPerSpeedup
+		if speedup > 0 && c.shortenedCount < maxShortened { // pass over a series of silent receivers quickly
 			wait /= time.Duration(1 + speedup)
-			r.shortenedCount++
-			t.shortened = true
+			c.shortenedCount++
+			inv.shortened = true
 		}
-		t.promisedUntil = later(now.Add(wait), r.membersChangedAt.Add(answerTimeoutAfterMove))
+		inv.promisedUntil = later(now.Add(wait), c.membersChangedAt.Add(answerTimeoutAfterMove))
 	}
 
-	r.promised[t] = true
-	r.nextExpiry = earlier(r.nextExpiry, t.promisedUntil)
-	r.promisedByKey.Add(t.group.name, 1)
-	if !r.hasSlowRate() {
-		if now.Sub(r.nextInviteAt) > ledger.CatchUp { // a planner that has been held up must not make a burst
-			r.nextInviteAt = now
+	c.promised[inv] = true
+	c.nextExpiry = earlier(c.nextExpiry, inv.promisedUntil)
+	c.promisedByKey.Add(inv.group.name, 1)
+	if !c.hasSlowRate() {
+		if now.Sub(c.nextInviteAt) > ledger.CatchUp { // a planner that has been held up must not make a burst
+			c.nextInviteAt = now
 		}
-		r.nextInviteAt = r.nextInviteAt.Add(r.limit.Interval())
-		r.lastPaced = t
+		c.nextInviteAt = c.nextInviteAt.Add(c.limit.Interval())
+		c.lastPaced = inv
 	}
 }
 
-// noteStart records that the ledger counts the call of t.
-func (r *capacity) noteStart(t *invitation, now time.Time) {
-	r.endPromise(t, now)
-	t.group.expiredInvitations = 0
-	r.allowShortening()
-	r.startLag = now.Sub(t.invitedAt)
+// noteStart records that the ledger counts the call of inv.
+func (c *capacity) noteStart(inv *invitation, now time.Time) {
+	c.endPromise(inv, now)
+	inv.group.expiredInvitations = 0
+	c.allowShortening()
+	c.startLag = now.Sub(inv.invitedAt)
 }
 
-func (r *capacity) allowShortening() { r.shortenedCount = max(r.shortenedCount-1, 0) }
+func (c *capacity) allowShortening() { c.shortenedCount = max(c.shortenedCount-1, 0) }
 
-// noteAnswer records the answer to the invitation t.
-func (r *capacity) noteAnswer(t *invitation, a Answer, now time.Time) {
+// noteAnswer records the answer to the invitation inv.
+func (c *capacity) noteAnswer(inv *invitation, a Answer, now time.Time) {
 	if !a.NoRoom {
-		r.endPromise(t, now)
+		c.endPromise(inv, now)
 		if a.NotAttempted {
-			r.refundStart(t)
+			c.refundStart(inv)
 		}
 		return
 	}
-	r.endReservation(t, now)
-	t.refused = true
-	t.promisedUntil = t.invitedAt.Add(r.answerTimeout())
-	if !now.After(t.promisedUntil) {
-		t.group.expiredInvitations = 0
+	c.endReservation(inv, now)
+	inv.refused = true
+	inv.promisedUntil = inv.invitedAt.Add(c.answerTimeout())
+	if !now.After(inv.promisedUntil) {
+		inv.group.expiredInvitations = 0
 	}
-	r.nextExpiry = now
+	c.nextExpiry = now
 }
 
-// endPromise stops keeping a permit free for t, if it has been promised one.
-func (r *capacity) endPromise(t *invitation, now time.Time) {
-	if !r.promised[t] {
+// endPromise stops keeping a permit free for inv, if it has been promised one.
+func (c *capacity) endPromise(inv *invitation, now time.Time) {
+	if !c.promised[inv] {
 		return
 	}
-	delete(r.promised, t)
-	r.promisedByKey.Add(t.group.name, -1)
-	r.endReservation(t, now)
+	delete(c.promised, inv)
+	c.promisedByKey.Add(inv.group.name, -1)
+	c.endReservation(inv, now)
 }
 
-func (r *capacity) endReservation(t *invitation, now time.Time) {
-	if t.reserved {
-		t.reserved = false
-		method, group := r.maxPromises()
-		r.reservations.endReservation(now, now.Sub(t.invitedAt), method)
-		t.group.reservations.endReservation(now, now.Sub(t.invitedAt), group)
+func (c *capacity) endReservation(inv *invitation, now time.Time) {
+	if inv.reserved {
+		inv.reserved = false
+		method, group := c.maxPromises()
+		c.reservations.endReservation(now, now.Sub(inv.invitedAt), method)
+		inv.group.reservations.endReservation(now, now.Sub(inv.invitedAt), group)
 	}
 }
 
-// refundStart gives back the start that t has not used. That of an earlier invitation has passed, and making up for it would bunch
+// refundStart gives back the start that inv has not used. That of an earlier invitation has passed, and making up for it would bunch
 // the calls.
-func (r *capacity) refundStart(t *invitation) {
-	if t == r.lastPaced {
-		r.nextInviteAt = r.nextInviteAt.Add(-r.limit.Interval())
-		r.lastPaced = nil
+func (c *capacity) refundStart(inv *invitation) {
+	if inv == c.lastPaced {
+		c.nextInviteAt = c.nextInviteAt.Add(-c.limit.Interval())
+		c.lastPaced = nil
 	}
 }
 
 // expirePromises drops the invitations whose promisedUntil has passed, and returns when the next one may be.
-func (r *capacity) expirePromises(now time.Time) time.Time {
-	if now.Before(r.nextExpiry) {
-		return r.nextExpiry
+func (c *capacity) expirePromises(now time.Time) time.Time {
+	if now.Before(c.nextExpiry) {
+		return c.nextExpiry
 	}
 
-	r.nextExpiry = now.Add(time.Hour)
-	if until := r.lostAt.Add(requeueTime); now.Before(until) {
-		r.nextExpiry = until
+	c.nextExpiry = now.Add(time.Hour)
+	if until := c.lostAt.Add(requeueTime); now.Before(until) {
+		c.nextExpiry = until
 	} else {
-		r.withheld = 0
+		c.withheld = 0
 	}
 
-	for t := range r.promised {
+	for inv := range c.promised {
 		switch {
-		case now.Before(t.promisedUntil):
-			r.nextExpiry = earlier(r.nextExpiry, t.promisedUntil)
-		case t.refused: // its receiver has answered, so it doesn't count as silent
-			r.endPromise(t, now)
+		case now.Before(inv.promisedUntil):
+			c.nextExpiry = earlier(c.nextExpiry, inv.promisedUntil)
+		case inv.refused: // its receiver has answered, so it doesn't count as silent
+			c.endPromise(inv, now)
 		default:
-			r.endPromise(t, now)
-			r.refundStart(t)
-			t.group.expiredInvitations++
+			c.endPromise(inv, now)
+			c.refundStart(inv)
+			inv.group.expiredInvitations++
 		}
 	}
-	return r.nextExpiry
+	return c.nextExpiry
 }

@@ -44,7 +44,7 @@ type Planner struct {
 	runningElsewhere map[string]bool            // the IDs of the running calls that this planner has not invited; see Survey
 	endedSinceSurvey []string                   // those that have been interrupted since the last survey, which the next may still list
 	skipped          map[string]*entry          // the calls that were not invited because they are in runningElsewhere
-	toRelease        []*entry                   // to be released
+	toRelease        []*entry                   // calls to be taken out of the queue; see Release
 
 	isAsync        bool      // the method has been seen to await, so a receiver can run several calls at a time
 	nextBackoffEnd time.Time // no backoff ends before this
@@ -54,7 +54,7 @@ type Planner struct {
 	readBegan time.Time // of the last read
 }
 
-// An invitation is an invitation or a probe.
+// An invitation is a request to the receiver of a call that has not been answered yet. A probe counts as one too.
 type invitation struct {
 	*entry
 
@@ -87,37 +87,37 @@ func NewPlanner(limit ledger.Limit, groupOf func(receiver string) string, lastSt
 }
 
 // LastStart returns when the last call that a planner has invited began.
-func (l *Planner) LastStart() time.Time { return l.capacity.lastStart }
+func (p *Planner) LastStart() time.Time { return p.capacity.lastStart }
 
 // HasWaitingCalls reports whether a call may be waiting for room, so that a new one must not go first.
-func (l *Planner) HasWaitingCalls() bool {
-	return len(l.capacity.promised) > 0 || l.queue.mayHaveMore()
+func (p *Planner) HasWaitingCalls() bool {
+	return len(p.capacity.promised) > 0 || p.queue.mayHaveMore()
 }
 
 // NeedsSurvey reports whether the planner depends on a Survey that will go out of date.
-func (l *Planner) NeedsSurvey() bool { return len(l.runningElsewhere) > 0 }
+func (p *Planner) NeedsSurvey() bool { return len(p.runningElsewhere) > 0 }
 
 // Next returns the next action.
-func (l *Planner) Next(now time.Time, paused bool) Action {
-	action := l.chooseAction(now, paused)
-	_, l.justRead = action.(Read)
-	if l.justRead {
-		l.readBegan = now
+func (p *Planner) Next(now time.Time, paused bool) Action {
+	action := p.chooseAction(now, paused)
+	_, p.justRead = action.(Read)
+	if p.justRead {
+		p.readBegan = now
 	}
 	return action
 }
 
-func (l *Planner) chooseAction(now time.Time, paused bool) Action {
-	if len(l.toRelease) > 0 {
-		e := l.toRelease[0]
-		l.toRelease = l.toRelease[1:]
-		l.queue.remove(e)
+func (p *Planner) chooseAction(now time.Time, paused bool) Action {
+	if len(p.toRelease) > 0 {
+		e := p.toRelease[0]
+		p.toRelease = p.toRelease[1:]
+		p.queue.remove(e)
 		return Release{e.Call}
 	}
 
-	wakeAt := earlier(l.capacity.expirePromises(now), l.endBackoffs(now))
-	nextInviteAt, free := l.capacity.nextOpening()
-	canInvite := free > 0 && !paused && len(l.unstarted) < maxUnstarted
+	wakeAt := earlier(p.capacity.expirePromises(now), p.endBackoffs(now))
+	nextInviteAt, free := p.capacity.nextOpening()
+	canInvite := free > 0 && !paused && len(p.unstarted) < maxUnstarted
 	if canInvite && now.Before(nextInviteAt) {
 		canInvite = false
 		wakeAt = earlier(wakeAt, nextInviteAt)
@@ -125,15 +125,15 @@ func (l *Planner) chooseAction(now time.Time, paused bool) Action {
 
 	var next *group
 	if canInvite {
-		next = l.nextGroup()
+		next = p.nextGroup()
 	}
 
 	// A read that is due goes before an invitation, unless reads are taking too much of the time.
 	hasCallToInvite := next != nil && !next.waiting.empty()
-	readBudgetLeft := !now.Before(l.readBegan.Add(2 * l.capacity.readTook)) // reads take at most half of the time
-	readsFirst := !l.justRead && (readBudgetLeft || l.queue.hasMissed())
+	readBudgetLeft := !now.Before(p.readBegan.Add(2 * p.capacity.readTook)) // reads take at most half of the time
+	readsFirst := !p.justRead && (readBudgetLeft || p.queue.hasMissed())
 	if !hasCallToInvite || readsFirst {
-		read, readAt := l.queue.planRead(now, canInvite, next)
+		read, readAt := p.queue.planRead(now, canInvite, next)
 		if !readAt.After(now) {
 			return read
 		}
@@ -141,200 +141,200 @@ func (l *Planner) chooseAction(now time.Time, paused bool) Action {
 	}
 
 	if hasCallToInvite {
-		return l.invite(now, next, min(free/2, maxCallsPerInvite))
+		return p.invite(now, next, min(free/2, maxCallsPerInvite))
 	}
 
-	if !l.queue.isEmpty() {
-		l.lastBusyAt = now
-	} else if now.Sub(l.lastBusyAt) >= idleFor {
+	if !p.queue.isEmpty() {
+		p.lastBusyAt = now
+	} else if now.Sub(p.lastBusyAt) >= idleFor {
 		return Stop{}
 	}
-	return Wait{earlier(wakeAt, l.lastBusyAt.Add(idleFor))}
+	return Wait{earlier(wakeAt, p.lastBusyAt.Add(idleFor))}
 }
 
 // nextGroup returns the group that may invite a call next, or nil. It sets aside the calls that are already running.
-func (l *Planner) nextGroup() *group {
+func (p *Planner) nextGroup() *group {
 	for {
-		g := l.queue.firstReadyGroup(l.capacity.groupHasRoom, l.isAvailable)
+		g := p.queue.firstReadyGroup(p.capacity.groupHasRoom, p.isAvailable)
 		if g == nil || g.waiting.empty() {
 			return g
 		}
-		if _, runs := l.runningElsewhere[g.waiting.first().ID]; !runs {
+		if _, runs := p.runningElsewhere[g.waiting.first().ID]; !runs {
 			return g
 		}
-		e := l.queue.take(g)
-		l.skipped[e.ID] = e
+		e := p.queue.take(g)
+		p.skipped[e.ID] = e
 	}
 }
 
 // invite invites the first call of g. If its receiver has failed, that is only a probe, which costs the others nothing.
 // If the next invitations would go to the same receiver, it gets them too, up to maxCount in all.
-func (l *Planner) invite(now time.Time, g *group, maxCount int) Action {
-	first := l.beginInvitation(now, g)
+func (p *Planner) invite(now time.Time, g *group, maxCount int) Action {
+	first := p.beginInvitation(now, g)
 	if first.needsProbe {
-		l.unstarted[first.Receiver] = 1
+		p.unstarted[first.Receiver] = 1
 		return Probe{first.Call}
 	}
 
 	calls := []Call{first.Call}
-	for l.isAsync && first.lateAnswers == 0 && len(calls) < maxCount {
-		nextInviteAt, _ := l.capacity.nextOpening()
-		g = l.nextGroup()
+	for p.isAsync && first.lateAnswers == 0 && len(calls) < maxCount {
+		nextInviteAt, _ := p.capacity.nextOpening()
+		g = p.nextGroup()
 		if now.Before(nextInviteAt) || g == nil || g.waiting.empty() {
 			break
 		}
 		if next := g.waiting.first(); next.Receiver != first.Receiver || next.needsProbe {
 			break
 		}
-		calls = append(calls, l.beginInvitation(now, g).Call)
+		calls = append(calls, p.beginInvitation(now, g).Call)
 	}
-	l.unstarted[first.Receiver] = len(calls)
+	p.unstarted[first.Receiver] = len(calls)
 	return Invite{Calls: calls, ReportActivation: first.shortened}
 }
 
 // beginInvitation takes the first call of g.
-func (l *Planner) beginInvitation(now time.Time, g *group) *invitation {
-	t := &invitation{entry: l.queue.take(g)}
-	t.invitedAt = now
-	l.invitations[t.ID] = t
-	l.invitationCounts[t.Receiver]++
-	if !t.needsProbe {
-		l.capacity.promisePermit(t, now)
-		l.queue.moveToBack(g)
+func (p *Planner) beginInvitation(now time.Time, g *group) *invitation {
+	inv := &invitation{entry: p.queue.take(g)}
+	inv.invitedAt = now
+	p.invitations[inv.ID] = inv
+	p.invitationCounts[inv.Receiver]++
+	if !inv.needsProbe {
+		p.capacity.promisePermit(inv, now)
+		p.queue.moveToBack(g)
 	}
-	return t
+	return inv
 }
 
 // decrementUnstarted records that one invitation of a receiver has started or ended.
-func (l *Planner) decrementUnstarted(receiver string) {
-	l.unstarted[receiver]--
-	if l.unstarted[receiver] == 0 {
-		delete(l.unstarted, receiver)
+func (p *Planner) decrementUnstarted(receiver string) {
+	p.unstarted[receiver]--
+	if p.unstarted[receiver] == 0 {
+		delete(p.unstarted, receiver)
 	}
 }
 
 // OnRead reports the result of a Read. It has fewer than half of r.Limit calls only if the queue has no more.
-func (l *Planner) OnRead(now time.Time, r Read, calls []Call) {
-	l.capacity.noteRead(now.Sub(l.readBegan))
+func (p *Planner) OnRead(now time.Time, r Read, calls []Call) {
+	p.capacity.noteRead(now.Sub(p.readBegan))
 	// A call that is still queued although its answer did not say so must not be attempted again. Its receiver may be of a Manual kind
 	// that has handled it and not saved yet, which only an inbox knows.
-	l.toRelease = append(l.toRelease, l.queue.applyRead(now, r, calls)...)
+	p.toRelease = append(p.toRelease, p.queue.applyRead(now, r, calls)...)
 }
 
 // OnQueued reports that calls have joined the queue, the first of them with the given time.
-func (l *Planner) OnQueued(at time.Time) {
-	l.queue.noteQueued(at)
-	l.capacity.noteQueued(at)
+func (p *Planner) OnQueued(at time.Time) {
+	p.queue.noteQueued(at)
+	p.capacity.noteQueued(at)
 }
 
-// OnLedger reports a stored ledger, with its LastStart and Lost by the planner's own clock.
-func (l *Planner) OnLedger(stored ledger.Ledger) { l.capacity.setLedger(stored) }
+// OnLedger reports a stored ledger, with its LastStart and LastLoss by the planner's own clock.
+func (p *Planner) OnLedger(stored ledger.Ledger) { p.capacity.setLedger(stored) }
 
 // OnMembersChanged reports when the members have last changed.
-func (l *Planner) OnMembersChanged(at time.Time) { l.capacity.noteMembersChanged(at) }
+func (p *Planner) OnMembersChanged(at time.Time) { p.capacity.noteMembersChanged(at) }
 
 // OnLedgerWrite reports how long the last write of the ledger has taken.
-func (l *Planner) OnLedgerWrite(took time.Duration) { l.capacity.noteWrite(took) }
+func (p *Planner) OnLedgerWrite(took time.Duration) { p.capacity.noteWrite(took) }
 
 // OnUpdate reports an update, which may not be stored yet.
-func (l *Planner) OnUpdate(u ledger.Update) { l.capacity.setHolding(u.Member, u.Holding) }
+func (p *Planner) OnUpdate(u ledger.Update) { p.capacity.setHolding(u.Member, u.Holding) }
 
 // OnStarted reports that the last ledger or update counts the call with the given ID.
-func (l *Planner) OnStarted(now time.Time, id string) {
-	t := l.invitations[id]
-	if t == nil || t.started {
+func (p *Planner) OnStarted(now time.Time, id string) {
+	inv := p.invitations[id]
+	if inv == nil || inv.started {
 		return
 	}
-	t.started = true
-	l.capacity.noteStart(t, now)
-	l.decrementUnstarted(t.Receiver)
-	l.queue.restoreReceiver(t.group.name, t.Receiver)
+	inv.started = true
+	p.capacity.noteStart(inv, now)
+	p.decrementUnstarted(inv.Receiver)
+	p.queue.restoreReceiver(inv.group.name, inv.Receiver)
 }
 
 // OnReceiverActive reports that the receiver of an invitation with ReportActivation is active, so its activation is not why it is silent.
-func (l *Planner) OnReceiverActive() { l.capacity.allowShortening() }
+func (p *Planner) OnReceiverActive() { p.capacity.allowShortening() }
 
 // OnMethodAsync reports that an attempt has freed its receiver for other calls before ending.
-func (l *Planner) OnMethodAsync() {
-	if !l.isAsync {
-		l.isAsync = true
-		for _, t := range l.invitations {
-			l.queue.restoreReceiver(t.group.name, t.Receiver)
+func (p *Planner) OnMethodAsync() {
+	if !p.isAsync {
+		p.isAsync = true
+		for _, inv := range p.invitations {
+			p.queue.restoreReceiver(inv.group.name, inv.Receiver)
 		}
 	}
 }
 
 // OnSurvey reports what the members are running. The planner takes ownership of s.
-func (l *Planner) OnSurvey(now time.Time, s Survey) {
-	l.runningElsewhere = s.Running
-	l.capacity.nextExpiry = now
-	for _, id := range l.endedSinceSurvey {
-		delete(l.runningElsewhere, id)
+func (p *Planner) OnSurvey(now time.Time, s Survey) {
+	p.runningElsewhere = s.Running
+	p.capacity.nextExpiry = now
+	for _, id := range p.endedSinceSurvey {
+		delete(p.runningElsewhere, id)
 	}
 
-	l.endedSinceSurvey = nil
-	for id := range l.runningElsewhere {
-		if l.invitations[id] != nil {
-			delete(l.runningElsewhere, id)
+	p.endedSinceSurvey = nil
+	for id := range p.runningElsewhere {
+		if p.invitations[id] != nil {
+			delete(p.runningElsewhere, id)
 		}
 	}
 
-	for id := range l.skipped {
-		if _, runs := l.runningElsewhere[id]; !runs {
-			l.OnInterrupted(id)
+	for id := range p.skipped {
+		if _, runs := p.runningElsewhere[id]; !runs {
+			p.OnInterrupted(id)
 		}
 	}
 }
 
 // OnInterrupted reports that an attempt at a call has ended, and that the call may still be queued.
-func (l *Planner) OnInterrupted(id string) {
-	if _, ran := l.runningElsewhere[id]; ran {
-		l.endedSinceSurvey = append(l.endedSinceSurvey, id)
-		delete(l.runningElsewhere, id)
+func (p *Planner) OnInterrupted(id string) {
+	if _, ran := p.runningElsewhere[id]; ran {
+		p.endedSinceSurvey = append(p.endedSinceSurvey, id)
+		delete(p.runningElsewhere, id)
 	}
-	if e := l.skipped[id]; e != nil {
-		delete(l.skipped, id)
-		l.queue.putBack(e)
+	if e := p.skipped[id]; e != nil {
+		delete(p.skipped, id)
+		p.queue.putBack(e)
 	}
 }
 
 // endInvitation ends the invitation of a call, and returns it.
-func (l *Planner) endInvitation(id string) *invitation {
-	t := l.invitations[id]
-	delete(l.invitations, id)
-	if !t.started {
-		l.decrementUnstarted(t.Receiver)
+func (p *Planner) endInvitation(id string) *invitation {
+	inv := p.invitations[id]
+	delete(p.invitations, id)
+	if !inv.started {
+		p.decrementUnstarted(inv.Receiver)
 	}
-	l.invitationCounts[t.Receiver]--
-	if l.invitationCounts[t.Receiver] == 0 {
-		delete(l.invitationCounts, t.Receiver)
+	p.invitationCounts[inv.Receiver]--
+	if p.invitationCounts[inv.Receiver] == 0 {
+		delete(p.invitationCounts, inv.Receiver)
 	}
-	l.queue.restoreReceiver(t.group.name, t.Receiver)
-	return t
+	p.queue.restoreReceiver(inv.group.name, inv.Receiver)
+	return inv
 }
 
 // OnProbeResult reports the result of the probe for a call.
-func (l *Planner) OnProbeResult(now time.Time, id string, answered bool) {
-	e := l.endInvitation(id).entry
+func (p *Planner) OnProbeResult(now time.Time, id string, answered bool) {
+	e := p.endInvitation(id).entry
 	e.needsProbe = !answered
 	if e.needsProbe {
-		l.recordSetback(e)
+		p.recordSetback(e)
 		return
 	}
-	l.backOff(e, now.Add(backoffTick))
-	l.queue.putBack(e)
+	p.backOff(e, now.Add(backoffTick))
+	p.queue.putBack(e)
 }
 
 // OnAnswer reports the result of the invitation for a call.
-func (l *Planner) OnAnswer(now time.Time, id string, a Answer) {
-	t := l.endInvitation(id)
-	e := t.entry
-	took := now.Sub(t.invitedAt)
-	isLate := !now.Before(t.promisedUntil)
-	l.capacity.noteAnswer(t, a, now)
+func (p *Planner) OnAnswer(now time.Time, id string, a Answer) {
+	inv := p.endInvitation(id)
+	e := inv.entry
+	took := now.Sub(inv.invitedAt)
+	isLate := !now.Before(inv.promisedUntil)
+	p.capacity.noteAnswer(inv, a, now)
 	switch {
 	case !a.StillQueued:
-		l.queue.remove(e)
+		p.queue.remove(e)
 	case a.NoRoom:
 		if isLate {
 			e.lateAnswers++
@@ -342,59 +342,59 @@ func (l *Planner) OnAnswer(now time.Time, id string, a Answer) {
 				e.lateAnswers++
 			}
 		}
-		l.queue.putBack(e)
-	case a.NotAttempted || !t.started: // the receiver could not take the call
+		p.queue.putBack(e)
+	case a.NotAttempted || !inv.started: // the receiver could not take the call
 		e.needsProbe = true
-		l.recordSetback(e)
+		p.recordSetback(e)
 	default: // the attempt was interrupted
 		e.lateAnswers = 0
 		e.wasInterrupted = true
 		if took >= longRun {
 			e.setbacks = 0
 		}
-		l.recordSetback(e)
+		p.recordSetback(e)
 	}
 }
 
 // recordSetback backs off from the receiver of a call that is still queued after its invitation, and puts the call back or releases it.
-func (l *Planner) recordSetback(e *entry) {
+func (p *Planner) recordSetback(e *entry) {
 	e.setbacks++
-	l.backOff(e, e.invitedAt.Add(backoff.Delay(e.setbacks, minBackoff, maxBackoff)))
+	p.backOff(e, e.invitedAt.Add(backoff.Delay(e.setbacks, minBackoff, maxBackoff)))
 	if e.setbacks >= maxSetbacks {
-		l.toRelease = append(l.toRelease, e)
+		p.toRelease = append(p.toRelease, e)
 	} else {
-		l.queue.putBack(e)
+		p.queue.putBack(e)
 	}
 }
 
-func (l *Planner) backOff(e *entry, until time.Time) {
-	l.backingOff[e.Receiver] = receiverBackoff{until: until, group: e.group.name}
-	l.nextBackoffEnd = earlier(l.nextBackoffEnd, until)
+func (p *Planner) backOff(e *entry, until time.Time) {
+	p.backingOff[e.Receiver] = receiverBackoff{until: until, group: e.group.name}
+	p.nextBackoffEnd = earlier(p.nextBackoffEnd, until)
 }
 
 // endBackoffs makes the receivers available whose backoff is over. It returns when the next may be.
-func (l *Planner) endBackoffs(now time.Time) time.Time {
-	if now.Before(l.nextBackoffEnd) {
-		return l.nextBackoffEnd
+func (p *Planner) endBackoffs(now time.Time) time.Time {
+	if now.Before(p.nextBackoffEnd) {
+		return p.nextBackoffEnd
 	}
 	next := now.Add(time.Hour)
-	for receiver, r := range l.backingOff {
+	for receiver, r := range p.backingOff {
 		if now.Before(r.until) {
 			next = earlier(next, r.until)
 		} else {
-			delete(l.backingOff, receiver)
-			l.queue.restoreReceiver(r.group, receiver)
+			delete(p.backingOff, receiver)
+			p.queue.restoreReceiver(r.group, receiver)
 		}
 	}
-	l.nextBackoffEnd = later(next, now.Add(backoffTick))
-	return l.nextBackoffEnd
+	p.nextBackoffEnd = later(next, now.Add(backoffTick))
+	return p.nextBackoffEnd
 }
 
 // isAvailable reports whether a receiver may get another invitation now.
-func (l *Planner) isAvailable(receiver string) bool {
-	_, backsOff := l.backingOff[receiver]
-	occupied := !l.isAsync && l.invitationCounts[receiver] > 0
-	return !backsOff && !occupied && l.unstarted[receiver] == 0
+func (p *Planner) isAvailable(receiver string) bool {
+	_, backsOff := p.backingOff[receiver]
+	occupied := !p.isAsync && p.invitationCounts[receiver] > 0
+	return !backsOff && !occupied && p.unstarted[receiver] == 0
 }
 
 func earlier(a, b time.Time) time.Time {

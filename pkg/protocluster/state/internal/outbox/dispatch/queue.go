@@ -53,7 +53,7 @@ type group struct {
 	waiting            callOrder
 	size               int           // its entries, including the taken ones
 	rotationElement    *list.Element // in queue.rotation, or nil
-	expiredInvitations int           // of its invitations, since one of them was last taken up
+	expiredInvitations int           // how many have gone unanswered since one was last taken up
 	reservations       reservationBudget
 
 	knownUntil time.Time // if it is incomplete, its calls that were queued before this are known

@@ -3,9 +3,8 @@
 //
 // # Why the limit holds
 //
-// A call needs a permit to run, which the stored JSON names "places". The method's [Ledger] says how many permits each member holds. It
-// is a single stored record, and every change is a compare-and-swap, so the changes happen one after another. Three rules do the
-// rest:
+// A call needs a permit to run. The method's [Ledger] says how many permits ("places" in its JSON) each member holds. It is a single
+// stored record, and every change is a compare-and-swap, so the changes happen one after another. Three rules do the rest:
 //
 //  1. The ledger grants a [Claim] only if all members together hold fewer permits than the limit.
 //  2. A member runs a call only after it has learned that a ledger with the grant was stored. If it can't tell, it doesn't run

@@ -23,6 +23,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 )
 
+// This file turns a connection string into the configuration of a pool. It detects a pooler such as PgBouncer, keeps the password
+// out of errors, and reads the credentials again for each new connection, so that they can be rotated.
+
 const syntaxHint = "percent-encode special characters in a URL, or put single quotes around the value in a key=value pair"
 
 // Login returns the configuration for the connection string url, once it has connected with it. The password function may
@@ -35,16 +38,18 @@ func Login(ctx context.Context, url string, password *PasswordFunc) (*pgxpool.Co
 		return nil, fmt.Errorf("postgres: cannot parse the connection string: %s; %s", parseFailure(err), syntaxHint)
 	}
 
-	patient := config.ConnConfig.ConnectTimeout == 0
-	boundWaits(config)
-	config.BeforeConnect = (&credentials{url: url, env: environment(), password: password, last: config.ConnConfig.Config.Copy()}).apply
+	hasNoConnectTimeout := config.ConnConfig.ConnectTimeout == 0
+	setTimeouts(config)
+	creds := &credentials{url: url, env: environment(), password: password, last: config.ConnConfig.Config.Copy()}
+	config.BeforeConnect = creds.apply
+
 	pooled, err := behindPooler(ctx, config)
-	for patient && unanswered(err) && ctx.Err() == nil { // a server that starts on demand needs longer
+	for hasNoConnectTimeout && isConnectTimeout(err) && ctx.Err() == nil { // a server that starts on demand needs longer
 		pooled, err = behindPooler(ctx, config)
 	}
 
 	switch {
-	case err != nil && misparsed(config.ConnConfig):
+	case err != nil && mayLeakPassword(config.ConnConfig):
 		return nil, errors.New("postgres: cannot connect, and the connection string looks malformed; " + syntaxHint)
 	case err != nil:
 		return nil, fmt.Errorf("postgres: open %s: %w", Where(config.ConnConfig), Explain(err))
@@ -59,7 +64,7 @@ func Login(ctx context.Context, url string, password *PasswordFunc) (*pgxpool.Co
 // Connect returns the store's own pool. It doesn't modify login.
 func Connect(ctx context.Context, login *pgxpool.Config) (*pgxpool.Pool, error) {
 	config := login.Copy()
-	keepSessions(config)
+	attachSessions(config)
 	pool, err := pgxpool.NewWithConfig(context.WithoutCancel(ctx), config) // it opens pool_min_conns in the background
 	if err != nil {
 		return nil, fmt.Errorf("postgres: %w", err)
@@ -67,8 +72,8 @@ func Connect(ctx context.Context, login *pgxpool.Config) (*pgxpool.Pool, error) 
 	return pool, nil
 }
 
-// unanswered reports whether an attempt to connect timed out, and no server rejected it.
-func unanswered(err error) bool {
+// isConnectTimeout reports whether an attempt to connect timed out, and no server rejected it.
+func isConnectTimeout(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) && SQLState(err) == ""
 }
 
@@ -108,9 +113,9 @@ func parseFailure(err error) string {
 	return strings.TrimSpace(reason)
 }
 
-// misparsed reports whether part of a password may have ended up in another
+// mayLeakPassword reports whether part of a password may have ended up in another
 // setting, where connection errors would reveal it.
-func misparsed(c *pgx.ConnConfig) bool {
+func mayLeakPassword(c *pgx.ConnConfig) bool {
 	keys := strings.Join(slices.Collect(maps.Keys(c.RuntimeParams)), "")
 	return strings.ContainsAny(c.Host+c.Database, "@=") || strings.Contains(c.User, "=") || strings.ContainsAny(keys, " :/@")
 }
@@ -139,7 +144,7 @@ type credentials struct {
 func (c *credentials) apply(ctx context.Context, config *pgx.ConnConfig) error {
 	// pgx keeps private state about each TLSConfig, such as its client certificate, so the
 	// configuration is replaced whole. Only what the store has chosen or relies on is kept.
-	current := c.read(ctx)
+	current := c.reread(ctx)
 	current.Database, current.RuntimeParams = config.Database, config.RuntimeParams
 	current.ConnectTimeout, current.DialFunc = config.ConnectTimeout, config.DialFunc
 	config.Config = *current
@@ -157,10 +162,10 @@ func (c *credentials) apply(ctx context.Context, config *pgx.ConnConfig) error {
 	return nil
 }
 
-// read parses the URL again, which reads the files that it names. If one is missing or half written, its last
+// reread parses the URL again, which reads the files that it names. If one is missing or half written, its last
 // contents stay in use. They all do if the program has changed its environment, such as to open another store.
 // The exception is the client's certificate and key, which pgx reads in each handshake.
-func (c *credentials) read(ctx context.Context) *pgconn.Config {
+func (c *credentials) reread(ctx context.Context) *pgconn.Config {
 	parsed, err := pgxpool.ParseConfig(c.url)
 	if err != nil && c.warned.Allow(time.Minute) {
 		slog.WarnContext(ctx, "postgres: cannot read the connection's files again, so new connections may fail; "+
@@ -177,7 +182,9 @@ func (c *credentials) read(ctx context.Context) *pgconn.Config {
 
 // environment returns the variables that a login's settings can come from.
 func environment() []string {
-	return slices.Sorted(slices.Values(slices.DeleteFunc(os.Environ(), func(v string) bool { return !loginVariable.MatchString(v) })))
+	variables := slices.DeleteFunc(os.Environ(), func(v string) bool { return !loginVariable.MatchString(v) })
+	slices.Sort(variables)
+	return variables
 }
 
 var loginVariable = regexp.MustCompile(`^PG(HOST|PORT|DATABASE|USER|PASS|SERVICE|SSL|TARGET|CHANNEL|REQUIRE|(MIN|MAX)PROTOCOL)`)

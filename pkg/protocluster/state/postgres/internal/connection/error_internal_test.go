@@ -44,7 +44,7 @@ func TestClassify(t *testing.T) {
 			if got := verdict(Classify(fatal)); got != "unknown" {
 				t.Errorf("%s at the end of a session is %s, want unknown", code, got)
 			}
-			if got := verdict(unsent(fatal)); got != "outage" {
+			if got := verdict(notSentError(fatal)); got != "outage" {
 				t.Errorf("%s at a login is %s, want outage", code, got)
 			}
 		}

@@ -19,6 +19,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
+// This file provides service.DB, the database/sql handle with which a service queries its own tables. It marks connection errors
+// as failures of the store, so that the library treats them as an outage.
+
 // serviceLifetime is how long the service reuses a connection, and so how long it may stay with a demoted server.
 const serviceLifetime = 30 * time.Second
 
@@ -26,7 +29,7 @@ const serviceLifetime = 30 * time.Second
 // shares no connection with one.
 func ServiceDB(login *pgxpool.Config) *sql.DB {
 	opts := []stdlib.OptionOpenDB{
-		stdlib.OptionShouldPing(foundDead),
+		stdlib.OptionShouldPing(closeIfSilent),
 		stdlib.OptionBeforeConnect(func(ctx context.Context, c *pgx.ConnConfig) error {
 			*c = *c.Copy() // stdlib's copy is shallow
 			c.DialFunc = markingFailures(c.DialFunc)
@@ -47,13 +50,13 @@ func ServiceDB(login *pgxpool.Config) *sql.DB {
 	return db
 }
 
-// foundDead tests a connection that has been idle, and closes it if the server is silent. It then returns true, so that stdlib's
+// closeIfSilent tests a connection that has been idle, and closes it if the server is silent. It then returns true, so that stdlib's
 // own ping, which has no timeout, fails at once and discards the connection.
-func foundDead(ctx context.Context, p stdlib.ShouldPingParams) bool {
+func closeIfSilent(ctx context.Context, p stdlib.ShouldPingParams) bool {
 	if p.IdleDuration <= pingAfter {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, silence)
+	ctx, cancel := context.WithTimeout(ctx, silenceTimeout)
 	defer cancel()
 	if p.Conn.Ping(ctx) == nil {
 		return false

@@ -12,24 +12,32 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
+// This file keeps a silent server, one that has vanished without closing its connections, from blocking a pool. It shortens pgx's
+// timeouts, and discards dead connections at once.
+
 const (
-	// silence is how long a server may take to respond before the store looks for another.
-	silence = 2 * time.Second
+	// silenceTimeout is how long a server may take to respond before the store looks for another.
+	silenceTimeout = 2 * time.Second
 	// onlyHostTimeout bounds an attempt to connect if there is no other host to try.
 	onlyHostTimeout = 5 * time.Second
 	// pingAfter is how long a connection may be idle before it is tested. It is pgx's default.
 	pingAfter = time.Second
 )
 
-// boundWaits keeps a silent server from occupying the slots of a pool. By default, pgx waits two
+// setTimeouts keeps a silent server from occupying the slots of a pool. By default, pgx waits two
 // minutes to connect, and 15 seconds to close a connection whose ping has timed out.
-func boundWaits(c *pgxpool.Config) {
+func setTimeouts(c *pgxpool.Config) {
 	c.ConnConfig.ConnectTimeout = cmp.Or(c.ConnConfig.ConnectTimeout, connectTimeout(c.ConnConfig))
-	timeout := cmp.Or(c.PingTimeout, silence)
+	timeout := cmp.Or(c.PingTimeout, silenceTimeout)
 	c.ShouldPing = func(ctx context.Context, p pgxpool.ShouldPingParams) bool {
-		if p.IdleDuration <= pingAfter || ctx.Value(acquiring{}) == nil {
-			return p.IdleDuration > pingAfter
+		if p.IdleDuration <= pingAfter {
+			return false
 		}
+		if ctx.Value(handlesClosedConnKey{}) == nil {
+			return true // the caller is not acquire, so leave the ping to pgx
+		}
+
+		// Ping here, because pgx would wait for a silent server when it closes the connection.
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		if p.Conn.Ping(ctx) != nil {
@@ -43,13 +51,13 @@ func boundWaits(c *pgxpool.Config) {
 func connectTimeout(c *pgx.ConnConfig) time.Duration {
 	for _, other := range c.Fallbacks {
 		if other.Host != c.Host || other.Port != c.Port {
-			return silence
+			return silenceTimeout
 		}
 	}
 	return onlyHostTimeout
 }
 
-// WarnOfWaits logs a warning if a pool has the defaults that boundWaits replaces.
+// WarnOfWaits logs a warning if a pool has the defaults that setTimeouts replaces.
 func WarnOfWaits(ctx context.Context, c *pgxpool.Config) {
 	defaultPing := c.PingTimeout == 0 && c.ShouldPing == nil
 	if c.ConnConfig.ConnectTimeout == 0 || defaultPing {
@@ -58,12 +66,12 @@ func WarnOfWaits(ctx context.Context, c *pgxpool.Config) {
 	}
 }
 
-// acquiring is the context key that marks a caller that can handle a closed connection.
-type acquiring struct{}
+// handlesClosedConnKey is the context key that marks a caller that can handle a closed connection.
+type handlesClosedConnKey struct{}
 
 // acquire returns an open connection from pool.
 func acquire(ctx context.Context, pool *pgxpool.Pool) (*pgxpool.Conn, error) {
-	ctx = context.WithValue(ctx, acquiring{}, true)
+	ctx = context.WithValue(ctx, handlesClosedConnKey{}, true)
 	for {
 		conn, err := pool.Acquire(ctx)
 		if err != nil || !conn.Conn().IsClosed() {
@@ -79,15 +87,15 @@ func acquire(ctx context.Context, pool *pgxpool.Pool) (*pgxpool.Conn, error) {
 // discard closes conn and frees its slot at once. The pool would first wait up to 15 seconds for a
 // silent server.
 func discard(ctx context.Context, pool *pgxpool.Pool, conn *pgxpool.Conn) {
-	taken := conn.Hijack()
+	hijacked := conn.Hijack()
 	config := pool.Config()
 	if tracer, ok := config.ConnConfig.Tracer.(pgxpool.ReleaseTracer); ok {
-		tracer.TraceRelease(pool, pgxpool.TraceReleaseData{Conn: taken})
+		tracer.TraceRelease(pool, pgxpool.TraceReleaseData{Conn: hijacked})
 	}
 	if config.BeforeClose != nil {
-		config.BeforeClose(taken)
+		config.BeforeClose(hijacked)
 	}
-	_ = taken.Close(ctx) // the socket is closed either way
+	_ = hijacked.Close(ctx) // the socket is closed either way
 }
 
 // A sparePool stands in for an application's pool that has no connect timeout, while that pool waits
@@ -99,8 +107,8 @@ type sparePool struct {
 	closed bool
 }
 
-// or returns the spare pool while main is stuck, and otherwise main.
-func (s *sparePool) or(main *pgxpool.Pool) *pgxpool.Pool {
+// choose returns the spare pool while main is stuck, and otherwise main.
+func (s *sparePool) choose(main *pgxpool.Pool) *pgxpool.Pool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.inUse && main.Stat().ConstructingConns() > 0 {
@@ -110,8 +118,8 @@ func (s *sparePool) or(main *pgxpool.Pool) *pgxpool.Pool {
 	return main
 }
 
-// relieve takes over from main if it is stuck. Call it after a long wait for a connection has failed with err.
-func (s *sparePool) relieve(ctx context.Context, main *pgxpool.Pool, err error) {
+// takeOverIfStuck takes over from main if it is stuck. Call it after a long wait for a connection has failed with err.
+func (s *sparePool) takeOverIfStuck(ctx context.Context, main *pgxpool.Pool, err error) {
 	config := main.Config()
 	stuck := errors.Is(err, context.DeadlineExceeded) && config.ConnConfig.ConnectTimeout == 0 && main.Stat().ConstructingConns() > 0
 	s.mu.Lock()
@@ -120,7 +128,7 @@ func (s *sparePool) relieve(ctx context.Context, main *pgxpool.Pool, err error) 
 		return
 	}
 	if s.pool == nil {
-		boundWaits(config)
+		setTimeouts(config)
 		config.MinConns = 0
 		config.MinIdleConns = 0
 		config.MaxConnIdleTime = time.Minute
@@ -132,7 +140,8 @@ func (s *sparePool) relieve(ctx context.Context, main *pgxpool.Pool, err error) 
 func (s *sparePool) close() {
 	s.mu.Lock()
 	pool := s.pool
-	s.inUse, s.closed = false, true
+	s.inUse = false
+	s.closed = true
 	s.mu.Unlock()
 	if pool != nil {
 		pool.Close()

@@ -14,6 +14,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 )
 
+// This file keeps a stalled server, such as one whose disk hangs, from running out of connections. A transaction that times out
+// loses its connection, but its session may remain on the server: it is abandoned. Later transactions then wait for a check of how
+// many such sessions are still stuck, and fail unsent if those would fill the pool.
+
 // selectStuck selects those of the sessions $1 that are still at work. It omits those that wait for their client or a standby,
 // whose cancellation was lost, and which say nothing about new transactions. It avoids the view pg_stat_activity,
 // whose planning needs statistics that an ANALYZE on the stalled disk may have locked.
@@ -41,17 +45,17 @@ type Workload int
 const (
 	Commits Workload = iota // transactions that may write, or wait for a standby
 	Queries                 // transactions that only read
-	workloads
+	workloadCount
 )
 
 // A stallGuard keeps transactions away from a server that can't finish them. The zero guard is ready to use, and is
 // safe for concurrent use.
 type stallGuard struct {
-	mu       sync.Mutex
-	suspects [workloads]bool
-	sessions []int64     // the process IDs of the abandoned sessions that may remain
-	check    *stallCheck // the latest one; nil until there has been one
-	closed   bool
+	mu         sync.Mutex
+	needsCheck [workloadCount]bool // whether each workload's transactions must wait for a check
+	sessions   []int64             // the process IDs of the abandoned sessions that may remain
+	check      *stallCheck         // the latest one; nil until there has been one
+	closed     bool
 }
 
 // A stallCheck runs in its own goroutine, so that no caller's deadline cuts it short.
@@ -64,16 +68,17 @@ type stallCheck struct {
 	expires time.Time // until then, it stands for a new check
 }
 
-// abandoned records that a transaction has lost its connection, which may have left its session behind.
-func (g *stallGuard) abandoned(conn *pgxpool.Conn, w Workload) {
+// noteAbandoned records that a transaction has lost its connection, which may have left its session behind.
+func (g *stallGuard) noteAbandoned(conn *pgxpool.Conn, w Workload) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.suspects[w], g.sessions = true, append(g.sessions, int64(conn.Conn().PgConn().PID()))
+	g.needsCheck[w] = true
+	g.sessions = append(g.sessions, int64(conn.Conn().PgConn().PID()))
 }
 
 // acquire is like the function acquire, but returns an error instead of a connection to a stalled server.
 func (g *stallGuard) acquire(ctx context.Context, pool *pgxpool.Pool, w Workload) (*pgxpool.Conn, error) {
-	if c := g.checkFor(ctx, pool, w); c != nil {
+	if c := g.currentCheck(ctx, pool, w); c != nil {
 		select {
 		case <-ctx.Done():
 			return nil, fmt.Errorf("%w: %w", errNoResponse, ctx.Err())
@@ -88,16 +93,16 @@ func (g *stallGuard) acquire(ctx context.Context, pool *pgxpool.Pool, w Workload
 	if err != nil { // a login may hang too, so let only the check attempt it
 		g.mu.Lock()
 		defer g.mu.Unlock()
-		g.suspects[w] = true
+		g.needsCheck[w] = true
 	}
 	return conn, err
 }
 
-// checkFor returns the check that a transaction must wait for, or nil.
-func (g *stallGuard) checkFor(ctx context.Context, pool *pgxpool.Pool, w Workload) *stallCheck {
+// currentCheck returns the check that a transaction must wait for, or nil. It starts one if the last has expired.
+func (g *stallGuard) currentCheck(ctx context.Context, pool *pgxpool.Pool, w Workload) *stallCheck {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if !g.suspects[w] || g.closed {
+	if !g.needsCheck[w] || g.closed {
 		return nil
 	}
 	if g.check == nil || g.check.expired() {
@@ -155,9 +160,9 @@ func (g *stallGuard) countStuck(ctx context.Context, conn *pgxpool.Conn) int {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.sessions = slices.Concat(stuck, g.sessions[len(asked):])
+	g.sessions = slices.Concat(stuck, g.sessions[len(asked):]) // keep those that were abandoned during the query
 	if len(g.sessions) == 0 {
-		g.suspects = [workloads]bool{}
+		g.needsCheck = [workloadCount]bool{}
 	}
 	return len(stuck)
 }
