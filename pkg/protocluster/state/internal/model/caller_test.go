@@ -61,10 +61,14 @@ func (m *model) answerRepeats() {
 	}
 }
 
-// reconnect breaks the connection, which leaves the outcome of every attempt unknown.
+// reconnect breaks the connection, which leaves the outcome of every attempt unknown. A request that follows a one-way message
+// has made none, because it waits until that is confirmed.
 func (m *model) reconnect() {
 	m.cut = false
 	for _, s := range m.subjects {
+		if s.arrival == oneWay {
+			return
+		}
 		for _, c := range s.callers {
 			m.receive(s, c, unknown)
 			c.waiting = s.run != nil && s.run.caller == c // its retry waits for the same answer

@@ -28,7 +28,8 @@ func (m *model) stop() {
 // runsAgain reports whether s is a one-way message that the section "Batches" passes to the next activation.
 func (m *model) runsAgain(s *subject) bool {
 	r := s.run
-	return m.batch && s.arrival == oneWay && r.skipped && !r.written && !r.failure.in(panics, nan, badPost)
+	followsFailedSave := r.failure == panics && s.has(save) // so the panic may be due to that
+	return m.batch && s.arrival == oneWay && r.skipped && !r.written && (followsFailedSave || !r.failure.in(panics, nan, badPost))
 }
 
 // failSave is the table "Failed saves".

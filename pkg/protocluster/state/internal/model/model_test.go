@@ -159,7 +159,10 @@ func (m *model) happen(e event) (problem string) {
 			return "a save without a caller waits for the store"
 		}
 	case saveStalls:
-		isHeld := func(s *subject) bool { return s.runs > 0 && (s.arrival.isHeld() || s.has(park)) } // a timer's message may answer it
+		isHeld := func(s *subject) bool {
+			continuesAfterReply := len(s.steps) > 1 && s.steps[0].end == reply
+			return s.runs > 0 && (s.arrival.isHeld() || continuesAfterReply || s.has(park)) // a timer's message may answer it
+		}
 		if m.stalled = true; !slices.ContainsFunc(m.subjects, isHeld) {
 			return "only a save without a caller waits for the store"
 		}

@@ -29,6 +29,13 @@ var notable = []string{
 	"keep crash posted:mark,late,mark,reply",
 	"keep healthy posted:late,mark,fail",
 	"keep crash posted:late,mark,reply",
+	// The member crashes after a reminder's changes are saved, and before the scheduler has completed it.
+	"keep crash reminder:mark,reply",
+	// A request waits for the confirmation of a one-way message.
+	"keep lost oneway:mark,reply request:mark,reply",
+	// A handler continues after its reply, or panics after its neighbor's change was refused.
+	"keep+dedupe down@2 key:reply,late,mark,reply",
+	"keep+batch healthy oneway:mark,poison oneway:mark,save,mark,panic",
 	// A stashed message is interrupted.
 	"keep crash reminder:stash,mark,reply",
 	"keep crash posted:stash,mark,reply",
