@@ -16,6 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/pubsub"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/subscriptions"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
@@ -368,5 +369,21 @@ func TestErase_SucceedsWhileARegistryIsUnreachable(t *testing.T) {
 		for topic := range 20 {
 			r.expectOf(t, node, fmt.Sprint(topic))
 		}
+	}, hosting, testkit.WithKinds(r.Kind))
+}
+
+func TestErase_DoesNotEndALaterSubscription(t *testing.T) {
+	r := newReaders(memory.New())
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		node := c.Node(0)
+		require.NoError(t, pubsub.SubscribeIdentity(t.Context(), node.Cluster, "0", r.ID("ada")))
+
+		late := &clusterpb.IdentityChange{Removed: []*clusterpb.Subscriber{{Kind: "reader", Id: []byte("ada")}}, Stored: true}
+		_, err := cluster.Request[any](t.Context(), node.Cluster, cluster.Identity{Kind: subscriptions.RegistryKind, Identity: "0"},
+			&clusterpb.Subscriptions{Control: &clusterpb.Subscriptions_Change{Change: late}})
+		require.NoError(t, err)
+
+		testkit.Advance(time.Minute)
+		r.expectOf(t, node, "0", "ada")
 	}, hosting, testkit.WithKinds(r.Kind))
 }

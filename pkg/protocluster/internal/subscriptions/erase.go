@@ -39,21 +39,20 @@ func Erase(ctx context.Context, node *cluster.Cluster, store driver.Store, id cl
 	// A registry that has the store only needs to hear of the change, so the erasures of many subscribers share their commits.
 	notice := &clusterpb.Subscriptions{Control: &clusterpb.Subscriptions_Change{
 		Change: &clusterpb.IdentityChange{Removed: change.GetRemoved(), Stored: len(others) == 0}}}
-	tell := func(topic string) *actor.Future {
-		return node.RequestFuture(cluster.Identity{Kind: RegistryKind, Identity: topic}, notice, 0)
+	tell := func(topic string, timeout time.Duration) error {
+		_, err := node.RequestFuture(cluster.Identity{Kind: RegistryKind, Identity: topic}, notice, timeout).Wait(ctx)
+		return err
 	}
-	patience, cancel := context.WithTimeout(ctx, MaxNotice)
-	defer cancel()
 	return ForEach(slices.Collect(maps.Keys(topics)), func(topic string) error {
 		hasRegistry := node != nil && len(node.View().Hosts(RegistryKind)) > 0
 		if hasRegistry && len(others) > 0 { // it may not read store, which has to lead the next attempt to it
-			if _, err := tell(topic).Wait(ctx); err != nil {
+			if err := tell(topic, 0); err != nil {
 				return err
 			}
 		}
 		err := remove(ctx, store, topic, id)
 		if err == nil && hasRegistry && len(others) == 0 {
-			_, _ = tell(topic).Wait(patience) // a registry that can't be reached finds out when it next reads the store
+			_ = tell(topic, MaxNotice) // a registry that can't be reached finds out when it next reads the store
 		}
 		return err
 	})
