@@ -28,7 +28,8 @@ func (parts partsByPath) whyCannotKeep(path, name string, hasFieldPath bool) err
 	own, paths := parts[path], sortedKeys(parts)
 	isInCollection := strings.Contains(path, "[]")
 	mayHoldCopy := func(other string) bool {
-		hasSameFields := other != path && parts[other].Type == objectType && slices.Equal(sortedKeys(parts[other].Fields), sortedKeys(own.Fields))
+		hasSameFields := other != path && parts[other].Type == objectType &&
+			slices.Equal(sortedKeys(parts[other].Fields), sortedKeys(own.Fields))
 		return hasSameFields || strings.HasPrefix(parts[other].Type, recursiveType) // a recursive shape doesn't describe all of its places
 	}
 	switch {

@@ -112,7 +112,8 @@ func (c *Codec) checkLower(previous *shape, stored, value any) error {
 		return fmt.Errorf("the result of Lower has %s, which old members can't load", unknown[0].path)
 	}
 	if path, lost := previous.partsByPath(stored).firstLostIn(previous.partsByPath(parseTree(data))); lost {
-		return fmt.Errorf("the functions Lift and Lower don't restore %s: %s comes back as %s", describePath(path), encodeTree(stored), data)
+		return fmt.Errorf("the functions Lift and Lower don't restore %s: %s comes back as %s",
+			describePath(path), encodeTree(stored), data)
 	}
 	return nil
 }
@@ -151,7 +152,8 @@ func checkEnums(before, now partsByPath) error {
 				return now[candidate].equalsNumber(n)
 			})
 			if len(candidates) > 0 && !kept {
-				return fmt.Errorf("the value %s of %s has another meaning after Lift, which must convert it by name", name, describePath(path))
+				return fmt.Errorf("the value %s of %s has another meaning after Lift, which must convert it by name",
+					name, describePath(path))
 			}
 		}
 	}

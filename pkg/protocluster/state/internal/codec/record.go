@@ -15,7 +15,7 @@ type Record struct {
 	HasLift     bool                 `json:"lifts,omitzero"`
 	HasLower    bool                 `json:"lowers,omitzero"`    // the previous version is the one that is stored
 	NeverStored bool                 `json:"unstored,omitzero"`  // every release with this version has had Lower
-	EnumNames   bool                 `json:"enumNames,omitzero"` // from v0.16.0 or earlier; it is only copied, so that the file stays current
+	EnumNames   bool                 `json:"enumNames,omitzero"` // from v0.16.0 or earlier; only copied, so that the file stays current
 	Shape       *shape               `json:"shape"`
 	Older       map[int]olderVersion `json:"older,omitempty"` // by version
 

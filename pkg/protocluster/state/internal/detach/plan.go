@@ -109,7 +109,8 @@ func IsHandle(t reflect.Type) bool {
 		switch kind := fieldType.Kind(); {
 		case fieldType.PkgPath() == "sync", fieldType.PkgPath() == "sync/atomic":
 			hasLock = true
-		case f.IsExported(), f.Anonymous && kind == reflect.Struct, f.Tag.Get("json") == "-", f.Type.Size() == 0, f.Name == "_": // no evidence
+		case f.IsExported(), f.Anonymous && kind == reflect.Struct, f.Tag.Get("json") == "-",
+			f.Type.Size() == 0, f.Name == "_": // no evidence
 		case kind == reflect.Chan, kind == reflect.Func, kind == reflect.UnsafePointer:
 			return true
 		default:

@@ -49,8 +49,9 @@ func readOnlyMethods(service protoreflect.ServiceDescriptor) map[string]*readOnl
 	for i := range service.Methods().Len() {
 		m := service.Methods().Get(i)
 		if o, _ := m.Options().(*descriptorpb.MethodOptions); o.GetIdempotencyLevel() == descriptorpb.MethodOptions_NO_SIDE_EFFECTS {
-			methods[grainoptions.Method(m)] = &readOnlyCode{changeErr: fmt.Errorf("state: the state changed during or before a call of %s, "+
-				"which is marked NO_SIDE_EFFECTS; remove the option from any method that changes the state", m.Name())}
+			methods[grainoptions.Method(m)] = &readOnlyCode{changeErr: fmt.Errorf(
+				"state: the state changed during or before a call of %s, "+
+					"which is marked NO_SIDE_EFFECTS; remove the option from any method that changes the state", m.Name())}
 		}
 	}
 	return methods
