@@ -34,6 +34,14 @@ type Progress struct {
 	Tested    string            `json:"tested,omitempty"` // ID of the exercise that the learner last chose to test
 	Place     string            `json:"place,omitempty"`  // like Tested, but only among the exercises of the agenda
 	Agenda    agenda.Agenda     `json:"agenda,omitzero"`
+	Lines     map[string]Line   `json:"lines,omitempty"` // of the parts lab, keyed by the ID of the part's exercise
+}
+
+// A Line is the latest result of a part's scene in the parts lab.
+type Line struct {
+	Outcome string `json:"outcome"` // a labproc.Outcome
+	Summary string `json:"summary"`
+	Code    string `json:"code"` // the [Fingerprint] of the part's exercise at that time
 }
 
 // MoveTo notes that the learner has chosen to test the exercise with the given ID.

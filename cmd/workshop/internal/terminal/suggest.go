@@ -13,6 +13,8 @@ const (
 	SimulationKey Key = "s"
 	ReplayKey     Key = "a"
 	FullReportKey Key = "f"
+	LabKey        Key = "c"
+	OnwardKey     Key = "n"
 )
 
 // Suggest returns the text that tells the learner to run command, which is about the exercise at hand. That is the command
