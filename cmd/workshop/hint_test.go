@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -56,4 +57,11 @@ func TestHint_EveryStageHasEveryLevel(t *testing.T) {
 			assert.Regexp(t, `of 3\n\n\S`, printed.Text)
 		}
 	}
+}
+
+func TestHint_ReadsAFileWithOtherLineEndings(t *testing.T) {
+	const hints = "chapters/chapter9/01_one/HINTS.md"
+	l := workshop(t)
+	fixture.Write(t, l.root, hints, strings.ReplaceAll(fixture.Read(t, l.root, hints), "\n", "\r"))
+	l.run(0, "", "hint").Has("Describe the first step")
 }

@@ -63,7 +63,8 @@ func TestPosition_FollowsAgenda(t *testing.T) {
 	l.pass("9.2").IsOn("9.5")
 	l.pass("9.5").IsOn("9.1")
 	l.pass("9.1").Has("finished the agenda").Excludes("You are on")
-	l.run(0, "", "test", "9").Has("not started (not on your agenda)", "on the agenda short pass", "finished the agenda short").Excludes("All required")
+	l.run(0, "", "test", "9").Has("passed (not on your agenda)", "on the agenda short pass", "finished the agenda short").
+		Excludes("All required", "todo")
 	l.run(0, "", "start", "-agenda=all").Has("4 of 5 required steps").IsOn("9.4")
 }
 

@@ -71,15 +71,47 @@ func TestStart_AllNamesWhatFailed(t *testing.T) {
 	l.run(0, "", "start", "-all", "-agenda=short").Has("Everything for the agenda short is downloaded").Excludes("Failed")
 }
 
-func TestStart_OffersShortRoutesOnlyToANewcomer(t *testing.T) {
-	const offer = "start -agenda whole-cluster"
-	l := workshop(t)
-	fixture.Write(t, l.root, agenda.Guide, "# Cluster day\n| 0:00 | 1 | Exercise One |\n# Whole cluster\n| 0:00 | 1 | Exercise Two |\n")
-	l.run(0, "", "start").Has(offer, "start -agenda cluster-day", "You are on One.")
-	l.run(0, "", "start", "-agenda=whole-cluster").Has("You are on Two.").Excludes(offer)
+// planDay makes the cluster day consist of the named exercises.
+func (l *student) planDay(titles ...string) {
+	l.t.Helper()
+	text := "# Cluster day\n"
+	for _, title := range titles {
+		text += "| 0:00 | 1 | Exercise " + title + " |\n"
+	}
+	fixture.Write(l.t, l.root, agenda.Guide, text)
+}
 
-	fixture.Write(t, l.root, progress.Dir+"/progress.json", `{"exercises": {}, "tested": "9.1"}`)
-	l.run(0, "", "start").Excludes(offer)
+func TestStart_PutsANewcomerOnTheDay(t *testing.T) {
+	l := classroom(t)
+	l.planDay("three")
+	fixture.Write(t, l.root, progress.Dir+"/progress.json", `{"exercises": {"9.3": {"runs": 1}}, "tested": "9.3"}`) // ran a stub's tests
+	l.run(0, "", "start").Has("Your agenda is cluster-day: one, three.", "You are on one.")
+
+	l.planDay("three", "five")
+	l.run(0, "", "next").Has("Your agenda is cluster-day: one, three, five.")
+	l.run(0, "", "start", "-agenda=cluster-day").Has("Your agenda is cluster-day: three, five.")
+	l.run(0, "", "start").Has("Your agenda is cluster-day: three, five.")
+}
+
+func TestStart_KeepsTheCompleteCourse(t *testing.T) {
+	for name, begin := range map[string]func(l *student){
+		"chosen": func(l *student) { l.run(0, "", "start", "-agenda=all") },
+		"in a room without an agenda": func(l *student) {
+			i := instruct(l.t, l.root)
+			l.run(0, "", "join", i.word, i.address())
+		},
+		"edited": (*student).solve,
+		"passed, and then reset": func(l *student) {
+			fixture.Write(l.t, l.root, progress.Dir+"/progress.json", `{"exercises": {"9.1": {"revision": 1}}}`)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := workshop(t)
+			l.planDay("Two")
+			begin(l)
+			l.run(0, "", "start").Has("You are on One.").Excludes("agenda")
+		})
+	}
 }
 
 func TestStart_ChecksDockerOnlyOnTheWayToItsLab(t *testing.T) {

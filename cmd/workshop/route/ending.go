@@ -123,7 +123,7 @@ func (r *Route) ending(heading string) *Ending {
 		})
 	}
 
-	end.Next = append(end.Next, Suggestion{Text: "Continue with the whole course:", Command: "go tool workshop start -agenda all"})
+	end.Next = append(end.Next, Suggestion{Text: "Continue with the complete course:", Command: "go tool workshop start -agenda all"})
 	return end
 }
 

@@ -5,10 +5,10 @@ import "slices"
 // Resume returns the stop at which the learner continues: the lab that is due, the introduction to an exercise that they have not
 // begun, or the lesson of [Route.Current]. It returns nil if nothing is left.
 func (r *Route) Resume() *Stop {
-	tested, e := r.tested(), r.Current()
+	due, e := r.DueLab(), r.Current()
 	switch {
-	case r.AwaitsLab(tested):
-		return r.At(tested.Lab.Page)
+	case due != nil:
+		return r.At(due.Lab.Page)
 	case e == nil || !r.learner.isOpen(e):
 		return nil
 	}
@@ -27,7 +27,22 @@ func (r *Route) entrance(e *Exercise) *Stop {
 // AwaitsLab reports whether e, which may be nil, has passed and leads to a lab that the learner has not run since.
 // Such a lab is the next step, but no exercise depends on it.
 func (r *Route) AwaitsLab(e *Exercise) bool {
-	return e != nil && e.Lab != nil && !r.omitsLab(e) && !r.learner.isOpen(e) && !r.learner.Passes[e.ID].RanLab
+	return e != nil && e.Lab != nil && !r.OmitsLab(e) && !r.learner.isOpen(e) && !r.learner.Passes[e.ID].RanLab
+}
+
+// DueLab returns the exercise whose lab is the learner's next step, or nil. That is the exercise that was tested last. Once all the
+// exercises of an agenda have passed, it is also one whose [LabStep] is open, whatever the order in which they passed.
+func (r *Route) DueLab() *Exercise {
+	if tested := r.tested(); r.AwaitsLab(tested) {
+		return tested
+	}
+	staysOnAgenda := r.onAgenda && !r.learner.isOpen(r.Current())
+	for _, step := range r.LabSteps() {
+		if staysOnAgenda && step.State == StepOpen {
+			return step.After
+		}
+	}
+	return nil
 }
 
 // Current returns the exercise that was tested last, until it passes, and then [Route.Ahead].

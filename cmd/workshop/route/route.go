@@ -32,14 +32,14 @@ func New(c *Course, l Learner) *Route {
 		return s.Exercise == nil || r.Requires(s.Exercise)
 	})
 	for _, e := range agenda {
-		r.led = append(r.led, filter(r.all, func(s *Stop) bool { return s.Exercise == e && (s.Kind != Lab || !r.omitsLab(e)) })...)
+		r.led = append(r.led, filter(r.all, func(s *Stop) bool { return s.Exercise == e && (s.Kind != Lab || !r.OmitsLab(e)) })...)
 	}
 	return r
 }
 
-// omitsLab reports whether e is on an agenda that leaves out the lab after it. The first run of a lab only shows
+// OmitsLab reports whether e is on an agenda that leaves out the lab after it. The first run of a lab only shows
 // what the exercises before its later runs repair, so it is pointless on an agenda that has none of them.
-func (r *Route) omitsLab(e *Exercise) bool {
+func (r *Route) OmitsLab(e *Exercise) bool {
 	agenda := lookUp(r.course, r.learner.Agenda)
 	if !slices.Contains(agenda, e) || !e.LeadsToLab() {
 		return false

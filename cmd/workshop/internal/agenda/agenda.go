@@ -31,6 +31,27 @@ type Agenda struct {
 	// Table is a checksum of this clone's table of that name, as it was when the copy was made. It is empty if there was
 	// no valid table. The copy itself differs from that table if it came from a room.
 	Table string `json:"table,omitempty"`
+	// Prelude is the ID of an exercise that comes before those of the table, or "". IDs includes it.
+	Prelude string `json:"prelude,omitempty"`
+}
+
+// Default returns the agenda of a newcomer: the course's first exercise, which a class may leave out, and then the cluster day.
+// If an instructor has removed or broken that table, it returns the whole course.
+func Default(c *course.Course) Agenda {
+	day, err := Load(c, "cluster-day")
+	if err != nil {
+		return Agenda{}
+	}
+	return day.withPrelude(c.Exercises()[0].ID)
+}
+
+// withPrelude returns a with the given [Agenda.Prelude].
+func (a Agenda) withPrelude(id string) Agenda {
+	a.Prelude = id
+	if id != "" && !slices.Contains(a.IDs, id) {
+		a.IDs = slices.Concat([]string{id}, a.IDs)
+	}
+	return a
 }
 
 // Load returns the named agenda of c.
@@ -92,7 +113,7 @@ func (a Agenda) Refresh(c *course.Course) (Agenda, error) {
 		a.Table = ""
 		return a, err
 	}
-	return latest, nil
+	return latest.withPrelude(a.Prelude), nil
 }
 
 // MinutesOf returns the time that a gives to e, or else the estimate in the manifest.

@@ -29,10 +29,10 @@ func (a *App) NotifyRoom(ctx context.Context, v *report.Verdict) {
 	a.Room.Report(ctx, where)
 }
 
-// RoomPosition returns what the room is told about the learner's work on e.
+// RoomPosition returns what the room is told about the learner's work on e. An early pass doesn't count.
 func (a *App) RoomPosition(e *course.Exercise) (room.Where, error) {
 	s, err := a.Tracker.LoadState(e)
-	if s == learner.Passed {
+	if s == learner.Passed && !a.Tracker.IsPresumed(e) {
 		return room.Where{Exercise: e.ID, State: room.Solved}, err
 	}
 	return room.Where{Exercise: e.ID, State: room.Working}, err

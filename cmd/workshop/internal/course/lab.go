@@ -22,3 +22,6 @@ func LastWithLab(exercises []*Exercise) *Exercise {
 	}
 	return nil
 }
+
+// HasLabStep reports whether the lab that follows e counts as a step of the course.
+func (e *Exercise) HasLabStep() bool { return e.Lab != nil && e.Lab.Minutes > 0 }

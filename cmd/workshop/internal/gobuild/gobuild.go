@@ -23,7 +23,8 @@ type Command struct {
 	Output io.Writer // receives all that the go command prints
 }
 
-// Run runs c and waits for it. It returns an [*exec.ExitError] if the build fails, and the error of ctx if that is done first.
+// Run runs c and waits for it. It returns a [*DownloadError] if a download fails, an [*exec.ExitError] if the build fails
+// for another reason, and the error of ctx if that is done first.
 func (c Command) Run(ctx context.Context) error {
 	scratch, err := os.MkdirTemp(os.Getenv("GOTMPDIR"), "workshop-build-")
 	if err != nil {
@@ -33,7 +34,9 @@ func (c Command) Run(ctx context.Context) error {
 
 	// Stamping a program runs Git, which fails in a clone that belongs to another user, as in a container.
 	cmd := exec.CommandContext(ctx, "go", append([]string{"build", "-buildvcs=false"}, c.Args...)...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = c.Dir, c.Output, c.Output
+	downloads := NewDownloads(ctx)
+	output := downloads.Tee(c.Output)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = c.Dir, output, output
 	cmd.Env = append(append(cmd.Environ(), NoWorkspace, "GOTMPDIR="+scratch), c.Env...)
 	console.Group(cmd) // so that the compilers stop too
 	cmd.Cancel = func() error {
@@ -43,6 +46,8 @@ func (c Command) Run(ctx context.Context) error {
 		return nil
 	}
 	cmd.WaitDelay = 5 * time.Second
-	err = cmd.Run()
-	return cmp.Or(ctx.Err(), err)
+	if err := cmd.Run(); err != nil {
+		return cmp.Or(ctx.Err(), downloads.Err(ctx, c.Dir), err)
+	}
+	return ctx.Err()
 }

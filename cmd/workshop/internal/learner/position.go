@@ -79,11 +79,33 @@ func (tr *Tracker) Follow(a agenda.Agenda) error {
 		if a.Name == p.Agenda.Name {
 			p.EditAgenda(a)
 		}
-		p.Agenda = a
+		p.Agenda, p.Chose = a, true
 		if !a.IsZero() && !slices.Contains(a.IDs, p.Tested) {
 			p.Tested = ""
 		}
 	})
+}
+
+// KeepCourse notes that the learner has chosen the course that they are on.
+func (tr *Tracker) KeepCourse() error {
+	return tr.Store.Change(func(p *progress.Progress) { p.Chose = true })
+}
+
+// WelcomeNewcomer puts a newcomer at the beginning of the default agenda. A learner who has chosen a course, passed an exercise
+// or edited one is no newcomer. One who has only run the tests of the stubs or a lab still is.
+func (tr *Tracker) WelcomeNewcomer() error {
+	at, err := tr.Position()
+	if err != nil {
+		return err
+	}
+	hasBegun := slices.ContainsFunc(at.All, func(e *course.Exercise) bool {
+		return at.States[e] != Untouched || at.Exercises[e.ID].Revision > 0
+	})
+	day := agenda.Default(tr.course)
+	if hasBegun || at.Chose || !at.Agenda.IsZero() || day.IsZero() {
+		return nil
+	}
+	return tr.Store.Change(func(p *progress.Progress) { p.Agenda, p.Tested, p.Place = day, "", "" })
 }
 
 // Current returns the exercise that the learner should work on.
@@ -174,6 +196,14 @@ func (at *Position) PlannedIn(c *course.Chapter) ([]*course.Exercise, error) {
 // LacksOwnLab reports whether e's tests pass, but the learner has yet to run the lab that its own lesson ends in.
 func (at *Position) LacksOwnLab(e *course.Exercise) bool {
 	return at.Way.AwaitsLab(e) && !e.LeadsToLab()
+}
+
+// DueLabStep returns the exercise whose lab is the learner's next step and counts as one, or nil.
+func (at *Position) DueLabStep() *course.Exercise {
+	if e := at.Way.DueLab(); e != nil && e.HasLabStep() {
+		return e
+	}
+	return nil
 }
 
 // OpensSection returns the section that e is the first of in exercises, or nil. An agenda has no tracks.

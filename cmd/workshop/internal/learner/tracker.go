@@ -21,18 +21,21 @@ type Tracker struct {
 	Store    *progress.Store // of the saved progress
 	stderr   io.Writer       // for warnings about the store
 	detector func() bool     // reports whether the race detector is available
+
+	presumed map[*course.Exercise]Fingerprints // see [Tracker.Presume]
 }
 
 // NewTracker returns a tracker of the progress in store. It prints warnings to stderr, and
 // calls detector to learn whether the race detector is available.
 func NewTracker(c *course.Course, store *progress.Store, stderr io.Writer, detector func() bool) *Tracker {
-	return &Tracker{course: c, Store: store, stderr: stderr, detector: detector}
+	return &Tracker{course: c, Store: store, stderr: stderr, detector: detector, presumed: map[*course.Exercise]Fingerprints{}}
 }
 
-// Progress loads the learner's progress. If the file was unreadable, it prints a warning
-// and returns empty progress.
+// Progress loads the learner's progress, and adds the presumed passes. If the file was unreadable, it prints a warning
+// and starts from empty progress.
 func (tr *Tracker) Progress() (progress.Progress, error) {
 	p, err := tr.Store.Load()
+	tr.addPresumed(p)
 	if lost, ok := errors.AsType[*progress.CorruptError](err); ok {
 		fmt.Fprintln(tr.stderr, lost)
 		return p, nil
@@ -239,7 +242,8 @@ func (tr *Tracker) NotPassed(exercises []*course.Exercise) []*course.Exercise {
 func (tr *Tracker) RecordLabRun(command string) {
 	err := tr.Store.Change(func(p *progress.Progress) {
 		for _, e := range tr.course.Exercises() {
-			if r := p.Exercises[e.ID]; r.Passed != "" && e.Lab != nil && e.Lab.Command == command {
+			r := p.Exercises[e.ID]
+			if hasPassed := r.Passed != "" || tr.IsPresumed(e); hasPassed && e.Lab != nil && e.Lab.Command == command {
 				r.RanLab = true
 				p.Exercises[e.ID] = r
 			}

@@ -34,6 +34,7 @@ type Progress struct {
 	Tested    string            `json:"tested,omitempty"` // ID of the exercise that the learner last chose to test
 	Place     string            `json:"place,omitempty"`  // like Tested, but only among the exercises of the agenda
 	Agenda    agenda.Agenda     `json:"agenda,omitzero"`
+	Chose     bool              `json:"chose,omitempty"` // the learner has chosen Agenda, even if that is the whole course
 	Lines     map[string]Line   `json:"lines,omitempty"` // of the parts lab, keyed by the ID of the part's exercise
 }
 

@@ -110,6 +110,9 @@ func (v *Verdict) notes() (notes []string) {
 	if v.Kind == Passed && v.Exercise.HasUntrackedLab() {
 		notes = append(notes, "The tests are only the start of "+v.Exercise.Title+". Run the lab as the lesson describes.")
 	}
+	if v.IsEarly {
+		notes = append(notes, "This pass counts once it has been checked for data races.")
+	}
 	if v.Kind == Passed && v.RaceSkipReason != "" {
 		notes = append(notes, "Not checked for data races: "+v.RaceSkipReason)
 	}

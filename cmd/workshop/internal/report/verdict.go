@@ -28,6 +28,7 @@ type Verdict struct {
 	Earlier *suite.Test // a failure, with the same code, of a test that has now passed
 	Changes []string    // why an update has changed the failing tests since the exercise passed
 	IsSaved bool        // it replaces the saved verdict, so no later run will repeat its news
+	IsEarly bool        // it is a pass that has yet to be checked for data races
 
 	course        *course.Course
 	round         roundStatus

@@ -2,18 +2,25 @@ package runner
 
 import (
 	"context"
+	"path/filepath"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
+	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 )
 
-// A Build is one way in which the tests of an exercise are compiled.
+// A Build is one way in which the tests of an exercise are compiled, or the lab that follows them.
 type Build struct {
 	Exercise *course.Exercise
 	race     bool
+	lab      bool // the director of the parts lab, instead of the tests
 }
 
 func compileTests(ctx context.Context, b Build) error {
+	if root := b.Exercise.Path(); b.lab {
+		return wholelab.Programs(filepath.Join(root, variant.Cache, "parts")).BuildDirector(ctx, root)
+	}
 	return suite.Compile(ctx, b.Exercise, suite.Options{Race: b.race})
 }
 
@@ -23,6 +30,9 @@ func (rn *Runner) BuildsOf(exercises []*course.Exercise) (builds []Build) {
 		builds = append(builds, Build{Exercise: e})
 		if rn.HasRaceDetector() {
 			builds = append(builds, Build{Exercise: e, race: true})
+		}
+		if e.HasLabStep() {
+			builds = append(builds, Build{Exercise: e, lab: true})
 		}
 	}
 	return builds

@@ -46,6 +46,7 @@ func (rn *Runner) Grade(ctx context.Context, exercises []*course.Exercise, note 
 	broken := map[*course.Exercise]*suite.Result{}
 	unknown := map[*course.Exercise]bool{} // exercises whose generated code may be stale
 	for _, e := range exercises {
+		rn.dropEarly(e)
 		var err error
 		if broken[e], err = rn.regenerate(ctx, e); err != nil {
 			fmt.Fprintln(rn.term.Stderr, err)
@@ -65,7 +66,7 @@ func (rn *Runner) Grade(ctx context.Context, exercises []*course.Exercise, note 
 		results[i] = cmp.Or(broken[r.Exercise], r) // r ran against stale generated code
 	}
 	if err == nil {
-		err = rn.races(ctx, results)
+		err = rn.races(ctx, results, raceNote(results))
 	}
 	if err != nil {
 		return nil, err

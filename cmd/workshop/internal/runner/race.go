@@ -43,8 +43,8 @@ func (rn *Runner) prepareRaces(ctx context.Context, e *course.Exercise) (started
 // races reruns the passing exercises with the race detector and replaces the result of
 // any that has a data race, since such code does not count as solved, or that gets no verdict.
 // It also reruns an exercise that crashed on a concurrent map access, because only the detector shows
-// both accesses. If the detector cannot run, races records the reason in each result.
-func (rn *Runner) races(ctx context.Context, results []*suite.Result) error {
+// both accesses. If the detector cannot run, races records the reason in each result. It shows note meanwhile.
+func (rn *Runner) races(ctx context.Context, results []*suite.Result, note string) error {
 	var suspects []*course.Exercise
 	for _, r := range results {
 		if v := diagnose.Of(r); r.Solved() && !r.Exercise.Judged || v != nil && v.Kind == diagnose.Race {
@@ -57,10 +57,6 @@ func (rn *Runner) races(ctx context.Context, results []*suite.Result) error {
 	if !rn.HasRaceDetector() {
 		skipRaces(results, NoCompiler)
 		return ctx.Err()
-	}
-	note := "Checking for data races (slow the first time in a chapter)…"
-	if len(results) == 1 && results[0].Solved() {
-		note = "The tests pass. " + note
 	}
 	rn.term.ShowStatus(note)
 	defer rn.term.EraseStatus()
@@ -81,6 +77,15 @@ func (rn *Runner) races(ctx context.Context, results []*suite.Result) error {
 		}
 	}
 	return nil
+}
+
+// raceNote returns the status message for a learner who waits until results are checked for data races.
+func raceNote(results []*suite.Result) string {
+	const note = "Checking for data races (slow the first time in a chapter)…"
+	if len(results) == 1 && results[0].Solved() {
+		return "The tests pass. " + note
+	}
+	return note
 }
 
 func skipRaces(results []*suite.Result, reason string) {

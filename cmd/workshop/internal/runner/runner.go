@@ -30,6 +30,7 @@ type Runner struct {
 
 	failing *course.Exercise  // the exercise of the last attempt if its causes were looked for, or nil
 	lucky   []*report.Verdict // the recorded runs that have an earlier failure
+	early   []*trial          // the early passes, oldest first; the tracker presumes exactly these
 }
 
 // New returns a runner that records outcomes in tr, and calls detector to learn whether the race detector is available.
@@ -43,17 +44,39 @@ func (rn *Runner) Try(ctx context.Context, e *course.Exercise, o suite.Options) 
 	if err := rn.WarnModified(e); err != nil {
 		return nil, err
 	}
-	return rn.Attempt(ctx, e, o, func(*report.Verdict) bool { return true })
+	return rn.Attempt(ctx, e, o, always)
 }
+
+func always(*report.Verdict) bool { return true }
 
 // Attempt is like [Runner.Try], but does not warn about modified tests, and counts the run as work on
 // e only if isWork returns true. A pass is recorded only if the tests are intact.
 func (rn *Runner) Attempt(ctx context.Context, e *course.Exercise, o suite.Options,
 	isWork func(*report.Verdict) bool,
 ) (*report.Verdict, error) {
+	return rn.attempt(ctx, &trial{exercise: e, options: o, isWork: isWork})
+}
+
+// A trial is one attempt at an exercise.
+type trial struct {
+	exercise       *course.Exercise
+	options        suite.Options
+	isWork         func(*report.Verdict) bool
+	postponesRaces bool // a pass is early
+
+	// Running the tests sets these.
+	modified string // see [modifiedTests]
+	tested   learner.Fingerprints
+	result   *suite.Result
+	causes   func() []string // see [Runner.lookForCauses]
+}
+
+// attempt runs the tests of t, and concludes it.
+func (rn *Runner) attempt(ctx context.Context, t *trial) (v *report.Verdict, err error) {
+	e := t.exercise
 	defer rn.MarkRunning(ctx, e.ID)()
-	modified, err := modifiedTests(e)
-	if err != nil {
+	rn.dropEarly(e)
+	if t.modified, err = modifiedTests(e); err != nil {
 		return nil, err
 	}
 	broken, err := rn.regenerate(ctx, e)
@@ -61,23 +84,29 @@ func (rn *Runner) Attempt(ctx context.Context, e *course.Exercise, o suite.Optio
 		return nil, err
 	}
 	if broken != nil {
-		v := rn.Judge(broken, modified)
+		v := rn.Judge(broken, t.modified)
 		rn.WarnUnsaved(rn.Save(v))
 		return v, nil
 	}
 
-	tested, err := learner.TakeFingerprints(e)
-	if err != nil {
+	if t.tested, err = learner.TakeFingerprints(e); err != nil {
 		return nil, err
 	}
-	o.Width, o.Passed = rn.term.Width, rn.tracker
+	t.options.Width, t.options.Passed = rn.term.Width, rn.tracker
+	t.postponesRaces = t.postponesRaces && t.modified == "" // otherwise a pass doesn't count
 	rn.room.Begin(ctx)
 	causes, stopLooking := rn.lookForCauses(ctx, e)
 	defer stopLooking()
-	r, err := rn.Run(ctx, e, o)
-	if err != nil {
+	if t.result, err = rn.run(ctx, e, t.options, t.postponesRaces); err != nil {
 		return nil, err
 	}
+	t.causes = causes
+	return rn.conclude(ctx, t)
+}
+
+// conclude judges the result of t, and records the verdict.
+func (rn *Runner) conclude(ctx context.Context, t *trial) (*report.Verdict, error) {
+	r, o := t.result, t.options
 	if err := rn.steps(ctx, r, o); err != nil {
 		return nil, err
 	}
@@ -87,14 +116,18 @@ func (rn *Runner) Attempt(ctx context.Context, e *course.Exercise, o suite.Optio
 		}
 	}
 
-	v := rn.Judge(r, modified)
-	if isWork(v) {
+	v := rn.Judge(r, t.modified)
+	if t.postponesRaces && v.Counts() {
+		rn.passEarly(t, v)
+		return v, nil
+	}
+	if t.isWork(v) {
 		if diagnose.FailedOnOwnCode(r) {
 			rn.term.ShowStatus("Looking for the cause in your code…")
-			v.Causes, rn.failing = causes(), e
+			v.Causes, rn.failing = t.causes(), t.exercise
 			rn.term.EraseStatus()
 		}
-		rn.recordAttempt(v, o, tested)
+		rn.recordAttempt(v, o, t.tested)
 	}
 	if o.Seed == 0 && (o.Run == "" || v.Kind == report.Passed) {
 		rn.WarnUnsaved(rn.Save(v))
@@ -116,6 +149,11 @@ func (rn *Runner) lookForCauses(ctx context.Context, e *course.Exercise) (causes
 
 // Run runs e's tests, and checks a pass for data races. It records nothing.
 func (rn *Runner) Run(ctx context.Context, e *course.Exercise, o suite.Options) (*suite.Result, error) {
+	return rn.run(ctx, e, o, false)
+}
+
+// run implements [Runner.Run]. If postponesRaces is set, it leaves the check of a pass to the caller.
+func (rn *Runner) run(ctx context.Context, e *course.Exercise, o suite.Options, postponesRaces bool) (*suite.Result, error) {
 	note := fmt.Sprintf("Compiling and testing %s; a hung test is stopped after %.0f s…", e.Title, suite.Timeout(e).Seconds())
 	if e.Judged {
 		defer rn.term.ShowElapsed(ctx)()
@@ -123,17 +161,19 @@ func (rn *Runner) Run(ctx context.Context, e *course.Exercise, o suite.Options) 
 	}
 	rn.term.ShowStatus(note)
 	checksRaces, stopBuilding := o.Seed == 0 && !o.Race, func() {}
-	if checksRaces {
+	if checksRaces && !postponesRaces {
 		o.Started, stopBuilding = rn.prepareRaces(ctx, e)
 	}
 	results, err := suite.Run(ctx, rn.course.Root, []*course.Exercise{e}, o)
 	stopBuilding()
 	rn.term.EraseStatus()
-	if err == nil && checksRaces {
-		err = rn.races(ctx, results)
-	}
 	if err != nil {
 		return nil, err
+	}
+	if isPostponed := postponesRaces && results[0].Solved(); checksRaces && !isPostponed {
+		if err := rn.races(ctx, results, raceNote(results)); err != nil {
+			return nil, err
+		}
 	}
 	r := results[0]
 	r.Partial = r.Partial || o.Run != ""

@@ -33,6 +33,15 @@ func (t *Terminal) EraseStatus() {
 	t.drawStatus("")
 }
 
+// PrintNotice writes a paragraph to t.Stderr, above any status message. Like those, it may come from any goroutine.
+func (t *Terminal) PrintNotice(text string) {
+	t.status.mu.Lock()
+	defer t.status.mu.Unlock()
+	t.drawStatus("")
+	fmt.Fprintln(t.Stderr, t.Wrap(text, ""))
+	t.drawStatus(t.status.text)
+}
+
 func (t *Terminal) drawStatus(text string) {
 	if t.IsScreen {
 		fmt.Fprint(t.Out, "\r\x1b[2K"+t.Paint(Faint, t.Clip(text)))

@@ -64,7 +64,7 @@ func author(ctx context.Context, a *cli.App, args []string) error {
 
 // authorNew creates the files for an exercise that the manifest lists as a draft.
 func authorNew(a *cli.App, args []string) error {
-	if len(args) != 1 {
+	if len(args) != 1 || cli.AsksForHelp(args[0]) {
 		return cli.Usagef("author new needs the ID of an exercise that its chapter's " + course.Contents +
 			" lists as a draft, such as 4.4")
 	}
@@ -121,7 +121,7 @@ func authorStubs(a *cli.App, args []string) ([]string, error) {
 // convertIncorrect calls convert for the incorrect solutions that args names: an exercise,
 // optionally followed by misconceptions. It prints the files that were written.
 func convertIncorrect(a *cli.App, command string, args []string, convert func(*course.Exercise, string) ([]string, error)) error {
-	if len(args) == 0 {
+	if len(args) == 0 || slices.ContainsFunc(args, cli.AsksForHelp) {
 		return cli.Usagef("author %s needs an exercise, such as 4.4, optionally followed by misconceptions", command)
 	}
 	exercises, err := cli.SelectExercises(a.Course, args[:1])

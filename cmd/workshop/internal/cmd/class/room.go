@@ -140,10 +140,13 @@ func Join(ctx context.Context, a *cli.App, args []string) error {
 	if err != nil {
 		return joinError(err, word, at)
 	}
-	if !j.Agenda.IsZero() {
-		if where, err = followRoom(ctx, a, j.Agenda); err != nil {
-			return err
-		}
+	if j.Agenda.IsZero() {
+		err = a.Tracker.KeepCourse() // the class takes the complete course, so start must not choose the day
+	} else {
+		where, err = followRoom(ctx, a, j.Agenda)
+	}
+	if err != nil {
+		return err
 	}
 	text, err := json.Marshal(j.Record(where))
 	if err != nil {

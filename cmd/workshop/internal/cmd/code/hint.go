@@ -5,7 +5,6 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
@@ -14,6 +13,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/internal/markdown"
+	"github.com/protocluster/workshop/internal/textfile"
 )
 
 const levels = 3
@@ -52,7 +52,7 @@ func Hint(_ context.Context, a *cli.App, args []string) error {
 	if level < 1 || level > levels {
 		return cli.Usagef("-level must be from 1 to %d, got %d", levels, level)
 	}
-	text, err := os.ReadFile(e.Path(e.TextDir(), "HINTS.md"))
+	text, err := textfile.Read(e.Path(e.TextDir(), "HINTS.md"))
 	if err != nil {
 		return err
 	}

@@ -8,7 +8,8 @@ import (
 // printScene offers the scene that shows e's code in a cluster, if there is one.
 func printScene(term *terminal.Terminal, e *course.Exercise) {
 	if e.Scene != "" {
-		term.Printf("\n%s go tool workshop lab %s\n", term.Paint(terminal.Bold, "Watch it work in a cluster:"), e.Scene)
+		term.Printf("\n%s %s\n", term.Paint(terminal.Bold, "Watch it work in a cluster:"),
+			term.Suggest(terminal.LabKey, "go tool workshop lab "+e.Scene))
 	}
 }
 
@@ -20,5 +21,13 @@ func PrintLabStep(term *terminal.Terminal, e *course.Exercise) {
 	}
 	term.Println(term.Paint(terminal.Bold, "The tests of "+e.Title+" pass. Next, run "+lab+"."))
 	term.Println(term.Wrap(e.Lab.Why, ""))
-	term.Printf("  read   %s\n  run    go tool workshop lab %s\n", e.Lab.Page, e.Lab.Command)
+
+	run := "go tool workshop lab " + e.Lab.Command
+	switch {
+	case e.HasLabStep():
+		run = term.Suggest(terminal.OnwardKey, run)
+	case e.LeadsToLab(): // the Docker lab takes several commands, so it has no key
+		run = term.Suggest(terminal.LabKey, run)
+	}
+	term.Printf("  read   %s\n  run    %s\n", e.Lab.Page, run)
 }

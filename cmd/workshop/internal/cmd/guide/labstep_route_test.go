@@ -30,12 +30,12 @@ func upToDockerLab(t *testing.T, ranPartsLab bool) *walker {
 func TestNext_ClusterDayEndsWithThePartsLab(t *testing.T) {
 	for ranLab, want := range map[bool][]string{
 		false: {"Next, run the parts lab."},
-		true:  {"9 of 9 required steps done", "You've finished the agenda cluster-day!", "watch docker-lab"},
+		true:  {"11 of 11 required steps done", "You've finished the agenda cluster-day!", "watch docker-lab"},
 	} {
 		w := upToDockerLab(t, ranLab)
 		w.progress.Agenda.IDs = slices.DeleteFunc(w.progress.Agenda.IDs, func(id string) bool { return id == "4.11" })
 		_, printed := w.next()
-		printed.Has(want...).Excludes("Apart from")
+		printed.Has(want...).Excludes("Apart from", "After the lab")
 	}
 }
 
@@ -43,15 +43,15 @@ func TestNext_CountsTheDockerLabOnceItHasRun(t *testing.T) {
 	w := upToDockerLab(t, true)
 	w.pass("4.11", false)
 	_, printed := w.next()
-	printed.Has("9 of 10 required steps done", "lab up -code mine")
+	printed.Has("11 of 12 required steps done", "lab up -code mine")
 
 	w.progress.Tested = "4.16"
 	_, printed = w.next()
-	printed.Has("9 of 9 required steps done", "without")
+	printed.Has("11 of 11 required steps done", "without")
 
 	w.pass("4.11", true)
 	_, printed = w.next()
-	printed.Has("10 of 10 required steps done", "You've finished the agenda cluster-day!").Excludes("without the Docker lab")
+	printed.Has("12 of 12 required steps done", "You've finished the agenda cluster-day!").Excludes("without the Docker lab")
 }
 
 func TestNext_ClusterDayEndsWithoutDocker(t *testing.T) {

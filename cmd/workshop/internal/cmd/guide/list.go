@@ -50,7 +50,7 @@ func List(_ context.Context, a *cli.App, args []string) error {
 
 // printRows prints a row for each exercise, below the headings of its chapter and section.
 func printRows(a *cli.App, at *learner.Position, exercises []*course.Exercise) {
-	here := at.Current()
+	here, due := at.Current(), at.DueLabStep()
 	for i, e := range exercises {
 		introductions, _ := at.Way.Approach(e)
 		if i == 0 || exercises[i-1].Chapter() != e.Chapter() {
@@ -61,8 +61,39 @@ func printRows(a *cli.App, at *learner.Position, exercises []*course.Exercise) {
 			a.Term.Println("  " + a.Term.Paint(terminal.Bold, part.Caption()))
 			printReading(a, introductions, part)
 		}
-		printRow(a, at, e, e == here)
+		printRow(a, at, e, e == here && due == nil)
+		for _, step := range at.Way.LabSteps() {
+			if step.After == e {
+				printLabRow(a.Term, step, e == due)
+			}
+		}
 	}
+	printLines(a.Term, at, exercises)
+}
+
+// printLabRow prints the row of a run of a lab.
+func printLabRow(term *terminal.Terminal, step route.LabStep, here bool) {
+	mark, color := "", terminal.Faint
+	switch step.State {
+	case route.StepDone:
+		mark, color = "done", terminal.Green
+	case route.StepSkipped:
+		mark = "skipped"
+	case route.StepOpen:
+	}
+	lab := step.After.Lab
+	beside, below := placeObjective(term, "go tool workshop lab "+lab.Command)
+	line := fmt.Sprintf(listRow, "The "+lab.Command+" lab", lab.Minutes, "lab", beside)
+	term.Printf("%s%s\n%s", rowMargin(term, here, color, mark), strings.TrimRight(line, " "), below)
+}
+
+// rowMargin returns the start of a row: an arrow if the learner is there, and the mark of its status.
+func rowMargin(term *terminal.Terminal, here bool, color, mark string) string {
+	arrow := "  "
+	if here {
+		arrow = "> "
+	}
+	return arrow + term.Paint(color, fmt.Sprintf("%-7s", mark)) + "  "
 }
 
 // listRow formats a title, its minutes, its level and its objective.
@@ -88,10 +119,6 @@ func printRow(a *cli.App, at *learner.Position, e *course.Exercise, here bool) {
 	} else if s == learner.Passed {
 		color = terminal.Green
 	}
-	arrow := "  "
-	if here {
-		arrow = "> "
-	}
 	var level string
 	switch {
 	case at.IsOptional(e):
@@ -99,10 +126,9 @@ func printRow(a *cli.App, at *learner.Position, e *course.Exercise, here bool) {
 	case e.Level == course.Lab:
 		level = "lab"
 	}
-	mark = a.Term.Paint(color, fmt.Sprintf("%-7s", mark))
 	beside, below := placeObjective(a.Term, e.Objective)
 	line := fmt.Sprintf(listRow, e.Title, at.Agenda.MinutesOf(e), level, beside)
-	a.Term.Printf("%s%s  %s\n%s", arrow, mark, strings.TrimRight(line, " "), below)
+	a.Term.Printf("%s%s\n%s", rowMargin(a.Term, here, color, mark), strings.TrimRight(line, " "), below)
 	if s != learner.Passed {
 		a.Term.Printf("%s", changeNotice(a.Term, at, e, "           "))
 	}

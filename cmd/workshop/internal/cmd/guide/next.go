@@ -29,14 +29,18 @@ func Next(_ context.Context, a *cli.App, _ []string) error {
 	return nil
 }
 
-// Orient is like next, but returns the current exercise and the page to read instead of listing the steps. It returns nil if the
-// learner has finished, or a lab comes first.
+// Orient is like next, but returns the current exercise and the page to read instead of listing the steps. If a run of a lab is the
+// next step, it returns the exercise before that. It returns nil if the learner has finished, or another lab comes first.
 func Orient(a *cli.App) (e *course.Exercise, page string, err error) {
 	at, err := a.Tracker.Position()
 	if err != nil {
 		return nil, "", err
 	}
 	printProgress(a, at)
+	if due := at.DueLabStep(); due != nil && !at.FinishedCourse() {
+		PrintLabStep(a.Term, due)
+		return due, at.Page(), nil
+	}
 	atEndOfAgenda := at.FinishedAgenda() && !at.IsOpen(at.Current())
 	if at.Way.AwaitsLab(at.LastTested) || atEndOfAgenda || at.FinishedCourse() {
 		Proceed(a, at)
@@ -82,6 +86,19 @@ func ProgressSummary(at *learner.Position) string {
 			done++
 		}
 	}
+	for _, step := range at.Way.LabSteps() {
+		if step.State == route.StepSkipped {
+			continue
+		}
+		required++
+		minutes += step.After.Lab.Minutes
+		if step.State == route.StepDone {
+			done++
+		} else {
+			minutesLeft += step.After.Lab.Minutes
+		}
+	}
+
 	text := fmt.Sprintf("%s %d of %d required steps done", terminal.ProgressBar(minutes-minutesLeft, minutes), done, required)
 	if !at.Agenda.IsZero() {
 		text += fmt.Sprintf(" (agenda %v)", at.Agenda)
@@ -104,8 +121,13 @@ func PrintAgenda(term *terminal.Terminal, c *course.Course, followed agenda.Agen
 // Proceed introduces the current exercise, or the lab that comes first. The course is complete without the optional exercises.
 func Proceed(a *cli.App, at *learner.Position) {
 	e := at.Current()
-	if at.Way.AwaitsLab(at.LastTested) {
-		PrintLabStep(a.Term, at.LastTested)
+	if due := at.Way.DueLab(); due != nil {
+		PrintLabStep(a.Term, due)
+		isOpenStep := slices.Contains(at.Way.LabSteps(), route.LabStep{After: due, State: route.StepOpen})
+		if endsAgenda := isOpenStep && !at.IsOpen(e) && !at.FinishedCourse(); endsAgenda {
+			a.Term.Println("  then   go tool workshop next")
+			return
+		}
 		if !at.FinishedCourse() && !at.FinishedAgenda() {
 			a.Term.Printf("  then   go tool workshop next\n  skip   go tool workshop watch %s (to go on without the lab)\n", e.Name())
 			return

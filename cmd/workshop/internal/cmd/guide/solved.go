@@ -1,14 +1,15 @@
 package guide
 
 import (
-	"os"
 	"slices"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/internal/markdown"
+	"github.com/protocluster/workshop/internal/textfile"
 )
 
 // PrintSolved follows a pass with what there is to read about it, and introduces the next exercise.
@@ -17,9 +18,7 @@ func PrintSolved(a *cli.App, e *course.Exercise) error {
 	if err != nil {
 		return err
 	}
-	if !at.LacksOwnLab(e) { // the debrief would answer the lab's predictions
-		PrintAfterword(a.Term, e)
-	}
+	PrintAfterPass(a.Term, at, e)
 	if at.IsOpen(e) { // a pass doesn't count if the tests were modified
 		return nil
 	}
@@ -42,10 +41,26 @@ func PrintPassedStages(a *cli.App, v *report.Verdict) error {
 	return err
 }
 
+// PrintAfterPass prints the afterword of e, without what a lab that is due replaces.
+func PrintAfterPass(term *terminal.Terminal, at *learner.Position, e *course.Exercise) {
+	switch {
+	case at.LacksOwnLab(e): // the debrief would answer the lab's predictions
+	case at.DueLabStep() != nil: // it plays every scene
+		PrintRealRun(term, e)
+		printReview(term, e)
+	default:
+		PrintAfterword(term, e)
+	}
+}
+
 // PrintAfterword points to the rest of a solved exercise's lesson, and to the commands for comparing solutions.
 func PrintAfterword(term *terminal.Terminal, e *course.Exercise) {
 	PrintRealRun(term, e)
 	printScene(term, e)
+	printReview(term, e)
+}
+
+func printReview(term *terminal.Terminal, e *course.Exercise) {
 	PrintDebriefs(term, e)
 	if e.HasCode() {
 		term.Printf("\nCompare with the reference solution: %s\n", term.Suggest(terminal.DiffKey, "go tool workshop diff "+e.Name()))
@@ -69,7 +84,7 @@ func PrintRealRun(term *terminal.Terminal, e *course.Exercise) {
 // PrintDebriefs points to the debriefs of the solved exercises that have one.
 func PrintDebriefs(term *terminal.Terminal, solved ...*course.Exercise) {
 	solved = slices.DeleteFunc(slices.Clone(solved), func(e *course.Exercise) bool {
-		text, err := os.ReadFile(e.Path(e.TextDir(), "README.md"))
+		text, err := textfile.Read(e.Path(e.TextDir(), "README.md"))
 		return err != nil || markdown.SectionText(string(text), "Debrief") == ""
 	})
 	if len(solved) == 0 {

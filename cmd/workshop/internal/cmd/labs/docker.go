@@ -98,19 +98,19 @@ func labDocker(ctx context.Context, a *cli.App, args []string) error {
 		if slices.Contains(dockerlab.Verbs, dockerlab.Verb(verb)) {
 			return labDo(ctx, a, l, dockerlab.Verb(verb), rest)
 		}
-		return cli.Usagef("unknown lab command %q; run \"go tool workshop lab\" to list the commands", verb)
+		return cli.Usagef("unknown lab command %q; run \"go tool workshop lab -h\" to list the commands", verb)
 	}
 }
 
 func labHelp(ctx context.Context, a *cli.App, l *dockerlab.Lab) error {
-	fmt.Fprint(a.Term.Out, "The Docker lab runs a cluster in containers: Consul, PostgreSQL, three members,\nand a client that "+
+	for _, local := range localLabs {
+		usage := strings.TrimSpace(local.name + " " + strings.ReplaceAll(local.args, "...", ""))
+		a.Term.Printf("  lab %-28s %s\n", usage, local.brief)
+	}
+	a.Term.Printf("\nOnly the Docker lab needs Docker. It runs Consul, PostgreSQL, three members,\nand a client that " +
 		"sends requests to 1,000 users and serves a dashboard.\n\n")
 	for _, c := range dockerCommands {
 		a.Term.Printf("  lab %-28s %s\n", strings.TrimSpace(c.name+" "+c.args), c.brief)
-	}
-	for _, local := range localLabs {
-		usage := strings.TrimSpace(local.name + " " + strings.ReplaceAll(local.args, "...", ""))
-		a.Term.Printf("  lab %-28s no Docker: %s\n", usage, local.brief)
 	}
 	a.Term.Println("\nSee chapters/chapter4/11_lab/README.md for a walkthrough.")
 	if s, err := l.Status(ctx); err == nil {

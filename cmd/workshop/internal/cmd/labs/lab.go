@@ -6,9 +6,12 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
@@ -42,8 +45,16 @@ var localLabs = []struct {
 	},
 }
 
-// Run runs the lab that args names, or else a subcommand of the Docker lab.
+// Run runs the lab that args names, or else a subcommand of the Docker lab. Without args, it runs the lab of the learner's
+// current step, or else the parts lab.
 func Run(ctx context.Context, a *cli.App, args []string) error {
+	if len(args) == 0 {
+		at, err := a.Tracker.Position()
+		if err != nil {
+			return err
+		}
+		args = strings.Fields(currentLab(at))
+	}
 	for _, l := range localLabs {
 		if len(args) > 0 && args[0] == l.name {
 			return l.run(ctx, a, args[1:])
@@ -51,6 +62,26 @@ func Run(ctx context.Context, a *cli.App, args []string) error {
 	}
 	return labDocker(ctx, a, args)
 }
+
+// currentLab returns the arguments that run the lab of the learner's current step, or else the parts lab.
+func currentLab(at *learner.Position) string {
+	if due := at.Way.DueLab(); due != nil {
+		return due.Lab.Command
+	}
+	switch e := at.Current(); {
+	case !at.IsOpen(e):
+	case e.Judged:
+		return "scratch"
+	case e.ID == report.WholeClusterID:
+		return "whole"
+	case e.Lab != nil && !at.Way.OmitsLab(e):
+		return e.Lab.Command
+	}
+	return "parts"
+}
+
+// Help lists the labs and the subcommands of the Docker lab.
+func Help(ctx context.Context, a *cli.App) error { return labDocker(ctx, a, nil) }
 
 // Usage returns the arguments and the description of the named lab, if it has its own.
 func Usage(name string) (args, description string, ok bool) {

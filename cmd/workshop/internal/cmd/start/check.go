@@ -3,6 +3,7 @@ package start
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -54,7 +55,12 @@ func buildsExercise(ctx context.Context, a *cli.App) check {
 	}
 	a.Term.Printf("      Compiling %s…\n", e.Title)
 	build := gobuild.Command{Dir: a.Course.Root, Args: []string{"-o", os.DevNull, "./" + e.LearnerDir()}}
-	if build.Run(ctx) != nil {
+	err = build.Run(ctx)
+	if failure, ok := errors.AsType[*gobuild.DownloadError](err); ok {
+		return check{"The download of " + failure.Module + " failed",
+			"Check your network connection and the GOPROXY setting, and run this command again."}
+	}
+	if err != nil {
 		return check{e.Title + " failed to build", fmt.Sprintf(`To see why, run "go tool workshop test %s".`, e.Name())}
 	}
 	return check{what: e.Title + " builds"}

@@ -18,7 +18,7 @@ func Run(ctx context.Context, a *cli.App, args []string) error {
 	var name string
 	var all bool
 	rest, err := cli.ParseFlags("start", args, func(f *flag.FlagSet) {
-		f.StringVar(&name, "agenda", "", "follow the agenda with this `name`, such as one-day; all means the whole course")
+		f.StringVar(&name, "agenda", "", "follow the agenda with this `name` instead of the cluster day; all means the complete course")
 		f.BoolVar(&all, "all", false, "download and compile all that your agenda or the whole course needs, and then exit")
 	})
 	if err != nil {
@@ -34,6 +34,11 @@ func Run(ctx context.Context, a *cli.App, args []string) error {
 		}
 		if err := a.Tracker.Follow(chosen); err != nil {
 			return err
+		}
+	}
+	if !all { // which prepares the whole course for a learner who has yet to choose
+		if err := a.Tracker.WelcomeNewcomer(); err != nil {
+			fmt.Fprintln(a.Term.Stderr, err) // the checks say what to do about it
 		}
 	}
 	printOpening(a.Term)
@@ -59,31 +64,6 @@ func Run(ctx context.Context, a *cli.App, args []string) error {
 	return leadToFirstLesson(ctx, a)
 }
 
-// offerShortRoutes mentions the agendas that begin in chapter 4, if the learner has no agenda yet and has run no tests.
-func offerShortRoutes(a *cli.App) error {
-	p, err := a.Tracker.Progress()
-	if err != nil {
-		return err
-	}
-
-	var commands []string
-	for _, offer := range []struct{ name, remark string }{
-		{"cluster-day", "part by part, in a day"},
-		{"whole-cluster", "in one piece, in an afternoon"},
-	} {
-		if _, err := agenda.Load(a.Course, offer.name); err == nil { // an instructor may have removed it
-			commands = append(commands, fmt.Sprintf("  go tool workshop start -agenda %s (%s)", offer.name, offer.remark))
-		}
-	}
-
-	isNewcomer := p.Agenda.IsZero() && p.Tested == "" && len(p.Exercises) == 0
-	if isNewcomer && len(commands) > 0 {
-		const offer = "If you already know what an actor is, you can go straight to the cluster:"
-		a.Term.Printf("%s\n%s\n\n", a.Term.Wrap(offer, ""), strings.Join(commands, "\n"))
-	}
-	return nil
-}
-
 // leadToFirstLesson introduces the current exercise, and ends with one thing to do. In a terminal, it offers to do that itself.
 func leadToFirstLesson(ctx context.Context, a *cli.App) error {
 	e, page, err := guide.Orient(a)
@@ -91,9 +71,6 @@ func leadToFirstLesson(ctx context.Context, a *cli.App) error {
 		return err
 	}
 	a.Term.Println()
-	if err := offerShortRoutes(a); err != nil {
-		return err
-	}
 	accepted, err := offerBook(ctx, a)
 	if err != nil {
 		return err

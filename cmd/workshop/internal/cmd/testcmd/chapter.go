@@ -34,13 +34,14 @@ func testChapter(ctx context.Context, a *cli.App, c *course.Chapter, o suite.Opt
 	}
 
 	run := &chapterRun{at: at, exercises: c.Filter(at.All), route: route}
+	listed := slices.DeleteFunc(slices.Clone(run.exercises), run.leavesOut)
 	a.Term.Println(a.Term.Paint(terminal.Bold, c.Heading()))
 	if run.isNarrowed() {
 		a.Term.Printf("Your agenda is %v.\n", at.Agenda)
 	}
 	a.Term.Printf("Compiling and testing. The first run can take a few minutes.\n\n")
-	for _, e := range run.exercises {
-		if part := at.OpensSection(e, run.exercises); part != nil {
+	for _, e := range listed {
+		if part := at.OpensSection(e, listed); part != nil {
 			a.Term.Println(part.Caption())
 		}
 		if err := testInChapter(ctx, a, run, e, o); err != nil {

@@ -1,6 +1,7 @@
 package testcmd
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -27,6 +28,14 @@ func runOfChapter4(t *testing.T, a *cli.App, ids ...string) *chapterRun {
 	at, err := a.Tracker.Position()
 	require.NoError(t, err)
 	return &chapterRun{at: at, exercises: a.Course.Chapter("4").Exercises, route: at.Planned}
+}
+
+func TestChapterRun_ListsOnlyTheAgendaAndWhatIsStarted(t *testing.T) {
+	root := tooltest.CopyOfCourse(t, "exercises_test/chapter4")
+	const wallet = "chapters/chapter4/16_wallet/wallet.go"
+	fixture.Write(t, root, wallet, fixture.Read(t, root, wallet)+"\nvar more int\n")
+	run := runOfChapter4(t, clitest.App(t), "4.1", "4.20")
+	assert.Equal(t, []string{"Kinds", "Wallet", "Wiring"}, course.Titles(slices.DeleteFunc(slices.Clone(run.exercises), run.leavesOut)))
 }
 
 func TestConcludeChapter_LeadsOnlyToALabOnTheRoute(t *testing.T) {

@@ -31,6 +31,11 @@ func (cr *chapterRun) omits(e *course.Exercise) bool {
 	return !cr.at.IsExtra(e) && !slices.Contains(cr.route, e)
 }
 
+// leavesOut reports whether e has no line, because it is neither on the learner's agenda nor started.
+func (cr *chapterRun) leavesOut(e *course.Exercise) bool {
+	return !slices.Contains(cr.route, e) && !cr.isStarted(e)
+}
+
 // isNarrowed reports whether the learner's agenda leaves out part of the chapter.
 func (cr *chapterRun) isNarrowed() bool { return len(cr.route) < len(cr.exercises) }
 

@@ -20,7 +20,7 @@ const (
 
 	keysAfterPass = "n next, d diff" // they always work, but are offered only then
 	usualKeys     = "e edit, h hint, r run, l list, q quit"
-	allKeys       = "The keys are: " + keysAfterPass + ", " + usualKeys + ",\nt trace, f full report, p price."
+	allKeys       = "The keys are: " + keysAfterPass + ", " + usualKeys + ",\nc cluster scene, t trace, f full report, p price."
 )
 
 // useKeyboard makes w take single keys from d, until stop is called. The quitKey calls quit at once, even during a run.
@@ -55,8 +55,10 @@ func (w *watcher) press(ctx context.Context, key string) error {
 	e := w.work.shown
 	offered := w.screen.offered[terminal.Key(key)]
 	switch terminal.Key(key) {
-	case "n":
-		return w.moveOn()
+	case terminal.OnwardKey:
+		return w.moveOn(ctx)
+	case terminal.LabKey:
+		w.playScene(ctx)
 	case terminal.RunKey:
 		w.work = w.work.show(e)
 	case "e":
@@ -74,7 +76,7 @@ func (w *watcher) press(ctx context.Context, key string) error {
 	case terminal.FullReportKey:
 		w.showFullReport()
 	case "l":
-		return guide.List(ctx, w.App, []string{e.Chapter().ID}) // the full list would not fit on one screen
+		return w.list(ctx)
 	case "?":
 		if joined, err := room.Load(w.Course.Root); err == nil && joined == nil {
 			w.Term.Println(allKeys)
@@ -91,15 +93,23 @@ func (w *watcher) press(ctx context.Context, key string) error {
 	return nil
 }
 
-// moveOn shows the exercise that the learner should work on next.
-func (w *watcher) moveOn() error {
+// moveOn runs the lab if that is the next step, and otherwise shows the exercise that the learner should work on next.
+func (w *watcher) moveOn(ctx context.Context) error {
 	at, err := w.Tracker.Position()
 	if err != nil {
 		return err
 	}
 	following := at.Current()
+	skipsLab := w.screen.playedLab && at.IsOpen(following) // a lab that can't run must not hold the learner up
+	if due := at.DueLabStep(); due != nil && !skipsLab {
+		w.playLab(ctx, "lab "+due.Lab.Command)
+		return nil
+	}
 	if !at.IsOpen(following) {
+		w.Term.ClearScreen()
+		w.Term.Println(w.Term.Wrap(guide.ProgressSummary(at), ""))
 		guide.Proceed(w.App, at) // nothing is left
+		w.Term.Printf("\nTo get back to your shell, %s q.\n", w.keyVerb())
 		return nil
 	}
 

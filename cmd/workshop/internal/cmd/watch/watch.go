@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/code"
 	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/guide"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/gobuild"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
@@ -30,15 +31,33 @@ func Run(ctx context.Context, a *cli.App, args []string) error {
 	if err != nil {
 		return err
 	}
+	if len(names) == 0 {
+		at, err := a.Tracker.Position()
+		if err != nil {
+			return err
+		}
+		if due := at.DueLabStep(); due != nil && e == at.Current() {
+			e = due // its pass leads to the lab
+		}
+	}
 	return RunFrom(ctx, a, e, "")
 }
 
 // RunFrom implements watch, starting with e. The address is that of the book, or "" if this process doesn't serve it.
 func RunFrom(ctx context.Context, a *cli.App, e *course.Exercise, address string) error {
-	w := &watcher{App: a, address: address, ahead: precompiler{compile: a.Runner.Compile}}
+	w := &watcher{App: a, address: address, ahead: precompiler{compile: a.Runner.Compile}, passedEarly: map[*course.Exercise]bool{}}
+	defer a.Runner.DropLuckNotices() // each report has had its notice
+	if err := w.watch(ctx, e); err != nil {
+		return err
+	}
+	return w.confirmAll(ctx)
+}
+
+// watch sets up the keys, and runs the loop until ctx is done or the learner quits.
+func (w *watcher) watch(ctx context.Context, e *course.Exercise) error {
+	a := w.App
 	watching, quit := context.WithCancel(ctx)
 	defer quit()
-	defer a.Runner.DropLuckNotices() // each report has had its notice
 	if a.Term.Device == nil {
 		w.keys = a.Term.NextKey()
 	} else {
@@ -103,6 +122,8 @@ type watcher struct {
 	keyboard *keyboard // sends to keys; nil if those are lines of input
 	heading  []string  // notices and lines about other stages, to print above the next report
 	screen   screenState
+
+	passedEarly map[*course.Exercise]bool // the learner has seen these pass, which their saved progress may not show
 }
 
 // screenState describes what watch has printed since it last cleared the screen.
@@ -111,11 +132,17 @@ type screenState struct {
 	offered map[terminal.Key]string // the command that each key stands for
 	hinted  bool                    // there is a hint
 	asking  bool                    // it asks whether to show the solution, so the next key is the answer
+
+	playedLab bool // it shows a run of a lab instead of the verdict
 }
 
-// step runs the tests that are next. If there are none, it compiles what the learner will need, until ctx is done.
+// step runs the tests that are next. If there are none, it checks an early pass for data races, or else compiles what the
+// learner will need, until ctx is done.
 func (w *watcher) step(ctx context.Context, at *learner.Position) error {
 	e := w.work.next()
+	if e == nil && w.Runner.Unconfirmed() != nil {
+		return w.confirm(ctx)
+	}
 	if e == nil {
 		defer w.ahead.start(ctx, w.Runner.BuildsOf(w.Tracker.Upcoming(w.work.shown)))()
 		<-ctx.Done()
@@ -125,18 +152,16 @@ func (w *watcher) step(ctx context.Context, at *learner.Position) error {
 	if wasShown {
 		w.takeScreen()
 	}
-	v, err := w.Runner.Try(ctx, e, suite.Options{})
-	if _, unjudged := errors.AsType[*suite.UnjudgedError](err); unjudged {
+	v, err := w.Runner.TryEarly(ctx, e)
+	if w.explainsNoVerdict(e, err) {
 		w.work = w.work.afterRun(at, e, testsNotRun, nil)
-		retry := " by pressing Enter."
-		if e != w.work.shown {
-			retry = ": go tool workshop test " + e.Name()
-		}
-		w.Term.Println(w.Term.Wrap("There is "+err.Error()+retry, ""))
 		return nil
 	}
 	if err != nil {
 		return err
+	}
+	if v.IsEarly {
+		w.passedEarly[e] = true
 	}
 	w.work = w.work.afterRun(at, e, outcomeOf(v), w.Tracker.StagesToRecheck(at, e))
 	switch isShown := e == w.work.shown; {
@@ -160,6 +185,26 @@ func (w *watcher) step(ctx context.Context, at *learner.Position) error {
 	w.notePlace()
 	w.NotifyRoom(ctx, v)
 	return w.printScreen(ctx, v)
+}
+
+// explainsNoVerdict reports whether err means that another run of e may get a verdict. If so, it tells the learner.
+func (w *watcher) explainsNoVerdict(e *course.Exercise, err error) bool {
+	retry := " by pressing Enter."
+	if e != w.work.shown {
+		retry = ": go tool workshop test " + e.Name()
+	}
+	if _, unjudged := errors.AsType[*suite.UnjudgedError](err); unjudged {
+		w.Term.Println(w.Term.Wrap("There is "+err.Error()+retry, ""))
+		return true
+	}
+	if failure, ok := errors.AsType[*gobuild.DownloadError](err); ok {
+		w.Term.Println(w.Term.Wrap("There is no verdict on "+e.Title+", because "+failure.Advice()+retry, ""))
+		if failure.Cause != "" {
+			w.Term.Printf("\n%s\n", w.Term.Wrap("The go command reported: "+failure.Cause, ""))
+		}
+		return true
+	}
+	return false
 }
 
 func outcomeOf(v *report.Verdict) outcome {
@@ -209,7 +254,8 @@ func (w *watcher) printScreen(ctx context.Context, v *report.Verdict) error {
 	w.screen.verdict = v
 	footer := w.footer(ctx, at, v)
 	broken := slices.DeleteFunc(slices.Clone(at.All), func(other *course.Exercise) bool {
-		return other == e || at.States[other] != learner.Changed || w.work.isQueued(other)
+		lostPass := at.States[other] == learner.Changed || at.IsUnfinished(other) && w.passedEarly[other]
+		return other == e || !lostPass || w.work.isQueued(other)
 	})
 	const cursorRow, rowsForOthers = 1, 3 // the results that are yet to come
 	columns := max(w.Term.Width, 1)
@@ -233,6 +279,10 @@ func (w *watcher) printScreen(ctx context.Context, v *report.Verdict) error {
 // footer returns the lines that end the screen: what to read, the progress after a pass or else the file to edit, and the keys.
 func (w *watcher) footer(ctx context.Context, at *learner.Position, v *report.Verdict) string {
 	lines, moves := w.whatToRead(at, v.Exercise), usualKeys
+	isBetweenParts := v.Kind == report.Passed || v.Kind == report.NotStarted // a failure needs the row for itself
+	if lab := guide.LinesSummary(w.Term, at); lab != "" && isBetweenParts && v.Exercise.Scene != "" {
+		lines = append(lines, lab)
+	}
 	if v.Kind == report.Passed {
 		lines, moves = append(lines, w.Term.Wrap(guide.ProgressSummary(at), "")), keysAfterPass+", "+moves
 	} else {
@@ -249,14 +299,15 @@ func (w *watcher) footer(ctx context.Context, at *learner.Position, v *report.Ve
 
 // printAfterPass prints what there is to read about e, and what follows it.
 func (w *watcher) printAfterPass(at *learner.Position, e *course.Exercise) {
-	if !at.LacksOwnLab(e) { // the debrief would answer the lab's predictions
-		guide.PrintAfterword(w.Term, e)
-	}
+	guide.PrintAfterPass(w.Term, at, e)
 	switch following := at.StageAfter(e); {
 	case at.LacksOwnLab(e) && at.FinishedAgenda():
 		w.Term.Println()
 		guide.PrintLabStep(w.Term, e)
 		w.Term.Printf("\n%s\nFor what comes next, %s n.\n", w.Term.Paint(terminal.Green, at.Way.Ending().Heading), w.keyVerb())
+	case at.DueLabStep() != nil:
+		w.Term.Println()
+		guide.PrintLabStep(w.Term, at.DueLabStep())
 	case at.Way.AwaitsLab(e):
 		w.Term.Println()
 		guide.PrintLabStep(w.Term, e)

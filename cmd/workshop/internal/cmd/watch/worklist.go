@@ -60,6 +60,13 @@ func (w worklist) show(e *course.Exercise) worklist {
 	return w.enqueue(e)
 }
 
+// afterWithdrawal gives the screen to e, whose early pass has just been replaced by a failure.
+func (w worklist) afterWithdrawal(e *course.Exercise) worklist {
+	w.shown = e
+	w.keepsPlace = false
+	return w
+}
+
 // afterSave handles a save that has changed the fingerprints of some exercises, which are in the order of the course.
 func (w worklist) afterSave(at *learner.Position, changed []*course.Exercise) worklist {
 	var edited, stages []*course.Exercise

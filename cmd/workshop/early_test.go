@@ -1,0 +1,116 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
+	"github.com/protocluster/workshop/internal/quick"
+)
+
+// holdRaceCheck solves One with code whose check for data races waits until release is called, and then runs the statement.
+func (l *student) holdRaceCheck(statement string) (release func()) {
+	l.t.Helper()
+	quick.Skip(l.t, "compiles and runs exercises")
+	if !runner.RaceDetectorAvailable(l.t.Context()) {
+		l.t.Skip("the race detector needs a C compiler")
+	}
+	l.solve()
+	fixture.Write(l.t, l.root, "chapters/chapter9/01_one/hold.go", `//go:build race
+
+package one
+
+import (
+	"os"
+	"sync"
+	"time"
+)
+
+var calls int
+
+func init() {
+	for _, err := os.Stat("../../../released"); err != nil; _, err = os.Stat("../../../released") {
+		time.Sleep(10 * time.Millisecond)
+	}
+	var callers sync.WaitGroup
+	for range 2 {
+		callers.Go(func() { `+statement+` })
+	}
+	callers.Wait()
+}
+`)
+	return func() { fixture.Write(l.t, l.root, "released", "") }
+}
+
+// watch starts the watch command. The function quit presses q, and waits for the command to succeed.
+func (l *student) watch(args ...string) (screen *lines, press func(key string), quit func()) {
+	ctx, cancel := context.WithTimeout(l.t.Context(), 5*time.Minute)
+	l.t.Cleanup(cancel)
+	keys, typed := io.Pipe()
+	out, printed := io.Pipe()
+	status := make(chan int, 1)
+	go func() {
+		status <- run(ctx, append([]string{"watch"}, args...), keys, printed, printed)
+		_ = printed.Close()
+	}()
+
+	press = func(key string) { go fmt.Fprintln(typed, key) }
+	return &lines{t: l.t, in: out}, press, func() {
+		press("q")
+		_, _ = io.Copy(io.Discard, out)
+		assert.Zero(l.t, <-status)
+	}
+}
+
+func (l *student) hasSavedPass(id string) bool {
+	l.t.Helper()
+	saved, err := progress.Open(l.root).Load()
+	require.NoError(l.t, err)
+	return saved.Exercises[id].Passed != ""
+}
+
+func TestWatch_ShowsAPassBeforeItIsSaved(t *testing.T) {
+	l := workshop(t)
+	release := l.holdRaceCheck("_ = calls")
+	screen, press, quit := l.watch()
+	screen.await("One: all 1 tests pass")
+	screen.await("1 of 1 required steps done")
+	screen.await("n next")
+	assert.True(t, l.verdict().Passed, "the book shows the pass")
+
+	press("n")
+	screen.await("Two: 0 of 1 tests pass")
+	assert.False(t, l.hasSavedPass("9.1"), "before the check")
+
+	release()
+	quit()
+	assert.True(t, l.hasSavedPass("9.1"), "after the check")
+}
+
+func TestWatch_WithdrawsAPassWithADataRace(t *testing.T) {
+	l := workshop(t)
+	release := l.holdRaceCheck("calls++")
+	screen, press, quit := l.watch()
+	screen.await("n next")
+	press("n")
+	screen.await("Two: 0 of 1 tests pass")
+
+	release()
+	screen.await("The pass of One is withdrawn, because the race detector found a data race.")
+	screen.await("hold.go:")
+	screen.await("q quit")
+	assert.False(t, l.verdict().Passed, "the book no longer shows the pass")
+
+	fixture.Write(t, l.root, two, "package two\n\nfunc Do(int) error { return nil }\n")
+	screen.await("One no longer passes.")
+	quit()
+	assert.False(t, l.hasSavedPass("9.1"))
+}

@@ -1,0 +1,49 @@
+package watch
+
+import (
+	"context"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/guide"
+	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
+)
+
+// playLab runs the command line of a lab on a screen of its own. The lab gets the terminal as the shell left it,
+// because it may read keys itself.
+func (w *watcher) playLab(ctx context.Context, line string) {
+	if w.keyboard != nil {
+		w.keyboard.stop()
+		defer w.keyboard.start()
+	}
+	w.Term.ClearScreen()
+	w.Term.Measure()
+	w.screen = screenState{verdict: w.screen.verdict, playedLab: true, offered: map[terminal.Key]string{terminal.LabKey: line}}
+	w.runLine(ctx, line)
+	if ctx.Err() == nil {
+		w.Term.Printf("Save, or %s a key: n next, c play again, r run the tests, l list, q quit\n", w.keyVerb())
+	}
+}
+
+// playScene runs the lab that the screen offers, or else the scene of the exercise that is shown.
+func (w *watcher) playScene(ctx context.Context) {
+	switch offered := w.screen.offered[terminal.LabKey]; {
+	case offered != "":
+		w.playLab(ctx, offered)
+	case w.work.shown.Scene != "":
+		w.playLab(ctx, "lab "+w.work.shown.Scene)
+	default:
+		w.Term.Println(w.work.shown.Title + " has no scene in the parts lab.")
+	}
+}
+
+// list prints the learner's agenda if it is short, and otherwise the chapter of the exercise that is shown.
+func (w *watcher) list(ctx context.Context) error {
+	const shortAgenda = 12 // exercises
+	at, err := w.Tracker.Position()
+	if err != nil {
+		return err
+	}
+	if !at.Agenda.IsZero() && len(at.Planned) <= shortAgenda {
+		return guide.List(ctx, w.App, nil)
+	}
+	return guide.List(ctx, w.App, []string{w.work.shown.Chapter().ID})
+}

@@ -1,0 +1,68 @@
+package runner
+
+import (
+	"context"
+	"slices"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
+	"github.com/protocluster/workshop/cmd/workshop/internal/report"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+)
+
+// An early pass is one that has not been checked for data races yet. The book shows it and the tracker presumes it,
+// but it is not part of the saved progress.
+
+// TryEarly is like [Runner.Try], but may return an early pass, which the caller must confirm with [Runner.Confirm].
+//
+// A stage of a project never passes early. Its pass outlasts changes to the code, so the code might be gone before its check.
+func (rn *Runner) TryEarly(ctx context.Context, e *course.Exercise) (*report.Verdict, error) {
+	if err := rn.WarnModified(e); err != nil {
+		return nil, err
+	}
+	mayPassEarly := !e.IsStage() && !e.Judged && rn.HasRaceDetector()
+	return rn.attempt(ctx, &trial{exercise: e, isWork: always, postponesRaces: mayPassEarly})
+}
+
+// passEarly makes v, the verdict of t, an early pass.
+func (rn *Runner) passEarly(t *trial, v *report.Verdict) {
+	p, _ := rn.tracker.Progress() // without progress, nothing has been seen
+	v.Earlier = rn.earlierFailure(t.result, p.Exercises[t.exercise.ID].Seen, t.tested)
+	v.IsEarly = true
+	rn.WarnUnsaved(rn.Save(v))
+	rn.tracker.Presume(t.exercise, t.tested)
+	rn.early = append(rn.early, t)
+}
+
+// dropEarly forgets the early pass of e, if it has one.
+func (rn *Runner) dropEarly(e *course.Exercise) {
+	rn.early = slices.DeleteFunc(rn.early, func(t *trial) bool { return t.exercise == e })
+	rn.tracker.StopPresuming(e)
+}
+
+// Unconfirmed returns the exercise of the oldest early pass, or nil if there is none.
+func (rn *Runner) Unconfirmed() *course.Exercise {
+	if len(rn.early) == 0 {
+		return nil
+	}
+	return rn.early[0].exercise
+}
+
+// Confirm checks the early pass of [Runner.Unconfirmed] for data races, and records and returns the final verdict.
+// If ctx is done first, the pass stays early. Any other error withdraws it.
+func (rn *Runner) Confirm(ctx context.Context) (*report.Verdict, error) {
+	t := *rn.early[0] // an interrupted check leaves the original as it was
+	results := []*suite.Result{new(*t.result)}
+	if err := rn.races(ctx, results, "Checking "+t.exercise.Title+" for data races. You need not wait."); err != nil {
+		return nil, err
+	}
+
+	rn.dropEarly(t.exercise)
+	t.result, t.postponesRaces = results[0], false
+	t.causes = func() []string { return diagnose.Pointers(ctx, t.exercise) }
+	if err := t.result.Unjudged(); err != nil {
+		rn.RemoveVerdict(t.exercise)
+		return nil, err
+	}
+	return rn.conclude(context.WithoutCancel(ctx), &t) // the early pass is gone, so its verdict must not be lost
+}
