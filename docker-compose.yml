@@ -2,7 +2,7 @@
 # and serves the dashboard at http://127.0.0.1:8080.
 #
 #   docker compose up           builds and starts the lab; needs only Docker
-#   go tool workshop lab up     also adds fault injection; see go tool workshop lab
+#   go tool workshop lab up     also adds fault injection; see go tool workshop lab -h
 #
 # Each pair of nodes has its own network, and the two resolve each other by aliases that exist
 # only there. Disconnecting a node from one network therefore partitions only that pair.
