@@ -10,9 +10,12 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli/clitest"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
+	"github.com/protocluster/workshop/cmd/workshop/internal/room"
 	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/internal/quick"
 )
 
@@ -113,4 +116,24 @@ func TestWatch_WithdrawsAPassWithADataRace(t *testing.T) {
 	screen.await("One no longer passes.")
 	quit()
 	assert.False(t, l.hasSavedPass("9.1"))
+}
+
+func TestTryEarly_KeepsAPassOnlyWhileItsCodeStays(t *testing.T) {
+	l := workshop(t)
+	l.holdRaceCheck("_ = calls")
+	a := clitest.App(t)
+	e := a.Course.Exercises()[0]
+	_, err := a.Runner.TryEarly(t.Context(), e)
+	require.NoError(t, err)
+
+	_, err = a.Runner.Try(t.Context(), e, suite.Options{Seed: 1})
+	require.NoError(t, err)
+	assert.Equal(t, e, a.Runner.Unconfirmed(), "after a replay")
+	where, err := a.RoomPosition(e)
+	require.NoError(t, err)
+	assert.Equal(t, room.Working, where.State)
+
+	fixture.Write(t, l.root, one, fixture.Read(t, l.root, one)+"\nvar more int\n")
+	assert.Nil(t, a.Runner.Unconfirmed(), "after an edit")
+	assert.False(t, a.Tracker.HasPassed(e))
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
@@ -40,15 +41,20 @@ func (rn *Runner) dropEarly(e *course.Exercise) {
 	rn.tracker.StopPresuming(e)
 }
 
-// Unconfirmed returns the exercise of the oldest early pass, or nil if there is none.
+// Unconfirmed returns the exercise of the oldest early pass, or nil if there is none. It first drops the passes whose code
+// has changed, which can no longer be checked.
 func (rn *Runner) Unconfirmed() *course.Exercise {
-	if len(rn.early) == 0 {
-		return nil
+	for len(rn.early) > 0 {
+		oldest := rn.early[0]
+		if code, err := progress.Fingerprint(oldest.exercise); err == nil && code == oldest.tested.Code {
+			return oldest.exercise
+		}
+		rn.dropEarly(oldest.exercise)
 	}
-	return rn.early[0].exercise
+	return nil
 }
 
-// Confirm checks the early pass of [Runner.Unconfirmed] for data races, and records and returns the final verdict.
+// Confirm checks the pass that [Runner.Unconfirmed] has just named for data races, and records and returns the final verdict.
 // If ctx is done first, the pass stays early. Any other error withdraws it.
 func (rn *Runner) Confirm(ctx context.Context) (*report.Verdict, error) {
 	t := *rn.early[0] // an interrupted check leaves the original as it was

@@ -75,7 +75,9 @@ type trial struct {
 func (rn *Runner) attempt(ctx context.Context, t *trial) (v *report.Verdict, err error) {
 	e := t.exercise
 	defer rn.MarkRunning(ctx, e.ID)()
-	rn.dropEarly(e)
+	if t.options.Run == "" && t.options.Seed == 0 { // only a full run replaces an early pass
+		rn.dropEarly(e)
+	}
 	if t.modified, err = modifiedTests(e); err != nil {
 		return nil, err
 	}

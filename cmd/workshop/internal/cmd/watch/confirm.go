@@ -3,13 +3,13 @@ package watch
 import (
 	"context"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
-// confirm checks the oldest early pass for data races. If that withdraws the pass, its report takes the screen.
-func (w *watcher) confirm(ctx context.Context) error {
-	e := w.Runner.Unconfirmed()
+// confirm checks the oldest early pass, that of e, for data races. If that withdraws the pass, its report takes the screen.
+func (w *watcher) confirm(ctx context.Context, e *course.Exercise) error {
 	v, err := w.Runner.Confirm(ctx)
 	if w.explainsNoVerdict(e, err) {
 		return nil

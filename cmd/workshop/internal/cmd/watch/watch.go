@@ -140,10 +140,10 @@ type screenState struct {
 // learner will need, until ctx is done.
 func (w *watcher) step(ctx context.Context, at *learner.Position) error {
 	e := w.work.next()
-	if e == nil && w.Runner.Unconfirmed() != nil {
-		return w.confirm(ctx)
-	}
 	if e == nil {
+		if early := w.Runner.Unconfirmed(); early != nil {
+			return w.confirm(ctx, early)
+		}
 		defer w.ahead.start(ctx, w.Runner.BuildsOf(w.Tracker.Upcoming(w.work.shown)))()
 		<-ctx.Done()
 		return nil
