@@ -113,7 +113,8 @@ func choose(ctx context.Context, source labproc.Source, images []string) (labpro
 	}
 	switch source {
 	case labproc.Installed:
-		return labproc.Server{}, errors.New("consul was not found in PATH; install it from " + labproc.InstallPage + ", or omit -consul")
+		return labproc.Server{}, fmt.Errorf(`consul was not found in PATH or .bin; run "make consul", install it from %s, or omit -consul`,
+			labproc.InstallPage)
 	case labproc.Docker:
 		return labproc.Server{}, fmt.Errorf("found no Consul image; start Docker and run \"docker pull %s\", or omit -consul", images[0])
 	}

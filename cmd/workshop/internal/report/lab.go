@@ -23,6 +23,6 @@ func PrintConsul(term *terminal.Terminal, server labproc.Server, asked labproc.S
 	case asked == labproc.Fake:
 		term.PrintField("consul", "a fake")
 	default:
-		term.PrintField("consul", "a fake; for the real one, run \"docker pull "+images[0]+"\" or see "+labproc.InstallPage)
+		term.PrintField("consul", "a fake; for the real one, install it, or run \"make consul\" or \"docker pull "+images[0]+"\"")
 	}
 }
