@@ -25,14 +25,15 @@ type Verb string
 
 // The verbs. A fault strikes when the registry answers the member's next heartbeat, so that its lease is fresh.
 const (
-	Call    Verb = "call"    // call each of IDs, concurrently
-	GiveUp  Verb = "give up" // end all calls
-	Pause   Verb = "pause"   // a fault: pause before handling that answer
-	Resume  Verb = "resume"  // continue, but send no more heartbeats
-	Cut     Verb = "cut"     // a fault: handle that answer, but send no more heartbeats
-	Freeze  Verb = "freeze"  // let the actors begin their next message, but never finish it
-	Drop    Verb = "drop"    // remove the member at Address from the view, without waiting for its silence
-	Inspect Verb = "inspect" // report the [Stuck] calls, and then [Inspected]
+	Call      Verb = "call"      // call each of IDs, concurrently
+	GiveUp    Verb = "give up"   // end all calls
+	Pause     Verb = "pause"     // a fault: pause before handling that answer
+	Resume    Verb = "resume"    // continue, but send no more heartbeats
+	Reconnect Verb = "reconnect" // send heartbeats again, after Resume
+	Cut       Verb = "cut"       // a fault: handle that answer, but send no more heartbeats
+	Freeze    Verb = "freeze"    // let the actors begin their next message, but never finish it
+	Drop      Verb = "drop"      // remove the member at Address from the view, without waiting for its silence
+	Inspect   Verb = "inspect"   // report the [Stuck] calls, and then [Inspected]
 )
 
 // A Command tells a member what to do next.

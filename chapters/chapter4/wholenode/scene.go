@@ -14,6 +14,7 @@ import (
 
 	"github.com/protocluster/workshop/chapters/chapter4/wholenode/whole"
 	"github.com/protocluster/workshop/internal/wholewire"
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
 // promptHeartbeat is a little less than the half second after which the exercise Lease may ignore an answer.
@@ -27,8 +28,7 @@ type scene struct {
 	faults  chan wholewire.Verb // the one that strikes at the next answer to a heartbeat
 	started chan struct{}       // closed once member is set
 	member  *whole.Member
-	calls   atomic.Int64 // numbers the messages
-	frozen  atomic.Bool  // its actors finish no more messages
+	frozen  atomic.Bool // its actors finish no more messages
 }
 
 // play runs the member with the given [wholewire.Setup], until it fails.
@@ -77,12 +77,16 @@ func (s *scene) obey(ctx context.Context) {
 		case wholewire.Call:
 			go s.callAll(ctx, c)
 		case wholewire.GiveUp:
+			s.env.lab.report(wholewire.Event{Kind: wholewire.GaveUp})
 			giveUp()
 		case wholewire.Pause, wholewire.Cut:
 			s.faults <- c.Verb
 		case wholewire.Resume:
 			s.env.lab.report(wholewire.Event{Kind: wholewire.Resumed})
 			s.env.pauser.resume()
+		case wholewire.Reconnect:
+			s.env.lab.report(wholewire.Event{Kind: wholewire.Reconnected})
+			s.env.pauser.reconnect()
 		case wholewire.Freeze:
 			s.frozen.Store(true)
 			s.env.lab.report(wholewire.Event{Kind: wholewire.Frozen})
@@ -98,20 +102,13 @@ func (s *scene) callAll(ctx context.Context, c wholewire.Command) {
 	<-s.started
 	for _, id := range c.IDs {
 		s.env.lab.report(wholewire.Event{Kind: wholewire.Calling, ID: id, Optional: c.Timeout > 0})
-		go func() {
-			message := fmt.Sprint(s.env.Self(), " ", s.calls.Add(1))
-			called := wholewire.Event{Kind: wholewire.Called, ID: id, Optional: c.Timeout > 0, Text: message}
-			if err := s.call(ctx, id, message, c.Timeout); err != nil {
-				called.Error = shorten(err.Error())
-			}
-			s.env.lab.report(called)
-		}()
+		go s.call(ctx, id, c.Timeout)
 		time.Sleep(c.Gap)
 	}
 }
 
-// call returns nil if the actor of id has replied. Its error gives the reason for the last refusal, if there was one.
-func (s *scene) call(ctx context.Context, id, message string, timeout time.Duration) error {
+// call sends a new message to the actor of id, and reports the result.
+func (s *scene) call(ctx context.Context, id string, timeout time.Duration) {
 	if timeout > 0 {
 		var cancel func()
 		ctx, cancel = context.WithTimeout(ctx, timeout)
@@ -119,8 +116,19 @@ func (s *scene) call(ctx context.Context, id, message string, timeout time.Durat
 	}
 
 	kind, name, _ := strings.Cut(id, "/")
+	message := fmt.Sprint(rand.Uint64()) // a counter would repeat after a restart
 	reply, err := s.member.Call(ctx, whole.Identity{Kind: kind, Name: name}, message)
 
+	called := wholewire.Event{Kind: wholewire.Called, ID: id, Optional: timeout > 0, Text: message}
+	if failure := checkReply(ctx, id, reply, err); failure != nil {
+		called.Error = shorten(failure.Error())
+		called.Unknown = errors.Is(err, actor.ErrUnknownOutcome)
+	}
+	s.env.lab.report(called)
+}
+
+// checkReply returns nil if the actor of id has replied to a call. Its error gives the reason for the last refusal, if there was one.
+func checkReply(ctx context.Context, id, reply string, err error) error {
 	switch {
 	case id == wholewire.Ghost && errors.Is(err, whole.ErrUnknownKind):
 		return nil

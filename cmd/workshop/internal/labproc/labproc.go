@@ -1,7 +1,8 @@
 // Package labproc runs the judge of a lab as a child process, so that the workshop command doesn't depend on Consul's client.
 //
-// A judge reads its options from its standard input, starts Consul, and writes a [Server] and then its reports, all as JSON. It cleans up
-// and exits when its standard input is closed, so nothing outlives the workshop command, however that ends.
+// A judge reads its options from its standard input, starts Consul, and writes a [Server] and then its reports, all as JSON. Commands
+// may follow the options. It cleans up and exits when its standard input is closed, so nothing outlives the workshop command, however
+// that ends.
 //
 // The package also has what the labs share: a scene ends in an [Outcome], and a [Member] runs the learner's code and explains its end.
 package labproc
@@ -83,6 +84,9 @@ func (j *Judge[R]) Next(ctx context.Context) (report R, err error) {
 	return report, nil
 }
 
+// Send sends a command to a judge that uses [MainWithCommands]. It may be called during [Judge.Next], which reports a judge that has ended.
+func (j *Judge[R]) Send(command any) { _ = json.NewEncoder(j.stdin).Encode(command) }
+
 // Close stops the members and Consul, and waits until they are gone.
 func (j *Judge[R]) Close() {
 	_ = j.stdin.Close()
@@ -103,19 +107,34 @@ func (j *Judge[R]) failure(ctx context.Context) error {
 
 // Main is the main function of a judge. It reads the options and passes them to run, with a context that ends when the judge must exit.
 func Main[O any](run func(ctx context.Context, options O, output *json.Encoder) error) {
+	MainWithCommands(func(ctx context.Context, options O, _ <-chan struct{}, output *json.Encoder) error {
+		return run(ctx, options, output)
+	})
+}
+
+// MainWithCommands is like [Main], but also passes on the commands of [Judge.Send]. If any are sent, run must keep receiving them.
+func MainWithCommands[O, C any](run func(ctx context.Context, options O, commands <-chan C, output *json.Encoder) error) {
 	signal.Ignore(syscall.SIGPIPE) // clean up even if the workshop command was killed
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	var options O
-	err := json.NewDecoder(os.Stdin).Decode(&options)
+	input := json.NewDecoder(os.Stdin)
+	err := input.Decode(&options)
 	if err != nil {
 		err = fmt.Errorf("invalid options: %w; start the lab with \"go tool workshop lab\"", err)
 	} else {
 		ctx, cancel := context.WithCancel(ctx)
+		commands := make(chan C)
 		go func() { // ends with the process
-			_, _ = io.Copy(io.Discard, os.Stdin)
-			cancel()
+			defer cancel()
+			for {
+				var command C
+				if input.Decode(&command) != nil {
+					return
+				}
+				commands <- command
+			}
 		}()
-		err = run(ctx, options, json.NewEncoder(os.Stdout))
+		err = run(ctx, options, commands, json.NewEncoder(os.Stdout))
 	}
 	stop()
 	if err != nil {

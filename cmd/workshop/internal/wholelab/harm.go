@@ -11,7 +11,8 @@ import (
 )
 
 // measures has a function for each scene, which looks for the harm that its part prevents. The scene may have been cut short.
-var measures = map[Part]func(Record) labproc.Line{
+// Each also decides whether a delay could have caused that harm, or hidden it.
+var measures = map[Part]func(Record) finding{
 	Kinds:     measureKinds,
 	Placement: measurePlacement,
 	Lookup:    measureLookup,
@@ -19,10 +20,10 @@ var measures = map[Part]func(Record) labproc.Line{
 	Failover:  measureFailover,
 	Eviction:  measureEviction,
 	Wiring:    measureWiring,
-	Request:   func(Record) labproc.Line { return labproc.Line{Outcome: labproc.Passed} },
+	Request:   func(Record) finding { return finding{Outcome: labproc.Passed, isCertain: true} },
 }
 
-func measureKinds(r Record) labproc.Line {
+func measureKinds(r Record) finding {
 	waiting := map[string]int{} // the calls that haven't succeeded, by kind
 	for _, e := range r.Events.Of(wholewire.Calling) {
 		waiting[kindOf(e.ID)]++
@@ -39,11 +40,11 @@ func measureKinds(r Record) labproc.Line {
 	}
 	switch {
 	case unreached > 0:
-		return failure("%d of %d kinds could not be reached", unreached, len(waiting))
+		return failure("%d of %d kinds could not be reached", unreached, len(waiting)).certainIf(r.callsHadTime())
 	case unrejected > 0:
-		return failure("%d calls to an unknown kind were not rejected", unrejected)
+		return failure("%d calls to an unknown kind were not rejected", unrejected).certainIf(r.callsHadTime())
 	}
-	return success("%d of %[1]d kinds were reached from every member", len(waiting))
+	return success("%d of %[1]d kinds were reached from every member", len(waiting)).certainIf(true)
 }
 
 func kindOf(id string) string {
@@ -51,7 +52,7 @@ func kindOf(id string) string {
 	return kind
 }
 
-func measurePlacement(r Record) labproc.Line {
+func measurePlacement(r Record) finding {
 	const fewest, most = 5, 70 // of 100 users; a fair hash gives a third member another share about once in a trillion runs
 	_, warmUp := r.during(WarmUp)
 	join, trial := r.during(Trial)
@@ -69,13 +70,13 @@ func measurePlacement(r Record) labproc.Line {
 	}
 	isComplete := len(after) > 0 && len(after) == len(before)
 	if isComplete && moved == 0 && (taken < fewest || taken > most) {
-		return failure("the third member got %d of %d users", taken, len(before))
+		return failure("the third member got %d of %d users", taken, len(before)).certainIf(r.hasScriptedViews())
 	}
 	line := success("%d of %d users moved between members that stayed", moved, len(before))
 	if moved > 0 {
 		line.Outcome = labproc.Failed
 	}
-	return line
+	return line.certainIf(r.hasScriptedViews()) // only the views decide where a user runs
 }
 
 // hostsOfUsers returns the member that answered last for each user.
@@ -89,63 +90,84 @@ func hostsOfUsers(events Events) map[string]string {
 	return hosts
 }
 
-func measureLookup(r Record) labproc.Line {
-	_, trial := r.during(Trial)
-	calls, starts := len(trial.Of(wholewire.Calling)), len(trial.About(wholewire.Watched).Of(wholewire.Starting))
-	lookups := trial.Of(wholewire.Traced).Where(func(e wholewire.Event) bool { return e.Function == "lookup.Locate" })
+func measureLookup(r Record) finding {
+	phase, trial := r.during(Trial)
+	calls := len(trial.Of(wholewire.Calling))
+	starts := trial.About(wholewire.Watched).Of(wholewire.Starting)
+	lookups := trial.traced("lookup.Locate")
+	wasCalm := r.wasCalmSince(phase.Began.Add(-stallWindow))
 
 	switch {
-	case starts > 1:
-		return failure("%d first calls started %s %d times", calls, wholewire.Watched, starts)
+	case len(starts) > 1:
+		// A lapsed lease stops an actor, which then starts again. But no delay gives one member two at once.
+		host := trial.About(wholewire.Watched).On(starts[0].Member)
+		ranTogether := len(host.Of(wholewire.Starting))-len(host.Of(wholewire.Stopping)) > 1
+		return failure("%d first calls started %s %d times", calls, wholewire.Watched, len(starts)).certainIf(ranTogether || wasCalm)
 	case len(lookups) > calls && len(trial.Successes()) > 0: // the member's retries must not hide that Lookup refused to wait
-		return failure("%d first calls were refused %d times", calls, len(lookups)-calls)
+		return failure("%d first calls were refused %d times", calls, len(lookups)-calls).certainIf(wasCalm)
 	}
-	return success("%d first calls started %s once", calls, wholewire.Watched)
+
+	host := trial.On(starts.Last().Member)
+	duringStart := host.traced("lookup.Serve").After(starts.Last().At).until(host.traced("eviction.Started").Last().At)
+	return success("%d first calls started %s once", calls, wholewire.Watched).certainIf(len(duringStart) > 0 || wasCalm)
 }
 
-func measureLease(r Record) labproc.Line {
+func measureLease(r Record) finding {
 	pause, trial := r.during(Trial)
 	replaced := trial.On(pause.Target)
 	calls := len(replaced.Of(wholewire.Calling))
+	resumed := replaced.Of(wholewire.Resumed).Last()
 	answers := 0
-	if resumed := replaced.Of(wholewire.Resumed); len(resumed) > 0 {
-		answers = len(replaced.Of(wholewire.Answered).After(resumed[0].At))
+	if resumed.Member != "" {
+		answers = len(replaced.Of(wholewire.Answered).After(resumed.At))
 	}
 
 	if answers == 0 {
-		return success("the replaced host answered 0 of %d calls", calls)
+		// A lease that counts from the answer is valid for only a moment after the pause, so the calls must fall into that moment.
+		called := replaced.Of(wholewire.Calling).Last().At
+		wasPrompt := called.Sub(resumed.At) < tolerableStall && replaced.lost(resumed.At, called.Add(time.Second)) < tolerableStall
+		return success("the replaced host answered 0 of %d calls", calls).certainIf(calls > 0 && wasPrompt)
 	}
-	line := failure("a zombie answered %d of %d calls", answers, calls)
+	line := failure("a zombie answered %d of %d calls", answers, calls).certainIf(true) // a delay only makes its lease older
 	line.Detail = fmt.Sprintf("%s was paused before it handled the answer to a heartbeat. It woke up after another member had "+
 		"taken over, and answered for %s again.", pause.Target, wholewire.Watched)
 	return line
 }
 
-func measureFailover(r Record) labproc.Line {
+func measureFailover(r Record) finding {
 	drop, trial := r.during(Trial)
 	_, warmUp := r.during(WarmUp)
 	hosts := hostsOfUsers(warmUp)
 	inherited := trial.FirstAnswers().Where(func(e wholewire.Event) bool { return hosts[e.ID] == drop.Target && e.Member != drop.Target })
 	if len(inherited) == 0 {
-		return labproc.Line{Outcome: labproc.Passed} // no call has reached a new host, which is reported as a failed call
+		return finding{Outcome: labproc.Passed} // no call has reached a new host, which is reported as a failed call
 	}
 	takeover := inherited[0]
+	wasCalm := r.wasCalmSince(drop.Began.Add(-stallWindow))
 
 	if late := staleAnswers(r.Events).On(drop.Target); len(late) > 0 {
 		line := failure("two hosts answered at once, for %.1f s", max(late.Last().At.Sub(takeover.At).Seconds(), 0.1))
 		line.Detail = fmt.Sprintf("The registry dropped %s, whose lease was still valid. %s started %s while %[1]s still answered for it.",
 			drop.Target, takeover.Member, late[0].ID)
-		return line
+
+		// A delay between the check and the answer makes one answer of an actor late, but its next message is checked again.
+		answeredAgain := slices.ContainsFunc(late, func(e wholewire.Event) bool { return len(late.answersOf(e.Activation)) > 1 })
+		return line.certainIf(answeredAgain || wasCalm)
 	}
 	if stopped := trial.On(takeover.Member).Of(wholewire.Stopping); len(stopped) > 0 {
-		return failure("%d users were stopped whose host had not failed", len(stopped))
+		return failure("%d users were stopped whose host had not failed", len(stopped)).certainIf(wasCalm)
 	}
-	return success("one host at a time, with a takeover after %.1f s", takeover.At.Sub(drop.Began).Seconds())
+
+	// The gate was tested if the new host served its own users well before the old host stopped serving.
+	oldHostsEnd := trial.On(drop.Target).Of(wholewire.Answered).Last().At
+	bothServed := len(trial.On(takeover.Member).Of(wholewire.Answered).until(oldHostsEnd.Add(-tolerableStall))) > 0
+	return success("one host at a time, with a takeover after %.1f s", takeover.At.Sub(drop.Began).Seconds()).certainIf(bothServed || wasCalm)
 }
 
-func measureEviction(r Record) labproc.Line {
+func measureEviction(r Record) finding {
 	const clockError = 250 * time.Millisecond
 	users, early, stayed := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	sweepsHadTime := false // a user has stayed although its member ran for long enough to evict it
 	for _, start := range r.Events.Of(wholewire.Starting) {
 		life := r.Events.Where(func(e wholewire.Event) bool { return e.Activation == start.Activation })
 		used := slices.Concat(Events{start}, life.Of(wholewire.Answered)).Last().At
@@ -159,6 +181,8 @@ func measureEviction(r Record) labproc.Line {
 			continue
 		case len(stop) == 0 && lastSeen.Sub(used) >= Overdue:
 			stayed[start.ID] = true
+			ran := lastSeen.Sub(used) - r.Events.On(start.Member).lost(used, lastSeen)
+			sweepsHadTime = sweepsHadTime || ran >= ShortIdle+2*tolerableStall
 		}
 		users[start.ID] = true
 	}
@@ -168,16 +192,20 @@ func measureEviction(r Record) labproc.Line {
 	lost := sent - len(trial.Successes())
 	switch {
 	case len(early) > 0:
-		return failure("%d of %d users were evicted too early", len(early), len(users))
+		return failure("%d of %d users were evicted too early", len(early), len(users)) // as a lapsed lease would do
 	case lost > 0:
-		return failure("%d of %d messages were lost during a slow stop", lost, sent)
+		return failure("%d of %d messages were lost during a slow stop", lost, sent).certainIf(r.callsHadTime())
 	case len(stayed) > 0:
-		return failure("%d of %d idle users stayed in memory", len(stayed), len(users))
+		return failure("%d of %d idle users stayed in memory", len(stayed), len(users)).certainIf(sweepsHadTime)
 	}
-	return success("%d of %[1]d idle users evicted, 0 of %d messages lost", len(users), sent)
+
+	line := success("%d of %[1]d idle users evicted, 0 of %d messages lost", len(users), sent)
+	stops := trial.About(wholewire.Watched).Of(wholewire.Stopping)
+	calledDuringStop := len(stops) > 0 && len(trial.Of(wholewire.Calling).Required().until(stops[0].At.Add(tolerableStall))) > 0
+	return line.certainIf(calledDuringStop && r.hasScriptedViews())
 }
 
-func measureWiring(r Record) labproc.Line {
+func measureWiring(r Record) finding {
 	crash, trial := r.during(Trial)
 	interrupted := len(trial.On(crash.Target).Of(wholewire.Answered))
 	repeated := repeatedMessages(trial)
@@ -186,8 +214,12 @@ func measureWiring(r Record) labproc.Line {
 	if repeated > 0 {
 		line.Outcome = labproc.Failed
 		line.Detail = fmt.Sprintf("Their callers saw the connection to %s break, and sent them again to the next host.", crash.Target)
+		return line.certainIf(true)
 	}
-	return line
+
+	// A call that is still under way may yet be retried.
+	allEnded := len(trial.Of(wholewire.Called)) == len(trial.Of(wholewire.Calling))
+	return line.certainIf(interrupted > 0 && allEnded)
 }
 
 // A Step is something that a function of a part did for a request.

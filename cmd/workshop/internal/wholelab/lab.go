@@ -5,7 +5,8 @@
 // [Chart] into a picture. Read verdict.go first.
 //
 // The parts lab plays a scene for each [Part], on a cluster of its own. A [Cast] chooses the code, and [JudgePart] turns the
-// reports into a line. Read parts.go first.
+// reports into a line. Read parts.go first. That lab ends with the live cluster, in which the learner chooses each [Action],
+// and a [Board] shows what happens.
 package wholelab
 
 import (
@@ -24,6 +25,9 @@ const (
 	node     = "./chapters/chapter4/wholenode"
 )
 
+// Director stands for a member's name in the stalls that the director reports of itself.
+const Director = "the lab"
+
 // Members lists the names of the three processes.
 var Members = []string{"n1", "n2", "n3"}
 
@@ -32,6 +36,7 @@ type Options struct {
 	Consul     labproc.Source // "" means the first of [labproc.Sources] that is available
 	Images     []string       // Consul's Docker images, in order of preference
 	PartScenes []PartScene    // the scenes of the parts lab, or nil for those of Whole cluster
+	Live       Programs       // the members of the live cluster; only [Programs.StartLive] uses it
 }
 
 // Programs is the directory of the lab's two programs.
@@ -55,5 +60,13 @@ func (p Programs) BuildParts(ctx context.Context, root, overlay string) error {
 // Start starts the director. It reports the record so far after each of the [Scenes], up to the first that doesn't pass.
 // In the parts lab, it reports the record of each of o.PartScenes instead, in that order.
 func (p Programs) Start(ctx context.Context, o Options) (*labproc.Judge[Record], error) {
-	return labproc.Start[Record](ctx, filepath.Join(string(p), "director"), o)
+	return labproc.Start[Record](ctx, p.director(), o)
 }
+
+// StartLive starts the director with the live cluster of o.Live. It takes an [Action] as a command, and reports a [Board]
+// several times a second until it is closed.
+func (p Programs) StartLive(ctx context.Context, o Options) (*labproc.Judge[Board], error) {
+	return labproc.Start[Board](ctx, p.director(), o)
+}
+
+func (p Programs) director() string { return filepath.Join(string(p), "director") }

@@ -2,6 +2,7 @@ package wholelab
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,17 +12,10 @@ import (
 	"github.com/protocluster/workshop/internal/wholewire"
 )
 
-// A correct member keeps its lease and its place in the view, and meets every margin of a scene, unless one of its heartbeats is late or
-// it loses tolerableStall within stallWindow.
-const (
-	tolerableStall = 500 * time.Millisecond
-	stallWindow    = 3 * time.Second
-)
-
 // JudgePart returns the line for the record of a part's scene.
 //
-// A crash, an exit or a hang always fails. Any other result counts only if the machine held no process up in the whole scene,
-// because a delay can cause harm as well as hide it.
+// A crash, an exit or a hang always fails. Any other result counts unless the machine held a process up and that can
+// explain it, because a delay can cause harm as well as hide it. The summary of an unjudged line gives the reason.
 func JudgePart(part Part, r Record) labproc.Line {
 	if unstarted := r.Events.Of(wholewire.Unstarted).Last(); unstarted.Error != "" {
 		detail := fmt.Sprintf("Its error was %#q.", unstarted.Error)
@@ -34,18 +28,15 @@ func JudgePart(part Part, r Record) labproc.Line {
 		return labproc.Line{Outcome: labproc.Failed, Summary: "a member exited", Detail: r.Trouble}
 	}
 
-	line := measure(part, r)
-	if stuck := stuckCall(part, r.Events); stuck.Member != "" && (line.Outcome == labproc.Failed || r.Trouble != "") {
+	found := measure(part, r)
+	if stuck := stuckCall(part, r.Events); stuck.Member != "" && (found.Outcome == labproc.Failed || r.Trouble != "") {
 		detail := fmt.Sprintf("On %s, a call of %s never returned from %s.", stuck.Member, stuck.Function, stuck.Text)
 		return labproc.Line{Outcome: labproc.Failed, Summary: "a member hung", Detail: detail, Place: stuck.Text}
 	}
 	if r.Trouble != "" {
-		return labproc.NotJudged(r.Trouble)
+		return notJudged(cmp.Or(r.Brief, "the scene was cut short"), r.Trouble)
 	}
-	if member := heldUp(r.Events); member != "" {
-		return tooSlow(member).Line
-	}
-	return line
+	return found.judge(r.Events)
 }
 
 // stuckCall returns the best report of a hang, or the zero event. Lookup may be waiting for another part, so it comes last.
@@ -64,48 +55,50 @@ func stuckCall(part Part, events Events) wholewire.Event {
 // Contains reports whether a place is in p's exercise.
 func (p Part) Contains(place string) bool { return strings.Contains(place, "_"+string(p)+"/") }
 
-// heldUp returns a process that the machine has held up, or "".
-func heldUp(events Events) string {
-	for _, e := range events {
-		lostTooMuch := e.Kind == wholewire.Stalled && events.On(e.Member).lost(e.At.Add(-stallWindow), e.At) >= tolerableStall
-		if lostTooMuch || e.Kind == wholewire.Late {
-			return e.Member
-		}
-	}
-	return ""
-}
-
 // measure returns the harm that the part is there to prevent, or else any other harm, or else a line that passes.
-func measure(part Part, r Record) labproc.Line {
-	line := measures[part](r)
+func measure(part Part, r Record) finding {
+	found := measures[part](r)
 	failed, reason := failedCalls(r)
 	switch {
-	case line.Outcome == labproc.Failed:
-		line.Detail = cmp.Or(line.Detail, reason)
+	case found.Outcome == labproc.Failed:
+		found.Detail = cmp.Or(found.Detail, reason)
 	case failed > 0:
-		line = failure("%d of %d calls failed", failed, len(r.Events.Of(wholewire.Calling).Required()))
-		line.Detail = reason
-	case len(staleAnswers(r.Events)) > 0:
-		line = failure("%s was active twice", staleAnswers(r.Events)[0].ID)
-	case repeatedMessages(r.Events) > 0:
-		line = failure("a message was handled twice")
+		found = failure("%d of %d calls failed", failed, len(r.Events.Of(wholewire.Calling).Required())).certainIf(r.callsHadTime())
+		found.Detail = reason
+	default:
+		if unsafe, ok := findUnsafe(r.Events); ok {
+			return unsafe
+		}
 	}
-	return line
+	return found
 }
 
-func failure(format string, args ...any) labproc.Line {
-	return labproc.Line{Outcome: labproc.Failed, Summary: fmt.Sprintf(format, args...)}
+// findUnsafe looks for the two kinds of harm that the parts prevent together.
+func findUnsafe(events Events) (found finding, ok bool) {
+	if repeatedMessages(events) > 0 {
+		return failure("a message was handled twice").certainIf(true), true
+	}
+	if stale := staleAnswers(events); len(stale) > 0 {
+		return failure("%s was active twice", stale[0].ID), true
+	}
+	return finding{}, false
 }
 
-func success(format string, args ...any) labproc.Line {
-	return labproc.Line{Outcome: labproc.Passed, Summary: fmt.Sprintf(format, args...)}
+func failure(format string, args ...any) finding {
+	return finding{Outcome: labproc.Failed, Summary: fmt.Sprintf(format, args...)}
+}
+
+func success(format string, args ...any) finding {
+	return finding{Outcome: labproc.Passed, Summary: fmt.Sprintf(format, args...)}
 }
 
 // failedCalls counts the required calls that haven't succeeded, and describes one of them.
 func failedCalls(r Record) (failed int, reason string) {
 	failed = len(r.Events.Of(wholewire.Calling).Required()) - len(r.Events.Successes())
 	for _, e := range r.Events.Of(wholewire.Called).Required() {
-		saysMore := reason == "" || e.ID != wholewire.Ghost
+		// Wiring reports only its last refusal, as text. That says nothing if the lab gave up during the attempt.
+		wasInterrupted := strings.Contains(e.Error, context.Canceled.Error())
+		saysMore := reason == "" || e.ID != wholewire.Ghost && !wasInterrupted
 		if e.Error != "" && saysMore {
 			reason = fmt.Sprintf("%s's call to %s failed with %#q.", e.Member, e.ID, r.withNames(e.Error))
 		}

@@ -67,6 +67,14 @@ func users(second int, host func(i int) string) (all events) {
 	return all
 }
 
+func optional(member string, kind wholewire.Kind, second int) events {
+	return events{{Kind: kind, Member: member, At: at(second), Optional: true}}
+}
+
+func traced(member, function string, second int) events {
+	return events{{Kind: wholewire.Traced, Member: member, At: at(second), Function: function}}
+}
+
 func stuck(place string) events {
 	return events{{Kind: wholewire.Stuck, Member: "n1", At: at(20), Function: "F", Text: "chapters/chapter4/" + place}}
 }
@@ -121,8 +129,17 @@ func TestJudgePart_MeasuresTheHarm(t *testing.T) {
 	}
 }
 
+func TestJudgePart_QuotesTheErrorThatSaysMost(t *testing.T) {
+	r := scene(call("user/1", 11, "no props"), call("room/1", 12, "context canceled while connecting"), call(wholewire.Ghost, 13, "no"))
+	assert.Equal(t, "n2's call to user/1 failed with `no props`.", wholelab.JudgePart(wholelab.Kinds, r).Detail)
+}
+
 func TestJudgePart_BlamesNoCodeForTheMachine(t *testing.T) {
-	reached, unreached := call("user/1", 11, ""), call("user/1", 11, "no")
+	reached := call("user/1", 11, "")
+	unreached := slices.Concat(event("n2", wholewire.GaveUp, 13), call("user/1", 11, "")[:1], call("user/1", 13, "no")[1:])
+	dropped := events{{Kind: wholewire.Viewed, Member: "n1", At: at(2), Epoch: 1}} // the script has caused no change
+	broken := call("user/1", 11, "EOF")
+	broken[1].Unknown = true
 	shortStalls := func(apart time.Duration) (all events) {
 		for i := range time.Duration(3) {
 			all = append(all, wholewire.Event{Kind: wholewire.Stalled, Member: "n3", At: at(11).Add(i * apart), Length: 200 * time.Millisecond})
@@ -138,14 +155,20 @@ func TestJudgePart_BlamesNoCodeForTheMachine(t *testing.T) {
 		want           labproc.Outcome
 		wantPlace      string
 	}{
-		{name: "harm after a stall", record: scene(unreached, stall("n3", 4, 5)), want: labproc.Unjudged},
-		{name: "harm after a late heartbeat", record: scene(unreached, event("n3", wholewire.Late, 5)), want: labproc.Unjudged},
-		{name: "harm after a slow launch", record: scene(unreached, stall("n3", -1, 0)), want: labproc.Unjudged},
+		{name: "a timeout after a stall", record: scene(unreached, stall("n3", 11, 12)), want: labproc.Unjudged},
+		{name: "a timeout after a late heartbeat", record: scene(unreached, event("n3", wholewire.Late, 12)), want: labproc.Unjudged},
+		{name: "a timeout during a stall", record: scene(unreached, stall("n3", 12, 15)), want: labproc.Unjudged},
+		{name: "a timeout before a stall", record: scene(unreached, stall("n3", 14, 15)), want: labproc.Failed},
+		{name: "a timeout long after a stall", record: scene(unreached, stall("n3", 4, 5)), want: labproc.Failed},
+		{name: "a stall has changed the view", record: scene(unreached, stall("n3", -1, 0), dropped), want: labproc.Unjudged},
+		{name: "a stall has put off the gate", record: scene(unreached, stall("n3", 4, 7), event("n3", wholewire.Viewed, 7)), want: labproc.Unjudged},
+		{name: "a call fails by itself", record: scene(call("user/1", 11, "no"), stall("n3", 10, 11)), want: labproc.Failed},
+		{name: "a connection broke", record: scene(broken, stall("n3", 10, 11)), want: labproc.Unjudged},
+		{name: "its host was dropped", record: scene(call("user/1", 11, "no"), stall("n3", 10, 11), dropped), want: labproc.Unjudged},
 		{name: "short stalls add up", record: scene(unreached, shortStalls(time.Second)), want: labproc.Unjudged},
 		{name: "short stalls far apart", record: scene(unreached, shortStalls(2*time.Second)), want: labproc.Failed},
 		{name: "no harm after short stalls", record: scene(reached, shortStalls(2*time.Second)), want: labproc.Passed},
-		{name: "an early stall may hide harm", record: scene(reached, stall("n3", 4, 5)), want: labproc.Unjudged},
-		{name: "a stall may hide harm", record: scene(reached, stall("n3", 11, 12)), want: labproc.Unjudged},
+		{name: "no stall makes a kind reachable", record: scene(reached, stall("n3", 11, 12)), want: labproc.Passed},
 		{name: "a member doesn't respond", record: scene(unreached), trouble: "Stuck.", want: labproc.Unjudged},
 		{name: "the process gives up", record: scene(event("n1", wholewire.Aborted, 0)), trouble: "n1 ended.", exited: true, want: labproc.Unjudged},
 
@@ -168,17 +191,73 @@ func TestJudgePart_BlamesNoCodeForTheMachine(t *testing.T) {
 			line := wholelab.JudgePart(wholelab.Kinds, c.record)
 			assert.Equal(t, c.want, line.Outcome)
 			assert.Equal(t, c.wantPlace, line.Place)
+			if line.Outcome == labproc.Unjudged {
+				assert.Regexp(t, `^not judged: .{10,38}$`, line.Summary)
+			}
 		})
 	}
 }
 
-func TestPath_HasEachFunctionOnce(t *testing.T) {
-	traced := func(member, function, text string) events {
-		return events{{Kind: wholewire.Traced, Member: member, At: at(11), Function: function, Text: text}}
+func TestJudgePart_JudgesWhatNoDelayExplains(t *testing.T) {
+	const passed, failed, unjudged = labproc.Passed, labproc.Failed, labproc.Unjudged
+	among := func(members ...string) func(int) string { return func(i int) string { return members[i%len(members)] } }
+	before, moved := users(5, among("n2", "n3")), users(15, among("n2", "n2", "n1", "n1"))
+	dropped := events{{Kind: wholewire.Viewed, Member: "n1", At: at(2), Epoch: 1}}
+	resumed, end := event("n1", wholewire.Resumed, 17), event("n1", wholewire.Inspected, 20)
+	successor := life("n2", watched, 0, 16)
+	slowStart := slices.Concat(life("n1", watched, 0, 11), traced("n1", "eviction.Started", 13))
+	interrupted := life("n1", watched, 0, 11)
+	repeated := events{{Kind: wholewire.Answered, Member: "n2", At: at(18), Text: interrupted[1].Text}}
+
+	for _, c := range []struct {
+		name    string
+		part    wholelab.Part
+		reports []events
+		want    labproc.Outcome
+	}{
+		{"users stayed", wholelab.Placement, []events{before, users(15, among("n2", "n3", "n1", "n1"))}, passed},
+		{"users moved", wholelab.Placement, []events{before, moved}, failed},
+		{"users moved, but so did the view", wholelab.Placement, []events{before, moved, dropped}, unjudged},
+
+		{"a lookup met the start", wholelab.Lookup, []events{slowStart, traced("n1", "lookup.Serve", 12)}, passed},
+		{"the lookups missed the start", wholelab.Lookup, []events{slowStart, traced("n1", "lookup.Serve", 14)}, unjudged},
+		{"two actors at once", wholelab.Lookup, []events{life("n1", watched, 0, 11), life("n1", watched, 0, 13)}, failed},
+		{"one actor after another", wholelab.Lookup, []events{life("n1", watched, 12, 11), life("n1", watched, 0, 13)}, unjudged},
+
+		{"a zombie", wholelab.Lease, []events{life("n1", watched, 0, 5, 18), successor, resumed}, failed},
+		{"prompt calls", wholelab.Lease, []events{resumed, optional("n1", wholewire.Calling, 17)}, passed},
+		{"late calls", wholelab.Lease, []events{resumed, optional("n1", wholewire.Calling, 19)}, unjudged},
+		{"a stalled zombie", wholelab.Lease, []events{resumed, optional("n1", wholewire.Calling, 17), stall("n1", 17, 19)}, unjudged},
+
+		{"two late answers", wholelab.Failover, []events{life("n1", watched, 0, 5, 17, 18), successor}, failed},
+		{"one late answer", wholelab.Failover, []events{life("n1", watched, 0, 5, 17), successor}, unjudged},
+		{"both hosts served", wholelab.Failover, []events{life("n1", watched, 0, 5, 13), life("n2", "user/1", 0, 5, 11), successor}, passed},
+		{"the new host was late", wholelab.Failover, []events{life("n1", watched, 0, 5, 13), life("n2", "user/1", 0, 5, 14), successor}, unjudged},
+
+		{"the sweep had time", wholelab.Eviction, []events{life("n1", watched, 0, 9), end}, failed},
+		{"the sweep had none", wholelab.Eviction, []events{life("n1", watched, 0, 9), stall("n1", 10, 19), end}, unjudged},
+		{"a lease may have lapsed", wholelab.Eviction, []events{life("n1", watched, 12, 11)}, unjudged},
+		{"a call met the stop", wholelab.Eviction, []events{life("n1", watched, 11, 9), call(watched, 11, "")}, passed},
+		{"the calls missed the stop", wholelab.Eviction, []events{life("n1", watched, 11, 9), call(watched, 13, "")}, unjudged},
+
+		{"handled twice", wholelab.Wiring, []events{interrupted, repeated}, failed},
+		{"the call ended", wholelab.Wiring, []events{interrupted, optional("n2", wholewire.Calling, 11), optional("n2", wholewire.Called, 12)}, passed},
+		{"the call may be retried", wholelab.Wiring, []events{interrupted, optional("n2", wholewire.Calling, 11)}, unjudged},
+	} {
+		line := wholelab.JudgePart(c.part, scene(append(c.reports, stall("n3", 11, 12))...))
+		assert.Equal(t, c.want, line.Outcome, "%s: %s: %s", c.part, c.name, line.Summary)
+		if c.want == unjudged {
+			assert.Regexp(t, `^not judged: the machine held n[13] up for \d\.0 s$`, line.Summary)
+		}
 	}
+}
+
+func TestPath_HasEachFunctionOnce(t *testing.T) {
+	chosen := traced("n1", "Owner", 11)
+	chosen[0].Text = "chooses 127.0.0.1:2"
 	r := scene(
-		traced("n2", "Serve", ""), traced("n2", "Owner", ""), traced("n2", "Admit", ""), traced("n2", "Admit", ""),
-		traced("n1", "Owner", "chooses 127.0.0.1:2"), life("n2", watched, 0, 11),
+		traced("n2", "Serve", 11), traced("n2", "Owner", 11), traced("n2", "Admit", 11), traced("n2", "Admit", 11),
+		chosen, life("n2", watched, 0, 11),
 	)
 	r.Addresses = map[string]string{"n2": "127.0.0.1:2"}
 

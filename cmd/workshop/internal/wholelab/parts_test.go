@@ -3,12 +3,14 @@
 package wholelab_test
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -30,10 +32,53 @@ func TestParts(t *testing.T) {
 	lab := &partsLab{course: loadCourse(t), director: wholelab.Programs(t.TempDir())}
 	require.NoError(t, lab.director.BuildDirector(t.Context(), lab.course.Root))
 
+	t.Run("live", lab.testLive)
 	t.Run("stand-in", lab.testStandIns)
 	t.Run("correct", lab.testCorrect)
 	t.Run("broken", lab.testBroken)
 	t.Run("incorrect", lab.testIncorrect)
+}
+
+// testLive takes each action in the live cluster, and waits for the board to show its effect.
+func (l *partsLab) testLive(t *testing.T) {
+	member := l.build(t, wholelab.Wiring, (*variant.Plan).Solution)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	defer cancel()
+	lab, err := l.director.StartLive(ctx, wholelab.Options{Consul: labproc.Installed, Live: member})
+	require.NoError(t, err)
+	defer lab.Close()
+
+	var board wholelab.Board
+	awaitHost := func(isWanted func(host string) bool) string {
+		for {
+			next, err := lab.Next(ctx)
+			require.NoError(t, err, "the last board was %+v", board)
+			if board = next; board.Host != "" && isWanted(board.Host) {
+				return board.Host
+			}
+		}
+	}
+
+	first := awaitHost(func(string) bool { return true })
+	for _, fault := range []wholelab.Action{wholelab.KillHost, wholelab.PauseHost} {
+		lab.Send(fault)
+		awaitHost(func(host string) bool { return host != first })
+		lab.Send(wholelab.BringBack)
+		lab.Send(wholelab.BringBack) // a key may be pressed twice
+		awaitHost(func(host string) bool { return host == first })
+	}
+
+	unknown := 0
+	for _, row := range board.Rows {
+		unknown += row.Unknown
+		assert.Positive(t, row.Answered, row.Name)
+		assert.Zero(t, row.Failed, row.Name)
+	}
+	assert.Positive(t, unknown)
+	assert.NotEqual(t, labproc.Failed, board.Safety.Outcome, board.Safety.Summary)
+
+	lab.Close()
+	assert.Empty(t, running(member), "processes were left behind")
 }
 
 func (l *partsLab) testStandIns(t *testing.T) {
@@ -101,8 +146,8 @@ func (l *partsLab) testBroken(t *testing.T) {
 		{"ends with its caller", wholelab.Lookup, edit("context.WithoutCancel(ctx)", "ctx"), `^failed: .* 2 times`},
 		{"refuses to wait", wholelab.Lookup, edit("this caller\n\t}", "this caller\n} else if a.pid == nil { l.mu.Unlock(); return nil, actor.ErrNotDelivered }"), `^failed: .* refused`},
 		{"holds nothing", wholelab.Eviction, edit("message)\n\t\treturn true", "message)[:0]\n\t\treturn false"), `^failed: 3 of 3 messages were lost`},
-		{"retries every error", wholelab.Wiring, edit("errors.Is(err, actor.ErrNotDelivered):", "errors.Is(err, actor.ErrNotDelivered), err != nil:"), `^FAIL: 5 of 5`},
-		{"never retries", wholelab.Wiring, edit("return refuse(err), nil // a", "return Reply{}, err // a"), `^FAIL: .* calls failed`},
+		{"retries every error", wholelab.Wiring, edit("errors.Is(err, actor.ErrNotDelivered):", "errors.Is(err, actor.ErrNotDelivered), err != nil:"), `^failed: 5 of 5`},
+		{"never retries", wholelab.Wiring, edit("return refuse(err), nil // a", "return Reply{}, err // a"), `^failed: .* calls failed`},
 
 		{"panics", wholelab.Placement, insert(owner, `panic("oops")`), `^failed: a member crashed.*03_placement/placement.go:\d+ with "panic: oops"`},
 		{"exits", wholelab.Placement, edit("import (\n", "import (\n\"log\"\n", owner, owner+`log.Fatal("oops")`+"\n"), `^failed: a member exited.*oops`},
@@ -176,8 +221,8 @@ func (l *partsLab) exercise(t *testing.T, part wholelab.Part) *course.Exercise {
 	return e
 }
 
-// play runs a part's scene with the given code for that part, and describes its line.
-func (l *partsLab) play(t *testing.T, part wholelab.Part, choose code, consul labproc.Source) string {
+// build compiles a member with the given code for one part.
+func (l *partsLab) build(t *testing.T, part wholelab.Part, choose code) wholelab.Programs {
 	t.Helper()
 	plan, err := referenceCast().Plan(l.course)
 	require.NoError(t, err)
@@ -190,7 +235,13 @@ func (l *partsLab) play(t *testing.T, part wholelab.Part, choose code, consul la
 	err = member.BuildParts(t.Context(), l.course.Root, overlay)
 	l.building.Unlock()
 	require.NoError(t, err)
+	return member
+}
 
+// play runs a part's scene with the given code for that part, and describes its line.
+func (l *partsLab) play(t *testing.T, part wholelab.Part, choose code, consul labproc.Source) string {
+	t.Helper()
+	member := l.build(t, part, choose)
 	lab, err := l.director.Start(t.Context(), wholelab.Options{Consul: consul, PartScenes: []wholelab.PartScene{{Part: part, Programs: member}}})
 	require.NoError(t, err)
 	record, err := lab.Next(t.Context())

@@ -26,11 +26,13 @@ type Record struct {
 	Phases []Phase // never empty; the last is the current one
 	Events Events
 
-	Addresses map[string]string // of the members, by name
+	Addresses   map[string]string // of the members, by name
+	ViewChanges int               // the joins and removals that the script of a part's scene has caused
 
 	Crash   string // a sentence on how the learner's code ended a process, or ""
 	Place   string // the file and line of that crash
 	Trouble string // a sentence on anything else that cut the current phase short, or ""
+	Brief   string // that trouble in a few words, for a line of the parts lab
 	Exited  bool   // the trouble is that a process has exited by itself, without a panic
 }
 
@@ -115,6 +117,11 @@ func (es Events) FirstAnswers() Events {
 // answersOf returns the answers of one activation.
 func (es Events) answersOf(activation uint64) Events {
 	return es.Of(wholewire.Answered).Where(func(e wholewire.Event) bool { return e.Activation == activation })
+}
+
+// traced returns the steps of one function of a part.
+func (es Events) traced(function string) Events {
+	return es.Of(wholewire.Traced).Where(func(e wholewire.Event) bool { return e.Function == function })
 }
 
 // Last returns the event that arrived last, or the zero event.

@@ -39,7 +39,11 @@ type partsRun struct {
 	uncompiled map[wholelab.Part]string // the compiler's output, for the scenes that can't be played
 }
 
-// labParts runs the parts lab, and prints a line for each scene.
+// partLines holds the line of each scene that has been played.
+type partLines map[wholelab.Part]labproc.Line
+
+// labParts runs the parts lab, and prints a line for each scene. In a terminal, a run of parts that work together ends with
+// the live cluster.
 func labParts(ctx context.Context, a *cli.App, args []string) error {
 	o, err := parsePartsOptions(args)
 	if err != nil {
@@ -54,19 +58,44 @@ func labParts(ctx context.Context, a *cli.App, args []string) error {
 		return err
 	}
 
-	running, err := startJudge(ctx, a, director.Start, run.Options)
+	screen := partsScreen{term: a.Term, partsRun: run}
+	lines, err := playScenes(ctx, a, director, screen)
+	run.record(a.Tracker, lines)
 	if err != nil {
 		return err
 	}
+
+	if a.Term.IsInteractive && run.reachesEnding(lines) {
+		return offerLive(ctx, a, director, screen)
+	}
+	return screen.conclude(lines)
+}
+
+// playScenes plays the scenes on a Consul of their own. After an error, it returns the lines so far.
+func playScenes(ctx context.Context, a *cli.App, director wholelab.Programs, screen partsScreen) (partLines, error) {
+	running, err := startJudge(ctx, a, director.Start, screen.Options)
+	if err != nil {
+		return nil, err
+	}
 	defer running.Close()
 
-	screen := partsScreen{term: a.Term, partsRun: run}
 	screen.printSetup(running.Server)
-	err = screen.follow(ctx, running.Next)
-	if finished := err == nil || errors.Is(err, cli.ErrFailed); finished && run.playsAll() && o.code == labproc.Mine && o.without == "" {
-		a.Tracker.RecordLabRun("parts")
+	return screen.follow(ctx, running.Next)
+}
+
+// record saves the lines that say something about the learner's code, and a run that has played all of them.
+func (r *partsRun) record(tracker *learner.Tracker, lines partLines) {
+	if r.code != labproc.Mine {
+		return
 	}
-	return err
+	for _, part := range r.lines {
+		if line, played := lines[part]; played && line.Outcome != labproc.Unjudged && part != r.without {
+			tracker.RecordLine(r.exercises[part], line)
+		}
+	}
+	if r.without == "" && len(lines) >= len(wholelab.Parts) {
+		tracker.RecordLabRun("parts")
+	}
 }
 
 func parsePartsOptions(args []string) (partsOptions, error) {
@@ -174,6 +203,15 @@ func (r *partsRun) cast(scene wholelab.Part) wholelab.Cast {
 // runsTogether reports whether every scene has the same players.
 func (r *partsRun) runsTogether() bool { return maps.Equal(r.own, r.elsewhere) }
 
+// hasEnding reports whether the run follows a request and offers the live cluster, unless a scene fails.
+func (r *partsRun) hasEnding() bool { return r.playsAll() && r.runsTogether() }
+
+// reachesEnding reports whether the run has an ending, and none of the lines withholds it. An unjudged line doesn't.
+func (r *partsRun) reachesEnding(lines partLines) bool {
+	hasFailed := func(line labproc.Line) bool { return line.Outcome == labproc.Failed }
+	return r.hasEnding() && !slices.ContainsFunc(slices.Collect(maps.Values(lines)), hasFailed)
+}
+
 // buildParts compiles the director, and a member for each scene. It adds the scenes that compile to run.PartScenes,
 // and the others to run.uncompiled.
 func buildParts(ctx context.Context, a *cli.App, run *partsRun) (director wholelab.Programs, err error) {
@@ -186,7 +224,7 @@ func buildParts(ctx context.Context, a *cli.App, run *partsRun) (director wholel
 	}
 
 	scenes := slices.Clone(run.lines)
-	if run.playsAll() && run.runsTogether() {
+	if run.hasEnding() {
 		scenes = append(scenes, wholelab.Request)
 	}
 	run.PartScenes = []wholelab.PartScene{}

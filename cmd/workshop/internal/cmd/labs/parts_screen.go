@@ -42,11 +42,13 @@ func (s partsScreen) printSetup(server labproc.Server) {
 		s.term.Println(s.term.Paint(terminal.Bold, "Three members that are made of the seven parts play a scene for each part."))
 	}
 	report.PrintConsul(s.term, server, s.Consul, s.Images)
-	s.term.Println()
+	if !s.hasEnding() { // the path of a request needs every row
+		s.term.Println()
+	}
 }
 
-// follow prints a line for each record that next reports, and then explains them. It returns cli.ErrFailed unless all pass.
-func (s partsScreen) follow(ctx context.Context, next func(context.Context) (wholelab.Record, error)) error {
+// follow prints a line for each record that next reports, and then the path of a request if the run reaches its ending.
+func (s partsScreen) follow(ctx context.Context, next func(context.Context) (wholelab.Record, error)) (partLines, error) {
 	play := func(scene wholelab.Part) (wholelab.Record, labproc.Line, error) {
 		if _, failed := s.uncompiled[scene]; failed {
 			return wholelab.Record{}, labproc.Line{Outcome: labproc.Failed, Summary: "your code does not compile"}, nil
@@ -60,42 +62,61 @@ func (s partsScreen) follow(ctx context.Context, next func(context.Context) (who
 		return record, wholelab.JudgePart(scene, record), nil
 	}
 
-	lines := map[wholelab.Part]labproc.Line{}
+	lines := partLines{}
 	for _, part := range s.lines {
 		_, line, err := play(part)
 		if err != nil {
-			return err
+			return lines, err
 		}
 		report.PrintLabLine(s.term, 0, line.Outcome, fmt.Sprintf("%-9s  %-9s  %s", part, s.own[part], line.Summary))
 		lines[part] = line
 	}
-	if part := s.featured(lines); !lines[part].Outcome.Passes() {
-		s.printPlayers()
-		s.printFailure(part, lines[part])
-		return cli.ErrFailed
-	}
-	if !s.playsAll() || !s.runsTogether() {
-		s.printPlayers()
-		s.printNext()
-		return nil
+	if !s.reachesEnding(lines) {
+		return lines, nil
 	}
 
 	record, line, err := play(wholelab.Request)
 	if err != nil {
-		return err
+		return lines, err
 	}
-	if line.Outcome != labproc.Passed {
-		printParagraph(s.term, "The lab could not follow a request: "+line.Summary+". "+line.Detail)
-		s.term.PrintField("again", s.command(""))
+	lines[wholelab.Request] = line
+	if line.Outcome == labproc.Passed {
+		s.printPath(wholelab.Path(record))
+	} else {
+		printParagraph(s.term, "The lab could not follow a request ("+line.Summary+"). "+line.Detail)
+	}
+	return lines, nil
+}
+
+// conclude explains the lines, and says what to do next. It returns cli.ErrFailed unless all pass.
+func (s partsScreen) conclude(lines partLines) error {
+	part := s.featured(lines)
+	request, followedRequest := lines[wholelab.Request]
+	switch {
+	case followedRequest && request.Outcome.Passes() && lines[part].Outcome.Passes():
+		s.printNext()
+		return nil
+	case followedRequest:
+		s.suggest("again", terminal.LabKey, s.command(""))
 		return cli.ErrFailed
+	case lines[part].Outcome.Passes():
+		s.printPlayers()
+		s.printNext()
+		return nil
 	}
-	s.printPath(wholelab.Path(record))
-	s.printNext()
-	return nil
+	if s.uncompiled[part] == "" { // the compiler's output needs those rows
+		s.printPlayers()
+	}
+	s.printFailure(part, lines[part])
+	return cli.ErrFailed
+}
+
+func (s partsScreen) suggest(label string, key terminal.Key, command string) {
+	s.term.PrintField(label, s.term.Suggest(key, command))
 }
 
 // featured returns the part whose line to explain. Any other trouble comes before the failure of a stand-in, which is expected.
-func (s partsScreen) featured(lines map[wholelab.Part]labproc.Line) wholelab.Part {
+func (s partsScreen) featured(lines partLines) wholelab.Part {
 	return labproc.Worst(s.lines, func(p wholelab.Part) labproc.Outcome {
 		if lines[p].Outcome == labproc.Failed && s.own[p] == wholelab.StandIn {
 			return labproc.Skipped // ranks after Unjudged
@@ -140,7 +161,7 @@ func (s partsScreen) printFailure(part wholelab.Part, line labproc.Line) {
 	}
 	s.printCompilerOutput(s.uncompiled[part])
 	if line.Outcome == labproc.Unjudged {
-		s.term.PrintField("again", s.command(part))
+		s.suggest("again", terminal.LabKey, s.command(part))
 		return
 	}
 
@@ -150,11 +171,11 @@ func (s partsScreen) printFailure(part wholelab.Part, line labproc.Line) {
 	if part == s.without {
 		restored := s.partsOptions
 		restored.without = ""
-		s.term.PrintField("restore", restored.command(part))
+		s.suggest("restore", terminal.LabKey, restored.command(part))
 	} else if s.code == labproc.Mine {
 		e := s.exercises[s.culprit(part, line)]
 		s.term.PrintField("read", e.Page())
-		s.term.PrintField("test", "go tool workshop test "+e.Name())
+		s.suggest("test", terminal.OnwardKey, "go tool workshop test "+e.Name())
 	}
 }
 
@@ -203,7 +224,7 @@ func (s partsScreen) printPath(steps []wholelab.Step) {
 	if s.code == labproc.Solutions {
 		whose = "The seven reference solutions ran together."
 	}
-	s.term.Println("\n" + s.term.Paint(terminal.Bold, whose+" A first call to "+wholewire.Watched+":"))
+	s.term.Println(s.term.Paint(terminal.Bold, whose+" A first call to "+wholewire.Watched+":"))
 
 	previous := ""
 	for _, step := range steps {
@@ -220,8 +241,8 @@ func (s partsScreen) printNext() {
 	switch {
 	case s.code == labproc.Solutions:
 	case s.runsTogether() && !s.playsAll():
-		s.term.PrintField("next", s.command("")+" (all seven lines, and the path of a request)")
+		s.term.PrintField("next", s.term.Suggest(terminal.LabKey, s.command(""))+" (all seven lines, and then your cluster)")
 	default:
-		s.term.PrintField("next", "go tool workshop")
+		s.suggest("next", terminal.OnwardKey, "go tool workshop")
 	}
 }

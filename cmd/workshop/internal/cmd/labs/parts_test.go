@@ -2,8 +2,12 @@ package labs
 
 import (
 	"context"
+	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -17,6 +21,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
+	"github.com/protocluster/workshop/internal/wholewire"
 )
 
 // atParts changes to a copy of the course in which the seven parts are stubs.
@@ -58,13 +63,19 @@ func castFor(t *testing.T, args ...string) *partsRun {
 // showParts prints a run in which every scene ends with record, and checks that it fits on the screen.
 func showParts(t *testing.T, run *partsRun, record wholelab.Record) (tooltest.Output, error) {
 	t.Helper()
+	maxRows := 23 // watch adds a row
+	if run.hasEnding() {
+		maxRows = 24 // in watch, the live cluster follows
+	}
 	var out strings.Builder
 	screen := partsScreen{partsRun: run, term: terminal.New(strings.NewReader(""), &out, &out)}
 	screen.term.Width = 80
-	screen.printSetup(labproc.Server{Source: labproc.Installed, Name: "consul"})
-	err := screen.follow(t.Context(), func(context.Context) (wholelab.Record, error) { return record, nil })
+	screen.printSetup(labproc.Server{Source: labproc.Fake})
+	lines, err := screen.follow(t.Context(), func(context.Context) (wholelab.Record, error) { return record, nil })
+	require.NoError(t, err)
+	err = screen.conclude(lines)
 
-	assert.Less(t, terminal.RowsOfLines(strings.Split(out.String(), "\n"), 80), 24, out.String())
+	assert.Less(t, terminal.RowsOf(out.String(), 80), maxRows, out.String())
 	return tooltest.NewOutput(t, "lab parts", strings.Join(strings.Fields(out.String()), " ")), err
 }
 
@@ -131,5 +142,45 @@ func TestLabParts_AdviceKeepsTheFlags(t *testing.T) {
 	out, err := showParts(t, run, wholelab.Record{Trouble: "Stuck."})
 	require.ErrorIs(t, err, cli.ErrFailed)
 	out.Has("not judged", "again go tool workshop lab parts lease -code solutions -consul fake -without lease")
+}
 
+// delayedRequest returns a record that has the 11 steps of a request, and a stall that leaves some scenes unjudged.
+func delayedRequest() wholelab.Record {
+	r := wholelab.Record{Phases: []wholelab.Phase{{Name: wholelab.Trial, Target: "n1"}}}
+	r.Events = wholelab.Events{{Kind: wholewire.Stalled, Member: "n2", At: time.Now(), Length: time.Second}}
+	for i := range 11 {
+		r.Events = append(r.Events, wholewire.Event{Kind: wholewire.Traced, Member: "n1", Function: fmt.Sprint("step", i)})
+	}
+	return r
+}
+
+func TestLabParts_OnlyAFailureWithholdsTheEnding(t *testing.T) {
+	atParts(t)
+	for _, part := range wholelab.Parts {
+		begin(t, part, true)
+	}
+	run := castFor(t)
+
+	out, err := showParts(t, run, delayedRequest())
+	require.ErrorIs(t, err, cli.ErrFailed)
+	out.Has("lease yours not judged: the machine held n2 up for 1.0 s", "All seven parts are yours", "step10", "again")
+
+	assert.True(t, run.reachesEnding(partLines{wholelab.Lease: labproc.NotJudged(""), wholelab.Request: labproc.NotJudged("")}))
+	assert.False(t, run.reachesEnding(partLines{wholelab.Lease: labproc.NotJudged(""), wholelab.Wiring: {Outcome: labproc.Failed}}))
+	assert.False(t, castFor(t, "wiring").reachesEnding(partLines{wholelab.Wiring: {Outcome: labproc.Passed}}))
+}
+
+func TestLabParts_RecordsTheJudgedLinesOfYourCode(t *testing.T) {
+	atParts(t)
+	a := clitest.App(t)
+	passed := labproc.Line{Outcome: labproc.Passed, Summary: "fine"}
+	lines := partLines{wholelab.Kinds: passed, wholelab.Lookup: labproc.NotJudged(""), wholelab.Lease: passed}
+
+	castFor(t, "-code", "solutions").record(a.Tracker, partLines{wholelab.Wiring: passed})
+	run := castFor(t, "-without", "lease")
+	run.record(a.Tracker, lines)
+
+	at, err := a.Tracker.Position()
+	require.NoError(t, err)
+	assert.Equal(t, []string{run.exercises[wholelab.Kinds].ID}, slices.Collect(maps.Keys(at.Lines)))
 }

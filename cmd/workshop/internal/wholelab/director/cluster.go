@@ -34,7 +34,7 @@ type cluster struct {
 	record  wholelab.Record    // its events are those that had arrived at the last poll
 
 	mu      sync.Mutex
-	arrived wholelab.Events // only ever appended to
+	arrived wholelab.Events // its elements never change
 }
 
 // A command returns the directory of a member's program, and its last arguments.
@@ -86,6 +86,17 @@ func (c *cluster) receive(e wholewire.Event) {
 	}
 }
 
+// takeEvents returns the events of the last poll, and removes them from the record.
+func (c *cluster) takeEvents() wholelab.Events {
+	taken := c.record.Events
+	c.record.Events = nil
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.arrived = c.arrived[len(taken):]
+	return taken
+}
+
 // await waits until the events of the current phase satisfy done. The goal completes the words "waited for".
 func (c *cluster) await(ctx context.Context, goal string, done func(wholelab.Events) bool) error {
 	if reached, err := c.watch(ctx, patience, done); reached || err != nil {
@@ -132,6 +143,7 @@ func (c *cluster) poll() (err error) {
 
 	if len(c.record.Events) == maxEvents {
 		c.record.Trouble = "The members reported too many events. Does yours call an actor in a loop?"
+		c.record.Brief = "the members reported too many events"
 		return errCutShort
 	}
 	return err

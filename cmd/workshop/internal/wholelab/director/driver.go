@@ -18,6 +18,8 @@ const (
 	callLimit = 9 * time.Second
 	// progressLimit extends callLimit for as long as calls keep succeeding.
 	progressLimit = 2 * time.Second
+	// delayLimit is the most that callLimit is extended while a delay could explain why calls are waiting.
+	delayLimit = 9 * time.Second
 )
 
 // A driver controls a cluster for one script. Its methods are the script's steps. Once a step has failed, the later ones do nothing.
@@ -40,6 +42,7 @@ func (d *driver) nextPhase(scene wholelab.PhaseName, target string) {
 func (d *driver) launch(names ...string) {
 	for _, name := range names {
 		if d.err == nil {
+			d.record.ViewChanges++
 			d.err = d.start(d.ctx, name)
 		}
 	}
@@ -71,7 +74,12 @@ func (d *driver) stream(name string, ids []string, calls int, gap, timeout time.
 func (d *driver) finishCalls() {
 	ended := func(wholelab.Events) bool { return len(d.record.Events.Of(wholewire.Called).Required()) == d.calls }
 	finished := d.waitUpTo(callLimit, ended)
-	for d.err == nil && !finished && time.Since(d.record.Events.Successes().Last().At) < progressLimit {
+	latest := time.Now().Add(delayLimit)
+	mayYetSucceed := func(now time.Time) bool {
+		isProgressing := now.Sub(d.record.Events.Successes().Last().At) < progressLimit
+		return isProgressing || now.Before(latest) && d.record.IsDelayed(now)
+	}
+	for d.err == nil && !finished && mayYetSucceed(time.Now()) {
 		finished = d.waitUpTo(pollInterval, ended)
 	}
 
@@ -98,6 +106,7 @@ func hasEveryAnswer(events wholelab.Events) bool {
 
 // drop makes one member remove another from the view, and waits until it has a view with the given number of members.
 func (d *driver) drop(name, dropped string, remaining int) {
+	d.record.ViewChanges++
 	d.tell(name, wholewire.Command{Verb: wholewire.Drop, Address: d.record.Addresses[dropped]})
 	d.expectView(name, remaining)
 }
@@ -120,6 +129,7 @@ func (d *driver) expectView(name string, members int) {
 func (d *driver) expect(goal string, done func(wholelab.Events) bool) {
 	if !d.waitUpTo(responseLimit, done) && d.err == nil {
 		d.record.Trouble = fmt.Sprintf("The lab waited %.0f s for %s.", responseLimit.Seconds(), goal)
+		d.record.Brief = fmt.Sprintf("a member didn't respond for %.0f s", responseLimit.Seconds())
 		d.err = errCutShort
 	}
 }

@@ -1,5 +1,5 @@
-// Command director starts Consul, and plays the scenes of Whole cluster's lab or of the parts lab. It contains none of the
-// learner's code. Package labproc describes its input and output.
+// Command director starts Consul, and plays the scenes of Whole cluster's lab or of the parts lab, or runs the live cluster.
+// It contains none of the learner's code. Package labproc describes its input and output.
 package main
 
 import (
@@ -13,10 +13,13 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 )
 
-func main() { labproc.Main(run) }
+func main() { labproc.MainWithCommands(run) }
 
-func run(ctx context.Context, o wholelab.Options, output *json.Encoder) error {
+func run(ctx context.Context, o wholelab.Options, actions <-chan wholelab.Action, output *json.Encoder) error {
 	return labconsul.Serve(ctx, o.Consul, o.Images, output, func(ctx context.Context, consul *labconsul.Consul) error {
+		if o.Live != "" {
+			return playLive(ctx, consul.Address, o.Live, actions, output)
+		}
 		if o.PartScenes != nil {
 			return playParts(ctx, consul.Address, o.PartScenes, output)
 		}

@@ -31,8 +31,10 @@ func (c *cluster) recordEnd(name string, end labproc.End) {
 		r.Crash, r.Place = end.DescribeCrash(name), end.Place
 	case labproc.FailedOutside:
 		r.Trouble = fmt.Sprintf("%s crashed outside your code with %.200q.", name, end.Report)
+		r.Brief = name + " crashed outside your code"
 	case labproc.Exited, labproc.Signaled:
 		r.Exited = end.Cause == labproc.Exited
 		r.Trouble = fmt.Sprintf("%s ended early (%s). Its last output was %.200q.", name, end.Status, end.LastLine)
+		r.Brief = name + " was ended from outside your code"
 	}
 }

@@ -62,14 +62,7 @@ func playUntilJudged(ctx context.Context, consul string, scene wholelab.PartScen
 // playOnce plays a scene on a new cluster with the given name. It returns an error only if the lab itself has failed.
 func playOnce(ctx context.Context, consul string, scene wholelab.PartScene, name string) (wholelab.Record, error) {
 	script := scripts[scene.Part]
-	command := func(member string) (wholelab.Programs, []string) {
-		setup := script.setup
-		setup.Cluster = name
-		setup.Kinds = script.kinds[slices.Index(wholelab.Members, member)]
-		text, _ := json.Marshal(setup) //nolint:errchkjson // it has only strings and numbers
-		return scene.Programs, []string{"-scene", string(text)}
-	}
-	c, err := newCluster(ctx, consul, command, partsPlace)
+	c, err := newCluster(ctx, consul, script.command(scene.Programs, name), partsPlace)
 	if err != nil {
 		return wholelab.Record{}, err
 	}
@@ -91,6 +84,17 @@ func playOnce(ctx context.Context, consul string, scene wholelab.PartScene, name
 	return c.record, d.err
 }
 
+// command returns the command of the script's members, in the cluster with the given name.
+func (s script) command(programs wholelab.Programs, cluster string) command {
+	return func(member string) (wholelab.Programs, []string) {
+		setup := s.setup
+		setup.Cluster = cluster
+		setup.Kinds = s.kinds[slices.Index(wholelab.Members, member)]
+		text, _ := json.Marshal(setup) //nolint:errchkjson // it has only strings and numbers
+		return programs, []string{"-scene", string(text)}
+	}
+}
+
 // reportStalls reports the time that the director loses, as a member does. A command that comes late can change what correct code does.
 func reportStalls(ctx context.Context, report func(wholewire.Event)) {
 	for {
@@ -101,7 +105,7 @@ func reportStalls(ctx context.Context, report func(wholewire.Event)) {
 			return
 		}
 		if now := time.Now().Round(0); now.Sub(due).Abs() >= pollInterval {
-			report(wholewire.Event{Kind: wholewire.Stalled, Member: "the lab", At: now, Length: now.Sub(due).Abs()})
+			report(wholewire.Event{Kind: wholewire.Stalled, Member: wholelab.Director, At: now, Length: now.Sub(due).Abs()})
 		}
 	}
 }

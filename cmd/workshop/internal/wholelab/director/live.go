@@ -1,0 +1,155 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"time"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
+	"github.com/protocluster/workshop/internal/wholewire"
+)
+
+const (
+	// callGap is the time between two calls in the live cluster. The members take turns.
+	callGap = 300 * time.Millisecond
+	// liveTimeout bounds each of those calls. It covers two takeovers in a row.
+	liveTimeout = 30 * time.Second
+	// strikeDelay is the time from freezing a host to killing it. Meanwhile, the next calls reach its actor or its mailbox.
+	strikeDelay = 2*callGap + pollInterval
+)
+
+// A liveCluster is the ending of the parts lab. Its members keep calling the watched identity, and the learner chooses the faults.
+type liveCluster struct {
+	*cluster
+
+	state *wholelab.Live
+	turn  int // the index of the member that had the last turn to call
+
+	target     string               // the host that is about to be killed or paused, or ""
+	killAt     time.Time            // zero unless target is to be killed
+	reconnects map[string]time.Time // when each member that has been woken may send heartbeats again
+}
+
+// playLive runs the live cluster until ctx is done or a member ends by itself. It reports the board after every poll.
+func playLive(ctx context.Context, consul string, members wholelab.Programs, actions <-chan wholelab.Action, output *json.Encoder) error {
+	c, err := newCluster(ctx, consul, script{kinds: onlyUsers}.command(members, "live"), partsPlace)
+	if err != nil {
+		return err
+	}
+	defer c.close()
+
+	l := &liveCluster{cluster: c, state: wholelab.NewLive(time.Now(), c.record.Addresses), reconnects: map[string]time.Time{}}
+	for _, name := range wholelab.Members {
+		if err := c.start(ctx, name); err != nil {
+			return err
+		}
+	}
+
+	polls, calls := time.Tick(pollInterval), time.Tick(callGap)
+	for err == nil {
+		select {
+		case <-ctx.Done():
+			err = context.Cause(ctx)
+		case action := <-actions:
+			err = l.act(ctx, action)
+		case <-calls:
+			l.call()
+		case <-polls:
+			l.finishActions()
+			if err = l.update(); err == nil {
+				err = output.Encode(l.state.Board)
+			}
+		}
+	}
+	return err
+}
+
+// update passes the new events to the board.
+func (l *liveCluster) update() error {
+	if l.poll() != nil {
+		return errors.New(cmp.Or(l.record.Crash, l.record.Trouble))
+	}
+	for _, e := range l.takeEvents() {
+		l.state.Note(e)
+		if e.Kind == wholewire.Paused || e.Kind == wholewire.Killed {
+			l.target = ""
+		}
+	}
+	return nil
+}
+
+// call makes the next member call, unless it is down.
+func (l *liveCluster) call() {
+	l.turn = (l.turn + 1) % len(l.state.Rows)
+	if l.state.Rows[l.turn].Name == l.target { // its call would die with it, and the learner would never see the outcome
+		l.turn = (l.turn + 1) % len(l.state.Rows)
+	}
+	row := l.state.Rows[l.turn]
+	if m := l.live[row.Name]; m != nil && (row.State == wholelab.Running || row.State == wholelab.Awake) {
+		m.Send(wholewire.Command{Verb: wholewire.Call, IDs: []string{watched}, Timeout: liveTimeout})
+	}
+}
+
+// act begins an action.
+func (l *liveCluster) act(ctx context.Context, action wholelab.Action) error {
+	if action == wholelab.BringBack {
+		return l.bringBack(ctx)
+	}
+
+	host := l.state.Host
+	switch {
+	case l.target != "": // the previous action is under way
+	case host == "":
+		l.state.Tell(time.Now(), "%s has no host to %s at the moment.", watched, action)
+	case action == wholelab.KillHost:
+		l.target, l.killAt = host, time.Now().Add(strikeDelay)
+		l.live[host].Send(wholewire.Command{Verb: wholewire.Freeze})
+	case action == wholelab.PauseHost:
+		l.target = host
+		l.live[host].Send(wholewire.Command{Verb: wholewire.Pause})
+	}
+	return nil
+}
+
+// bringBack restarts or wakes every member that is down. The board may not show yet that one is already on its way back.
+func (l *liveCluster) bringBack(ctx context.Context) error {
+	allAreUp := l.target == ""
+	for _, row := range l.state.Rows {
+		_, isWaking := l.reconnects[row.Name]
+		switch {
+		case l.live[row.Name] == nil:
+			l.receive(wholewire.Event{Kind: wholewire.Launched, Member: row.Name, At: time.Now()})
+			if err := l.start(ctx, row.Name); err != nil {
+				return err
+			}
+		case row.State == wholelab.Paused && !isWaking:
+			l.reconnects[row.Name] = time.Now().Add(wholelab.LateHeartbeat)
+			l.live[row.Name].Send(wholewire.Command{Verb: wholewire.Resume})
+		}
+		allAreUp = allAreUp && row.State != wholelab.Killed && row.State != wholelab.Paused
+	}
+
+	if allAreUp {
+		l.state.Tell(time.Now(), "No member is killed or paused, so there is none to bring back.")
+	}
+	return nil
+}
+
+// finishActions takes the steps that have become due.
+func (l *liveCluster) finishActions() {
+	now := time.Now()
+	if !l.killAt.IsZero() && now.After(l.killAt) {
+		l.killAt = time.Time{}
+		l.receive(wholewire.Event{Kind: wholewire.Killed, Member: l.target, At: now})
+		l.kill(l.target)
+	}
+
+	for name, due := range l.reconnects {
+		if now.After(due) && l.state.Row(name).State == wholelab.Awake {
+			delete(l.reconnects, name)
+			l.live[name].Send(wholewire.Command{Verb: wholewire.Reconnect})
+		}
+	}
+}
