@@ -25,7 +25,8 @@ func (r *Route) LabSteps() []LabStep {
 		if s.Kind != Lab || !s.Exercise.HasLabStep() {
 			continue
 		}
-		wentOn := slices.ContainsFunc(r.led[i+1:], func(later *Stop) bool { return later.Kind == Lesson && r.learner.hasBegun(later.Exercise) })
+		isBegun := func(later *Stop) bool { return later.Kind == Lesson && r.learner.hasBegun(later.Exercise) }
+		wentOn := slices.ContainsFunc(r.led[i+1:], isBegun)
 
 		step := LabStep{After: s.Exercise}
 		switch {

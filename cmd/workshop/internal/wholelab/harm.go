@@ -161,7 +161,8 @@ func measureFailover(r Record) finding {
 	// The gate was tested if the new host served its own users well before the old host stopped serving.
 	oldHostsEnd := trial.On(drop.Target).Of(wholewire.Answered).Last().At
 	bothServed := len(trial.On(takeover.Member).Of(wholewire.Answered).until(oldHostsEnd.Add(-tolerableStall))) > 0
-	return success("one host at a time, with a takeover after %.1f s", takeover.At.Sub(drop.Began).Seconds()).certainIf(bothServed || wasCalm)
+	took := takeover.At.Sub(drop.Began)
+	return success("one host at a time, with a takeover after %.1f s", took.Seconds()).certainIf(bothServed || wasCalm)
 }
 
 func measureEviction(r Record) finding {

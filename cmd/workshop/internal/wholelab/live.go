@@ -177,7 +177,8 @@ func (l *Live) noteView(row *Row, e wholewire.Event) {
 		was, is := slices.Contains(before, name), slices.Contains(row.View, name)
 		switch {
 		case was && !is:
-			l.Tell(e.At, "The registry drops the silent %s. Its lease may still be valid, so the gate of its users' next host waits for %.0f s.",
+			l.Tell(e.At, "The registry drops the silent %s. Its lease may still be valid, "+
+				"so the gate of its users' next host waits for %.0f s.",
 				name, gateWait.Seconds())
 		case is && !was && l.answer.Member != "":
 			l.Tell(e.At, "%s is back in the view. Placement returns its users to it, once its gate admits them.", name)
@@ -199,7 +200,8 @@ func (l *Live) noteFault(row *Row, e wholewire.Event) {
 		l.Tell(e.At, "You pause %s. To the others, it looks as if it had crashed.", e.Member)
 	case wholewire.Resumed:
 		row.State = Awake
-		l.Tell(e.At, "You wake %s. It keeps its old view for %.0f s, so only its lease prevents a zombie.", e.Member, LateHeartbeat.Seconds())
+		l.Tell(e.At, "You wake %s. It keeps its old view for %.0f s, so only its lease prevents a zombie.",
+			e.Member, LateHeartbeat.Seconds())
 	case wholewire.Reconnected:
 		row.State = Running
 	default:
