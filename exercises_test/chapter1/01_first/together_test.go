@@ -2,6 +2,7 @@ package first_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -70,11 +71,41 @@ func (m *model) greet(g *counted, guests ...string) {
 	}
 }
 
-// sendOther sends a message that is not a Hello, which must not affect the count.
+// greetFromOneActor sends many Hellos from one actor, which must receive the replies in their order.
+func (m *model) greetFromOneActor(g *counted) {
+	const many = 20
+	m.Note("one actor sends %s %d Hellos", g.name, many)
+	numbers := make(chan int, many)
+	m.system.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+		switch reply := ctx.Message().(type) {
+		case *actor.Started:
+			for range many {
+				ctx.Request(g.pid, first.Hello{Name: "Ann"})
+			}
+		case first.Greeting:
+			if len(numbers) < many {
+				numbers <- reply.Number
+			}
+		}
+	}))
+	story.Advance(time.Second)
+
+	for range many {
+		if g.greetings++; len(numbers) == 0 {
+			m.Fail("the-reply", nil, nil, "A Hello received no greeting.")
+		}
+		if got := <-numbers; got != g.greetings {
+			m.Fail("message-order", got, g.greetings, "The greetings arrived in another order than the Hellos were sent in.")
+		}
+	}
+}
+
+// sendOther sends a message that is not a Hello, which the greeter must ignore.
 func (m *model) sendOther(g *counted, message any) {
 	m.Note("%s receives %#v, which is not a Hello", g.name, message)
-	m.system.Send(g.pid, message)
-	story.Advance(0)
+	if reply, err := m.system.RequestFuture(g.pid, message, time.Second).Result(); !errors.Is(err, context.DeadlineExceeded) {
+		m.Fail("the-reply", fmt.Sprint(reply, ", ", err), "no reply", "The greeter must ignore that message.")
+	}
 }
 
 func TestGreeter_FollowsAllRules(t *testing.T) {
@@ -103,6 +134,7 @@ func TestGreeter_FollowsAllRules(t *testing.T) {
 			{Weight: 2, Do: func() { m.greet(greeter(), guest(), guest(), guest()) }},
 			{Weight: 2, Do: func() { m.sendOther(greeter(), story.Pick[any](p, 7, first.Greeting{}, true)) }},
 			{Weight: 1, Do: func() { greeters = append(greeters, m.spawn()) }},
+			{Weight: 1, Do: func() { m.greetFromOneActor(greeter()) }},
 			{Weight: 1, Do: replace},
 			{Weight: 1, Do: wait},
 		}

@@ -93,14 +93,44 @@ func (m *model) start(name string) *server {
 	return s
 }
 
-// greet calls Greet with the given timeout. It checks that Greet returns in time, and that s receives the given number of Hellos.
-func (m *model) greet(s *server, name string, timeout time.Duration, hellos int, react func(actor.Context)) (greeter.Greeting, error) {
-	ctx, cancel := context.WithTimeout(m.Ctx, timeout)
+// A patience is how long a caller waits, and how its context then ends.
+type patience struct {
+	time.Duration
+	cancels bool // instead of setting a deadline
+}
+
+func (p patience) String() string {
+	if p.cancels {
+		return fmt.Sprint("a ctx that is canceled after ", p.Duration)
+	}
+	return fmt.Sprint("a timeout of ", p.Duration)
+}
+
+func (p patience) context(parent context.Context) (context.Context, context.CancelFunc) {
+	if !p.cancels {
+		return context.WithTimeout(parent, p.Duration)
+	}
+	ctx, cancel := context.WithCancel(parent)
+	if p.Duration == 0 {
+		cancel()
+	}
+	timer := time.AfterFunc(p.Duration, cancel)
+	return ctx, func() { timer.Stop(); cancel() }
+}
+
+// patience returns a patience of d, of either form.
+func (m *model) patience(d time.Duration) patience {
+	return patience{d, story.Pick(m.Play, false, true)}
+}
+
+// greet calls Greet. It checks that Greet returns in time, and that s receives the given number of Hellos.
+func (m *model) greet(s *server, name string, limit patience, hellos int, react func(actor.Context)) (greeter.Greeting, error) {
+	ctx, cancel := limit.context(m.Ctx)
 	defer cancel()
 	before, began := s.prepare(react), time.Now()
 	got, err := greeter.Greet(ctx, m.client.system, s.system.Address(), name)
-	if took := time.Since(began); took > timeout {
-		m.Fail("when-there-is-no-reply", took, timeout, "Greet kept waiting after ctx was done.")
+	if took := time.Since(began); took > limit.Duration {
+		m.Fail("when-there-is-no-reply", took, limit.Duration, "Greet kept waiting after ctx was done.")
 	}
 
 	story.Advance(3 * time.Second) // the greeter finishes, and a broken connection may be opened again
@@ -113,8 +143,9 @@ func (m *model) greet(s *server, name string, timeout time.Duration, hellos int,
 
 // succeed checks a call whose reply takes the given time, which is within its timeout.
 func (m *model) succeed(s *server, name string, takes time.Duration) {
-	m.Note("Greet(%s, %v), with a timeout of 1m; the reply takes %v", s.name, story.Quoted(name), takes)
-	got, err := m.greet(s, name, time.Minute, 1, func(actor.Context) { <-time.After(takes) })
+	limit := m.patience(time.Hour)
+	m.Note("Greet(%s, %v), with %v; the reply takes %v", s.name, story.Quoted(name), limit, takes)
+	got, err := m.greet(s, name, limit, 1, func(actor.Context) { <-time.After(takes) })
 	if want := s.greeting(name, len(s.prepare(nil))); err != nil || got != want {
 		m.Fail("sending-a-request", fmt.Sprint(got, err), fmt.Sprint(want, nil), "Greet must return the greeter's reply.")
 	}
@@ -140,8 +171,9 @@ func (m *model) checkSafe(err error, want bool) {
 }
 
 func (m *model) timeOut(s *server) {
-	m.Note("Greet(%s), with a timeout of 1s; the reply takes 2s", s.name)
-	_, err := m.greet(s, "Ann", time.Second, 1, func(actor.Context) { <-time.After(2 * time.Second) })
+	limit := m.patience(time.Second)
+	m.Note("Greet(%s), with %v; the reply takes 2s", s.name, limit)
+	_, err := m.greet(s, "Ann", limit, 1, func(actor.Context) { <-time.After(2 * time.Second) })
 	m.checkError(err, actor.ErrUnknownOutcome)
 }
 
@@ -150,7 +182,7 @@ func (m *model) breakConnection(s *server) {
 		return
 	}
 	m.Note("Greet(%s), with a timeout of 1m; the connection breaks after the greeter has counted the guest", s.name)
-	_, err := m.greet(s, "Ann", time.Minute, 1, func(actor.Context) {
+	_, err := m.greet(s, "Ann", patience{Duration: time.Minute}, 1, func(actor.Context) {
 		m.network.Reset(m.client.name, s.name)
 		<-time.After(time.Second)
 	})
@@ -159,7 +191,7 @@ func (m *model) breakConnection(s *server) {
 
 func (m *model) giveUpFirst(s *server) {
 	m.Note("Greet(%s), with a ctx that is already done", s.name)
-	_, err := m.greet(s, "Ann", 0, 0, nil)
+	_, err := m.greet(s, "Ann", m.patience(0), 0, nil)
 	m.checkError(err, actor.ErrNotDelivered)
 }
 
@@ -189,7 +221,7 @@ func TestGreet_FollowsAllRules(t *testing.T) {
 		target := func() *server { return story.Pick(p, servers...) }
 		name := func() string { return story.Pick(p, "Ann", "Bob", "", " ann ", "Zoë") }
 		return []story.Move{
-			{Weight: 4, Do: func() { m.succeed(target(), name(), story.Pick(p, 0, time.Millisecond, 0, 40*time.Second)) }},
+			{Weight: 4, Do: func() { m.succeed(target(), name(), story.Pick(p, 0, time.Millisecond, 0, 70*time.Second)) }},
 			{Weight: 1, Do: func() { m.timeOut(target()) }},
 			{Weight: 1, Do: func() { m.breakConnection(target()) }},
 			{Weight: 1, Do: func() { m.giveUpFirst(target()) }},

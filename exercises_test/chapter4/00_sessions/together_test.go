@@ -32,9 +32,10 @@ type model struct {
 func newModel(p *story.Play) *model {
 	m := &model{Play: p, network: testkit.NewNetwork(), visits: map[string]int{}, last: map[string]time.Time{}}
 	provider := test.NewTestProvider(test.NewInMemAgent())
-	for _, host := range []string{"n1", "n2"} {
+	for i, host := range []string{"n1", "n2"} {
+		port := []int{8090, 0}[i]                // 0 chooses a free one
 		ctx, cancel := context.WithCancel(p.Ctx) // the node must outlive it
-		node, err := sessions.Join(ctx, provider, disthash.New(), remote.Configure(host, 8090, remote.WithNetwork(m.network.Host(host))))
+		node, err := sessions.Join(ctx, provider, disthash.New(), remote.Configure(host, port, remote.WithNetwork(m.network.Host(host))))
 		cancel()
 		p.Implemented(err)
 		if err != nil {

@@ -53,6 +53,13 @@ func TestRound1_WaitsForTheFirstView(t *testing.T) {
 
 		p.see(hosted)
 		p.answer(c, found, hello)
+
+		p.see(noView)
+		c = p.call(0)
+		p.note("a view with a host arrives just after the next call of View")
+		p.locked(func() { p.arriving = true })
+		p.wait(longestPause)
+		p.answer(c, found, hello)
 	})
 }
 

@@ -93,7 +93,7 @@ func pickTrial(play *story.Play) trial {
 	t := trial{
 		hook:   story.Pick(play, receive, start, check),
 		id:     user(story.Pick(play, 1, 2)),
-		before: story.Pick(play, none, none, none, moved, expired, gateClosed, ownerless),
+		before: story.Pick(play, none, none, none, moved, expired, gateClosed, ownerless, restarted),
 		after:  story.Pick(play, none, moved, expired, gateClosed),
 	}
 	if t.hook == start {

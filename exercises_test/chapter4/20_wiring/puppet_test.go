@@ -42,7 +42,8 @@ type puppet struct {
 	waiting  map[*call]chan outcome // for the calls that are in Locate or Send
 	lookups  int                    // that have succeeded
 	standing standing
-	holds    int // the calls of Hold that are in progress
+	arriving bool // the first view arrives just after the next call of View
+	holds    int  // the calls of Hold that are in progress
 }
 
 // An outcome is what Locate or Send returns.
@@ -103,6 +104,10 @@ func (p *puppet) View() *cluster.View {
 	case unhosted:
 		return &cluster.View{Epoch: p.epoch, Members: []cluster.Member{self}}
 	default:
+		if p.arriving {
+			p.arriving = false
+			p.install(hosted)
+		}
 		return &cluster.View{}
 	}
 }
@@ -311,13 +316,16 @@ func (p *puppet) giveUp(c *call) {
 
 func (p *puppet) see(view hosting) {
 	p.note("the member %s", view)
-	p.locked(func() {
-		p.view = view
-		p.epoch++
-		for _, c := range p.calls {
-			p.since[c] = time.Now()
-		}
-	})
+	p.locked(func() { p.install(view) })
+}
+
+// install replaces the view. The caller holds p.mu.
+func (p *puppet) install(view hosting) {
+	p.view = view
+	p.epoch++
+	for _, c := range p.calls {
+		p.since[c] = time.Now()
+	}
 }
 
 func (p *puppet) wait(d time.Duration) {

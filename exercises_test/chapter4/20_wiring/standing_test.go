@@ -18,12 +18,13 @@ type obstacle string
 const (
 	none       obstacle = "nothing is in the way"
 	moved      obstacle = "Placement chooses another member"
+	restarted  obstacle = "Placement chooses another member, which has this one's address"
 	ownerless  obstacle = "Placement finds no owner"
 	expired    obstacle = "the lease has expired"
 	gateClosed obstacle = "the gate rejects it"
 )
 
-var obstacles = []obstacle{moved, expired, gateClosed, ownerless}
+var obstacles = []obstacle{moved, expired, gateClosed, ownerless, restarted}
 
 // A standing is a puppet's [wiring.Standing], in which an obstacle applies to one identity.
 type standing struct {
@@ -37,6 +38,8 @@ func (s standing) Owner(id cluster.Identity) (cluster.Member, error) {
 	switch s {
 	case standing{id, moved}:
 		return other, nil
+	case standing{id, restarted}:
+		return cluster.Member{ID: "n1.2", Address: self.Address, Kinds: self.Kinds, Status: cluster.Up}, nil
 	case standing{id, ownerless}:
 		return cluster.Member{}, &cluster.NoHostError{ID: id}
 	}
