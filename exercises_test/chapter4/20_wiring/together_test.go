@@ -1,11 +1,16 @@
 package wiring_test
 
 import (
+	"context"
+	"errors"
 	"math/rand/v2"
+	"sync"
 	"testing"
 	"time"
 
+	wiring "github.com/protocluster/workshop/chapters/chapter4/20_wiring"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
@@ -33,6 +38,51 @@ func TestCluster_SurvivesAnyFaults(t *testing.T) {
 		})
 	})
 }
+
+// The race detector reports any memory that the calls share.
+func TestMember_ConcurrentUse(t *testing.T) {
+	story.AfterExamples(t)
+	story.Bubble(t, "Many goroutines can use one member at once.", func(t *testing.T, s *story.Story) {
+		m := wiring.New(echo{})
+		_, err := m.Call(t.Context(), user(1), "hello")
+		s.Need(err, story.Failure{Happened: "A call failed, although nothing was in the way.", Read: "one-attempt"})
+
+		errs := make([]error, 3*20)
+		var all sync.WaitGroup
+		for i := range len(errs) / 3 {
+			id := user(1 + i%4)
+			all.Go(func() { _, errs[3*i] = m.Call(t.Context(), id, "hello") })
+			all.Go(func() {
+				_, errs[3*i+1] = m.Start(id, func() (*actor.PID, error) { return echo{}.Locate(t.Context(), id) })
+			})
+			all.Go(func() { _, errs[3*i+2] = m.Receive(id, func() string { return "hello" }) })
+		}
+		all.Wait()
+		s.Need(errors.Join(errs...), story.Failure{
+			Happened: "Sixty goroutines used Call, Start and Receive at once, and one failed although nothing was in the way.",
+			Lesson:   "Check for state that the calls share.", Read: "one-attempt",
+		})
+	})
+}
+
+// An echo is a [wiring.Node] on which everything succeeds. It has no lock, which would hide a data race.
+type echo struct{}
+
+func (echo) View() *cluster.View {
+	return &cluster.View{Epoch: 1, Members: []cluster.Member{self, other}}
+}
+
+func (echo) Hosts(*cluster.View, cluster.Identity) []cluster.Member { return []cluster.Member{other} }
+
+func (echo) Locate(_ context.Context, id cluster.Identity) (*actor.PID, error) {
+	return actor.NewPID(other.Address, id.String()), nil
+}
+
+func (echo) Send(_ context.Context, _ *actor.PID, message string) (wiring.Reply, error) {
+	return wiring.Reply{Message: message}, nil
+}
+
+func (echo) Hold(f func(wiring.Standing) error) error { return f(standing{obstacle: none}) }
 
 var names = []string{"n1", "n2", "n3", "n4"}
 

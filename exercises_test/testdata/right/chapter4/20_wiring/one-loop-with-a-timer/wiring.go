@@ -49,7 +49,7 @@ func (m *Member) Call(ctx context.Context, id cluster.Identity, message string) 
 // admit asks every part, and reports all their objections.
 func admit(s Standing, id cluster.Identity) error {
 	owner, err := s.Owner(id)
-	if err == nil && owner.Address != s.Self().Address {
+	if err == nil && owner.ID != s.Self().ID {
 		err = &cluster.MovedError{ID: id, Owner: owner}
 	}
 	return errors.Join(err, s.Admit(id, s.Serves()))
