@@ -29,8 +29,8 @@ func TestNoteAs_DrawsEventInsteadOfNote(t *testing.T) {
 	s.NoteAs(Message("caller", "n1", ""), "n1", "is %s", "killed")
 	assert.Same(t, refused, s.DidAs(Reply("n1", "caller", "ok", refused), "Admit", refused))
 	assert.Equal(t, []drawn{
-		{Event: trace.Event{Kind: trace.Message, Lane: "caller", To: "n1", Text: "is killed"}},
-		{Event: trace.Event{Kind: trace.Message, Lane: "n1", To: "caller", Text: "error: refused", Failed: true}},
+		{Kind: trace.Message, Lane: "caller", To: "n1", Text: "is killed"},
+		{Kind: trace.Message, Lane: "n1", To: "caller", Text: "error: refused", Failed: true},
 	}, s.drawn)
 	require.Len(t, s.events, 2)
 	assert.Equal(t, "Admit: refused", s.events[1].what)

@@ -76,7 +76,7 @@ type Run struct {
 
 // Simulate runs d until a second after both members first serve, or else to the end.
 func Simulate(d Design, faults Schedule) *Run {
-	r := &Run{record: record{beats: map[int]int{}}, design: d, faults: faults, nextBeat: interval}
+	r := &Run{beats: map[int]int{}, design: d, faults: faults, nextBeat: interval}
 	for ; r.now < Length; r.now += step {
 		if r.Broken() && r.now > r.Overlap+time.Second {
 			break

@@ -80,7 +80,8 @@ func (r Record) wasCalmSince(t time.Time) bool {
 
 // IsDelayed reports whether a delay can explain why a call of a correct member is still waiting at t.
 func (r Record) IsDelayed(t time.Time) bool {
-	const retryTime = 2 * time.Second                                                                          // a pause of Wiring, and a slow start
+	const retryTime = 2 * time.Second // a pause of Wiring, and a slow start
+
 	beganEarlier := func(e wholewire.Event) bool { return e.At.Add(-max(e.Length, tolerableStall)).Before(t) } // it is reported afterward
 	delays := r.Events.delays().Where(beganEarlier)
 	gateMayBeClosed := len(r.Events.Of(wholewire.Viewed).After(t.Add(-gateWait-retryTime))) > 0

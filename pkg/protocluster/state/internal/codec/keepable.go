@@ -24,23 +24,23 @@ var (
 )
 
 // whyCannotKeep returns why the struct at path can't keep an unknown field with the given name, or nil if it can.
-func (parts partsByPath) whyCannotKeep(path, name string, hasFieldPath bool) error {
-	own, paths := parts[path], sortedKeys(parts)
+func (ps partsByPath) whyCannotKeep(path, name string, hasFieldPath bool) error {
+	own, paths := ps[path], sortedKeys(ps)
 	isInCollection := strings.Contains(path, "[]")
 	mayHoldCopy := func(other string) bool {
-		hasSameFields := other != path && parts[other].Type == objectType &&
-			slices.Equal(sortedKeys(parts[other].Fields), sortedKeys(own.Fields))
-		return hasSameFields || strings.HasPrefix(parts[other].Type, recursiveType) // a recursive shape doesn't describe all of its places
+		hasSameFields := other != path && ps[other].Type == objectType &&
+			slices.Equal(sortedKeys(ps[other].Fields), sortedKeys(own.Fields))
+		return hasSameFields || strings.HasPrefix(ps[other].Type, recursiveType) // a recursive shape doesn't describe all of its places
 	}
 	switch {
 	case isInCollection, slices.ContainsFunc(paths, mayHoldCopy):
 		return errMovable
-	case parts[""].Type == variantsType:
+	case ps[""].Type == variantsType:
 		return errVariant
 	}
 
 	for _, other := range paths {
-		switch p := parts[other]; {
+		switch p := ps[other]; {
 		case p.Omitted:
 			return fmt.Errorf("%s is left out while empty, so the new field could be that one renamed (protobuf always leaves "+
 				"fields out; in Go, a release without omitzero and omitempty lets later ones add fields at once)", other)
@@ -129,17 +129,17 @@ func (c *Codec) fieldPaths(s *shape) map[string]fieldPath {
 }
 
 // structsThatKeepNone returns the paths of the structs that keep no unknown fields, although their JSON would allow it.
-func (parts partsByPath) structsThatKeepNone(fieldPaths map[string]fieldPath) []string {
-	return slices.DeleteFunc(sortedKeys(parts), func(path string) bool {
+func (ps partsByPath) structsThatKeepNone(fieldPaths map[string]fieldPath) []string {
+	return slices.DeleteFunc(sortedKeys(ps), func(path string) bool {
 		_, hasFieldPath := fieldPaths[path]
 		const anyName, assumeFieldPath = "", true
-		return hasFieldPath || parts[path].Type != objectType || parts.whyCannotKeep(path, anyName, assumeFieldPath) != nil
+		return hasFieldPath || ps[path].Type != objectType || ps.whyCannotKeep(path, anyName, assumeFieldPath) != nil
 	})
 }
 
 // firstOmittedIn returns the path of a field in parts that next leaves out while it is empty, or "" if there is none.
-func (parts partsByPath) firstOmittedIn(next partsByPath) string {
-	for _, path := range sortedKeys(parts) {
+func (ps partsByPath) firstOmittedIn(next partsByPath) string {
+	for _, path := range sortedKeys(ps) {
 		if p, ok := next[path]; ok && p.Omitted {
 			return path
 		}
