@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// Code that sleeps depends on timing. Only testkit.Advance may sleep, because it runs in
-// virtual time.
+// Code that sleeps depends on timing. A test passes virtual time with testkit.Advance instead.
 func TestNoSleeps(t *testing.T) {
 	for _, root := range []string{".", "../../cmd"} {
 		for _, file := range goFiles(t, root) {
@@ -15,7 +14,7 @@ func TestNoSleeps(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if file != "testkit/advance.go" && bytes.Contains(text, []byte("time"+".Sleep(")) {
+			if bytes.Contains(text, []byte("time"+".Sleep(")) {
 				t.Errorf("%s sleeps; use testkit.Advance in a bubble, or wait for an event", file)
 			}
 		}
