@@ -49,7 +49,7 @@ func (r *Route) Ending() *Ending {
 	switch {
 	case isAtLab && tested.ID == dockerLab && slices.Contains(r.learner.Agenda, eviction) && !r.owesPartsLab():
 		return r.ending(finishedWithoutDocker)
-	case isAtLab && (tested.Lab.Command != partsLab || tested == exercises[len(exercises)-1]):
+	case isAtLab && (r.LabAfter(tested).Command != partsLab || tested == exercises[len(exercises)-1]):
 		return r.ending("After the lab, you've finished the agenda %s.")
 	}
 	return r.ending("You've finished the agenda %s!")
@@ -74,10 +74,13 @@ func (r *Route) EarlyEnding() *Ending {
 func (r *Route) ending(heading string) *Ending {
 	end := &Ending{Heading: fmt.Sprintf(heading, Slug(r.learner.AgendaName))}
 
-	// A suggestion remains while any of its exercises is open.
+	// A suggestion remains while any of its exercises is open, or ends in a lab that the learner has skipped.
+	isLeft := func(e *Exercise) bool {
+		return r.learner.isOpen(e) || r.skippedLab(e) && e.Page() == r.LabAfter(e).Page
+	}
 	suggest := func(ids []string, s Suggestion) {
 		covered := lookUp(r.course, ids)
-		if i := slices.IndexFunc(covered, r.learner.isOpen); i >= 0 {
+		if i := slices.IndexFunc(covered, isLeft); i >= 0 {
 			s.Lesson = covered[i]
 			end.Next = append(end.Next, s)
 		}
@@ -99,7 +102,7 @@ func (r *Route) ending(heading string) *Ending {
 	case eviction, wiring, dockerLab:
 		end.Built = "You built kinds, placement, lookup, a lease, failover and eviction. Together they find or start an actor, " +
 			"move it when its member fails, and stop it when it is idle."
-		if r.skippedPartsLab() {
+		if r.skippedLab(r.lastPart()) {
 			end.Next = append(end.Next, Suggestion{
 				Text:    "Run a cluster of nothing but those parts. It needs no Docker:",
 				Command: "go tool workshop lab " + partsLab,
@@ -127,13 +130,20 @@ func (r *Route) ending(heading string) *Ending {
 	return end
 }
 
-// owesPartsLab reports whether the agenda includes the last run of the parts lab, and the learner has yet to make it.
-func (r *Route) owesPartsLab() bool {
-	return slices.Contains(r.learner.Agenda, wiring) && !r.learner.Passes[wiring].RanLab
+// lastPart returns the exercise that the last run of the parts lab follows.
+func (r *Route) lastPart() *Exercise {
+	e, _ := r.course.Exercise(wiring)
+	if e != nil && r.Bypasses(e) {
+		e, _ = r.course.Exercise(e.Lab.OrAfter)
+	}
+	return e
 }
 
-// skippedPartsLab reports whether the learner has passed Wiring, and has moved on without running the parts lab.
-func (r *Route) skippedPartsLab() bool {
-	e, _ := r.course.Exercise(wiring)
-	return r.AwaitsLab(e) && e != r.tested()
+// owesPartsLab reports whether the agenda includes the last run of the parts lab, and the learner has yet to make it.
+func (r *Route) owesPartsLab() bool {
+	e := r.lastPart()
+	return slices.Contains(r.Exercises(), e) && !r.learner.Passes[e.ID].RanLab
 }
+
+// skippedLab reports whether the learner has passed e, which may be nil, and has moved on without running its lab.
+func (r *Route) skippedLab(e *Exercise) bool { return r.AwaitsLab(e) && e != r.tested() }

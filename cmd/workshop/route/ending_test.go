@@ -32,7 +32,7 @@ func TestEnding_SuggestsWhatIsStillOpen(t *testing.T) {
 		for _, want := range suggestions {
 			lesson := route.New(c, l).Ending().Next[0].Lesson
 			assert.Equal(t, want, lesson.Title)
-			l.Passes[lesson.ID] = route.Pass{}
+			l.Passes[lesson.ID] = route.Pass{RanLab: true}
 		}
 	}
 }
@@ -42,4 +42,23 @@ func TestEnding_WaitsForTheLab(t *testing.T) {
 	require.NoError(t, err)
 	l := route.Learner{Agenda: []string{"4.11"}, AgendaName: "short", Tested: "4.11", Passes: map[string]route.Pass{"4.11": {}}}
 	assert.Equal(t, "After the lab, you've finished the agenda short.", route.New(c, l).Ending().Heading)
+}
+
+func TestEnding_WaitsForThePartsLabAfterEviction(t *testing.T) {
+	c := readCourse(t)
+	l := route.Learner{Agenda: []string{"4.7"}, AgendaName: "short", Tested: "4.7", Passes: map[string]route.Pass{"4.7": {}}}
+	assert.Equal(t, "After the lab, you've finished the agenda short.", route.New(c, l).Ending().Heading)
+
+	l.Agenda = append(l.Agenda, "4.11")
+	assert.Contains(t, route.New(c, l).EarlyEnding().Heading, "After the parts lab")
+	l.Passes["4.7"] = route.Pass{RanLab: true}
+	assert.Contains(t, route.New(c, l).EarlyEnding().Heading, "Apart from the Docker lab")
+}
+
+func TestEnding_SuggestsTheDockerLabUntilItHasRun(t *testing.T) {
+	c := readCourse(t)
+	for ranLab, want := range map[bool]string{false: "Docker lab", true: "Wallet"} {
+		l := route.Learner{Agenda: []string{"4.20"}, Passes: map[string]route.Pass{"4.20": {RanLab: true}, "4.11": {RanLab: ranLab}}}
+		assert.Equal(t, want, route.New(c, l).Ending().Next[0].Lesson.Title)
+	}
 }

@@ -8,7 +8,7 @@ func (r *Route) Resume() *Stop {
 	due, e := r.DueLab(), r.Current()
 	switch {
 	case due != nil:
-		return r.At(due.Lab.Page)
+		return r.At(r.LabAfter(due).Page)
 	case e == nil || !r.learner.isOpen(e):
 		return nil
 	}
@@ -27,7 +27,7 @@ func (r *Route) entrance(e *Exercise) *Stop {
 // AwaitsLab reports whether e, which may be nil, has passed and leads to a lab that the learner has not run since.
 // Such a lab is the next step, but no exercise depends on it.
 func (r *Route) AwaitsLab(e *Exercise) bool {
-	return e != nil && e.Lab != nil && !r.OmitsLab(e) && !r.learner.isOpen(e) && !r.learner.Passes[e.ID].RanLab
+	return e != nil && r.LabAfter(e) != nil && !r.OmitsLab(e) && !r.learner.isOpen(e) && !r.learner.Passes[e.ID].RanLab
 }
 
 // DueLab returns the exercise whose lab is the learner's next step, or nil. That is the exercise that was tested last. Once all the

@@ -21,7 +21,8 @@ type Route struct {
 // New returns the route of a learner.
 func New(c *Course, l Learner) *Route {
 	agenda := lookUp(c, l.Agenda)
-	r := &Route{course: c, learner: l, onAgenda: len(agenda) > 0, all: stops(c)}
+	r := &Route{course: c, learner: l, onAgenda: len(agenda) > 0}
+	r.all = r.layOut()
 	r.led = filter(r.all, func(s *Stop) bool {
 		switch {
 		case r.onAgenda:
@@ -45,7 +46,8 @@ func (r *Route) OmitsLab(e *Exercise) bool {
 		return false
 	}
 	runs := slices.DeleteFunc(slices.Clone(e.Chapter().Exercises), func(other *Exercise) bool {
-		return other.Lab == nil || other.Lab.Command != e.Lab.Command
+		lab := r.LabAfter(other)
+		return lab == nil || lab.Command != e.Lab.Command
 	})
 	onAgenda := func(other *Exercise) bool { return slices.Contains(agenda, other) }
 	return len(runs) > 1 && runs[0] == e && !slices.ContainsFunc(runs[1:], onAgenda)

@@ -29,10 +29,10 @@ const (
 	Lab
 )
 
-// stops returns every stop of c, in order.
-func stops(c *Course) []*Stop {
+// layOut returns every stop of the course, in order.
+func (r *Route) layOut() []*Stop {
 	all := []*Stop{{Kind: Welcome, Title: "Welcome", Page: "README.md"}}
-	for _, e := range c.Exercises() {
+	for _, e := range r.course.Exercises() {
 		chapter, section, previous := e.Chapter(), e.Section(), all[len(all)-1]
 		dir := path.Dir(e.TextDir())
 		if previous.Chapter != chapter {
@@ -45,8 +45,8 @@ func stops(c *Course) []*Stop {
 			add(Introduction, section.Heading(), path.Join(dir, section.Page), nil)
 		}
 		add(Lesson, e.Title, e.Page(), e)
-		if e.LeadsToLab() {
-			add(Lab, e.Lab.Title, e.Lab.Page, e)
+		if lab := r.LabAfter(e); lab != nil && lab.Page != e.Page() && !r.Bypasses(e) {
+			add(Lab, lab.Title, lab.Page, e)
 		}
 	}
 	return all

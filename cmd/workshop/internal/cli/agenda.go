@@ -20,7 +20,7 @@ func (a *App) RefreshAgenda(c *course.Course) {
 		return
 	}
 
-	latest.IDs = withoutWaived(latest.IDs, c, p)
+	latest.IDs = learner.NewPosition(c, p, nil).WithoutWaived(latest.IDs)
 	switch {
 	case err != nil:
 		fmt.Fprintf(a.Term.Stderr, "Your agenda stays as it was, because its table can't be used. Tell your instructor:\n%v\n\n", err)
@@ -30,13 +30,4 @@ func (a *App) RefreshAgenda(c *course.Course) {
 	if err := a.Tracker.Store.Change(func(p *progress.Progress) { p.EditAgenda(latest) }); err != nil {
 		fmt.Fprintln(a.Term.Stderr, err)
 	}
-}
-
-// withoutWaived returns ids without the exercises that are new to the learner's agenda and waived, so that a finished day stays finished.
-func withoutWaived(ids []string, c *course.Course, p progress.Progress) []string {
-	way := learner.NewPosition(c, p, nil).Way
-	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool {
-		e, err := c.Exercise(id)
-		return err == nil && way.Waives(e) && !slices.Contains(p.Agenda.IDs, id)
-	})
 }

@@ -1,9 +1,6 @@
 package course
 
-import (
-	"slices"
-	"strings"
-)
+import "strings"
 
 // HasUntrackedLab reports whether e is a lab without a [LabStep]. Its tests pass as soon as the exercises before it do.
 func (e *Exercise) HasUntrackedLab() bool { return e.Level == Lab && e.Lab == nil }
@@ -11,16 +8,6 @@ func (e *Exercise) HasUntrackedLab() bool { return e.Level == Lab && e.Lab == ni
 // NeedsDocker reports whether e's lab is "lab up", which starts containers.
 func (e *Exercise) NeedsDocker() bool {
 	return e.Lab != nil && strings.HasPrefix(e.Lab.Command+" ", "up ")
-}
-
-// LastWithLab returns the last of exercises that leads to a lab, or nil.
-func LastWithLab(exercises []*Exercise) *Exercise {
-	for _, e := range slices.Backward(exercises) {
-		if e.Lab != nil {
-			return e
-		}
-	}
-	return nil
 }
 
 // HasLabStep reports whether the lab that follows e counts as a step of the course.

@@ -73,7 +73,17 @@ func (tr *Tracker) MoveTo(e *course.Exercise) {
 	}
 }
 
-// Follow makes the learner follow a.
+// Choose is like [Tracker.Follow], but leaves out the exercises that [Position.WithoutWaived] does.
+func (tr *Tracker) Choose(a agenda.Agenda) error {
+	p, err := tr.Progress()
+	if err != nil {
+		return err
+	}
+	a.IDs = NewPosition(tr.course, p, nil).WithoutWaived(a.IDs)
+	return tr.Follow(a)
+}
+
+// Follow makes the learner follow all of a, as a class does.
 func (tr *Tracker) Follow(a agenda.Agenda) error {
 	return tr.Store.Change(func(p *progress.Progress) {
 		if a.Name == p.Agenda.Name {
@@ -170,6 +180,18 @@ func (at *Position) LeadsTo(e *course.Exercise) bool { return at.Way.LeadsTo(at.
 // IsOptional reports whether the learner's route is complete without e.
 func (at *Position) IsOptional(e *course.Exercise) bool { return at.Way.Optional(e) }
 
+// WithoutWaived returns the IDs of an agenda without the exercises that are new to the learner's agenda, and that another of the IDs
+// has waived. So a finished day stays finished.
+func (at *Position) WithoutWaived(ids []string) []string {
+	kept := slices.Clone(ids)
+	for _, e := range at.All {
+		if at.Way.Waives(e) && slices.Contains(ids, e.WaivedBy) && !slices.Contains(at.Agenda.IDs, e.ID) {
+			kept = slices.DeleteFunc(kept, func(id string) bool { return id == e.ID })
+		}
+	}
+	return kept
+}
+
 // FinishedCourse reports whether every required exercise has passed.
 func (at *Position) FinishedCourse() bool {
 	return !slices.ContainsFunc(at.All, func(e *course.Exercise) bool { return at.IsOpen(e) && !at.IsExtra(e) })
@@ -195,12 +217,12 @@ func (at *Position) PlannedIn(c *course.Chapter) ([]*course.Exercise, error) {
 
 // LacksOwnLab reports whether e's tests pass, but the learner has yet to run the lab that its own lesson ends in.
 func (at *Position) LacksOwnLab(e *course.Exercise) bool {
-	return at.Way.AwaitsLab(e) && !e.LeadsToLab()
+	return at.Way.AwaitsLab(e) && e.Lab != nil && !e.LeadsToLab()
 }
 
 // DueLabStep returns the exercise whose lab is the learner's next step and counts as one, or nil.
 func (at *Position) DueLabStep() *course.Exercise {
-	if e := at.Way.DueLab(); e != nil && e.HasLabStep() {
+	if e := at.Way.DueLab(); e != nil && at.Way.HasLabStep(e) {
 		return e
 	}
 	return nil
@@ -237,7 +259,9 @@ func (at *Position) ReachesLab(command string) bool {
 	if !at.Agenda.IsZero() { // an agenda may omit the lab after one of its exercises
 		stops = at.Way.Stops()
 	}
-	return slices.ContainsFunc(stops, func(s *route.Stop) bool { return s.Kind == route.Lab && s.Exercise.Lab.Command == command })
+	return slices.ContainsFunc(stops, func(s *route.Stop) bool {
+		return s.Kind == route.Lab && at.Way.LabAfter(s.Exercise).Command == command
+	})
 }
 
 // WouldSkipWork reports whether e has never passed, and returning from it to the current exercise would skip a required one that the

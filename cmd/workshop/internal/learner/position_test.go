@@ -1,6 +1,7 @@
 package learner
 
 import (
+	"io"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -34,4 +35,23 @@ func TestUpcoming_PassesOverTracks(t *testing.T) {
 	bank, err := tr.course.Exercise("bank")
 	require.NoError(t, err)
 	assert.Equal(t, []string{"Bank", "Remote greeter", "Remote ask"}, course.Titles(tr.Upcoming(bank)))
+}
+
+func TestTracker_OnlyAClassReopensAFinishedDay(t *testing.T) {
+	tr := NewTracker(tooltest.Course(t), progress.Open(t.TempDir()), io.Discard, nil)
+	require.NoError(t, tr.Store.Change(func(p *progress.Progress) {
+		p.Exercises["4.7"] = progress.Record{Passed: "fingerprint", Revision: 1, Recent: true} // before Wiring existed
+	}))
+	after := func(take func(agenda.Agenda) error, ids ...string) []string {
+		require.NoError(t, take(agenda.Agenda{Name: "day", IDs: ids}))
+		p, err := tr.Progress()
+		require.NoError(t, err)
+		return p.Agenda.IDs
+	}
+
+	assert.Equal(t, []string{"4.7"}, after(tr.Choose, "4.7", "4.20"))
+	assert.Equal(t, []string{"4.20"}, after(tr.Choose, "4.20"), "an agenda without Eviction is not the finished day")
+	assert.Equal(t, []string{"4.7"}, after(tr.Follow, "4.7"))
+	assert.Equal(t, []string{"4.7", "4.20"}, after(tr.Follow, "4.7", "4.20"))
+	assert.Equal(t, []string{"4.7", "4.20"}, after(tr.Choose, "4.7", "4.20"), "the class's Wiring stays")
 }

@@ -241,9 +241,10 @@ func (tr *Tracker) NotPassed(exercises []*course.Exercise) []*course.Exercise {
 // exercises that have passed no longer lead to it. A failure to save is only a warning.
 func (tr *Tracker) RecordLabRun(command string) {
 	err := tr.Store.Change(func(p *progress.Progress) {
+		way := NewPosition(tr.course, *p, nil).Way
 		for _, e := range tr.course.Exercises() {
-			r := p.Exercises[e.ID]
-			if hasPassed := r.Passed != "" || tr.IsPresumed(e); hasPassed && e.Lab != nil && e.Lab.Command == command {
+			r, lab := p.Exercises[e.ID], way.LabAfter(e)
+			if hasPassed := r.Passed != "" || tr.IsPresumed(e); hasPassed && lab != nil && lab.Command == command {
 				r.RanLab = true
 				p.Exercises[e.ID] = r
 			}

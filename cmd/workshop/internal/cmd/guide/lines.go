@@ -13,12 +13,14 @@ import (
 )
 
 // labParts returns the exercises that have a line in the parts lab. It returns nil unless the learner's route leads to that lab,
-// or they have played one of its scenes.
+// or they have played one of its scenes. It omits a part that the reference solution plays for them.
 func labParts(at *learner.Position) []*course.Exercise {
 	if len(at.Way.LabSteps()) == 0 && len(at.Lines) == 0 {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(at.All), func(e *course.Exercise) bool { return e.Scene == "" })
+	return slices.DeleteFunc(slices.Clone(at.All), func(e *course.Exercise) bool {
+		return e.Scene == "" || at.Way.Bypasses(e) && at.States[e] == learner.Untouched
+	})
 }
 
 // lineOf returns e's line of the parts lab. If the scene has not been played with its present code, the line says what is missing.

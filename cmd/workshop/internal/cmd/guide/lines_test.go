@@ -61,3 +61,16 @@ func TestNext_CountsTheRunsOfThePartsLab(t *testing.T) {
 	_, printed = w.next()
 	printed.Has("5 of 5 required steps done", "You've finished").Excludes("Next, run")
 }
+
+func TestNext_LeadsFromEvictionToThePartsLabWithoutWiring(t *testing.T) {
+	w := newWalker(t)
+	w.progress.Agenda.IDs = []string{"4.7"}
+	w.pass("4.7", false)
+	at, printed := w.next()
+	printed.Has("1 of 2 required steps done", "The tests of Eviction pass. Next, run the parts lab.").Excludes("finished")
+	assert.Len(t, labParts(at), 6)
+
+	w.pass("4.7", true)
+	_, printed = w.next()
+	printed.Has("2 of 2 required steps done", "You've finished", "watch wiring").Excludes("Next, run")
+}

@@ -64,7 +64,7 @@ func printRows(a *cli.App, at *learner.Position, exercises []*course.Exercise) {
 		printRow(a, at, e, e == here && due == nil)
 		for _, step := range at.Way.LabSteps() {
 			if step.After == e {
-				printLabRow(a.Term, step, e == due)
+				printLabRow(a.Term, at.Way.LabAfter(e), step.State, e == due)
 			}
 		}
 	}
@@ -72,16 +72,15 @@ func printRows(a *cli.App, at *learner.Position, exercises []*course.Exercise) {
 }
 
 // printLabRow prints the row of a run of a lab.
-func printLabRow(term *terminal.Terminal, step route.LabStep, here bool) {
+func printLabRow(term *terminal.Terminal, lab *course.LabStep, state route.StepState, here bool) {
 	mark, color := "", terminal.Faint
-	switch step.State {
+	switch state {
 	case route.StepDone:
 		mark, color = "done", terminal.Green
 	case route.StepSkipped:
 		mark = "skipped"
 	case route.StepOpen:
 	}
-	lab := step.After.Lab
 	beside, below := placeObjective(term, "go tool workshop lab "+lab.Command)
 	line := fmt.Sprintf(listRow, "The "+lab.Command+" lab", lab.Minutes, "lab", beside)
 	term.Printf("%s%s\n%s", rowMargin(term, here, color, mark), strings.TrimRight(line, " "), below)

@@ -38,7 +38,7 @@ func Orient(a *cli.App) (e *course.Exercise, page string, err error) {
 	}
 	printProgress(a, at)
 	if due := at.DueLabStep(); due != nil && !at.FinishedCourse() {
-		PrintLabStep(a.Term, due)
+		PrintLabStep(a.Term, at.Way, due)
 		return due, at.Page(), nil
 	}
 	atEndOfAgenda := at.FinishedAgenda() && !at.IsOpen(at.Current())
@@ -91,11 +91,11 @@ func ProgressSummary(at *learner.Position) string {
 			continue
 		}
 		required++
-		minutes += step.After.Lab.Minutes
+		minutes += at.Way.LabAfter(step.After).Minutes
 		if step.State == route.StepDone {
 			done++
 		} else {
-			minutesLeft += step.After.Lab.Minutes
+			minutesLeft += at.Way.LabAfter(step.After).Minutes
 		}
 	}
 
@@ -122,7 +122,7 @@ func PrintAgenda(term *terminal.Terminal, c *course.Course, followed agenda.Agen
 func Proceed(a *cli.App, at *learner.Position) {
 	e := at.Current()
 	if due := at.Way.DueLab(); due != nil {
-		PrintLabStep(a.Term, due)
+		PrintLabStep(a.Term, at.Way, due)
 		isOpenStep := slices.Contains(at.Way.LabSteps(), route.LabStep{After: due, State: route.StepOpen})
 		if endsAgenda := isOpenStep && !at.IsOpen(e) && !at.FinishedCourse(); endsAgenda {
 			a.Term.Println("  then   go tool workshop next")

@@ -66,7 +66,7 @@ func Run(ctx context.Context, a *cli.App, args []string) error {
 // currentLab returns the arguments that run the lab of the learner's current step, or else the parts lab.
 func currentLab(at *learner.Position) string {
 	if due := at.Way.DueLab(); due != nil {
-		return due.Lab.Command
+		return at.Way.LabAfter(due).Command
 	}
 	switch e := at.Current(); {
 	case !at.IsOpen(e):

@@ -17,6 +17,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
+	"github.com/protocluster/workshop/cmd/workshop/route"
 )
 
 // partsOptions holds the command line of "lab parts".
@@ -89,7 +90,8 @@ func (r *partsRun) record(tracker *learner.Tracker, lines partLines) {
 		return
 	}
 	for _, part := range r.lines {
-		if line, played := lines[part]; played && line.Outcome != labproc.Unjudged && part != r.without {
+		isAboutLearner := part != r.without && r.own[part] != wholelab.Reference
+		if line, played := lines[part]; played && line.Outcome != labproc.Unjudged && isAboutLearner {
 			tracker.RecordLine(r.exercises[part], line)
 		}
 	}
@@ -143,6 +145,12 @@ func castParts(ctx context.Context, a *cli.App, o partsOptions) (*partsRun, erro
 		}
 	}
 
+	p, err := a.Tracker.Progress()
+	if err != nil {
+		return nil, err
+	}
+	way := learner.NewPosition(a.Course, p, nil).Way
+
 	run := &partsRun{partsOptions: o, exercises: map[wholelab.Part]*course.Exercise{}, own: wholelab.Cast{}, elsewhere: wholelab.Cast{}}
 	var written []*course.Exercise
 	for _, part := range wholelab.Parts {
@@ -151,7 +159,7 @@ func castParts(ctx context.Context, a *cli.App, o partsOptions) (*partsRun, erro
 			return nil, err
 		}
 		run.exercises[part] = e
-		run.own[part], err = o.player(part, e)
+		run.own[part], err = o.player(part, e, way)
 		if err != nil {
 			return nil, err
 		}
@@ -162,7 +170,8 @@ func castParts(ctx context.Context, a *cli.App, o partsOptions) (*partsRun, erro
 
 	// The parts run together only once all have passed, so test any that the learner may just have finished.
 	untested := a.Tracker.NotPassed(written)
-	if o.playsAll() && len(written) == len(wholelab.Parts) && len(untested) > 0 {
+	hasStandIn := slices.Contains(slices.Collect(maps.Values(run.own)), wholelab.StandIn)
+	if o.playsAll() && !hasStandIn && len(untested) > 0 {
 		if _, err := a.Runner.Grade(ctx, untested, "Testing "+terminal.Series(course.Titles(untested), "and")+"…"); err != nil {
 			return nil, err
 		}
@@ -177,18 +186,26 @@ func castParts(ctx context.Context, a *cli.App, o partsOptions) (*partsRun, erro
 	return run, nil
 }
 
-// player returns the code that plays a part in its own scene.
-func (o partsOptions) player(part wholelab.Part, e *course.Exercise) (wholelab.Player, error) {
+// player returns the code that plays a part in its own scene. A stand-in holds the place of code that the learner has yet to write,
+// so it doesn't play a part that their route bypasses.
+func (o partsOptions) player(part wholelab.Part, e *course.Exercise, way *route.Route) (wholelab.Player, error) {
 	if part == o.without {
 		return wholelab.StandIn, nil
 	}
 	if o.code == labproc.Solutions {
 		return wholelab.Reference, nil
 	}
-	if stub, err := learner.IsStub(e, progress.Unmodified); stub || err != nil {
+
+	isStub, err := learner.IsStub(e, progress.Unmodified)
+	switch {
+	case err != nil:
 		return wholelab.StandIn, err
+	case !isStub:
+		return wholelab.Yours, nil
+	case way.Bypasses(e):
+		return wholelab.Reference, nil
 	}
-	return wholelab.Yours, nil
+	return wholelab.StandIn, nil
 }
 
 // cast returns the players of a scene.

@@ -141,7 +141,7 @@ func (s partsScreen) printPlayers() {
 	switch {
 	case s.code == labproc.Solutions:
 	case s.runsTogether():
-		sentences = append(sentences, "All seven parts are yours, and they ran together.")
+		sentences = append(sentences, s.whoRanTogether())
 	case len(s.lines) == 1 && len(replaced) > 0:
 		sentences = append(sentences, "The reference solution played "+terminal.Series(replaced, "and")+", which you haven't finished.")
 	case len(replaced) == len(wholelab.Parts):
@@ -219,12 +219,19 @@ func (s partsScreen) printCompilerOutput(output string) {
 	}
 }
 
-func (s partsScreen) printPath(steps []wholelab.Step) {
-	whose := "All seven parts are yours, and ran together."
-	if s.code == labproc.Solutions {
-		whose = "The seven reference solutions ran together."
+// whoRanTogether names the players of a run that has the same ones in every scene.
+func (s partsScreen) whoRanTogether() string {
+	switch {
+	case s.code == labproc.Solutions:
+		return "The seven reference solutions ran together."
+	case s.own[wholelab.Wiring] == wholelab.Reference:
+		return "Your six parts ran with the reference Wiring."
 	}
-	s.term.Println(s.term.Paint(terminal.Bold, whose+" A first call to "+wholewire.Watched+":"))
+	return "All seven parts are yours, and ran together."
+}
+
+func (s partsScreen) printPath(steps []wholelab.Step) {
+	s.term.Println(s.term.Paint(terminal.Bold, s.whoRanTogether()+" A first call to "+wholewire.Watched+":"))
 
 	previous := ""
 	for _, step := range steps {

@@ -15,6 +15,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli/clitest"
 	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/code"
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
@@ -47,7 +48,7 @@ func begin(t *testing.T, part wholelab.Part, isDone bool) {
 		require.NoError(t, err)
 		tests, err := progress.TestsFingerprint(e)
 		require.NoError(t, err)
-		a.Tracker.Update(e, func(r *progress.Record) { r.Passed, r.Tests = mark, tests })
+		a.Tracker.Update(e, func(r *progress.Record) { r.Passed, r.Tests, r.Recent, r.Edition = mark, tests, true, course.Edition })
 	}
 }
 
@@ -168,6 +169,51 @@ func TestLabParts_OnlyAFailureWithholdsTheEnding(t *testing.T) {
 	assert.True(t, run.reachesEnding(partLines{wholelab.Lease: labproc.NotJudged(""), wholelab.Request: labproc.NotJudged("")}))
 	assert.False(t, run.reachesEnding(partLines{wholelab.Lease: labproc.NotJudged(""), wholelab.Wiring: {Outcome: labproc.Failed}}))
 	assert.False(t, castFor(t, "wiring").reachesEnding(partLines{wholelab.Wiring: {Outcome: labproc.Passed}}))
+}
+
+func TestLabParts_TheReferencePlaysAWiringThatIsOffTheRoute(t *testing.T) {
+	atParts(t)
+	for _, part := range wholelab.Parts[:6] {
+		begin(t, part, true)
+	}
+	a := clitest.App(t)
+
+	for _, tt := range []struct {
+		name, agenda string
+		edition      int // in which Eviction passed
+		want         wholelab.Player
+	}{
+		{"required", "", course.Edition, wholelab.StandIn},
+		{"waived, but taken by the class", "4.7 4.20", 0, wholelab.StandIn},
+		{"not on the agenda", "4.7", course.Edition, wholelab.Reference},
+		{"waived", "", 0, wholelab.Reference},
+	} {
+		require.NoError(t, a.Tracker.Store.Change(func(p *progress.Progress) {
+			eviction := p.Exercises["4.7"]
+			eviction.Edition = tt.edition
+			p.Exercises["4.7"], p.Agenda.IDs = eviction, strings.Fields(tt.agenda)
+		}))
+		run := castFor(t)
+		assert.Equal(t, tt.want, run.own[wholelab.Wiring], tt.name)
+		assert.Equal(t, tt.want == wholelab.Reference, run.hasEnding(), tt.name)
+	}
+
+	run := castFor(t)
+	out, _ := showParts(t, run, delayedRequest()) // fails, because of the delay
+	out.Has("wiring reference", "Your six parts ran with the reference Wiring.").Excludes("All seven")
+
+	lines := partLines{}
+	for _, part := range wholelab.Parts {
+		lines[part] = labproc.Line{Outcome: labproc.Passed}
+	}
+	run.record(a.Tracker, lines)
+	p, err := a.Tracker.Progress()
+	require.NoError(t, err)
+	assert.True(t, p.Exercises["4.7"].RanLab)
+	assert.NotContains(t, p.Lines, "4.20")
+
+	begin(t, wholelab.Wiring, false)
+	assert.Equal(t, wholelab.Yours, castFor(t).own[wholelab.Wiring])
 }
 
 func TestLabParts_RecordsTheJudgedLinesOfYourCode(t *testing.T) {

@@ -32,7 +32,7 @@ func Run(ctx context.Context, a *cli.App, args []string) error {
 		if err != nil {
 			return cli.Usagef("%v", err)
 		}
-		if err := a.Tracker.Follow(chosen); err != nil {
+		if err := a.Tracker.Choose(chosen); err != nil {
 			return err
 		}
 	}

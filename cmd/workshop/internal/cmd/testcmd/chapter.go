@@ -200,9 +200,9 @@ func chapterFailed(a *cli.App, run *chapterRun, v *report.Verdict) error {
 		return err
 	}
 	when := "Next"
-	if justPassed := course.LastWithLab(run.solved); at.Way.AwaitsLab(justPassed) {
+	if justPassed := at.Way.LastWithLab(run.solved); at.Way.AwaitsLab(justPassed) {
 		a.Term.Println()
-		guide.PrintLabStep(a.Term, justPassed)
+		guide.PrintLabStep(a.Term, at.Way, justPassed)
 		when = "After the lab, or to skip it"
 	}
 	a.Term.Printf("\n%s, read %s/README.md and run:\n  go tool workshop watch %s\n", when, e.TextDir(), e.Name())
@@ -220,21 +220,21 @@ func chapterPassed(a *cli.App, run *chapterRun, at *learner.Position) {
 	a.Term.Printf("\n%s\nCompare with the solutions in %s/, as in:\n  go tool workshop diff %s\n",
 		a.Term.Paint(terminal.Green, summary), path.Dir(first.SolutionDir()), first.Name())
 
-	if e := course.LastWithLab(run.route); at.Way.AwaitsLab(e) {
+	if e := at.Way.LastWithLab(run.route); at.Way.AwaitsLab(e) {
 		if run.at.IsOpen(e) {
 			a.Tracker.MoveTo(e) // so that "next" leads to the lab too
 		}
 		a.Term.Println()
 		var part *course.Exercise
 		if e.NeedsDocker() {
-			part = course.LastWithLab(run.route[:slices.Index(run.route, e)])
+			part = at.Way.LastWithLab(run.route[:slices.Index(run.route, e)])
 		}
 		if slices.Contains(run.solved, part) && at.Way.AwaitsLab(part) {
-			guide.PrintLabStep(a.Term, part) // e passes as soon as its parts do, and their lab comes first
+			guide.PrintLabStep(a.Term, at.Way, part) // e passes as soon as its parts do, and their lab comes first
 			a.Term.Println("  then   go tool workshop next")
 			return
 		}
-		guide.PrintLabStep(a.Term, e)
+		guide.PrintLabStep(a.Term, at.Way, e)
 		if ranPartsLab := part != nil && !at.Way.AwaitsLab(part); ranPartsLab && e.NeedsDocker() && at.FinishedAgenda() {
 			a.Term.Println("\nWithout Docker, you've finished your agenda. For what can follow, run:\n  go tool workshop next")
 		}

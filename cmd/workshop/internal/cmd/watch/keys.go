@@ -102,7 +102,7 @@ func (w *watcher) moveOn(ctx context.Context) error {
 	following := at.Current()
 	skipsLab := w.screen.playedLab && at.IsOpen(following) // a lab that can't run must not hold the learner up
 	if due := at.DueLabStep(); due != nil && !skipsLab {
-		w.playLab(ctx, "lab "+due.Lab.Command)
+		w.playLab(ctx, "lab "+at.Way.LabAfter(due).Command)
 		return nil
 	}
 	if !at.IsOpen(following) {

@@ -303,14 +303,14 @@ func (w *watcher) printAfterPass(at *learner.Position, e *course.Exercise) {
 	switch following := at.StageAfter(e); {
 	case at.LacksOwnLab(e) && at.FinishedAgenda():
 		w.Term.Println()
-		guide.PrintLabStep(w.Term, e)
+		guide.PrintLabStep(w.Term, at.Way, e)
 		w.Term.Printf("\n%s\nFor what comes next, %s n.\n", w.Term.Paint(terminal.Green, at.Way.Ending().Heading), w.keyVerb())
 	case at.DueLabStep() != nil:
 		w.Term.Println()
-		guide.PrintLabStep(w.Term, at.DueLabStep())
+		guide.PrintLabStep(w.Term, at.Way, at.DueLabStep())
 	case at.Way.AwaitsLab(e):
 		w.Term.Println()
-		guide.PrintLabStep(w.Term, e)
+		guide.PrintLabStep(w.Term, at.Way, e)
 	case following != nil && !at.IsOpen(e):
 		w.Term.Printf("\nYour next save continues with %s. Read %s\n", w.Term.Paint(terminal.Bold, following.Title), following.Page())
 	case at.FinishedAgenda():
