@@ -100,8 +100,11 @@ func (r *Route) ending(heading string) *Ending {
 			Command: "go tool workshop start -agenda cluster-day",
 		})
 	case eviction, wiring, dockerLab:
-		end.Built = "You built kinds, placement, lookup, a lease, failover and eviction. Together they find or start an actor, " +
-			"move it when its member fails, and stop it when it is idle."
+		end.Built = "You built kinds, placement, lookup, a lease, failover and eviction"
+		if _, isWired := r.learner.Passes[wiring]; isWired {
+			end.Built += ", and wired them into a member"
+		}
+		end.Built += ". Together they find or start an actor, move it when its member fails, and stop it when it is idle."
 		if r.skippedLab(r.lastPart()) {
 			end.Next = append(end.Next, Suggestion{
 				Text:    "Run a cluster of nothing but those parts. It needs no Docker:",

@@ -62,3 +62,11 @@ func TestEnding_SuggestsTheDockerLabUntilItHasRun(t *testing.T) {
 		assert.Equal(t, want, route.New(c, l).Ending().Next[0].Lesson.Title)
 	}
 }
+
+func TestEnding_CreditsWiringOnlyOnceItHasPassed(t *testing.T) {
+	c := readCourse(t)
+	l := route.Learner{Agenda: []string{"4.7"}, Passes: map[string]route.Pass{"4.7": {}}}
+	assert.NotContains(t, route.New(c, l).Ending().Built, "wired")
+	l.Passes["4.20"] = route.Pass{}
+	assert.Contains(t, route.New(c, l).Ending().Built, "and wired them into a member.")
+}
