@@ -26,6 +26,9 @@ func labParts(at *learner.Position) []*course.Exercise {
 // lineOf returns e's line of the parts lab. If the scene has not been played with its present code, the line says what is missing.
 func lineOf(at *learner.Position, e *course.Exercise) labproc.Line {
 	if line, played := at.Line(e); played {
+		if line.Outcome.Passes() && at.IsUnfinished(e) { // such as after a withdrawn pass
+			return labproc.Line{Outcome: labproc.Skipped, Summary: "its scene passed, but its tests have not"}
+		}
 		return line
 	}
 	missing := "not played with this code"

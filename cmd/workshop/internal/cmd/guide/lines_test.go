@@ -9,6 +9,8 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli/clitest"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
+	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 )
 
@@ -73,4 +75,17 @@ func TestNext_LeadsFromEvictionToThePartsLabWithoutWiring(t *testing.T) {
 	w.pass("4.7", true)
 	_, printed = w.next()
 	printed.Has("2 of 2 required steps done", "You've finished", "watch wiring").Excludes("Next, run")
+}
+
+func TestList_ShowsNoGreenLineForAPartThatHasNotPassed(t *testing.T) {
+	c := tooltest.Course(t)
+	kinds, err := c.Exercise("kinds")
+	require.NoError(t, err)
+	p := progress.Progress{Lines: map[string]progress.Line{kinds.ID: {Outcome: string(labproc.Passed), Code: "fingerprint"}}}
+
+	for state, isGreen := range map[learner.State]bool{learner.Passed: true, learner.Started: false, learner.Changed: false} {
+		at := learner.NewPosition(c, p, learner.States{kinds: state})
+		at.Files = learner.Snapshot{kinds: "fingerprint"}
+		assert.Equal(t, isGreen, lineOf(at, kinds).Outcome.Passes(), state)
+	}
 }
