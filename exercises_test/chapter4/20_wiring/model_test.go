@@ -9,6 +9,7 @@ import (
 
 	wiring "github.com/protocluster/workshop/chapters/chapter4/20_wiring"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
@@ -80,7 +81,8 @@ func pickOutcome(play *story.Play, c *call) (o outcome) {
 	timedOut := outcome{err: fmt.Errorf("the connection timed out: %w", context.DeadlineExceeded)}
 	if c.last == locating {
 		hasMoved := outcome{err: &cluster.MovedError{ID: c.id, Owner: other}}
-		o = story.Pick(play, found, found, found, found, found, lost, gated, unreachable, timedOut, hasMoved)
+		unsure := outcome{err: fmt.Errorf("the lookup got no reply: %w", actor.ErrUnknownOutcome)}
+		o = story.Pick(play, found, found, found, found, found, found, lost, gated, unreachable, timedOut, hasMoved, unsure)
 	} else {
 		empty := outcome{reply: wiring.Reply{}}
 		o = story.Pick(play, hello, stopped, stopped, unreachable, unreachable, lost, timedOut, empty)
