@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net"
 	"testing"
 	"time"
 
@@ -26,22 +27,25 @@ func (l *student) holdRaceCheck(statement string) (release func()) {
 	if !runner.RaceDetectorAvailable(l.t.Context()) {
 		l.t.Skip("the race detector needs a C compiler")
 	}
+	gate, err := new(net.ListenConfig).Listen(l.t.Context(), "tcp", "127.0.0.1:0") // accepts nothing, so a read lasts until it closes
+	require.NoError(l.t, err)
+	release = func() { _ = gate.Close() }
+	l.t.Cleanup(release)
 	l.solve()
 	fixture.Write(l.t, l.root, "chapters/chapter9/01_one/hold.go", `//go:build race
 
 package one
 
 import (
-	"os"
+	"net"
 	"sync"
-	"time"
 )
 
 var calls int
 
 func init() {
-	for _, err := os.Stat("../../../released"); err != nil; _, err = os.Stat("../../../released") {
-		time.Sleep(10 * time.Millisecond)
+	if gate, err := net.Dial("tcp", "`+gate.Addr().String()+`"); err == nil {
+		_, _ = gate.Read(make([]byte, 1))
 	}
 	var callers sync.WaitGroup
 	for range 2 {
@@ -50,7 +54,7 @@ func init() {
 	callers.Wait()
 }
 `)
-	return func() { fixture.Write(l.t, l.root, "released", "") }
+	return release
 }
 
 // watch starts the watch command. The function quit presses q, and waits for the command to succeed.

@@ -3,6 +3,7 @@ package room
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 )
@@ -15,12 +16,12 @@ const (
 )
 
 // Reporter reports a learner's progress to the room that the working copy has joined. It
-// sends in the background and keeps only the latest update. Its methods are not safe for
-// concurrent use.
+// sends in the background and keeps only the latest update of each exercise. Its methods are
+// not safe for concurrent use.
 type Reporter struct {
 	root    string
 	client  *Client
-	pending chan Where    // latest unsent update
+	queued  chan struct{} // has a value if pending has grown since the sender last waited
 	closing chan struct{} // closed by Close
 
 	began  time.Time
@@ -28,13 +29,14 @@ type Reporter struct {
 	work   sync.WaitGroup
 
 	mu      sync.Mutex
-	reached bool  // whether the room has responded; guarded by mu
-	lastErr error // result of the latest update; guarded by mu
+	reached bool    // whether the room has responded; guarded by mu
+	pending []Where // unsent updates, oldest first, at most one for each exercise; guarded by mu
+	lastErr error   // result of the latest update; guarded by mu
 }
 
 // NewReporter returns an idle Reporter.
 func NewReporter(root string, client *Client) *Reporter {
-	return &Reporter{root: root, client: client, pending: make(chan Where, 1), closing: make(chan struct{})}
+	return &Reporter{root: root, client: client, queued: make(chan struct{}, 1), closing: make(chan struct{})}
 }
 
 // Begin reports whether the learner has joined a room, and if so starts checking that the
@@ -57,14 +59,14 @@ func (t *Reporter) Report(ctx context.Context, where Where) {
 	if !t.Begin(ctx) {
 		return
 	}
-	select {
-	case <-t.pending: // drop the superseded update
-	default:
-	}
 	t.mu.Lock()
+	t.pending = append(slices.DeleteFunc(t.pending, func(older Where) bool { return older.Exercise == where.Exercise }), where)
 	t.lastErr = ErrNoResponse // until a response arrives
 	t.mu.Unlock()
-	t.pending <- where
+	select {
+	case t.queued <- struct{}{}:
+	default:
+	}
 }
 
 // Close stops the Reporter and returns an error if the latest update was not delivered. It
@@ -98,33 +100,40 @@ func (t *Reporter) run(ctx context.Context, address string) {
 		t.mu.Unlock()
 	}
 	for {
-		where, more := t.next()
-		if !more {
-			return
+		var retry <-chan time.Time
+		if !t.flush(ctx) {
+			retry = time.After(retryDelay)
 		}
-		for !t.send(ctx, where) {
-			select {
-			case where = <-t.pending:
-			case <-time.After(retryDelay):
-			case <-t.closing:
-				return
+		select {
+		case <-t.queued:
+		case <-retry:
+		case <-t.closing:
+			if retry == nil {
+				t.flush(ctx) // an update may have come just before Close
 			}
+			return
 		}
 	}
 }
 
-// next waits for an update. After Close, it returns a pending update if there is one.
-func (t *Reporter) next() (where Where, more bool) {
-	select {
-	case where = <-t.pending:
-		return where, true
-	case <-t.closing:
-	}
-	select {
-	case where = <-t.pending:
-		return where, true
-	default:
-		return where, false
+// flush sends the pending updates in order. It returns false if one of them needs a retry.
+func (t *Reporter) flush(ctx context.Context) bool {
+	for {
+		t.mu.Lock()
+		if len(t.pending) == 0 {
+			t.mu.Unlock()
+			return true
+		}
+		where := t.pending[0]
+		t.mu.Unlock()
+		if !t.send(ctx, where) {
+			return false
+		}
+		t.mu.Lock()
+		if t.pending[0] == where { // otherwise Report has superseded it
+			t.pending = t.pending[1:]
+		}
+		t.mu.Unlock()
 	}
 }
 

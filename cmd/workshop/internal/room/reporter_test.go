@@ -184,3 +184,24 @@ func TestRehearse_ThirtyLearners(t *testing.T) {
 		require.NoError(t, <-ended)
 	})
 }
+
+func TestReporter_KeepsTheLatestUpdateOfEachExercise(t *testing.T) {
+	inRoom(t, func(t *testing.T, r *room.Room, n *network, root string) {
+		reporter := room.NewReporter(root, n.client())
+		n.goAway()
+		reporter.Report(t.Context(), atTwo)
+		testkit.Advance(time.Second)
+		reporter.Report(t.Context(), room.Where{Exercise: "9.1", State: room.Solved})
+		reporter.Report(t.Context(), atTwo)
+		testkit.Advance(time.Minute)
+		n.away.Store(false)
+		testkit.Advance(time.Minute)
+		require.NoError(t, reporter.Close())
+		assert.Contains(t, page(t, r), "Two 1 working")
+
+		for number := range 2 { // the page counts the passes of the exercise that most learners are on
+			send(t, r, 1+number, nil)
+		}
+		assert.Contains(t, page(t, r), "Most learners are on One. Finished: 1 of 3.")
+	})
+}

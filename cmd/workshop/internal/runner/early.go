@@ -17,12 +17,19 @@ import (
 // TryEarly is like [Runner.Try], but may return an early pass, which the caller must confirm with [Runner.Confirm].
 //
 // A stage of a project never passes early. Its pass outlasts changes to the code, so the code might be gone before its check.
+// Neither does code whose latest run failed, because the cause may have been a data race.
 func (rn *Runner) TryEarly(ctx context.Context, e *course.Exercise) (*report.Verdict, error) {
 	if err := rn.WarnModified(e); err != nil {
 		return nil, err
 	}
 	mayPassEarly := !e.IsStage() && !e.Judged && rn.HasRaceDetector()
 	return rn.attempt(ctx, &trial{exercise: e, isWork: always, postponesRaces: mayPassEarly})
+}
+
+// hasFailed reports whether the latest run of e failed, and was of the code with the given fingerprint.
+func (rn *Runner) hasFailed(e *course.Exercise, code string) bool {
+	p, _ := rn.tracker.Store.Load() // without progress, nothing has failed
+	return p.Exercises[e.ID].Failed == code
 }
 
 // passEarly makes v, the verdict of t, an early pass.
@@ -55,20 +62,21 @@ func (rn *Runner) Unconfirmed() *course.Exercise {
 }
 
 // Confirm checks the pass that [Runner.Unconfirmed] has just named for data races, and records and returns the final verdict.
-// If ctx is done first, the pass stays early. Any other error withdraws it.
-func (rn *Runner) Confirm(ctx context.Context) (*report.Verdict, error) {
+// It shows note meanwhile. If ctx is done first, the pass stays early. Any other error withdraws it.
+func (rn *Runner) Confirm(ctx context.Context, note string) (*report.Verdict, error) {
 	t := *rn.early[0] // an interrupted check leaves the original as it was
 	results := []*suite.Result{new(*t.result)}
-	if err := rn.races(ctx, results, "Checking "+t.exercise.Title+" for data races. You need not wait."); err != nil {
+	discardIfChanged(results[0], t.tested) // which saves the check
+	if err := rn.races(ctx, results, note); err != nil {
 		return nil, err
 	}
 
 	rn.dropEarly(t.exercise)
 	t.result, t.postponesRaces = results[0], false
 	t.causes = func() []string { return diagnose.Pointers(ctx, t.exercise) }
-	if err := t.result.Unjudged(); err != nil {
+	v, err := rn.conclude(context.WithoutCancel(ctx), &t) // the early pass is gone, so its verdict must not be lost
+	if err != nil {
 		rn.RemoveVerdict(t.exercise)
-		return nil, err
 	}
-	return rn.conclude(context.WithoutCancel(ctx), &t) // the early pass is gone, so its verdict must not be lost
+	return v, err
 }

@@ -77,6 +77,7 @@ func (rn *Runner) Grade(ctx context.Context, exercises []*course.Exercise, note 
 	}
 	var all []Grade
 	for _, r := range results {
+		discardIfChanged(r, before[r.Exercise])
 		v, err := rn.judgeWithParts(ctx, r)
 		if err != nil {
 			return nil, err
@@ -119,7 +120,7 @@ func (rn *Runner) recordGrade(v *report.Verdict, solved bool, tested learner.Fin
 			learner.RecordPass(record, v.Exercise, tested.Code, v.RaceSkipReason != "")
 			record.Inputs = tested.Inputs
 		} else {
-			v.Changes = learner.RecordFailure(record, v.Result)
+			recordFailure(record, v, tested)
 		}
 	})
 }

@@ -41,13 +41,13 @@ func (rn *Runner) prepareRaces(ctx context.Context, e *course.Exercise) (started
 }
 
 // races reruns the passing exercises with the race detector and replaces the result of
-// any that has a data race, since such code does not count as solved, or that gets no verdict.
+// any that has a data race, since such code does not count as solved, or that gets no verdict or fails to build.
 // It also reruns an exercise that crashed on a concurrent map access, because only the detector shows
 // both accesses. If the detector cannot run, races records the reason in each result. It shows note meanwhile.
 func (rn *Runner) races(ctx context.Context, results []*suite.Result, note string) error {
 	var suspects []*course.Exercise
 	for _, r := range results {
-		if v := diagnose.Of(r); r.Solved() && !r.Exercise.Judged || v != nil && v.Kind == diagnose.Race {
+		if r.Solved() && !r.Exercise.Judged || hasRace(r) {
 			suspects = append(suspects, r.Exercise)
 		}
 	}
@@ -67,7 +67,11 @@ func (rn *Runner) races(ctx context.Context, results []*suite.Result, note strin
 		return ctx.Err()
 	}
 	for _, again := range raced {
-		if v := diagnose.Of(again); again.Unjudged() == nil && (v == nil || v.Kind != diagnose.Race) {
+		if again.Ended == suite.Broken {
+			again.Discard("its tests did not build with the race detector"+firstError(again.Build),
+				"fix that error (if it comes from your C compiler, CGO_ENABLED=0 skips the detector)")
+		}
+		if again.Unjudged() == nil && !hasRace(again) {
 			continue // ignore failures caused by the detector's overhead
 		}
 		for i, r := range results {
@@ -77,6 +81,21 @@ func (rn *Runner) races(ctx context.Context, results []*suite.Result, note strin
 		}
 	}
 	return nil
+}
+
+// firstError returns the first error in the output of a build, in parentheses after a space, or "" if there is none.
+func firstError(build []string) string {
+	for _, line := range build {
+		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "#") {
+			return " (" + terminal.WithoutControls(line) + ")"
+		}
+	}
+	return ""
+}
+
+func hasRace(r *suite.Result) bool {
+	crash := diagnose.Of(r)
+	return crash != nil && crash.Kind == diagnose.Race
 }
 
 // raceNote returns the status message for a learner who waits until results are checked for data races.

@@ -95,7 +95,7 @@ func (rn *Runner) attempt(ctx context.Context, t *trial) (v *report.Verdict, err
 		return nil, err
 	}
 	t.options.Width, t.options.Passed = rn.term.Width, rn.tracker
-	t.postponesRaces = t.postponesRaces && t.modified == "" // otherwise a pass doesn't count
+	t.postponesRaces = t.postponesRaces && t.modified == "" && !rn.hasFailed(e, t.tested.Code)
 	rn.room.Begin(ctx)
 	causes, stopLooking := rn.lookForCauses(ctx, e)
 	defer stopLooking()
@@ -109,6 +109,12 @@ func (rn *Runner) attempt(ctx context.Context, t *trial) (v *report.Verdict, err
 // conclude judges the result of t, and records the verdict.
 func (rn *Runner) conclude(ctx context.Context, t *trial) (*report.Verdict, error) {
 	r, o := t.result, t.options
+	if !t.postponesRaces { // otherwise Confirm concludes t again
+		discardIfChanged(r, t.tested)
+	}
+	if err := r.Unjudged(); err != nil {
+		return nil, err
+	}
 	if err := rn.steps(ctx, r, o); err != nil {
 		return nil, err
 	}
@@ -197,7 +203,7 @@ func (rn *Runner) recordAttempt(v *report.Verdict, o suite.Options, tested learn
 				record.Inputs = tested.Inputs
 			}
 		} else if v.Ended != suite.Passed {
-			v.Changes = learner.RecordFailure(record, v.Result)
+			recordFailure(record, v, tested)
 			rn.recordSimulation(record, v, o, tested)
 			if o.Run == "" && o.Seed == 0 {
 				record.Failed = tested.Code
@@ -206,6 +212,17 @@ func (rn *Runner) recordAttempt(v *report.Verdict, o suite.Options, tested learn
 	})
 	if v.Earlier != nil {
 		rn.lucky = append(rn.lucky, v)
+	}
+}
+
+// recordFailure notes the failure v in record. The detector can miss a data race, so one that it finds cancels a pass of the same code.
+func recordFailure(record *progress.Record, v *report.Verdict, tested learner.Fingerprints) {
+	v.Changes = learner.RecordFailure(record, v.Result)
+	if hasRace(v.Result) {
+		record.Failed = tested.Code
+		if record.Passed == tested.Code {
+			record.Passed = ""
+		}
 	}
 }
 

@@ -44,7 +44,7 @@ func judge(ctx context.Context, root string, e *course.Exercise, o Options) (*Re
 	if err != nil {
 		return nil, err
 	}
-	if r.Lab, r.labError = scratch.Judge(ctx, program, lab); r.labError != nil {
+	if r.Lab, r.noVerdict = scratch.Judge(ctx, program, lab); r.noVerdict != nil {
 		return r, ctx.Err() // the results of other exercises still count
 	}
 	if !slices.ContainsFunc(r.Lab.Results, func(s scratch.Result) bool { return !s.Outcome.Passes() }) {

@@ -21,8 +21,8 @@ type Result struct {
 	Cached   bool          // the result came from the go test cache
 	Partial  bool          // only the tests that match a pattern were run; [Run] leaves it to the caller
 
-	Lab      *scratch.Run // instead of Tests, if the exercise's lab judges it and has run
-	labError error        // why the lab could not run, although the build succeeded
+	Lab       *scratch.Run // instead of Tests, if the exercise's lab judges it and has run
+	noVerdict error        // why the lab could not run although the build succeeded, or the error of [Result.Discard]
 
 	StandIns []*course.Exercise // the parts for which the reference solution stood in
 	Unsolved []*course.Exercise // the required parts that have not passed; [Run] leaves it to the caller

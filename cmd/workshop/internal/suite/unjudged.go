@@ -13,18 +13,28 @@ type UnjudgedError struct {
 	ID     string // of the exercise
 	Title  string
 	Reason string // a clause
+	Remedy string // what to do before the next run, in the imperative, or ""
 }
 
 func (e *UnjudgedError) Error() string {
-	return fmt.Sprintf("no verdict on %s, because %s; nothing was recorded, so close other programs and run the tests again",
-		e.Title, e.Reason)
+	steps := "run the tests again"
+	if e.Remedy != "" {
+		steps = e.Remedy + " and " + steps
+	}
+	return fmt.Sprintf("no verdict on %s, because %s; nothing was recorded, so %s", e.Title, e.Reason, steps)
 }
 
-// Unjudged returns an [*UnjudgedError] if the machine, rather than the code, may have made the run fail.
+// Discard makes r a run without a verdict, whatever its tests did. See [UnjudgedError] for reason and remedy.
+func (r *Result) Discard(reason, remedy string) {
+	r.Ended = Failed
+	r.noVerdict = &UnjudgedError{ID: r.Exercise.ID, Title: r.Exercise.Title, Reason: reason, Remedy: remedy}
+}
+
+// Unjudged returns an [*UnjudgedError] if r was discarded, or if the machine, rather than the code, may have made the run fail.
 // If the exercise's lab could not run, it returns the lab's error.
 func (r *Result) Unjudged() error {
-	if r.Ended != Failed || r.labError != nil {
-		return r.labError
+	if r.Ended != Failed || r.noVerdict != nil {
+		return r.noVerdict
 	}
 	lines, reason := slices.Clone(r.Output), ""
 	if r.Lab != nil && r.Lab.Featured().Outcome == labproc.Unjudged {
@@ -47,5 +57,5 @@ func (r *Result) Unjudged() error {
 	if reason == "" {
 		return nil
 	}
-	return &UnjudgedError{ID: r.Exercise.ID, Title: r.Exercise.Title, Reason: reason}
+	return &UnjudgedError{ID: r.Exercise.ID, Title: r.Exercise.Title, Reason: reason, Remedy: "close other programs"}
 }

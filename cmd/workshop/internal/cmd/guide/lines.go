@@ -60,7 +60,7 @@ func LinesSummary(term *terminal.Terminal, at *learner.Position) string {
 	if len(at.Lines) == 0 {
 		return ""
 	}
-	marks := map[labproc.Outcome]string{labproc.Failed: "✗", labproc.Unjudged: "?", labproc.Skipped: "-"}
+	marks := map[labproc.Outcome]string{labproc.Failed: "✗", labproc.Unjudged: "?", labproc.Skipped: "○"}
 	var lines []string
 	for _, e := range labParts(at) {
 		outcome := lineOf(at, e).Outcome

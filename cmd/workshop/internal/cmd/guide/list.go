@@ -50,7 +50,6 @@ func List(_ context.Context, a *cli.App, args []string) error {
 
 // printRows prints a row for each exercise, below the headings of its chapter and section.
 func printRows(a *cli.App, at *learner.Position, exercises []*course.Exercise) {
-	here, due := at.Current(), at.DueLabStep()
 	for i, e := range exercises {
 		introductions, _ := at.Way.Approach(e)
 		if i == 0 || exercises[i-1].Chapter() != e.Chapter() {
@@ -61,14 +60,20 @@ func printRows(a *cli.App, at *learner.Position, exercises []*course.Exercise) {
 			a.Term.Println("  " + a.Term.Paint(terminal.Bold, part.Caption()))
 			printReading(a, introductions, part)
 		}
-		printRow(a, at, e, e == here && due == nil)
-		for _, step := range at.Way.LabSteps() {
-			if step.After == e {
-				printLabRow(a.Term, at.Way.LabAfter(e), step.State, e == due)
-			}
-		}
+		printSteps(a, at, e, e.Objective)
 	}
 	printLines(a.Term, at, exercises)
+}
+
+// printSteps prints the row of e, which ends in objective, and that of the lab that follows it.
+func printSteps(a *cli.App, at *learner.Position, e *course.Exercise, objective string) {
+	here, due := at.Current(), at.DueLabStep()
+	printRow(a, at, e, objective, e == here && due == nil)
+	for _, step := range at.Way.LabSteps() {
+		if step.After == e {
+			printLabRow(a.Term, at.Way.LabAfter(e), step.State, e == due)
+		}
+	}
 }
 
 // printLabRow prints the row of a run of a lab.
@@ -86,11 +91,14 @@ func printLabRow(term *terminal.Terminal, lab *course.LabStep, state route.StepS
 	term.Printf("%s%s\n%s", rowMargin(term, here, color, mark), strings.TrimRight(line, " "), below)
 }
 
+// hereMark starts the row of the learner's next step.
+const hereMark = "> "
+
 // rowMargin returns the start of a row: an arrow if the learner is there, and the mark of its status.
 func rowMargin(term *terminal.Terminal, here bool, color, mark string) string {
 	arrow := "  "
 	if here {
-		arrow = "> "
+		arrow = hereMark
 	}
 	return arrow + term.Paint(color, fmt.Sprintf("%-7s", mark)) + "  "
 }
@@ -109,7 +117,7 @@ func printReading(a *cli.App, introductions []*route.Stop, section *course.Secti
 	}
 }
 
-func printRow(a *cli.App, at *learner.Position, e *course.Exercise, here bool) {
+func printRow(a *cli.App, at *learner.Position, e *course.Exercise, objective string, here bool) {
 	s := at.States[e]
 	marks := map[learner.State]string{learner.Passed: "done", learner.Changed: "changed", learner.Started: "started"}
 	mark, color := marks[s], terminal.Faint
@@ -125,7 +133,7 @@ func printRow(a *cli.App, at *learner.Position, e *course.Exercise, here bool) {
 	case e.Level == course.Lab:
 		level = "lab"
 	}
-	beside, below := placeObjective(a.Term, e.Objective)
+	beside, below := placeObjective(a.Term, objective)
 	line := fmt.Sprintf(listRow, e.Title, at.Agenda.MinutesOf(e), level, beside)
 	a.Term.Printf("%s%s\n%s", rowMargin(a.Term, here, color, mark), strings.TrimRight(line, " "), below)
 	if s != learner.Passed {

@@ -2,16 +2,24 @@ package watch
 
 import (
 	"context"
+	"errors"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
+	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
 // confirm checks the oldest early pass, that of e, for data races. If that withdraws the pass, its report takes the screen.
 func (w *watcher) confirm(ctx context.Context, e *course.Exercise) error {
-	v, err := w.Runner.Confirm(ctx)
+	v, err := w.Runner.Confirm(ctx, "Checking "+e.Title+" for data races. You need not wait.")
+	if runner.IsOutdated(err) {
+		w.work = w.work.enqueue(e)
+		return nil
+	}
 	if w.explainsNoVerdict(e, err) {
+		w.screen.awaitsChecks = false
 		return nil
 	}
 	if err != nil {
@@ -19,9 +27,12 @@ func (w *watcher) confirm(ctx context.Context, e *course.Exercise) error {
 	}
 
 	if v.Kind == report.Passed {
-		w.NotifyRoom(ctx, v)
+		w.notifyRoomInPassing(ctx, v)
 		if v.RaceSkipReason != "" {
 			w.Term.Println(w.Term.Wrap(e.Title+" was not checked for data races: "+v.RaceSkipReason, ""))
+		} else if w.screen.awaitsChecks && w.Runner.Unconfirmed() == nil {
+			w.screen.awaitsChecks = false
+			w.Term.Println("Your passes have been checked and saved.")
 		}
 		return nil
 	}
@@ -31,6 +42,21 @@ func (w *watcher) confirm(ctx context.Context, e *course.Exercise) error {
 	w.takeScreen()
 	w.NotifyRoom(ctx, v)
 	return w.printScreen(ctx, v)
+}
+
+// notifyRoomInPassing reports v to the room, and leaves the learner there on the exercise of the screen.
+func (w *watcher) notifyRoomInPassing(ctx context.Context, v *report.Verdict) {
+	w.NotifyRoom(ctx, v)
+	if shown := w.screen.verdict; shown != nil && shown.Exercise != v.Exercise {
+		w.NotifyRoom(ctx, shown)
+	}
+}
+
+// printPendingChecks qualifies the news of a finished agenda or course, if that relies on early passes.
+func (w *watcher) printPendingChecks() {
+	if w.screen.awaitsChecks = w.Runner.Unconfirmed() != nil; w.screen.awaitsChecks {
+		w.Term.Println("Your latest passes are still being checked for data races.")
+	}
 }
 
 // withdrawal returns a line that says why v has replaced an early pass.
@@ -47,11 +73,15 @@ func (w *watcher) confirmAll(ctx context.Context) error {
 	for e := w.Runner.Unconfirmed(); e != nil; e = w.Runner.Unconfirmed() {
 		w.Term.Println(w.Term.Wrap("The pass of "+e.Title+" is saved once it has been checked for data races. "+
 			"If you press Ctrl-C, the next watch checks it.", ""))
-		v, err := w.Runner.Confirm(ctx)
+		v, err := w.Runner.Confirm(ctx, "Checking "+e.Title+" for data races…")
+		if _, unjudged := errors.AsType[*suite.UnjudgedError](err); unjudged {
+			w.Term.Println(w.Term.Wrap("There is "+err.Error()+": go tool workshop test "+e.Name(), ""))
+			continue
+		}
 		if err != nil {
 			return err
 		}
-		w.NotifyRoom(ctx, v)
+		w.notifyRoomInPassing(ctx, v)
 		if v.Kind != report.Passed {
 			w.Term.Printf("%s\nRun: go tool workshop test %s\n", w.withdrawal(v), e.Name())
 		}

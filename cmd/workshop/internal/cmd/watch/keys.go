@@ -76,7 +76,7 @@ func (w *watcher) press(ctx context.Context, key string) error {
 	case terminal.FullReportKey:
 		w.showFullReport()
 	case "l":
-		return w.list(ctx)
+		return w.list()
 	case "?":
 		if joined, err := room.Load(w.Course.Root); err == nil && joined == nil {
 			w.Term.Println(allKeys)
@@ -101,7 +101,7 @@ func (w *watcher) moveOn(ctx context.Context) error {
 	}
 	following := at.Current()
 	skipsLab := w.screen.playedLab && at.IsOpen(following) // a lab that can't run must not hold the learner up
-	if due := at.DueLabStep(); due != nil && !skipsLab {
+	if due := labStepAfter(at, w.work.shown); due != nil && !skipsLab {
 		w.playLab(ctx, "lab "+at.Way.LabAfter(due).Command)
 		return nil
 	}
@@ -109,6 +109,7 @@ func (w *watcher) moveOn(ctx context.Context) error {
 		w.Term.ClearScreen()
 		w.Term.Println(w.Term.Wrap(guide.ProgressSummary(at), ""))
 		guide.Proceed(w.App, at) // nothing is left
+		w.printPendingChecks()
 		w.Term.Printf("\nTo get back to your shell, %s q.\n", w.keyVerb())
 		return nil
 	}

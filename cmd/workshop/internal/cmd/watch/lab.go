@@ -4,8 +4,22 @@ import (
 	"context"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/guide"
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
+
+// labStepAfter returns the exercise whose lab comes next while shown has the screen, or nil.
+// The lab of shown need not be due, because a pass out of order doesn't move the learner.
+func labStepAfter(at *learner.Position, shown *course.Exercise) *course.Exercise {
+	if due := at.DueLabStep(); due != nil {
+		return due
+	}
+	if shown.HasLabStep() && at.Way.AwaitsLab(shown) {
+		return shown
+	}
+	return nil
+}
 
 // playLab runs the command line of a lab on a screen of its own. The lab gets the terminal as the shell left it,
 // because it may read keys itself.
@@ -36,14 +50,18 @@ func (w *watcher) playScene(ctx context.Context) {
 }
 
 // list prints the learner's agenda if it is short, and otherwise the chapter of the exercise that is shown.
-func (w *watcher) list(ctx context.Context) error {
+func (w *watcher) list() error {
 	const shortAgenda = 12 // exercises
 	at, err := w.Tracker.Position()
 	if err != nil {
 		return err
 	}
-	if !at.Agenda.IsZero() && len(at.Planned) <= shortAgenda {
-		return guide.List(ctx, w.App, nil)
+	exercises := at.Planned
+	if at.Agenda.IsZero() || len(exercises) > shortAgenda {
+		if exercises, err = at.PlannedIn(w.work.shown.Chapter()); err != nil {
+			return err
+		}
 	}
-	return guide.List(ctx, w.App, []string{w.work.shown.Chapter().ID})
+	guide.PrintOverview(w.App, at, exercises)
+	return nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/gobuild"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
+	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/internal/verdict"
@@ -133,7 +134,8 @@ type screenState struct {
 	hinted  bool                    // there is a hint
 	asking  bool                    // it asks whether to show the solution, so the next key is the answer
 
-	playedLab bool // it shows a run of a lab instead of the verdict
+	playedLab    bool // it shows a run of a lab instead of the verdict
+	awaitsChecks bool // it says that passes are still being checked
 }
 
 // step runs the tests that are next. If there are none, it checks an early pass for data races, or else compiles what the
@@ -153,6 +155,9 @@ func (w *watcher) step(ctx context.Context, at *learner.Position) error {
 		w.takeScreen()
 	}
 	v, err := w.Runner.TryEarly(ctx, e)
+	if runner.IsOutdated(err) {
+		return nil // e is still in the queue
+	}
 	if w.explainsNoVerdict(e, err) {
 		w.work = w.work.afterRun(at, e, testsNotRun, nil)
 		return nil
@@ -175,7 +180,7 @@ func (w *watcher) step(ctx context.Context, at *learner.Position) error {
 			v.PrintNews(w.Term)
 		}
 		if at.IsOpen(e) && v.Kind == report.Passed {
-			w.NotifyRoom(ctx, v) // the next verdict on the screen tells it where the learner is
+			w.notifyRoomInPassing(ctx, v)
 		}
 		return nil
 	case !wasShown:
@@ -266,7 +271,13 @@ func (w *watcher) printScreen(ctx context.Context, v *report.Verdict) error {
 		text += fmt.Sprintf("%s Run: go tool workshop test %s\n", w.Term.Paint(terminal.Red, noLongerPass(broken)), broken[0].Name())
 	}
 	if v.Kind == report.Passed {
-		afterword, _ := w.Term.Capture(func() error { w.printAfterPass(at, e); return nil })
+		afterword, _ := w.Term.Capture(func() error {
+			w.printAfterPass(at, e)
+			if at.FinishedAgenda() {
+				w.printPendingChecks()
+			}
+			return nil
+		})
 		text += afterword
 	}
 	if text += "\n" + footer; w.Term.Height > 0 && terminal.RowsOf(text, columns) > rows {
@@ -305,9 +316,9 @@ func (w *watcher) printAfterPass(at *learner.Position, e *course.Exercise) {
 		w.Term.Println()
 		guide.PrintLabStep(w.Term, at.Way, e)
 		w.Term.Printf("\n%s\nFor what comes next, %s n.\n", w.Term.Paint(terminal.Green, at.Way.Ending().Heading), w.keyVerb())
-	case at.DueLabStep() != nil:
+	case labStepAfter(at, e) != nil:
 		w.Term.Println()
-		guide.PrintLabStep(w.Term, at.Way, at.DueLabStep())
+		guide.PrintLabStep(w.Term, at.Way, labStepAfter(at, e))
 	case at.Way.AwaitsLab(e):
 		w.Term.Println()
 		guide.PrintLabStep(w.Term, at.Way, e)

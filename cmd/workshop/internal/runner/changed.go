@@ -1,0 +1,28 @@
+package runner
+
+import (
+	"errors"
+
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
+	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+)
+
+// A pass takes two builds, one with the race detector and one without. It counts only if both were of the same code.
+
+const changedReason = "its code, or code that it uses, changed during the run"
+
+// discardIfChanged discards a pass, or a data race, if the files that r's tests are built from no longer match tested.
+func discardIfChanged(r *suite.Result, tested learner.Fingerprints) {
+	if r.Exercise.Judged || !r.Solved() && !hasRace(r) {
+		return
+	}
+	if now, err := learner.TakeFingerprints(r.Exercise); err != nil || now != tested { // an editor may be replacing a file
+		r.Discard(changedReason, "")
+	}
+}
+
+// IsOutdated reports whether err means that a run has no verdict only because a file was saved meanwhile.
+func IsOutdated(err error) bool {
+	unjudged, ok := errors.AsType[*suite.UnjudgedError](err)
+	return ok && unjudged.Reason == changedReason
+}
