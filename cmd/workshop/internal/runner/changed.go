@@ -12,8 +12,10 @@ import (
 const changedReason = "its code, or code that it uses, changed during the run"
 
 // discardIfChanged discards a pass, or a data race, if the files that r's tests are built from no longer match tested.
+// Such a change also becomes the reason of a run without a verdict, because a half-typed line fails the second build.
 func discardIfChanged(r *suite.Result, tested learner.Fingerprints) {
-	if r.Exercise.Judged || !r.Solved() && !hasRace(r) {
+	isPlainFailure := !r.Solved() && !hasRace(r) && r.Unjudged() == nil
+	if r.Exercise.Judged || isPlainFailure {
 		return
 	}
 	if now, err := learner.TakeFingerprints(r.Exercise); err != nil || now != tested { // an editor may be replacing a file
