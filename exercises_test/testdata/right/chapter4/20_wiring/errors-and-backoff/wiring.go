@@ -35,7 +35,7 @@ func (m *Member) attempt(ctx context.Context, id cluster.Identity, message strin
 	}
 	pid, err := m.node.Locate(ctx, id) // it fails if there is no view yet
 	if err != nil {
-		return "", errors.Join(err, actor.ErrNotDelivered)
+		return "", fmt.Errorf("%v: %w", err, actor.ErrNotDelivered) // the lookup's outcome is not the message's
 	}
 
 	reply, err := m.node.Send(ctx, pid, message)
