@@ -13,13 +13,20 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
+	"github.com/protocluster/workshop/internal/quick"
 )
 
 // editDuringRaceCheck solves One with code whose first check for data races appends text to its own source.
 func (l *student) editDuringRaceCheck(text string) {
 	l.t.Helper()
 	l.holdRaceCheck("_ = calls")()
-	fixture.Write(l.t, l.root, "chapters/chapter9/01_one/edit.go", `//go:build race
+	l.editDuringRun("race", text)
+}
+
+// editDuringRun makes the first run of One that satisfies the build constraint append text to One's source.
+func (l *student) editDuringRun(constraint, text string) {
+	l.t.Helper()
+	fixture.Write(l.t, l.root, "chapters/chapter9/01_one/edit.go", `//go:build `+constraint+`
 
 package one
 
@@ -39,7 +46,7 @@ func TestRaceCheck_SavesNoPassUnlessItBuilds(t *testing.T) {
 	l := workshop(t)
 	l.holdRaceCheck("undefined()")
 	l.run(0, "q\n", "watch", "9.1").Has("all 1 tests pass", "no verdict on One", "undefined")
-	l.run(1, "", "test", "9.1").Has("no verdict on One", "CGO_ENABLED=0")
+	l.run(1, "", "test", "9.1").Has("no verdict on One", "undefined")
 	l.run(0, "", "report").Has("0 of 2 solved")
 	assert.False(t, l.hasSavedPass("9.1"))
 }
@@ -78,6 +85,40 @@ func TestWatch_TestsAgainIfAnInputChangesDuringTheRaceCheck(t *testing.T) {
 	assert.True(t, l.hasSavedPass("9.1"))
 }
 
+func TestWatch_SavesAPassIfACommentIsAddedBeforeQuitting(t *testing.T) {
+	l := workshop(t)
+	release := l.holdRaceCheck("_ = calls")
+	screen, press, quit := l.watch("9.1")
+	screen.await("q quit")
+	fixture.Write(t, l.root, one, fixture.Read(t, l.root, one)+"\n// A comment.\n")
+	press("q")
+	screen.await("is saved once it has been checked")
+	release()
+	quit()
+	assert.True(t, l.hasSavedPass("9.1"))
+}
+
+func TestRaceCheck_BlamesABrokenBuildOnASaveDuringTheRun(t *testing.T) {
+	l := workshop(t)
+	l.holdRaceCheck("_ = calls")()
+	l.editDuringRun("!race", "func half(")
+	l.run(1, "", "test", "9.1").Has("no verdict on One", "changed").Excludes("detector")
+}
+
+func TestRaceCheck_IsSkippedIfTheDetectorDoesNotBuild(t *testing.T) {
+	quick.Skip(t, "compiles and runs exercises")
+	l := workshop(t)
+	t.Setenv("CGO_ENABLED", "1")
+	t.Setenv("CC", "go") // a program that exists everywhere, and compiles no C
+	l.run(0, "", "start").Has("No C compiler was found")
+	l.solve()
+	l.run(0, "", "test", "9.1").Has("all 1 tests pass", "Not checked for data races")
+
+	require.NoError(t, progress.Open(l.root).Update("9.1", func(r *progress.Record) { r.Passed, r.Tests = "old", "old" }))
+	l.run(0, "", "list").Has("Rechecking", "done     One")
+	l.run(0, "", "list").Has("done     One").Excludes("Rechecking")
+}
+
 func TestRaceCheck_ARaceCancelsASavedPassAndAllowsNoEarlyOne(t *testing.T) {
 	for command, status := range map[string]int{"test 9.1": 1, "report": 0} {
 		t.Run(command, func(t *testing.T) {
@@ -89,11 +130,14 @@ func TestRaceCheck_ARaceCancelsASavedPassAndAllowsNoEarlyOne(t *testing.T) {
 			require.NoError(t, err)
 			a.Tracker.Update(e, func(r *progress.Record) { // the detector has missed the race once
 				learner.RecordPass(r, e, now.Code, false)
-				r.Tests = now.Tests
+				r.Tests, r.Recent = now.Tests, false
 			})
 
 			l.run(status, "", strings.Fields(command)...).Has("Two goroutines accessed the same memory")
-			assert.False(t, l.hasSavedPass("9.1"))
+			assert.False(t, a.Tracker.HasPassed(e))
+			saved, err := a.Tracker.Progress()
+			require.NoError(t, err)
+			assert.True(t, new(saved.Exercises[e.ID]).PassedInEarlierCourse(), "the exercise still waives others")
 
 			v, err := a.Runner.TryEarly(t.Context(), e)
 			require.NoError(t, err)

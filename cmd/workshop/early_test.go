@@ -24,7 +24,7 @@ import (
 func (l *student) holdRaceCheck(statement string) (release func()) {
 	l.t.Helper()
 	quick.Skip(l.t, "compiles and runs exercises")
-	if !runner.RaceDetectorAvailable(l.t.Context()) {
+	if !runner.NewDetector(l.t.Context()).IsEnabled() {
 		l.t.Skip("the race detector needs a C compiler")
 	}
 	gate, err := new(net.ListenConfig).Listen(l.t.Context(), "tcp", "127.0.0.1:0") // accepts nothing, so a read lasts until it closes

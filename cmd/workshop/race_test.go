@@ -11,7 +11,7 @@ import (
 func TestLearner_DataRaceFails(t *testing.T) {
 	quick.Skip(t, "compiles and runs exercises")
 	l := workshop(t)
-	if !runner.RaceDetectorAvailable(t.Context()) {
+	if !runner.NewDetector(t.Context()).IsEnabled() {
 		t.Skip("the race detector needs a C compiler")
 	}
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/one_test.go", `package one_test
@@ -42,7 +42,7 @@ func TestDo_RejectsNegative(*testing.T) {
 func TestLearner_DataRaceInOwnTestFails(t *testing.T) {
 	variation(t)
 	l := workshop(t)
-	if !runner.RaceDetectorAvailable(t.Context()) {
+	if !runner.NewDetector(t.Context()).IsEnabled() {
 		t.Skip("the race detector needs a C compiler")
 	}
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/one_test.go", `package one_test
@@ -86,7 +86,7 @@ func TestIt(*testing.T) {
 // A crash of the race detector itself is retried, and is never reported as the learner's failure.
 func TestRace_DetectorCrashIsRetried(t *testing.T) {
 	variation(t)
-	if !runner.RaceDetectorAvailable(t.Context()) {
+	if !runner.NewDetector(t.Context()).IsEnabled() {
 		t.Skip("the race detector needs a C compiler")
 	}
 	l := workshop(t)

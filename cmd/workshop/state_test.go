@@ -21,7 +21,7 @@ import (
 func TestLearner_WithoutRaceDetector(t *testing.T) {
 	variation(t)
 	l := workshop(t)
-	there := runner.RaceDetectorAvailable(t.Context())
+	there := runner.NewDetector(t.Context()).IsEnabled()
 	t.Setenv("CGO_ENABLED", "0")
 	l.run(0, "", "start").Has("No C compiler was found")
 	l.solve()

@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"os"
-	"sync"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
@@ -40,9 +39,9 @@ func NewApp(ctx context.Context, term *terminal.Terminal) (*App, error) {
 	if err != nil {
 		return nil, err
 	}
-	detector := sync.OnceValue(func() bool { return runner.RaceDetectorAvailable(ctx) })
+	detector := runner.NewDetector(ctx)
 	a := &App{Dir: dir, Course: c, Term: term, Room: room.NewReporter(root, room.NewClient(nil))}
-	a.Tracker = learner.NewTracker(c, progress.Open(root), term.Stderr, detector)
+	a.Tracker = learner.NewTracker(c, progress.Open(root), term.Stderr, detector.Works)
 	a.Runner = runner.New(c, a.Tracker, term, a.Room, detector)
 	return a, nil
 }

@@ -9,6 +9,3 @@ func (e *Exercise) HasUntrackedLab() bool { return e.Level == Lab && e.Lab == ni
 func (e *Exercise) NeedsDocker() bool {
 	return e.Lab != nil && strings.HasPrefix(e.Lab.Command+" ", "up ")
 }
-
-// HasLabStep reports whether the lab that follows e counts as a step of the course.
-func (e *Exercise) HasLabStep() bool { return e.Lab != nil && e.Lab.Minutes > 0 }

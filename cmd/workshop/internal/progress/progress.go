@@ -74,9 +74,13 @@ func (p *Progress) EditAgenda(latest agenda.Agenda) {
 	p.Agenda = latest
 }
 
+// Withdrawn replaces the fingerprint of a pass that a data race has canceled. It matches no code, but the record still shows that
+// the exercise once passed, which may waive another.
+const Withdrawn = "withdrawn"
+
 // Record is a learner's progress on one exercise.
 type Record struct {
-	Passed        string        `json:"passed,omitempty"`   // fingerprint of the code and tests that last passed
+	Passed        string        `json:"passed,omitempty"`   // fingerprint of the code and tests that last passed, or [Withdrawn]
 	Failed        string        `json:"failed,omitempty"`   // like Passed, if the latest full run failed
 	Tests         string        `json:"tests,omitempty"`    // fingerprint of the tests that last ran
 	Inputs        string        `json:"inputs,omitempty"`   // [InputsFingerprint] of the last full run, if no run has failed since

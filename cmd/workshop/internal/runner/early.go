@@ -22,7 +22,7 @@ func (rn *Runner) TryEarly(ctx context.Context, e *course.Exercise) (*report.Ver
 	if err := rn.WarnModified(e); err != nil {
 		return nil, err
 	}
-	mayPassEarly := !e.IsStage() && !e.Judged && rn.HasRaceDetector()
+	mayPassEarly := !e.IsStage() && !e.Judged && rn.Detector.IsEnabled()
 	return rn.attempt(ctx, &trial{exercise: e, isWork: always, postponesRaces: mayPassEarly})
 }
 

@@ -2,7 +2,7 @@ package runner
 
 import (
 	"context"
-	"os/exec"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,9 +14,6 @@ import (
 
 // raceOverhead is the factor by which the race detector extends the timeout.
 const raceOverhead = 3
-
-// NoCompiler is the reason for skipping the race detector on a machine without a C compiler.
-const NoCompiler = "no C compiler was found. Install gcc or clang, and unset CGO_ENABLED if it is 0. Then run the tests again."
 
 // briefRun is the time within which most tests end. Such a run would only interrupt a build that began beside it.
 const briefRun = 300 * time.Millisecond
@@ -33,8 +30,8 @@ func (rn *Runner) prepareRaces(ctx context.Context, e *course.Exercise) (started
 		select {
 		case <-ctx.Done():
 		case <-time.After(briefRun):
-			if rn.HasRaceDetector() {
-				_ = rn.Compile(ctx, Build{Exercise: e, race: true}) // the run with the detector reports any error
+			if rn.Detector.IsEnabled() {
+				_ = rn.Compile(ctx, Build{Exercise: e, Race: true}) // the run with the detector reports any error
 			}
 		}
 	})
@@ -54,7 +51,7 @@ func (rn *Runner) races(ctx context.Context, results []*suite.Result, note strin
 	if len(suspects) == 0 {
 		return nil
 	}
-	if !rn.HasRaceDetector() {
+	if !rn.Detector.IsEnabled() {
 		skipRaces(results, NoCompiler)
 		return ctx.Err()
 	}
@@ -66,10 +63,13 @@ func (rn *Runner) races(ctx context.Context, results []*suite.Result, note strin
 		skipRaces(results, err.Error()) // unsupported platform, or not enough disk space
 		return ctx.Err()
 	}
+	if slices.ContainsFunc(raced, func(r *suite.Result) bool { return r.Ended == suite.Broken }) && !rn.Detector.Works() {
+		skipRaces(results, NoCompiler)
+		return ctx.Err()
+	}
 	for _, again := range raced {
 		if again.Ended == suite.Broken {
-			again.Discard("its tests did not build with the race detector"+firstError(again.Build),
-				"fix that error (if it comes from your C compiler, CGO_ENABLED=0 skips the detector)")
+			again.Discard("its tests did not build with the race detector"+firstError(again.Build), "fix that error")
 		}
 		if again.Unjudged() == nil && !hasRace(again) {
 			continue // ignore failures caused by the detector's overhead
@@ -111,11 +111,4 @@ func skipRaces(results []*suite.Result, reason string) {
 	for _, r := range results {
 		r.RaceSkipReason = reason
 	}
-}
-
-// RaceDetectorAvailable reports whether the race detector is available. CGO_ENABLED is 0 when there is
-// no C compiler.
-func RaceDetectorAvailable(ctx context.Context) bool {
-	out, err := exec.CommandContext(ctx, "go", "env", "CGO_ENABLED").Output()
-	return err == nil && strings.TrimSpace(string(out)) == "1"
 }

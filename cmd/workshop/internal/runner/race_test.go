@@ -18,10 +18,11 @@ import (
 
 func TestPrepareRaces_BuildsOnlyBesideALongRun(t *testing.T) {
 	e := &course.Exercise{ID: "1.1"}
-	for testsTake, want := range map[time.Duration][]Build{briefRun / 2: nil, 2 * briefRun: {{Exercise: e, race: true}}} {
+	for testsTake, want := range map[time.Duration][]Build{briefRun / 2: nil, 2 * briefRun: {{Exercise: e, Race: true}}} {
 		synctest.Test(t, func(t *testing.T) {
 			var interrupted []Build
-			rn := &Runner{HasRaceDetector: func() bool { return true }, Compile: func(ctx context.Context, b Build) error {
+			enabled := Detector{IsEnabled: func() bool { return true }}
+			rn := &Runner{Detector: enabled, Compile: func(ctx context.Context, b Build) error {
 				<-ctx.Done()
 				interrupted = append(interrupted, b)
 				return ctx.Err()

@@ -21,21 +21,21 @@ import (
 // A Runner runs the tests of exercises and records the outcomes in the tracker. Its methods print status messages and warnings,
 // and leave printing the test results to the caller.
 type Runner struct {
-	course          *course.Course
-	tracker         *learner.Tracker
-	term            *terminal.Terminal
-	room            *room.Reporter
-	HasRaceDetector func() bool                        // reports whether the race detector is available
-	Compile         func(context.Context, Build) error // fills Go's build cache; tests replace it
+	course   *course.Course
+	tracker  *learner.Tracker
+	term     *terminal.Terminal
+	room     *room.Reporter
+	Detector Detector
+	Compile  func(context.Context, Build) error // fills Go's build cache; tests replace it
 
 	failing *course.Exercise  // the exercise of the last attempt if its causes were looked for, or nil
 	lucky   []*report.Verdict // the recorded runs that have an earlier failure
 	early   []*trial          // the early passes, oldest first; the tracker presumes exactly these
 }
 
-// New returns a runner that records outcomes in tr, and calls detector to learn whether the race detector is available.
-func New(c *course.Course, tr *learner.Tracker, term *terminal.Terminal, reporter *room.Reporter, detector func() bool) *Runner {
-	return &Runner{course: c, tracker: tr, term: term, room: reporter, HasRaceDetector: detector, Compile: compileTests}
+// New returns a runner that records outcomes in tr.
+func New(c *course.Course, tr *learner.Tracker, term *terminal.Terminal, reporter *room.Reporter, detector Detector) *Runner {
+	return &Runner{course: c, tracker: tr, term: term, room: reporter, Detector: detector, Compile: compileTests}
 }
 
 // Try runs an exercise's tests and records the attempt, marking the exercise as passed if
@@ -157,10 +157,18 @@ func (rn *Runner) lookForCauses(ctx context.Context, e *course.Exercise) (causes
 
 // Run runs e's tests, and checks a pass for data races. It records nothing.
 func (rn *Runner) Run(ctx context.Context, e *course.Exercise, o suite.Options) (*suite.Result, error) {
-	return rn.run(ctx, e, o, false)
+	r, err := rn.run(ctx, e, o, false)
+	if err != nil {
+		return nil, err
+	}
+	if err := r.Unjudged(); err != nil {
+		return nil, err
+	}
+	return r, nil
 }
 
-// run implements [Runner.Run]. If postponesRaces is set, it leaves the check of a pass to the caller.
+// run is like [Runner.Run], but also returns a result without a verdict. If postponesRaces is set, it leaves the check of a pass
+// to the caller.
 func (rn *Runner) run(ctx context.Context, e *course.Exercise, o suite.Options, postponesRaces bool) (*suite.Result, error) {
 	note := fmt.Sprintf("Compiling and testing %s; a hung test is stopped after %.0f s…", e.Title, suite.Timeout(e).Seconds())
 	if e.Judged {
@@ -185,9 +193,6 @@ func (rn *Runner) run(ctx context.Context, e *course.Exercise, o suite.Options, 
 	}
 	r := results[0]
 	r.Partial = r.Partial || o.Run != ""
-	if err := r.Unjudged(); err != nil {
-		return nil, err
-	}
 	return r, nil
 }
 
@@ -221,7 +226,7 @@ func recordFailure(record *progress.Record, v *report.Verdict, tested learner.Fi
 	if hasRace(v.Result) {
 		record.Failed = tested.Code
 		if record.Passed == tested.Code {
-			record.Passed = ""
+			record.Passed = progress.Withdrawn
 		}
 	}
 }

@@ -15,5 +15,6 @@ func quietRunner(t *testing.T) *Runner {
 	t.Helper()
 	c, detector := tooltest.Course(t), func() bool { return false }
 	tr := learner.NewTracker(c, progress.Open(c.Root), t.Output(), detector)
-	return New(c, tr, &terminal.Terminal{Out: io.Discard, Stderr: io.Discard, Width: 200}, nil, detector)
+	term := &terminal.Terminal{Out: io.Discard, Stderr: io.Discard, Width: 200}
+	return New(c, tr, term, nil, Detector{IsEnabled: detector, Works: detector})
 }

@@ -52,7 +52,7 @@ func (w *walker) next() (*learner.Position, tooltest.Output) {
 	var out bytes.Buffer
 	a := &cli.App{Course: w.course, Term: terminal.New(strings.NewReader(""), &out, io.Discard)}
 	a.Tracker = learner.NewTracker(w.course, progress.Open(w.t.TempDir()), io.Discard, nil)
-	a.Runner = runner.New(w.course, a.Tracker, a.Term, nil, nil)
+	a.Runner = runner.New(w.course, a.Tracker, a.Term, nil, runner.Detector{})
 	printProgress(a, at)
 	Proceed(a, at)
 	return at, tooltest.NewOutput(w.t, "workshop next", out.String())

@@ -92,8 +92,10 @@ func buildsEverything(ctx context.Context, a *cli.App) check {
 	if slices.ContainsFunc(at.Planned, needsGenerator) {
 		try("the code generator", func() error { return runner.BuildGenerator(ctx, a.Course.Root) })
 	}
-	for _, b := range a.Runner.BuildsOf(at.Planned) {
-		try(b.Exercise.Title, func() error { return a.Runner.Compile(ctx, b) })
+	for _, b := range a.Runner.BuildsOf(at.Way, at.Planned) {
+		if !b.Race || a.Runner.Detector.Works() {
+			try(b.Exercise.Title, func() error { return a.Runner.Compile(ctx, b) })
+		}
 	}
 	if at.ReachesLab("wallet") {
 		try("the wallet lab", func() error { return labs.PrepareWallet(ctx, a) })
@@ -114,8 +116,8 @@ func needsGenerator(e *course.Exercise) bool {
 }
 
 func findsRaces(_ context.Context, a *cli.App) check {
-	if !a.Runner.HasRaceDetector() {
-		return check{"No C compiler was found, so the race detector is unavailable",
+	if !a.Runner.Detector.Works() {
+		return check{"No C compiler was found that can build the race detector",
 			"All exercises work without it. If you install gcc or clang, and unset CGO_ENABLED if it is 0, " +
 				"solved exercises will be checked for data races."}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
@@ -26,6 +27,7 @@ func (w *watcher) confirm(ctx context.Context, e *course.Exercise) error {
 		return err
 	}
 
+	w.noteVerdict(v)
 	if v.Kind == report.Passed {
 		w.notifyRoomInPassing(ctx, v)
 		if v.RaceSkipReason != "" {
@@ -42,6 +44,15 @@ func (w *watcher) confirm(ctx context.Context, e *course.Exercise) error {
 	w.takeScreen()
 	w.NotifyRoom(ctx, v)
 	return w.printScreen(ctx, v)
+}
+
+// noteVerdict keeps track of the early passes, given the latest verdict on an exercise.
+func (w *watcher) noteVerdict(v *report.Verdict) {
+	if v.IsEarly {
+		w.passedEarly[v.Exercise], w.unsaved[v.Exercise] = true, true
+	} else {
+		delete(w.unsaved, v.Exercise)
+	}
 }
 
 // notifyRoomInPassing reports v to the room, and leaves the learner there on the exercise of the screen.
@@ -61,20 +72,30 @@ func (w *watcher) printPendingChecks() {
 
 // withdrawal returns a line that says why v has replaced an early pass.
 func (w *watcher) withdrawal(v *report.Verdict) string {
-	reason := "the race detector found a data race"
+	reason := "its tests no longer pass"
 	if v.Kind == report.BuildsOnUnsolved {
 		reason = "it builds on " + v.Base
+	} else if v.Crash != nil && v.Crash.Kind == diagnose.Race {
+		reason = "the race detector found a data race"
 	}
 	return w.Term.Paint(terminal.Red, w.Term.Wrap("The pass of "+v.Exercise.Title+" is withdrawn, because "+reason+".", ""))
 }
 
-// confirmAll checks the early passes that are left when the learner quits, so that they are saved.
-func (w *watcher) confirmAll(ctx context.Context) error {
-	for e := w.Runner.Unconfirmed(); e != nil; e = w.Runner.Unconfirmed() {
+// saveEarlyPasses tests again each exercise whose early pass is unsaved when the learner quits. It follows the order of the course,
+// because an exercise may build on an earlier one.
+func (w *watcher) saveEarlyPasses(ctx context.Context) error {
+	for _, e := range w.Course.Exercises() {
+		if !w.unsaved[e] {
+			continue
+		}
 		w.Term.Println(w.Term.Wrap("The pass of "+e.Title+" is saved once it has been checked for data races. "+
 			"If you press Ctrl-C, the next watch checks it.", ""))
-		v, err := w.Runner.Confirm(ctx, "Checking "+e.Title+" for data races…")
+		v, err := w.Runner.Try(ctx, e, suite.Options{})
+		for runner.IsOutdated(err) {
+			v, err = w.Runner.Try(ctx, e, suite.Options{})
+		}
 		if _, unjudged := errors.AsType[*suite.UnjudgedError](err); unjudged {
+			w.Runner.RemoveVerdict(e)
 			w.Term.Println(w.Term.Wrap("There is "+err.Error()+": go tool workshop test "+e.Name(), ""))
 			continue
 		}

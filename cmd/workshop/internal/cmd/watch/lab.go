@@ -15,7 +15,7 @@ func labStepAfter(at *learner.Position, shown *course.Exercise) *course.Exercise
 	if due := at.DueLabStep(); due != nil {
 		return due
 	}
-	if shown.HasLabStep() && at.Way.AwaitsLab(shown) {
+	if at.Way.HasLabStep(shown) && at.Way.AwaitsLab(shown) {
 		return shown
 	}
 	return nil

@@ -2,6 +2,7 @@ package watch
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 
@@ -31,7 +32,19 @@ func watcherOnTheDay(t *testing.T, name string) *watcher {
 
 // A pass out of order doesn't move the learner, so its lab is not the one that is due.
 func TestWatch_NextRunsTheLabThatTheScreenOffers(t *testing.T) {
-	w := watcherOnTheDay(t, "first-cluster")
+	t.Run("on the day", func(t *testing.T) { checkNextRunsTheLab(t, watcherOnTheDay(t, "first-cluster")) })
+	t.Run("without Wiring", func(t *testing.T) {
+		w := watcherOnTheDay(t, "eviction")
+		day := agenda.Default(w.Course)
+		day.Name, day.IDs = "own", slices.DeleteFunc(slices.Clone(day.IDs), func(id string) bool { return id == "4.20" })
+		require.NoError(t, w.Tracker.Follow(day))
+		checkNextRunsTheLab(t, w)
+	})
+}
+
+// checkNextRunsTheLab passes the exercise that w shows, and checks that the key n then runs the parts lab once.
+func checkNextRunsTheLab(t *testing.T, w *watcher) {
+	t.Helper()
 	e := w.work.shown
 	now, err := learner.TakeSnapshot(w.Course.Exercises())
 	require.NoError(t, err)

@@ -12,18 +12,20 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
-	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
+	"github.com/protocluster/workshop/cmd/workshop/route"
 	"github.com/protocluster/workshop/internal/quick"
 )
 
 func TestPrecompiler_ResumesWhereItWasStopped(t *testing.T) {
+	tooltest.Workshop(t)
+	c := tooltest.Course(t)
 	synctest.Test(t, func(t *testing.T) {
-		rn := &runner.Runner{HasRaceDetector: func() bool { return true }}
-		builds := rn.BuildsOf([]*course.Exercise{{ID: "1.1"}, {ID: "1.2"}})
+		rn := &runner.Runner{Detector: runner.Detector{IsEnabled: func() bool { return true }}}
+		builds := rn.BuildsOf(route.New(c, route.Learner{}), c.Exercises())
 		var ended []runner.Build
 		slow := builds[1]
 		p := precompiler{compile: func(ctx context.Context, b runner.Build) error {

@@ -46,12 +46,15 @@ func Run(ctx context.Context, a *cli.App, args []string) error {
 
 // RunFrom implements watch, starting with e. The address is that of the book, or "" if this process doesn't serve it.
 func RunFrom(ctx context.Context, a *cli.App, e *course.Exercise, address string) error {
-	w := &watcher{App: a, address: address, ahead: precompiler{compile: a.Runner.Compile}, passedEarly: map[*course.Exercise]bool{}}
+	w := &watcher{
+		App: a, address: address, ahead: precompiler{compile: a.Runner.Compile},
+		passedEarly: map[*course.Exercise]bool{}, unsaved: map[*course.Exercise]bool{},
+	}
 	defer a.Runner.DropLuckNotices() // each report has had its notice
 	if err := w.watch(ctx, e); err != nil {
 		return err
 	}
-	return w.confirmAll(ctx)
+	return w.saveEarlyPasses(ctx)
 }
 
 // watch sets up the keys, and runs the loop until ctx is done or the learner quits.
@@ -125,6 +128,7 @@ type watcher struct {
 	screen   screenState
 
 	passedEarly map[*course.Exercise]bool // the learner has seen these pass, which their saved progress may not show
+	unsaved     map[*course.Exercise]bool // the latest verdict on these was an early pass
 }
 
 // screenState describes what watch has printed since it last cleared the screen.
@@ -146,7 +150,7 @@ func (w *watcher) step(ctx context.Context, at *learner.Position) error {
 		if early := w.Runner.Unconfirmed(); early != nil {
 			return w.confirm(ctx, early)
 		}
-		defer w.ahead.start(ctx, w.Runner.BuildsOf(w.Tracker.Upcoming(w.work.shown)))()
+		defer w.ahead.start(ctx, w.Runner.BuildsOf(at.Way, w.Tracker.Upcoming(w.work.shown)))()
 		<-ctx.Done()
 		return nil
 	}
@@ -165,9 +169,7 @@ func (w *watcher) step(ctx context.Context, at *learner.Position) error {
 	if err != nil {
 		return err
 	}
-	if v.IsEarly {
-		w.passedEarly[e] = true
-	}
+	w.noteVerdict(v)
 	w.work = w.work.afterRun(at, e, outcomeOf(v), w.Tracker.StagesToRecheck(at, e))
 	switch isShown := e == w.work.shown; {
 	case !isShown && wasShown:
