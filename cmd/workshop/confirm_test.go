@@ -85,14 +85,14 @@ func TestWatch_TestsAgainIfAnInputChangesDuringTheRaceCheck(t *testing.T) {
 	assert.True(t, l.hasSavedPass("9.1"))
 }
 
-func TestWatch_SavesAPassIfACommentIsAddedBeforeQuitting(t *testing.T) {
+func TestWatch_SavesAPassIfACommentIsAddedDuringTheLastCheck(t *testing.T) {
 	l := workshop(t)
 	release := l.holdRaceCheck("_ = calls")
 	screen, press, quit := l.watch("9.1")
 	screen.await("q quit")
-	fixture.Write(t, l.root, one, fixture.Read(t, l.root, one)+"\n// A comment.\n")
 	press("q")
 	screen.await("is saved once it has been checked")
+	fixture.Write(t, l.root, one, fixture.Read(t, l.root, one)+"\n// A comment.\n")
 	release()
 	quit()
 	assert.True(t, l.hasSavedPass("9.1"))
