@@ -62,7 +62,8 @@ var testedElsewhere = map[string][]string{
 	"the tests of the parts lab": {
 		"go tool workshop lab parts", "go tool workshop lab parts failover -without failover",
 	},
-	"make test-scratch": {"go tool workshop lab scratch"},
+	"make servers, which builds the same file": {"make consul"},
+	"make test-scratch":                        {"go tool workshop lab scratch"},
 	"the tests of cmd/workshop": {
 		"go tool workshop demo", "go tool workshop hand",
 		"go tool workshop hint", "go tool workshop join cedar47 192.168.1.5", "go tool workshop leave", "go tool workshop price",

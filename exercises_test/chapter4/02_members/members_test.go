@@ -36,7 +36,7 @@ func TestApply_RestartedNodeRejoins(t *testing.T) {
 
 // event returns an event for the given node, incarnation, status and address.
 func event(id string, incarnation uint64, status cluster.Status, address string) members.Event {
-	return members.Event{Member: cluster.Member{ID: id, Address: address, Kinds: []string{"user"}, Status: status}, Incarnation: incarnation}
+	return members.Event{ID: id, Address: address, Kinds: []string{"user"}, Status: status, Incarnation: incarnation}
 }
 
 func text(e members.Event) string { return fmt.Sprintf("%s.%d %v", e.ID, e.Incarnation, e.Status) }

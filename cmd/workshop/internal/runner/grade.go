@@ -56,18 +56,7 @@ func (rn *Runner) Grade(ctx context.Context, exercises []*course.Exercise, note 
 			return nil, err
 		}
 	}
-	if slices.ContainsFunc(exercises, func(e *course.Exercise) bool { return e.Judged }) {
-		defer rn.term.ShowElapsed(ctx)()
-	}
-	rn.term.ShowStatus(note)
-	results, err := suite.Run(ctx, rn.course.Root, exercises, suite.Options{Passed: rn.tracker, Lab: rn.ScratchOptions()})
-	rn.term.EraseStatus()
-	for i, r := range results {
-		results[i] = cmp.Or(broken[r.Exercise], r) // r ran against stale generated code
-	}
-	if err == nil {
-		err = rn.races(ctx, results, raceNote(results))
-	}
+	results, err := rn.runTogether(ctx, exercises, broken, note)
 	if err != nil {
 		return nil, err
 	}
@@ -96,6 +85,24 @@ func (rn *Runner) Grade(ctx context.Context, exercises []*course.Exercise, note 
 		all = append(all, g)
 	}
 	return all, nil
+}
+
+// runTogether tests exercises, and checks the passes for races. The results in broken, of failed code generation, replace those of the run.
+func (rn *Runner) runTogether(ctx context.Context, exercises []*course.Exercise, broken map[*course.Exercise]*suite.Result, note string,
+) ([]*suite.Result, error) {
+	if slices.ContainsFunc(exercises, func(e *course.Exercise) bool { return e.Judged }) {
+		defer rn.term.ShowElapsed(ctx)()
+	}
+	rn.term.ShowStatus(note)
+	results, err := suite.Run(ctx, rn.course.Root, exercises, suite.Options{Passed: rn.tracker, Lab: rn.ScratchOptions()})
+	rn.term.EraseStatus()
+	for i, r := range results {
+		results[i] = cmp.Or(broken[r.Exercise], r) // r ran against stale generated code
+	}
+	if err == nil {
+		err = rn.races(ctx, results, raceNote(results))
+	}
+	return results, err
 }
 
 // judgeWithParts returns the verdict on r, after it has checked the parts that a pass requires.

@@ -119,11 +119,11 @@ func (c *Codec) checkLower(previous *shape, stored, value any) error {
 }
 
 // firstLostIn returns the first path whose content is not zero in parts, and differs in other.
-func (parts partsByPath) firstLostIn(other partsByPath) (path string, lost bool) {
-	for _, path := range sortedKeys(parts) {
-		list, _ := parts[path].value.([]any)
+func (ps partsByPath) firstLostIn(other partsByPath) (path string, lost bool) {
+	for _, path := range sortedKeys(ps) {
+		list, _ := ps[path].value.([]any)
 		now, _ := other[path].value.([]any)
-		changed := !parts[path].isZero() && parts[path].content() != other[path].content()
+		changed := !ps[path].isZero() && ps[path].content() != other[path].content()
 		lostElements := len(now) < len(list)
 		if changed || lostElements {
 			return path, true
@@ -161,8 +161,8 @@ func checkEnums(before, now partsByPath) error {
 }
 
 // enumPathsWith returns the paths of the enums that have the named value.
-func (parts partsByPath) enumPathsWith(name string) []string {
-	return slices.DeleteFunc(sortedKeys(parts), func(path string) bool { _, ok := parts[path].enumValue(name); return !ok })
+func (ps partsByPath) enumPathsWith(name string) []string {
+	return slices.DeleteFunc(sortedKeys(ps), func(path string) bool { _, ok := ps[path].enumValue(name); return !ok })
 }
 
 // checkLiftOfZero warns if Lift makes something of nothing. A zero state is not stored, so it never passes through Lift.
