@@ -15,7 +15,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
-	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/internal/quick"
 )
@@ -24,9 +23,7 @@ import (
 func (l *student) holdRaceCheck(statement string) (release func()) {
 	l.t.Helper()
 	quick.Skip(l.t, "compiles and runs exercises")
-	if !runner.NewDetector(l.t.Context()).IsEnabled() {
-		l.t.Skip("the race detector needs a C compiler")
-	}
+	skipWithoutDetector(l.t)
 	gate, err := new(net.ListenConfig).Listen(l.t.Context(), "tcp", "127.0.0.1:0") // accepts nothing, so a read lasts until it closes
 	require.NoError(l.t, err)
 	release = func() { _ = gate.Close() }

@@ -8,12 +8,17 @@ import (
 	"github.com/protocluster/workshop/internal/quick"
 )
 
+func skipWithoutDetector(tb testing.TB) {
+	tb.Helper()
+	if !runner.NewDetector(tb.Context()).IsEnabled() {
+		tb.Skip("the race detector needs a C compiler")
+	}
+}
+
 func TestLearner_DataRaceFails(t *testing.T) {
 	quick.Skip(t, "compiles and runs exercises")
 	l := workshop(t)
-	if !runner.NewDetector(t.Context()).IsEnabled() {
-		t.Skip("the race detector needs a C compiler")
-	}
+	skipWithoutDetector(t)
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/one_test.go", `package one_test
 
 import (
@@ -42,9 +47,7 @@ func TestDo_RejectsNegative(*testing.T) {
 func TestLearner_DataRaceInOwnTestFails(t *testing.T) {
 	variation(t)
 	l := workshop(t)
-	if !runner.NewDetector(t.Context()).IsEnabled() {
-		t.Skip("the race detector needs a C compiler")
-	}
+	skipWithoutDetector(t)
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/one_test.go", `package one_test
 
 import (
@@ -86,9 +89,7 @@ func TestIt(*testing.T) {
 // A crash of the race detector itself is retried, and is never reported as the learner's failure.
 func TestRace_DetectorCrashIsRetried(t *testing.T) {
 	variation(t)
-	if !runner.NewDetector(t.Context()).IsEnabled() {
-		t.Skip("the race detector needs a C compiler")
-	}
+	skipWithoutDetector(t)
 	l := workshop(t)
 	l.solve()
 	crashWhen := func(condition, message string) {
