@@ -37,7 +37,7 @@ func OnDownload(ctx context.Context, notice func()) context.Context {
 	return context.WithValue(ctx, noticeKey{}, notice)
 }
 
-// Quietly undoes [OnDownload], for a build that nobody is waiting for.
+// Quietly returns a context that reports no downloads. Use it for a build in the background.
 func Quietly(ctx context.Context) context.Context { return OnDownload(ctx, func() {}) }
 
 // Downloads follows the standard error of one go command, to learn which modules it downloads.

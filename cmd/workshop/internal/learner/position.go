@@ -101,8 +101,8 @@ func (tr *Tracker) KeepCourse() error {
 	return tr.Store.Change(func(p *progress.Progress) { p.Chose = true })
 }
 
-// WelcomeNewcomer puts a newcomer at the beginning of the default agenda. A learner who has chosen a course, passed an exercise
-// or edited one is no newcomer. One who has only run the tests of the stubs or a lab still is.
+// WelcomeNewcomer puts a newcomer at the beginning of the default agenda. A newcomer is a learner who hasn't chosen a course,
+// and hasn't edited or passed an exercise. Running a lab or the tests of a stub doesn't change that.
 func (tr *Tracker) WelcomeNewcomer() error {
 	at, err := tr.Position()
 	if err != nil {

@@ -36,7 +36,7 @@ func Run(ctx context.Context, a *cli.App, args []string) error {
 			return err
 		}
 	}
-	if !all { // which prepares the whole course for a learner who has yet to choose
+	if !all { // -all prepares every exercise, and leaves the choice of a course for later
 		if err := a.Tracker.WelcomeNewcomer(); err != nil {
 			fmt.Fprintln(a.Term.Stderr, err) // the checks say what to do about it
 		}

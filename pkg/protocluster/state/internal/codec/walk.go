@@ -9,7 +9,7 @@ import (
 )
 
 // This file traverses a value by reflection, to find its times (times.go) and its pointers, slices and maps (unalias.go). It covers
-// only what is stored, and skips the parts whose type can hold none of those, as their walkPlan says.
+// only what is stored, and uses each type's walkPlan to skip the parts that can't contain such values.
 
 // A visitor is called by walk for each stored part of a value that may hold a time or a reference, before the parts that it contains.
 type visitor interface {

@@ -17,7 +17,7 @@ type permitNotice struct {
 	ledger.Update
 
 	startedIDs []string // the IDs of the calls that the update newly counts, so that the leader stops keeping room for them
-	isAsync    bool     // an attempt at the method has let its receiver go on with other calls, as grain.Await does
+	isAsync    bool     // the receiver handles other calls while an attempt is waiting, as with grain.Await
 	saveNow    bool     // the update must be stored even if it has no claims
 }
 
