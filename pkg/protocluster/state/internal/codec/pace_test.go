@@ -30,12 +30,13 @@ func TestPace(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var p codec.CheckLimiter
+				var budget codec.CheckBudget
 				checks := 0
 				for call := range 1000 {
 					if p.Due() {
 						began := time.Now()
 						<-time.After(tt.took(call))
-						p.Checked(began, tt.size)
+						p.Checked(began, tt.size, &budget)
 						checks++
 					}
 					<-time.After(time.Millisecond)
@@ -44,4 +45,25 @@ func TestPace(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestPace_ActivationsTakeTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var budget codec.CheckBudget
+		var limiters [20]codec.CheckLimiter
+		var checks [len(limiters)]int
+		for end := time.Now().Add(10 * time.Second); time.Now().Before(end); <-time.After(time.Millisecond) {
+			for i := range limiters {
+				if limiters[i].Due() {
+					began := time.Now()
+					<-time.After(time.Millisecond)
+					limiters[i].Checked(began, 50_000, &budget)
+					checks[i]++
+				}
+			}
+		}
+		for _, n := range checks {
+			assert.InDelta(t, 1000/len(limiters), n, 2)
+		}
+	})
 }

@@ -4,14 +4,15 @@
 // A [Journal] describes the events of a kind. Each activation has a [History], which loads the last snapshot and replays
 // the later events. If the type of the state has changed, it replays all of them instead. It applies every event to
 // a second copy of the state too, the replica. A handler that has changed the state without an event is found out by
-// comparing the two.
+// comparing the two, and snapshots are taken from the replica. For a large state, trail.go keeps the latest snapshot and the later
+// events in memory, and replays them to undo a failed handler.
 //
 // Each event takes one version of the identity, but so does a save that has no events. A missing version is therefore not always a
 // lost event. Saves carry a stamp that says how many versions have no event (gaps); stamp.go has the format and its limits.
 //
 // Invariants:
 //
-//   - A snapshot is only a cache. It is never newer than the events.
+//   - A snapshot is only a cache. It is never newer than the events, and holds nothing but their result.
 //   - An activation never starts from events that a stamp shows to be incomplete.
 //
 // journal.go also pages through the events of one identity. follow.go reads those of a whole kind in order, for state.Follow

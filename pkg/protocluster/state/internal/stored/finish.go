@@ -28,6 +28,7 @@ type stepFinisher struct {
 	encoded          encoding // the encoded state, if stateCompared is set
 	unstorableErr    error    // why the state cannot be stored
 	readOnlyViolated bool     // the step is declared read-only, but the state has changed
+	auditSkipped     bool     // a journal's state may have a change without an event
 
 	indexKeys      []driver.IndexKeys // nil unless the kind has indexes and the state has changed
 	uniqueCheckErr error              // the store's error from checking the unique keys in indexKeys; the save then fails with it
@@ -64,7 +65,7 @@ func (rn *runner) finishStep(s *step, end commit.End) *batchEntry {
 			return nil
 		}
 		sf.facts.End = commit.Invalid
-		sf.facts.Changed = sf.facts.Changed || sf.unstorableErr != nil
+		sf.facts.Changed = sf.facts.Changed || sf.unstorableErr != nil || sf.auditSkipped
 		progress = s.MessageState
 		plan = progress.End(sf.facts)
 		_ = sf.applyPlan(e, plan) // an invalid step stores nothing
@@ -144,9 +145,13 @@ func (sf *stepFinisher) mustCompare() bool {
 		return s.posted != nil
 	}
 	skipsAudit := s.readOnly && !sf.auditor.decideAudit(s)
-	succeeded := sf.facts.End == commit.Returned && !sf.facts.Answer.Failure()
 	leavesNoRecord := s.arrival == commit.OneWay || s.arrival == commit.UnkeyedRequest || s.arrival == commit.GeneratedKey
-	return !skipsAudit || !succeeded || !leavesNoRecord || !sf.workingCopy.draft.empty()
+	return !skipsAudit || !sf.succeeded() || !leavesNoRecord || !sf.workingCopy.draft.empty()
+}
+
+// succeeded reports whether the handler has returned without answering with an error.
+func (sf *stepFinisher) succeeded() bool {
+	return sf.facts.End == commit.Returned && !sf.facts.Answer.Failure()
 }
 
 // applyPlan moves the changes of the step to e or discards them, and adds the records that plan asks
@@ -275,6 +280,7 @@ func (sf *stepFinisher) addResults(e *batchEntry, plan commit.Plan) {
 
 	stateUsable := !e.leavesStateUnusable && sf.facts.End != commit.Panicked
 	sf.workingCopy.addDueSnapshot(&e.changes, stateUsable)
+	sf.workingCopy.extendHistory(&e.changes)
 }
 
 // notifyParts tells the other parts of the activation about the step.

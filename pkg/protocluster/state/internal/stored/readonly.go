@@ -19,10 +19,10 @@ import (
 
 // This file checks that read-only handlers leave the state alone. A read is a step (one run of a handler or continuation) that is
 // declared not to change the state. An audit encodes the state after a read anyway, and fails the read if the state has changed. Only a
-// large state is spared some of the audits.
+// large state is spared some of the audits. The same goes for every handler of a journal, whose state only events may change.
 
 // A readOnlyCode is the code that has declared a read: a method that is marked NO_SIDE_EFFECTS, or all the handlers of a kind
-// that call ReadOnly.
+// that call ReadOnly. The handlers of a journal count as one more.
 type readOnlyCode struct {
 	changeErr       error       // of a read that has changed the state
 	hasChangedState atomic.Bool // that has happened in this process, so each of its reads is audited, and can be undone
@@ -76,12 +76,15 @@ type auditor struct {
 	unaudited []*readOnlyCode
 }
 
+// due reports whether a step of code needs an audit even if it has succeeded.
+func (a *auditor) due(code *readOnlyCode) bool { return code.hasChangedState.Load() || a.limiter.Due() }
+
 // decideAudit reports whether the step s, which is ending, needs an audit. If not, it remembers the step's code as a suspect.
 func (a *auditor) decideAudit(s *step) bool {
 	if s.readOnlyCode == nil {
 		return false
 	}
-	if s.alwaysAudited() || a.limiter.Due() {
+	if a.due(s.readOnlyCode) {
 		return true
 	}
 	if !slices.Contains(a.unaudited, s.readOnlyCode) {
@@ -93,9 +96,18 @@ func (a *auditor) decideAudit(s *step) bool {
 // encodeAndAudit encodes the state at the end of the step, and makes the step invalid if it is a read that has changed the state.
 func (sf *stepFinisher) encodeAndAudit() {
 	s, w := sf.step, sf.workingCopy
-	suspects := sf.auditor.unaudited
-	sf.auditor.unaudited = suspects[:0]                      // this comparison covers them
 	isReadOnly := s.readOnlyCode != nil && !sf.savesManually // a Manual kind's state may have earlier changes
+	if w.history != nil && !isReadOnly && sf.maySkipJournalAudit() {
+		sf.auditSkipped = true
+		return
+	}
+
+	suspects := sf.auditor.unaudited
+	sf.auditor.unaudited = suspects[:0] // this comparison covers them
+	if w.history != nil && !isReadOnly {
+		sf.audit()
+		return
+	}
 	if !isReadOnly {
 		sf.encoded, sf.unstorableErr = w.encode()
 		if s.calledAwait && sf.unstorableErr == nil {
@@ -104,12 +116,7 @@ func (sf *stepFinisher) encodeAndAudit() {
 		return
 	}
 
-	began := time.Now()
-	sf.encoded, sf.unstorableErr = w.encode()
-	if sf.unstorableErr == nil {
-		sf.encoded = w.ignoreByteOrder(sf.encoded)
-	}
-	sf.auditor.limiter.Checked(began, len(sf.encoded.data))
+	sf.audit()
 	failsAnyway := sf.unstorableErr != nil || sf.facts.Answer.Failure()
 	// Only read-only code that is known to change the state gets a savepoint that can undo it.
 	needsUndo := sf.unstorableErr != nil || failsAnyway && w.differsFromBaseline(sf.encoded)
@@ -126,4 +133,34 @@ func (sf *stepFinisher) encodeAndAudit() {
 		s.invalidErr = cmp.Or(s.invalidErr, s.readOnlyCode.changeErr)
 		sf.facts.End = commit.Invalid
 	}
+}
+
+// maySkipJournalAudit reports whether a step of a journal may end without a comparison of the state with its replica. A change that
+// this misses never reaches a snapshot, but it would reach an index, or outlive a step that is discarded.
+func (sf *stepFinisher) maySkipJournalAudit() bool {
+	if sf.workingCopy.index != nil || !sf.succeeded() || sf.auditor.due(&sf.journalHandlers) {
+		return false
+	}
+	trial, facts := sf.step.MessageState, sf.facts // End changes its receiver
+	facts.Changed = true
+	return trial.End(facts).KeepChanges
+}
+
+// audit encodes a state that should be unchanged, and charges the time to the auditor.
+func (sf *stepFinisher) audit() {
+	w := sf.workingCopy
+	began := time.Now()
+	sf.encoded, sf.unstorableErr = w.encode()
+	if sf.unstorableErr == nil {
+		sf.encoded = w.ignoreByteOrder(sf.encoded)
+	}
+
+	size := len(sf.encoded.data)
+	if w.history != nil {
+		size = w.history.SnapshotSize()
+		if sf.unstorableErr != nil {
+			sf.journalHandlers.hasChangedState.Store(true)
+		}
+	}
+	sf.auditor.limiter.Checked(began, size, &sf.auditBudget)
 }
