@@ -7,6 +7,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 )
 
 // This file keeps a registry's list and its stores in agreement.
@@ -124,6 +125,39 @@ func (r *registry) reconcile(ctx context.Context, list, unsaved map[subscriber]b
 	}
 	r.warnOfOtherStores()
 	return r.stores.Change(ctx, r.topic, foreign, nil)
+}
+
+// noteErased records the subscribers of an erasure's notice, and reports whether any is not known to be unsubscribed.
+func (r *registry) noteErased(notice *clusterpb.IdentityChange) (isNews bool) {
+	for to := range changesIn(notice) {
+		if _, decided := r.decided[to]; !decided || r.all[to] {
+			r.erased[to], isNews = true, true
+		}
+	}
+	return isNews
+}
+
+// finishErasures unsubscribes all that noteErased has recorded, and responds. The store decides, because a subscription may have
+// overtaken a notice.
+func (r *registry) finishErasures(ctx actor.Context) {
+	ids := byOutcome(r.erased)[true]
+	clear(r.erased)
+
+	r.useStore(ctx, func(ctx context.Context) (err error) {
+		ids, err = r.stores.FinishErasures(ctx, r.topic, ids)
+		return err
+	}, func(err error) {
+		if err != nil {
+			r.loaded = time.Time{}
+			r.respond(ctx, nil, err)
+			return
+		}
+		changes := make(map[subscriber]bool, len(ids))
+		for _, id := range ids {
+			changes[toIdentity(id)] = false
+		}
+		r.respond(ctx, new(clusterpb.IdentityChange), r.apply(ctx, changes, true))
+	})
 }
 
 func (r *registry) save(ctx context.Context, changes map[subscriber]bool) error {

@@ -373,17 +373,23 @@ func TestErase_SucceedsWhileARegistryIsUnreachable(t *testing.T) {
 }
 
 func TestErase_DoesNotEndALaterSubscription(t *testing.T) {
-	r := newReaders(memory.New())
-	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
-		node := c.Node(0)
-		require.NoError(t, pubsub.SubscribeIdentity(t.Context(), node.Cluster, "0", r.ID("ada")))
+	for name, others := range map[string][]cluster.Kind{"one store": nil, "two stores": {withStore(memory.New())}} {
+		t.Run(name, func(t *testing.T) {
+			r := newReaders(memory.New())
+			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+				node := c.Node(0)
+				require.NoError(t, pubsub.SubscribeIdentity(t.Context(), node.Cluster, "0", r.ID("ada")))
+				r.expectOf(t, node, "0", "ada")
 
-		late := &clusterpb.IdentityChange{Removed: []*clusterpb.Subscriber{{Kind: "reader", Id: []byte("ada")}}, Stored: true}
-		_, err := cluster.Request[any](t.Context(), node.Cluster, cluster.Identity{Kind: subscriptions.RegistryKind, Identity: "0"},
-			&clusterpb.Subscriptions{Control: &clusterpb.Subscriptions_Change{Change: late}})
-		require.NoError(t, err)
+				late := &clusterpb.IdentityChange{Removed: []*clusterpb.Subscriber{{Kind: "reader", Id: []byte("ada")}}, Stored: true}
+				_, err := cluster.Request[any](t.Context(), node.Cluster, cluster.Identity{Kind: subscriptions.RegistryKind, Identity: "0"},
+					&clusterpb.Subscriptions{Control: &clusterpb.Subscriptions_Change{Change: late}})
+				require.NoError(t, err)
 
-		testkit.Advance(time.Minute)
-		r.expectOf(t, node, "0", "ada")
-	}, hosting, testkit.WithKinds(r.Kind))
+				r.expectOf(t, node, "0", "ada")
+				testkit.Advance(time.Minute)
+				r.expectOf(t, node, "0", "ada")
+			}, hosting, testkit.WithKinds(r.Kind), testkit.WithKinds(others...))
+		})
+	}
 }

@@ -18,19 +18,17 @@ const MaxNotice = time.Second
 
 // Erase ends the subscriptions of id, except those to the topics in keep. If node is nil, it ends only those in store, and
 // a registry finds out when it next reads that. Unless it finds a subscription, only store can make it fail.
+//
+// Publications can still arrive afterward. The subscriber drops them, with [HasEnded].
 func Erase(ctx context.Context, node *cluster.Cluster, store driver.Store, id cluster.Identity, keep []string) error {
 	topics := make(map[string]bool)
 	if err := topicsOf(id).each(ctx, store, func(topic string) { topics[topic] = true }); err != nil {
 		return err
 	}
-	change := &clusterpb.IdentityChange{Removed: []*clusterpb.Subscriber{{Kind: id.Kind, Id: []byte(id.Identity)}}}
 	others := otherHosts(node, id.Kind)
-	for _, answer := range ask(node, others, change) {
-		reply, _ := answer.Wait(ctx)
-		found, _ := reply.(*clusterpb.Subscriptions)
-		for _, topic := range found.GetSubscribers() {
-			topics[string(topic.GetId())] = true
-		}
+	elsewhere, _ := askForTopics(ctx, node, others, id)
+	for _, topic := range elsewhere {
+		topics[topic] = true
 	}
 	for _, topic := range keep {
 		delete(topics, topic)
@@ -38,7 +36,7 @@ func Erase(ctx context.Context, node *cluster.Cluster, store driver.Store, id cl
 
 	// A registry that has the store only needs to hear of the change, so the erasures of many subscribers share their commits.
 	notice := &clusterpb.Subscriptions{Control: &clusterpb.Subscriptions_Change{
-		Change: &clusterpb.IdentityChange{Removed: change.GetRemoved(), Stored: len(others) == 0}}}
+		Change: &clusterpb.IdentityChange{Removed: asSubscribers(id), Stored: len(others) == 0}}}
 	tell := func(topic string, timeout time.Duration) error {
 		_, err := node.RequestFuture(cluster.Identity{Kind: RegistryKind, Identity: topic}, notice, timeout).Wait(ctx)
 		return err
@@ -79,7 +77,7 @@ func Track(ctx context.Context, node *cluster.Cluster, topic string, id cluster.
 		return err
 	}
 	// A registry that has the store has deleted the record, and may have written it again since.
-	if known, err := isKnown(ctx, store, topic, id); known || err != nil {
+	if status, err := StatusIn(ctx, store, MarkOf(topic), id); status != unknown || err != nil {
 		return err
 	}
 	return topicsOf(id).set(ctx, store, topic, false)
@@ -99,10 +97,26 @@ func otherHosts(node *cluster.Cluster, kind string) (hosts []cluster.Member) {
 	return hosts
 }
 
-// ask asks hosts for the topics of the subscriber that change removes.
-func ask(node *cluster.Cluster, hosts []cluster.Member, change *clusterpb.IdentityChange) (answers []*actor.Future) {
+// askForTopics returns the topics to which id subscribes according to hosts, and reports whether all of those have answered in time.
+func askForTopics(ctx context.Context, node *cluster.Cluster, hosts []cluster.Member, id cluster.Identity) (topics []string, all bool) {
+	var answers []*actor.Future
+	question := &clusterpb.IdentityChange{Removed: asSubscribers(id)}
 	for _, m := range hosts {
-		answers = append(answers, node.System().RequestFuture(actor.NewPID(m.Address, ClerkName), change, MaxNotice))
+		answers = append(answers, node.System().RequestFuture(actor.NewPID(m.Address, ClerkName), question, MaxNotice))
 	}
-	return answers
+
+	all = true
+	for _, answer := range answers {
+		reply, err := answer.Wait(ctx)
+		all = all && err == nil
+		found, _ := reply.(*clusterpb.Subscriptions)
+		for _, topic := range found.GetSubscribers() {
+			topics = append(topics, string(topic.GetId()))
+		}
+	}
+	return topics, all
+}
+
+func asSubscribers(id cluster.Identity) []*clusterpb.Subscriber {
+	return []*clusterpb.Subscriber{{Kind: id.Kind, Id: []byte(id.Identity)}}
 }

@@ -40,7 +40,9 @@ type list string
 // bySubscriber is the union of the lists that topicsOf returns. It can only be read.
 const bySubscriber list = "subscriber/"
 
-func subscribersOf(topic string) list { return list("topic/" + hash(topic) + "/") }
+func subscribersOf(topic string) list { return MarkOf(topic).subscribers() }
+
+func (m Mark) subscribers() list { return list("topic/" + m + "/") }
 
 func topicsOf(id cluster.Identity) list { return bySubscriber + list(hash(nameOf(id))+"/") }
 
@@ -63,16 +65,6 @@ func remove(ctx context.Context, store driver.Store, topic string, id cluster.Id
 		return err
 	}
 	return topicsOf(id).set(ctx, store, topic, false)
-}
-
-// isKnown reports whether store has the topic's record of a subscription, even of one that has ended.
-func isKnown(ctx context.Context, store driver.Store, topic string, id cluster.Identity) (known bool, _ error) {
-	err := call(ctx, func(ctx context.Context) error {
-		r, err := store.Load(ctx, subscribersOf(topic).record(nameOf(id)), actor.Token{})
-		known = r.Version > 0
-		return err
-	})
-	return known, err
 }
 
 // record returns the identity of the record for name.
