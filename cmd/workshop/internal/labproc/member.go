@@ -1,6 +1,7 @@
 package labproc
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,8 +13,12 @@ import (
 	"github.com/protocluster/workshop/internal/process"
 )
 
-// crashReport matches the first line of the runtime's report, which may follow an unfinished line of other output.
-var crashReport = regexp.MustCompile(`(panic|fatal error): .*`)
+// crashReport matches the first line of the runtime's report, which may follow an unfinished line of other output. It also matches
+// the report of a panic that an HTTP server has recovered from.
+var crashReport = regexp.MustCompile(`(panic:|panic serving|fatal error:) .*`)
+
+// fileAndLine matches the end of a position in a stack trace.
+var fileAndLine = regexp.MustCompile(`[^/]+\.go:\d+`)
 
 // crashStatus is the exit status of a Go program after a panic or a fatal error.
 const crashStatus = 2
@@ -21,16 +26,18 @@ const crashStatus = 2
 // A Member is a process that runs the learner's code. It reports events of type E as JSON, among whatever that code prints.
 // One goroutine calls OnEvent and OnPrint, in the order of the output.
 type Member[E any] struct {
-	Marker  string         // precedes each event
-	Places  *regexp.Regexp // matches a place in the learner's code, in a stack trace
+	Marker  string         // precedes each event; "" for an executable that has no events and reads no commands
+	Places  *regexp.Regexp // matches a place in the learner's code, in a stack trace; nil means any in package main
 	OnEvent func(E)
 	OnPrint func(line string) // may be nil; it gets no stack traces
 
 	// Start sets these.
 	Process *process.Process
-	Input   io.Writer
+	Input   io.Writer // nil without a Marker
 
-	end     End // only the goroutine that reads the output uses this and hasHung, until the process has exited
+	// Until the process has exited, only the goroutine that reads its output uses these.
+	lines   lineWriter
+	end     End
 	hasHung bool
 }
 
@@ -60,13 +67,17 @@ func (e End) DescribeCrash(name string) string {
 	return fmt.Sprintf("%s crashed at %s with %.200q.", name, e.Place, e.Report)
 }
 
-// Start starts cmd. The caller must kill m.Process in the end.
+// Start starts cmd. If cmd.Stdout is set, it gets a copy of all output. The caller must kill m.Process in the end.
 func (m *Member[E]) Start(cmd *exec.Cmd) (err error) {
 	cmd.Env = append(cmd.Environ(), "GOTRACEBACK=single") // so that only the goroutine that crashed has frames
-	cmd.Stdout = &lineWriter{deliver: m.read}
-	if m.Input, err = cmd.StdinPipe(); err != nil {
-		return err
+	m.lines.deliver = m.read
+	cmd.Stdout = io.MultiWriter(&m.lines, cmp.Or(cmd.Stdout, io.Discard))
+	if m.Marker != "" {
+		if m.Input, err = cmd.StdinPipe(); err != nil {
+			return err
+		}
 	}
+
 	m.Process, err = process.StartTree(cmd)
 	return err
 }
@@ -78,17 +89,26 @@ func (m *Member[E]) Send(command any) { _ = json.NewEncoder(m.Input).Encode(comm
 func (m *Member[E]) NoteHang(report string) { m.hasHung, m.end.Report, m.end.Place = true, report, "" }
 
 func (m *Member[E]) read(line string) {
-	printed, encoded, _ := strings.Cut(line, m.Marker)
-	if printed = strings.TrimSpace(printed); printed != "" {
+	printed, encoded := m.split(line)
+	if printed != "" {
 		m.readPrinted(printed)
 	}
 	var e E
-	if json.Unmarshal([]byte(encoded), &e) == nil {
+	if encoded != "" && json.Unmarshal([]byte(encoded), &e) == nil {
 		m.OnEvent(e)
 	}
 }
 
+// split separates what the learner's code has printed in a line from the event that follows it. Either may be "".
+func (m *Member[E]) split(line string) (printed, encoded string) {
+	if m.Marker != "" {
+		line, encoded, _ = strings.Cut(line, m.Marker)
+	}
+	return strings.TrimSpace(line), encoded
+}
+
 func (m *Member[E]) readPrinted(line string) {
+	previous := m.end.LastLine
 	m.end.LastLine = line
 	switch crash := crashReport.FindString(line); {
 	case crash != "" && !m.hasHung:
@@ -96,14 +116,27 @@ func (m *Member[E]) readPrinted(line string) {
 	case m.end.Report == "" && m.OnPrint != nil:
 		m.OnPrint(line)
 	case m.end.Report != "" && m.end.Place == "":
-		m.end.Place = m.Places.FindString(line)
+		m.end.Place = m.placeOf(previous, line)
 	}
+}
+
+// placeOf returns the place in the learner's code if the two lines of a stack trace are one of its frames, or else "".
+func (m *Member[E]) placeOf(function, position string) string {
+	switch {
+	case m.Places != nil:
+		return m.Places.FindString(position)
+	case strings.HasPrefix(function, "main."):
+		return fileAndLine.FindString(position)
+	}
+	return ""
 }
 
 // End waits for the process to exit, and returns the reason.
 func (m *Member[E]) End() End {
 	exit, hasFailed := errors.AsType[*exec.ExitError](m.Process.Wait())
 	end := m.end
+	unfinished, _ := m.split(string(m.lines.partial))
+	end.LastLine = cmp.Or(unfinished, end.LastLine)
 	end.Status = "exit status 0"
 	if hasFailed {
 		end.Status = exit.Error()

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -26,6 +27,14 @@ func TestMain(m *testing.M) {
 		_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 	}
 	syscall.Exit(map[string]int{"fatal": 1, "crash": 2}[exit]) // os.Exit(0) would wait for the race detector
+}
+
+// command returns a command that prints output, and ends as [TestMain] does for exit.
+func command(t *testing.T, output, exit string) *exec.Cmd {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), os.Args[0])
+	cmd.Env = append(os.Environ(), "MEMBER_OUTPUT="+output, "MEMBER_EXIT="+exit)
+	return cmd
 }
 
 func TestMember_ExplainsItsEnd(t *testing.T) {
@@ -54,14 +63,39 @@ func TestMember_ExplainsItsEnd(t *testing.T) {
 					m.NoteHang(event)
 				}
 			}
-			cmd := exec.CommandContext(t.Context(), os.Args[0])
-			cmd.Env = append(os.Environ(), "MEMBER_OUTPUT="+c.output, "MEMBER_EXIT="+c.exit)
-			require.NoError(t, m.Start(cmd))
+			require.NoError(t, m.Start(command(t, c.output, c.exit)))
 
 			end := m.End()
 			assert.Equal(t, c.want, end.Cause)
 			assert.Equal(t, c.wantPlace, end.Place)
 			assert.Equal(t, c.wantPrints, prints)
+		})
+	}
+}
+
+func TestMember_ExplainsTheEndOfAnyExecutable(t *testing.T) {
+	const stack = "panic({0x1})\n\t/go/runtime/panic.go:8\nmain.add()\n\t/a b/main.go:99 +0x1\nmain.serve()\n\t/a b/main.go:40\n"
+	for _, c := range []struct {
+		name, output, exit              string
+		wantReport, wantPlace, wantLast string
+	}{
+		{"a panic", "panic: nil map\n" + stack, "crash", "panic: nil map", "main.go:99", "/a b/main.go:40"},
+		{"a handler's panic", "http: panic serving a: oops\n" + stack + "bye\n", "killed", "panic serving a: oops", "main.go:99", "bye"},
+		{"an unfinished line", "1\nbye", "success", "", "", "bye"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			var m labproc.Member[struct{}]
+			var output strings.Builder
+			cmd := command(t, c.output, c.exit)
+			cmd.Stdout = &output
+			require.NoError(t, m.Start(cmd))
+
+			end := m.End()
+			assert.Equal(t, c.wantReport, end.Report)
+			assert.Equal(t, c.wantPlace, end.Place)
+			assert.Equal(t, c.wantLast, end.LastLine)
+			assert.Equal(t, c.output, output.String())
+			assert.Nil(t, cmd.Stdin, "a read must not block")
 		})
 	}
 }
