@@ -55,11 +55,13 @@ func TestRaceCheck_SavesNoPassIfTheCodeChanges(t *testing.T) {
 	for name, check := range map[string]func(l *student){
 		"watch": func(l *student) {
 			a := clitest.App(l.t)
-			_, err := a.Runner.TryEarly(l.t.Context(), a.Course.Exercises()[0])
+			e := a.Course.Exercises()[0]
+			_, err := a.Runner.TryEarly(l.t.Context(), e)
 			require.NoError(l.t, err)
-			_, err = a.Runner.Confirm(l.t.Context(), "")
+			_, err = a.Runner.Confirm(l.t.Context(), e)
 			require.ErrorContains(l.t, err, "changed")
 			assert.Nil(l.t, a.Runner.Unconfirmed())
+			assert.True(l.t, a.Runner.IsUnsettled(e), "watch tests it again before it quits")
 		},
 		"test":   func(l *student) { l.run(1, "", "test", "9.1").Has("no verdict on One", "changed") },
 		"report": func(l *student) { l.run(0, "", "report").Has("0 of 2 solved") },

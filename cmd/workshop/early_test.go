@@ -12,9 +12,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli/clitest"
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
+	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/internal/quick"
 )
@@ -137,4 +139,58 @@ func TestTryEarly_KeepsAPassOnlyWhileItsCodeStays(t *testing.T) {
 	fixture.Write(t, l.root, one, fixture.Read(t, l.root, one)+"\nvar more int\n")
 	assert.Nil(t, a.Runner.Unconfirmed(), "after an edit")
 	assert.False(t, a.Tracker.HasPassed(e))
+}
+
+func TestRaceCheck_SavesNoPassThatBuildsOnAnEarlyOne(t *testing.T) {
+	for name, finish := range map[string]func(t *testing.T, rn *runner.Runner, part, whole *course.Exercise){
+		"the part runs again": func(t *testing.T, rn *runner.Runner, part, whole *course.Exercise) {
+			_, err := rn.TryEarly(t.Context(), part)
+			require.NoError(t, err)
+			for _, e := range []*course.Exercise{part, whole} {
+				require.Equal(t, e, rn.Unconfirmed())
+				_, err := rn.Confirm(t.Context(), e)
+				require.NoError(t, err)
+				assert.False(t, rn.IsUnsettled(e))
+			}
+		},
+		"a key tests the whole": func(t *testing.T, rn *runner.Runner, _, whole *course.Exercise) {
+			_, err := rn.Try(t.Context(), whole, suite.Options{})
+			require.NoError(t, err)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := workshop(t)
+			l.holdRaceCheck("calls++")()
+			l.replace("chapters/chapter9/exercises.json", `"id": "9.2",`, `"id": "9.2", "runs": ["9.1"],`)
+			fixture.Write(t, l.root, two, fixture.Read(t, l.root, "solutions/chapter9/02_two/two.go"))
+			a := clitest.App(t)
+			both := a.Course.Exercises()
+			for _, e := range both {
+				v, err := a.Runner.TryEarly(t.Context(), e)
+				require.NoError(t, err)
+				require.True(t, v.IsEarly)
+			}
+
+			finish(t, a.Runner, both[0], both[1])
+			assert.False(t, l.hasSavedPass("9.1"))
+			assert.False(t, l.hasSavedPass("9.2"))
+			assert.False(t, l.verdict().Passed, "the book no longer shows the part's pass")
+		})
+	}
+}
+
+func TestRaceCheck_BlamesNoExerciseForAnUncheckedPart(t *testing.T) {
+	l := workshop(t)
+	l.holdRaceCheck("calls++")()
+	l.replace("chapters/chapter9/exercises.json", `"id": "9.2",`, `"id": "9.2", "parts": ["9.1"],`)
+	fixture.Write(t, l.root, two, "package two\n\nimport one \"github.com/protocluster/workshop/chapters/chapter9/01_one\"\n\nvar Do = one.Do\n")
+	a := clitest.App(t)
+	part, whole := a.Course.Exercises()[0], a.Course.Exercises()[1]
+	_, err := a.Runner.TryEarly(t.Context(), part)
+	require.NoError(t, err)
+
+	v, err := a.Runner.Try(t.Context(), whole, suite.Options{}) // as the key t does
+	require.NoError(t, err)
+	assert.Equal(t, "all 1 tests pass", v.Summary())
+	assert.True(t, l.hasSavedPass("9.2"))
 }

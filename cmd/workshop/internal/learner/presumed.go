@@ -18,6 +18,13 @@ func (tr *Tracker) IsPresumed(e *course.Exercise) bool {
 	return ok
 }
 
+// Saved returns a view of the same progress without the presumed passes. It can't presume any either.
+func (tr *Tracker) Saved() *Tracker {
+	saved := *tr
+	saved.presumed = nil
+	return &saved
+}
+
 // addPresumed adds the presumed passes to p, which must not be saved afterward.
 func (tr *Tracker) addPresumed(p progress.Progress) {
 	for e, tested := range tr.presumed {

@@ -2,7 +2,6 @@ package runner
 
 import (
 	"context"
-	"slices"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
@@ -14,6 +13,12 @@ import (
 // An early pass is one that has not been checked for data races yet. The book shows it and the tracker presumes it,
 // but it is not part of the saved progress.
 
+// An earlyPass is the latest early pass of an exercise, and what has become of it.
+type earlyPass struct {
+	unchecked *trial // nil once the check is done or given up; the tracker presumes the pass until then
+	isSettled bool   // TryEarly or Confirm has since returned a final verdict
+}
+
 // TryEarly is like [Runner.Try], but may return an early pass, which the caller must confirm with [Runner.Confirm].
 //
 // A stage of a project never passes early. Its pass outlasts changes to the code, so the code might be gone before its check.
@@ -23,7 +28,11 @@ func (rn *Runner) TryEarly(ctx context.Context, e *course.Exercise) (*report.Ver
 		return nil, err
 	}
 	mayPassEarly := !e.IsStage() && !e.Judged && rn.Detector.IsEnabled()
-	return rn.attempt(ctx, &trial{exercise: e, isWork: always, postponesRaces: mayPassEarly})
+	v, err := rn.attempt(ctx, &trial{exercise: e, isWork: always, postponesRaces: mayPassEarly})
+	if err == nil && !v.IsEarly {
+		rn.settleEarly(e)
+	}
+	return v, err
 }
 
 // hasFailed reports whether the latest run of e failed, and was of the code with the given fingerprint.
@@ -39,44 +48,70 @@ func (rn *Runner) passEarly(t *trial, v *report.Verdict) {
 	v.IsEarly = true
 	rn.WarnUnsaved(rn.Save(v))
 	rn.tracker.Presume(t.exercise, t.tested)
-	rn.early = append(rn.early, t)
+	rn.early[t.exercise] = earlyPass{unchecked: t}
 }
 
-// dropEarly forgets the early pass of e, if it has one.
+// dropEarly gives up the check of e's early pass, if it has one.
 func (rn *Runner) dropEarly(e *course.Exercise) {
-	rn.early = slices.DeleteFunc(rn.early, func(t *trial) bool { return t.exercise == e })
-	rn.tracker.StopPresuming(e)
+	if rn.early[e].unchecked != nil {
+		rn.early[e] = earlyPass{}
+		rn.tracker.StopPresuming(e)
+	}
 }
 
-// Unconfirmed returns the exercise of the oldest early pass, or nil if there is none. It first drops the passes whose code
-// has changed, which can no longer be checked.
+// settleEarly notes that a final verdict has replaced e's early pass, if it has had one. The caller has dropped that pass.
+func (rn *Runner) settleEarly(e *course.Exercise) {
+	if rn.HasPassedEarly(e) {
+		rn.early[e] = earlyPass{isSettled: true}
+	}
+}
+
+// HasPassedEarly reports whether the learner has seen an early pass of e, whatever has become of it.
+func (rn *Runner) HasPassedEarly(e *course.Exercise) bool {
+	_, ok := rn.early[e]
+	return ok
+}
+
+// IsUnsettled reports whether the caller of [Runner.TryEarly] has yet to get a final verdict for an early pass of e.
+// That includes a pass whose check has been given up.
+func (rn *Runner) IsUnsettled(e *course.Exercise) bool {
+	return rn.HasPassedEarly(e) && !rn.early[e].isSettled
+}
+
+// Unconfirmed returns the exercise whose early pass is the next to be checked, or nil. It follows the order of the course, because an
+// exercise may build on an earlier one. It drops a pass whose code has changed, which can no longer be checked.
 func (rn *Runner) Unconfirmed() *course.Exercise {
-	for len(rn.early) > 0 {
-		oldest := rn.early[0]
-		if code, err := progress.Fingerprint(oldest.exercise); err == nil && code == oldest.tested.Code {
-			return oldest.exercise
+	for _, e := range rn.course.All() {
+		t := rn.early[e].unchecked
+		if t == nil {
+			continue
 		}
-		rn.dropEarly(oldest.exercise)
+		if code, err := progress.Fingerprint(e); err == nil && code == t.tested.Code {
+			return e
+		}
+		rn.dropEarly(e)
 	}
 	return nil
 }
 
-// Confirm checks the pass that [Runner.Unconfirmed] has just named for data races, and records and returns the final verdict.
-// It shows note meanwhile. If ctx is done first, the pass stays early. Any other error withdraws it.
-func (rn *Runner) Confirm(ctx context.Context, note string) (*report.Verdict, error) {
-	t := *rn.early[0] // an interrupted check leaves the original as it was
+// Confirm checks the early pass of e, which [Runner.Unconfirmed] has just named, for data races. It records and returns the final verdict.
+// If ctx is done first, the pass stays early. Any other error withdraws it.
+func (rn *Runner) Confirm(ctx context.Context, e *course.Exercise) (*report.Verdict, error) {
+	t := *rn.early[e].unchecked // an interrupted check leaves the original as it was
 	results := []*suite.Result{new(*t.result)}
 	discardIfChanged(results[0], t.tested) // which saves the check
-	if err := rn.races(ctx, results, note); err != nil {
+	if err := rn.races(ctx, results, "Checking "+e.Title+" for data races. You need not wait."); err != nil {
 		return nil, err
 	}
 
-	rn.dropEarly(t.exercise)
+	rn.dropEarly(e)
 	t.result, t.postponesRaces = results[0], false
-	t.causes = func() []string { return diagnose.Pointers(ctx, t.exercise) }
+	t.causes = func() []string { return diagnose.Pointers(ctx, e) }
 	v, err := rn.conclude(context.WithoutCancel(ctx), &t) // the early pass is gone, so its verdict must not be lost
 	if err != nil {
-		rn.RemoveVerdict(t.exercise)
+		rn.RemoveVerdict(e)
+		return nil, err
 	}
-	return v, err
+	rn.settleEarly(e)
+	return v, nil
 }

@@ -78,7 +78,8 @@ func (rn *Runner) Grade(ctx context.Context, exercises []*course.Exercise, note 
 		if unknown[r.Exercise] {
 			g.Solved, g.Problem = false, "Failed to generate Go code from the .proto file."
 		}
-		if g.Solved || !g.Unjudged && p.Exercises[g.ID].Passed != "" {
+		hadPass := p.Exercises[g.ID].Passed != "" || rn.HasPassedEarly(r.Exercise)
+		if g.Solved || !g.Unjudged && hadPass {
 			rn.recordGrade(v, g.Solved, before[r.Exercise])
 			rn.WarnUnsaved(rn.Save(v))
 		}
@@ -108,7 +109,7 @@ func (rn *Runner) runTogether(ctx context.Context, exercises []*course.Exercise,
 // judgeWithParts returns the verdict on r, after it has checked the parts that a pass requires.
 func (rn *Runner) judgeWithParts(ctx context.Context, r *suite.Result) (*report.Verdict, error) {
 	if r.Solved() {
-		if err := rn.checkRequiredParts(ctx, r); err != nil {
+		if err := rn.checkRequiredParts(ctx, r, rn.tracker.Saved()); err != nil {
 			return nil, err
 		}
 	}

@@ -9,12 +9,12 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// checkRequiredParts sets r.Unsolved. It first tests the required parts that are started but have not passed, since
-// they may be correct.
-func (rn *Runner) checkRequiredParts(ctx context.Context, r *suite.Result) error {
+// checkRequiredParts sets r.Unsolved to the required parts that have not passed, according to known. It first tests those
+// that are started, since they may be correct.
+func (rn *Runner) checkRequiredParts(ctx context.Context, r *suite.Result, known *learner.Tracker) error {
 	var unknown []*course.Exercise
 	for _, part := range r.Exercise.RequiredParts() {
-		s, err := rn.tracker.LoadState(part)
+		s, err := known.LoadState(part)
 		if err != nil {
 			return err
 		}
@@ -28,6 +28,6 @@ func (rn *Runner) checkRequiredParts(ctx context.Context, r *suite.Result) error
 			return err
 		}
 	}
-	r.Unsolved = rn.tracker.NotPassed(r.Exercise.RequiredParts())
+	r.Unsolved = known.NotPassed(r.Exercise.RequiredParts())
 	return nil
 }

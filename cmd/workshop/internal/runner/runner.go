@@ -30,12 +30,16 @@ type Runner struct {
 
 	failing *course.Exercise  // the exercise of the last attempt if its causes were looked for, or nil
 	lucky   []*report.Verdict // the recorded runs that have an earlier failure
-	early   []*trial          // the early passes, oldest first; the tracker presumes exactly these
+
+	early map[*course.Exercise]earlyPass // of each exercise that has had one
 }
 
 // New returns a runner that records outcomes in tr.
 func New(c *course.Course, tr *learner.Tracker, term *terminal.Terminal, reporter *room.Reporter, detector Detector) *Runner {
-	return &Runner{course: c, tracker: tr, term: term, room: reporter, Detector: detector, Compile: compileTests}
+	return &Runner{
+		course: c, tracker: tr, term: term, room: reporter, Detector: detector, Compile: compileTests,
+		early: map[*course.Exercise]earlyPass{},
+	}
 }
 
 // Try runs an exercise's tests and records the attempt, marking the exercise as passed if
@@ -71,11 +75,14 @@ type trial struct {
 	causes   func() []string // see [Runner.lookForCauses]
 }
 
+// isFull reports whether t runs all tests with their usual seeds. Only such a run replaces an early pass.
+func (t *trial) isFull() bool { return t.options.Run == "" && t.options.Seed == 0 }
+
 // attempt runs the tests of t, and concludes it.
 func (rn *Runner) attempt(ctx context.Context, t *trial) (v *report.Verdict, err error) {
 	e := t.exercise
 	defer rn.MarkRunning(ctx, e.ID)()
-	if t.options.Run == "" && t.options.Seed == 0 { // only a full run replaces an early pass
+	if t.isFull() {
 		rn.dropEarly(e)
 	}
 	if t.modified, err = modifiedTests(e); err != nil {
@@ -118,8 +125,12 @@ func (rn *Runner) conclude(ctx context.Context, t *trial) (*report.Verdict, erro
 	if err := rn.steps(ctx, r, o); err != nil {
 		return nil, err
 	}
-	if r.Solved() || o.Run == "" && o.Seed == 0 {
-		if err := rn.checkRequiredParts(ctx, r); err != nil {
+	if r.Solved() || t.isFull() {
+		known := rn.tracker.Saved()
+		if t.postponesRaces {
+			known = rn.tracker // an early pass may build on another
+		}
+		if err := rn.checkRequiredParts(ctx, r, known); err != nil {
 			return nil, err
 		}
 	}

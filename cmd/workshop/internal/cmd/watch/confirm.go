@@ -12,9 +12,9 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
 
-// confirm checks the oldest early pass, that of e, for data races. If that withdraws the pass, its report takes the screen.
+// confirm checks the early pass of e for data races. If that withdraws the pass, its report takes the screen.
 func (w *watcher) confirm(ctx context.Context, e *course.Exercise) error {
-	v, err := w.Runner.Confirm(ctx, "Checking "+e.Title+" for data races. You need not wait.")
+	v, err := w.Runner.Confirm(ctx, e)
 	if runner.IsOutdated(err) {
 		w.work = w.work.enqueue(e)
 		return nil
@@ -27,7 +27,6 @@ func (w *watcher) confirm(ctx context.Context, e *course.Exercise) error {
 		return err
 	}
 
-	w.noteVerdict(v)
 	if v.Kind == report.Passed {
 		w.notifyRoomInPassing(ctx, v)
 		if v.RaceSkipReason != "" {
@@ -44,15 +43,6 @@ func (w *watcher) confirm(ctx context.Context, e *course.Exercise) error {
 	w.takeScreen()
 	w.NotifyRoom(ctx, v)
 	return w.printScreen(ctx, v)
-}
-
-// noteVerdict keeps track of the early passes, given the latest verdict on an exercise.
-func (w *watcher) noteVerdict(v *report.Verdict) {
-	if v.IsEarly {
-		w.passedEarly[v.Exercise], w.unsaved[v.Exercise] = true, true
-	} else {
-		delete(w.unsaved, v.Exercise)
-	}
 }
 
 // notifyRoomInPassing reports v to the room, and leaves the learner there on the exercise of the screen.
@@ -85,7 +75,7 @@ func (w *watcher) withdrawal(v *report.Verdict) string {
 // because an exercise may build on an earlier one.
 func (w *watcher) saveEarlyPasses(ctx context.Context) error {
 	for _, e := range w.Course.Exercises() {
-		if !w.unsaved[e] {
+		if !w.Runner.IsUnsettled(e) {
 			continue
 		}
 		w.Term.Println(w.Term.Wrap("The pass of "+e.Title+" is saved once it has been checked for data races. "+

@@ -46,10 +46,7 @@ func Run(ctx context.Context, a *cli.App, args []string) error {
 
 // RunFrom implements watch, starting with e. The address is that of the book, or "" if this process doesn't serve it.
 func RunFrom(ctx context.Context, a *cli.App, e *course.Exercise, address string) error {
-	w := &watcher{
-		App: a, address: address, ahead: precompiler{compile: a.Runner.Compile},
-		passedEarly: map[*course.Exercise]bool{}, unsaved: map[*course.Exercise]bool{},
-	}
+	w := &watcher{App: a, address: address, ahead: precompiler{compile: a.Runner.Compile}}
 	defer a.Runner.DropLuckNotices() // each report has had its notice
 	if err := w.watch(ctx, e); err != nil {
 		return err
@@ -126,9 +123,6 @@ type watcher struct {
 	keyboard *keyboard // sends to keys; nil if those are lines of input
 	heading  []string  // notices and lines about other stages, to print above the next report
 	screen   screenState
-
-	passedEarly map[*course.Exercise]bool // the learner has seen these pass, which their saved progress may not show
-	unsaved     map[*course.Exercise]bool // the latest verdict on these was an early pass
 }
 
 // screenState describes what watch has printed since it last cleared the screen.
@@ -169,7 +163,6 @@ func (w *watcher) step(ctx context.Context, at *learner.Position) error {
 	if err != nil {
 		return err
 	}
-	w.noteVerdict(v)
 	w.work = w.work.afterRun(at, e, outcomeOf(v), w.Tracker.StagesToRecheck(at, e))
 	switch isShown := e == w.work.shown; {
 	case !isShown && wasShown:
@@ -261,7 +254,7 @@ func (w *watcher) printScreen(ctx context.Context, v *report.Verdict) error {
 	w.screen.verdict = v
 	footer := w.footer(ctx, at, v)
 	broken := slices.DeleteFunc(slices.Clone(at.All), func(other *course.Exercise) bool {
-		lostPass := at.States[other] == learner.Changed || at.IsUnfinished(other) && w.passedEarly[other]
+		lostPass := at.States[other] == learner.Changed || at.IsUnfinished(other) && w.Runner.HasPassedEarly(other)
 		return other == e || !lostPass || w.work.isQueued(other)
 	})
 	const cursorRow, rowsForOthers = 1, 3 // the results that are yet to come
