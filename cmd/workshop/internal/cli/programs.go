@@ -13,7 +13,7 @@ import (
 
 // GoBuild runs go build in dir, relative to the workshop's root.
 func (a *App) GoBuild(ctx context.Context, dir string, args ...string) error {
-	err := gobuild.Command{Dir: filepath.Join(a.Course.Root, dir), Args: args, Output: a.Term.Stderr}.Run(ctx)
+	err := gobuild.Command{Dir: filepath.Join(a.Course.Root, dir), Args: args, Output: a.Term.Stderr, Notifier: a.Term}.Run(ctx)
 	if _, failed := errors.AsType[*exec.ExitError](err); failed {
 		return ErrFailed // the go command has printed its own error
 	}

@@ -111,7 +111,7 @@ func (b *builder) compile(ctx context.Context, c labproc.Code, standIns []*cours
 	}
 	var log buildLog
 	build := gobuild.Command{
-		Dir: b.course.Root, Args: append(args, "./cmd/member"), Output: &log,
+		Dir: b.course.Root, Args: append(args, "./cmd/member"), Output: &log, Notifier: b.log,
 		Env: []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + arch},
 	}
 	defer b.log.progress(func() string { return fmt.Sprintf("%d packages compiled", log.lines.Load()) })()

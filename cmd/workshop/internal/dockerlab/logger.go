@@ -21,6 +21,9 @@ func (lg *Logger) Printf(format string, args ...any) {
 	lg.logf(format, args...)
 }
 
+// PrintNotice prints text as one line, for a build that downloads modules.
+func (lg *Logger) PrintNotice(text string) { lg.Printf("%s", text) }
+
 // progress prints status and the elapsed time periodically, until stop is called.
 func (lg *Logger) progress(status func() string) (stop func()) {
 	began, next, done := time.Now(), time.NewTicker(cmp.Or(lg.Interval, 10*time.Second)), make(chan struct{})

@@ -7,7 +7,6 @@ import (
 	"os/exec"
 	"regexp"
 	"strings"
-	"sync"
 )
 
 // A DownloadError reports that a build failed for lack of a module that could not be downloaded.
@@ -29,39 +28,31 @@ func (e *DownloadError) Error() string {
 	return e.Advice() + "\nThe go command reported: " + e.Cause
 }
 
-type noticeKey struct{}
-
-// OnDownload returns a context under which every [Downloads] calls notice when its first download begins. The call comes from
-// another goroutine, and ends before the go command has been waited for.
-func OnDownload(ctx context.Context, notice func()) context.Context {
-	return context.WithValue(ctx, noticeKey{}, notice)
+// A Notifier tells the learner that a download has begun. The call comes from another goroutine, and ends before the go command
+// has been waited for. A nil Notifier reports nothing, which suits a build in the background.
+type Notifier interface {
+	PrintNotice(text string)
 }
 
-// Quietly returns a context that reports no downloads. Use it for a build in the background.
-func Quietly(ctx context.Context) context.Context { return OnDownload(ctx, func() {}) }
+const downloadNotice = "Downloading Go modules. If this stalls, check your network connection."
 
 // Downloads follows the standard error of one go command, to learn which modules it downloads.
 type Downloads struct {
-	notice func()
-	output strings.Builder
+	notifier Notifier // nil once it has been called
+	output   strings.Builder
 }
 
-// NewDownloads returns a Downloads for a go command that runs under ctx.
-func NewDownloads(ctx context.Context) *Downloads {
-	d := &Downloads{notice: func() {}}
-	if notice, ok := ctx.Value(noticeKey{}).(func()); ok {
-		d.notice = sync.OnceFunc(notice)
-	}
-	return d
-}
+// NewDownloads returns a Downloads that calls n when the first download begins.
+func NewDownloads(n Notifier) *Downloads { return &Downloads{notifier: n} }
 
 var downloading = regexp.MustCompile(`(?m)^go: downloading (\S+) v\S+`)
 
 // Write implements [io.Writer].
 func (d *Downloads) Write(text []byte) (int, error) {
 	d.output.Write(text)
-	if downloading.MatchString(d.output.String()) {
-		d.notice()
+	if d.notifier != nil && downloading.MatchString(d.output.String()) {
+		d.notifier.PrintNotice(downloadNotice)
+		d.notifier = nil
 	}
 	return len(text), nil
 }

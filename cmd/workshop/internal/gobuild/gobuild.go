@@ -17,10 +17,11 @@ const NoWorkspace = "GOWORK=off"
 
 // A Command is one run of go build.
 type Command struct {
-	Dir    string
-	Args   []string  // the flags and the packages
-	Env    []string  // additions to the environment
-	Output io.Writer // receives all that the go command prints
+	Dir      string
+	Args     []string  // the flags and the packages
+	Env      []string  // additions to the environment
+	Output   io.Writer // receives all that the go command prints
+	Notifier Notifier  // may be nil
 }
 
 // Run runs c and waits for it. It returns a [*DownloadError] if a download fails, an [*exec.ExitError] if the build fails
@@ -34,7 +35,7 @@ func (c Command) Run(ctx context.Context) error {
 
 	// Stamping a program runs Git, which fails in a clone that belongs to another user, as in a container.
 	cmd := exec.CommandContext(ctx, "go", append([]string{"build", "-buildvcs=false"}, c.Args...)...)
-	downloads := NewDownloads(ctx)
+	downloads := NewDownloads(c.Notifier)
 	output := downloads.Tee(c.Output)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = c.Dir, output, output
 	cmd.Env = append(append(cmd.Environ(), NoWorkspace, "GOTMPDIR="+scratch), c.Env...)

@@ -33,10 +33,10 @@ func (e *BuildError) Error() string {
 
 // Build compiles the named programs of the workshop at root into dir. The overlay file may be "", and build flags may
 // precede the programs.
-func Build(ctx context.Context, root, overlay, dir string, programs ...string) error {
+func Build(ctx context.Context, n gobuild.Notifier, root, overlay, dir string, programs ...string) error {
 	args := append([]string{"-ldflags=-s -w", "-overlay=" + overlay, "-o", dir + string(filepath.Separator)}, programs...)
 	var output strings.Builder
-	err := gobuild.Command{Dir: root, Args: args, Output: &output}.Run(ctx)
+	err := gobuild.Command{Dir: root, Args: args, Output: &output, Notifier: n}.Run(ctx)
 	if _, failed := errors.AsType[*exec.ExitError](err); failed {
 		return &BuildError{strings.TrimSpace(output.String())}
 	}

@@ -20,7 +20,7 @@ type Build struct {
 
 func compileTests(ctx context.Context, b Build) error {
 	if root := b.Exercise.Path(); b.lab {
-		return wholelab.Programs(filepath.Join(root, variant.Cache, "parts")).BuildDirector(ctx, root)
+		return wholelab.Programs(filepath.Join(root, variant.Cache, "parts")).BuildDirector(ctx, nil, root)
 	}
 	return suite.Compile(ctx, b.Exercise, suite.Options{Race: b.Race})
 }

@@ -28,7 +28,7 @@ func (rn *Runner) regenerate(ctx context.Context, e *course.Exercise) (*suite.Re
 		return nil, err
 	}
 	rn.term.ShowStatus("Generating code for " + e.Title + "…")
-	problems, err := Generate(ctx, rn.course.Root, e)
+	problems, err := Generate(ctx, rn.term, rn.course.Root, e)
 	rn.term.EraseStatus()
 	if errors.Is(err, errNoGenerator) && cloned(e) {
 		fmt.Fprintf(rn.term.Stderr, "%v\nThe generated code for %s is newer than its .proto file, so using it as is.\n", err, e.Title)
@@ -114,14 +114,14 @@ func GeneratedFiles(e *course.Exercise) (files []string, err error) {
 }
 
 // BuildGenerator builds the generator and its plugins into .bin.
-func BuildGenerator(ctx context.Context, root string) error {
+func BuildGenerator(ctx context.Context, n gobuild.Notifier, root string) error {
 	bin := filepath.Join(root, ".bin") + string(filepath.Separator)
 	for _, build := range []gobuild.Command{
 		{Dir: filepath.Join(root, "tools", "protoplugins"), Args: []string{"-o", bin, "tool"}},
 		{Dir: root, Args: []string{"-o", bin, "./tools/protogen", "./cmd/protoc-gen-go-grain"}},
 	} {
 		var output bytes.Buffer
-		build.Output = &output
+		build.Output, build.Notifier = &output, n
 		if err := build.Run(ctx); err != nil {
 			return cmp.Or(ctx.Err(), fmt.Errorf("%w: %w\n%s", errNoGenerator, err, bytes.TrimSpace(output.Bytes())))
 		}
@@ -130,8 +130,8 @@ func BuildGenerator(ctx context.Context, root string) error {
 }
 
 // Generate runs the generator and returns the errors it found in the .proto files.
-func Generate(ctx context.Context, root string, e *course.Exercise) (problems []string, err error) {
-	if err := BuildGenerator(ctx, root); err != nil {
+func Generate(ctx context.Context, n gobuild.Notifier, root string, e *course.Exercise) (problems []string, err error) {
+	if err := BuildGenerator(ctx, n, root); err != nil {
 		return nil, err
 	}
 	names, err := ProtoFiles(e)

@@ -95,7 +95,7 @@ func (rn *Runner) runTogether(ctx context.Context, exercises []*course.Exercise,
 		defer rn.term.ShowElapsed(ctx)()
 	}
 	rn.term.ShowStatus(note)
-	results, err := suite.Run(ctx, rn.course.Root, exercises, suite.Options{Passed: rn.tracker, Lab: rn.ScratchOptions()})
+	results, err := rn.runSuite(ctx, exercises, suite.Options{Passed: rn.tracker, Lab: rn.ScratchOptions()})
 	rn.term.EraseStatus()
 	for i, r := range results {
 		results[i] = cmp.Or(broken[r.Exercise], r) // r ran against stale generated code

@@ -19,7 +19,7 @@ func (rn *Runner) Price(ctx context.Context, e *course.Exercise, plan *variant.P
 	}
 	rn.term.ShowStatus("Measuring the cost of " + e.Title + "…")
 	o := suite.Options{Price: true, Run: suite.OnlyPrice, Overlay: overlay}
-	results, err := suite.Run(ctx, rn.course.Root, []*course.Exercise{e}, o)
+	results, err := rn.runSuite(ctx, []*course.Exercise{e}, o)
 	rn.term.EraseStatus()
 	if err != nil {
 		return nil, err

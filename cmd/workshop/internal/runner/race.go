@@ -59,7 +59,7 @@ func (rn *Runner) races(ctx context.Context, results []*suite.Result, note strin
 	defer rn.term.EraseStatus()
 	o := suite.Options{Race: true, Short: true, Timeout: raceOverhead * suite.Timeout(suspects...)}
 	o.Passed = rn.tracker.Saved() // a part that has only passed early may have a race of its own
-	raced, err := suite.Run(ctx, rn.course.Root, suspects, o)
+	raced, err := rn.runSuite(ctx, suspects, o)
 	if err != nil {
 		skipRaces(results, err.Error()) // unsupported platform, or not enough disk space
 		return ctx.Err()

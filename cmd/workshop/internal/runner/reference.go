@@ -42,7 +42,7 @@ func (rn *Runner) AddReference(ctx context.Context, e *course.Exercise, t *suite
 	if own.Failure != nil {
 		o.Subject = own.Failure.Happened
 	}
-	if _, err := suite.Run(ctx, rn.course.Root, []*course.Exercise{e}, o); err != nil {
+	if _, err := rn.runSuite(ctx, []*course.Exercise{e}, o); err != nil {
 		return err
 	}
 	if own.Reference, err = trace.ReadFile(filepath.Join(dir, filepath.Base(t.TraceFile))); err != nil {

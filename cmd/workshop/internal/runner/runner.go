@@ -191,7 +191,7 @@ func (rn *Runner) run(ctx context.Context, e *course.Exercise, o suite.Options, 
 	if checksRaces && !postponesRaces {
 		o.Started, stopBuilding = rn.prepareRaces(ctx, e)
 	}
-	results, err := suite.Run(ctx, rn.course.Root, []*course.Exercise{e}, o)
+	results, err := rn.runSuite(ctx, []*course.Exercise{e}, o)
 	stopBuilding()
 	rn.term.EraseStatus()
 	if err != nil {
@@ -205,6 +205,12 @@ func (rn *Runner) run(ctx context.Context, e *course.Exercise, o suite.Options, 
 	r := results[0]
 	r.Partial = r.Partial || o.Run != ""
 	return r, nil
+}
+
+// runSuite calls [suite.Run], and tells the learner of any download.
+func (rn *Runner) runSuite(ctx context.Context, exercises []*course.Exercise, o suite.Options) ([]*suite.Result, error) {
+	o.Notifier = rn.term
+	return suite.Run(ctx, rn.course.Root, exercises, o)
 }
 
 // recordAttempt saves the outcome of a run with options o in the learner's progress, and adds to v what the progress says about it.
@@ -285,7 +291,7 @@ func (rn *Runner) steps(ctx context.Context, r *suite.Result, o suite.Options) e
 	defer rn.term.EraseStatus()
 	t := v.In
 	o.Steps, o.Run = true, "^"+t.Name+"$"
-	again, err := suite.Run(ctx, rn.course.Root, []*course.Exercise{r.Exercise}, o)
+	again, err := rn.runSuite(ctx, []*course.Exercise{r.Exercise}, o)
 	if err != nil {
 		return err
 	}

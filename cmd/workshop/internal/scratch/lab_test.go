@@ -69,14 +69,14 @@ func (m member) build(t *testing.T) string {
 	data, err := json.Marshal(map[string]map[string]string{"Replace": overlay})
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "overlay.json"), data, 0o600))
-	require.NoError(t, labproc.Build(t.Context(), root(t), filepath.Join(dir, "overlay.json"), dir, source))
+	require.NoError(t, labproc.Build(t.Context(), nil, root(t), filepath.Join(dir, "overlay.json"), dir, source))
 	return filepath.Join(dir, filepath.Base(source))
 }
 
 var judgeDir string
 
 var buildJudge = sync.OnceValues(func() (string, error) {
-	return scratch.BuildJudge(context.Background(), "../../../..", judgeDir)
+	return scratch.BuildJudge(context.Background(), nil, "../../../..", judgeDir)
 })
 
 func TestMain(m *testing.M) {

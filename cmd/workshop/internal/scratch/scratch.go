@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/gobuild"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 )
 
@@ -56,8 +57,8 @@ type Report struct {
 }
 
 // BuildJudge compiles the judge from the workshop at root into dir, and returns its path.
-func BuildJudge(ctx context.Context, root, dir string) (string, error) {
-	return filepath.Join(dir, "judge"), labproc.Build(ctx, root, "", dir, "./cmd/workshop/internal/scratch/judge")
+func BuildJudge(ctx context.Context, n gobuild.Notifier, root, dir string) (string, error) {
+	return filepath.Join(dir, "judge"), labproc.Build(ctx, n, root, "", dir, "./cmd/workshop/internal/scratch/judge")
 }
 
 // A Run is a finished run of the lab.

@@ -31,7 +31,7 @@ func judge(ctx context.Context, root string, e *course.Exercise, o Options) (*Re
 			return nil, err
 		}
 		defer os.RemoveAll(dir)
-		err = labproc.Build(ctx, root, o.Overlay, dir, "./"+e.LearnerDir())
+		err = labproc.Build(ctx, o.Notifier, root, o.Overlay, dir, "./"+e.LearnerDir())
 		if broken, ok := errors.AsType[*labproc.BuildError](err); ok {
 			r.Ended, r.Build = Broken, strings.Split(broken.Output, "\n")
 			return r, nil
@@ -40,7 +40,7 @@ func judge(ctx context.Context, root string, e *course.Exercise, o Options) (*Re
 		}
 		lab.Program = filepath.Join(dir, e.Dir)
 	}
-	program, err := scratch.BuildJudge(ctx, root, judgeDir(root))
+	program, err := scratch.BuildJudge(ctx, o.Notifier, root, judgeDir(root))
 	if err != nil {
 		return nil, err
 	}

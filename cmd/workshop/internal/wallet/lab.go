@@ -4,6 +4,7 @@ import (
 	"context"
 	"path/filepath"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/gobuild"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 )
 
@@ -11,9 +12,9 @@ import (
 type Programs string
 
 // Build compiles the programs from the workshop at root. The overlay file may be "".
-func (p Programs) Build(ctx context.Context, root, overlay string) error {
+func (p Programs) Build(ctx context.Context, n gobuild.Notifier, root, overlay string) error {
 	const source = "./cmd/workshop/internal/wallet/"
-	return labproc.Build(ctx, root, overlay, string(p), source+"auditor", source+"member")
+	return labproc.Build(ctx, n, root, overlay, string(p), source+"auditor", source+"member")
 }
 
 // Start starts the auditor. Its only report has the results, in the order of [Options.Scenarios].

@@ -177,6 +177,6 @@ func build(t *testing.T, c code) wallet.Programs {
 		require.NoError(t, err)
 	}
 	programs := wallet.Programs(t.TempDir())
-	require.NoError(t, programs.Build(t.Context(), root, overlay))
+	require.NoError(t, programs.Build(t.Context(), nil, root, overlay))
 	return programs
 }

@@ -13,6 +13,7 @@ import (
 	"context"
 	"path/filepath"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/gobuild"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 )
 
@@ -43,18 +44,18 @@ type Options struct {
 type Programs string
 
 // Build compiles the programs from the workshop at root. The overlay file may be "".
-func (p Programs) Build(ctx context.Context, root, overlay string) error {
-	return labproc.Build(ctx, root, overlay, string(p), director, node)
+func (p Programs) Build(ctx context.Context, n gobuild.Notifier, root, overlay string) error {
+	return labproc.Build(ctx, n, root, overlay, string(p), director, node)
 }
 
 // BuildDirector compiles only the director, which contains none of the learner's code.
-func (p Programs) BuildDirector(ctx context.Context, root string) error {
-	return labproc.Build(ctx, root, "", string(p), director)
+func (p Programs) BuildDirector(ctx context.Context, n gobuild.Notifier, root string) error {
+	return labproc.Build(ctx, n, root, "", string(p), director)
 }
 
 // BuildParts compiles only wholenode, with the member that is made of the seven parts.
-func (p Programs) BuildParts(ctx context.Context, root, overlay string) error {
-	return labproc.Build(ctx, root, overlay, string(p), "-tags=parts", node)
+func (p Programs) BuildParts(ctx context.Context, n gobuild.Notifier, root, overlay string) error {
+	return labproc.Build(ctx, n, root, overlay, string(p), "-tags=parts", node)
 }
 
 // Start starts the director. It reports the record so far after each of the [Scenes], up to the first that doesn't pass.

@@ -106,7 +106,7 @@ func build(t *testing.T, choose code) (wholelab.Programs, error) {
 	require.NoError(t, err)
 
 	programs := wholelab.Programs(t.TempDir())
-	return programs, programs.Build(t.Context(), c.Root, overlay)
+	return programs, programs.Build(t.Context(), nil, c.Root, overlay)
 }
 
 // play runs the lab, and describes its last scene.

@@ -30,7 +30,7 @@ type partsLab struct {
 
 func TestParts(t *testing.T) {
 	lab := &partsLab{course: loadCourse(t), director: wholelab.Programs(t.TempDir())}
-	require.NoError(t, lab.director.BuildDirector(t.Context(), lab.course.Root))
+	require.NoError(t, lab.director.BuildDirector(t.Context(), nil, lab.course.Root))
 
 	t.Run("live", lab.testLive)
 	t.Run("stand-in", lab.testStandIns)
@@ -232,7 +232,7 @@ func (l *partsLab) build(t *testing.T, part wholelab.Part, choose code) wholelab
 
 	member := wholelab.Programs(t.TempDir())
 	l.building.Lock()
-	err = member.BuildParts(t.Context(), l.course.Root, overlay)
+	err = member.BuildParts(t.Context(), nil, l.course.Root, overlay)
 	l.building.Unlock()
 	require.NoError(t, err)
 	return member

@@ -28,7 +28,7 @@ func Generate(ctx context.Context, a *cli.App, args []string) error {
 	if len(names) == 0 {
 		return cli.Usagef("%s has no .proto file, so there is nothing to generate", e.Title)
 	}
-	problems, err := runner.Generate(ctx, a.Course.Root, e)
+	problems, err := runner.Generate(ctx, a.Term, a.Course.Root, e)
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
+	"github.com/protocluster/workshop/cmd/workshop/internal/gobuild"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
@@ -128,7 +129,7 @@ const compiling = "Compiling the lab, which can take a minute the first time…"
 // programDir is the directory of a lab's judge and member.
 type programDir interface {
 	~string
-	Build(ctx context.Context, root, overlay string) error
+	Build(ctx context.Context, n gobuild.Notifier, root, overlay string) error
 }
 
 // build compiles the named lab with the code that plan selects.
@@ -140,7 +141,7 @@ func build[P programDir](ctx context.Context, a *cli.App, name string, code labp
 	a.Term.ShowStatus(compiling)
 	defer a.Term.EraseStatus()
 	dir := P(filepath.Join(a.Course.Root, variant.Cache, fmt.Sprint(name, "-", code)))
-	return dir, dir.Build(ctx, a.Course.Root, overlay)
+	return dir, dir.Build(ctx, a.Term, a.Course.Root, overlay)
 }
 
 // startJudge calls start, and shows a status until Consul is ready.

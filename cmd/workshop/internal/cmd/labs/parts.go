@@ -236,7 +236,7 @@ func buildParts(ctx context.Context, a *cli.App, run *partsRun) (director wholel
 	defer a.Term.EraseStatus()
 	root := a.Course.Root
 	director = wholelab.Programs(filepath.Join(root, variant.Cache, "parts"))
-	if err := director.BuildDirector(ctx, root); err != nil {
+	if err := director.BuildDirector(ctx, a.Term, root); err != nil {
 		return "", err
 	}
 
@@ -259,7 +259,7 @@ func buildParts(ctx context.Context, a *cli.App, run *partsRun) (director wholel
 
 		if built[overlay] == "" {
 			member := wholelab.Programs(filepath.Join(string(director), run.memberDir(scene)))
-			err := member.BuildParts(ctx, root, overlay)
+			err := member.BuildParts(ctx, a.Term, root, overlay)
 			if failure, ok := errors.AsType[*labproc.BuildError](err); ok && run.own[scene] == wholelab.Yours {
 				run.uncompiled[scene] = failure.Output
 				continue

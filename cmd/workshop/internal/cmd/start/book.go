@@ -46,7 +46,7 @@ func offerBook(ctx context.Context, a *cli.App) (bool, error) {
 	defer cancel()
 	if a.Term.IsInteractive {
 		build := gobuild.Command{Dir: filepath.Join(a.Course.Root, "slides"), Args: []string{"./book"}}
-		compiler.Go(func() { _ = build.Run(gobuild.Quietly(ctx)) }) // buildBook reports any error
+		compiler.Go(func() { _ = build.Run(ctx) }) // buildBook reports any error
 	}
 	return a.Term.Offer(ctx, "Open the book in your browser, and run the tests whenever you save?")
 }

@@ -54,7 +54,7 @@ func buildsExercise(ctx context.Context, a *cli.App) check {
 		return check{"Your exercise could not be found", err.Error()}
 	}
 	a.Term.Printf("      Compiling %s…\n", e.Title)
-	build := gobuild.Command{Dir: a.Course.Root, Args: []string{"-o", os.DevNull, "./" + e.LearnerDir()}}
+	build := gobuild.Command{Dir: a.Course.Root, Args: []string{"-o", os.DevNull, "./" + e.LearnerDir()}, Notifier: a.Term}
 	err = build.Run(ctx)
 	if failure, ok := errors.AsType[*gobuild.DownloadError](err); ok {
 		return check{"The download of " + failure.Module + " failed",
@@ -90,7 +90,7 @@ func buildsEverything(ctx context.Context, a *cli.App) check {
 	try("the dependencies", func() error { return a.RunProgram(ctx, "", "go", "mod", "download") })
 	try("the book", func() error { return buildInSlides(ctx, a, "book") })
 	if slices.ContainsFunc(at.Planned, needsGenerator) {
-		try("the code generator", func() error { return runner.BuildGenerator(ctx, a.Course.Root) })
+		try("the code generator", func() error { return runner.BuildGenerator(ctx, a.Term, a.Course.Root) })
 	}
 	for _, b := range a.Runner.BuildsOf(at.Way, at.Planned) {
 		if !b.Race || a.Runner.Detector.Works() {

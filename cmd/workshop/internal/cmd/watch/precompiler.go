@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/gobuild"
 	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 )
@@ -18,7 +17,7 @@ type precompiler struct {
 // start compiles in the background those builds that p hasn't tried yet. The function stop interrupts that work and
 // waits for it to end. It must be called before the next start.
 func (p *precompiler) start(ctx context.Context, builds []runner.Build) (stop func()) {
-	return terminal.Background(gobuild.Quietly(ctx), func(ctx context.Context) {
+	return terminal.Background(ctx, func(ctx context.Context) {
 		for _, b := range builds {
 			if slices.Contains(p.tried, b) {
 				continue
