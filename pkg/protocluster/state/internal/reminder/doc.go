@@ -7,7 +7,7 @@
 // are due soon, and sends each one on time. If the handler succeeds, the scheduler advances or deletes the row, and
 // otherwise it retries (attempt.go). A scheduler with no reminders of its own reads less often. A schedule that waits for its
 // last call is postponed until the end of that call wakes it (waiting.go). The overdue schedules of one identity are sent in
-// the order of their times (order.go).
+// the order of their times (order.go). A member's schedulers read at the same time, so that a store can serve them in one round trip.
 //
 // The schedulers of one store are the identities of a delivery kind (kind.go). Its hosts keep them active, and also sweep the
 // store's outbox. Join adds such a kind for each store, unless the application has registered state.Reminders. Members with

@@ -205,3 +205,46 @@ func TestJoin_IdleSchedulersRest(t *testing.T) {
 		assert.LessOrEqual(t, slices.Max(log.late), 1100*time.Millisecond)
 	}, testkit.WithKinds(kind))
 }
+
+// A pollTimes is a store that records when schedulers poll.
+type pollTimes struct {
+	*memory.Store
+
+	mu    sync.Mutex
+	polls map[time.Time]int
+}
+
+func (s *pollTimes) Due(ctx context.Context, slot int, until time.Time, limit int) ([]driver.Reminder, error) {
+	s.mu.Lock()
+	s.polls[time.Now()]++
+	s.mu.Unlock()
+	return s.Store.Due(ctx, slot, until, limit)
+}
+
+func (s *pollTimes) take() map[time.Time]int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	polls := s.polls
+	s.polls = map[time.Time]int{}
+	return polls
+}
+
+// A store can combine only the calls that arrive together.
+func TestJoin_SchedulersPollTogether(t *testing.T) {
+	for _, identities := range []int{4, 100} {
+		store := &pollTimes{Store: memory.New(), polls: map[time.Time]int{}}
+		kind := statefixture.Scripted(nil, state.Durable(store, state.Type[statefixture.Account]{}))
+		testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+			for i := range identities { // their schedulers start at different times
+				_, err := cluster.Request[bool](t.Context(), c.Node(0).Cluster, kind.ID(strconv.Itoa(i)), statefixture.RemindIn(time.Hour))
+				require.NoError(t, err)
+				testkit.Advance(13 * time.Millisecond)
+			}
+			store.take()
+			testkit.Advance(10 * time.Second)
+			polls := store.take()
+			assert.GreaterOrEqual(t, len(polls), 10, "times of polls in ten seconds, with %d identities", identities)
+			assert.LessOrEqual(t, len(polls), 12, "times of polls in ten seconds, with %d identities", identities)
+		}, testkit.WithKinds(kind))
+	}
+}
