@@ -17,7 +17,7 @@ func TestCost(t *testing.T) {
 		t.Skip("fills eight large databases")
 	}
 	server := postgrestest.Start(t, "fsync = off", "autovacuum = off", "shared_preload_libraries = 'pg_stat_statements'")
-	const analyze = "ANALYZE grain_state, grain_event, grain_reminder, grain_outbox, grain_reply, grain_hold"
+	const analyze = "ANALYZE grain_state, grain_event, grain_reminder, grain_schedule, grain_outbox, grain_reply, grain_hold"
 	for _, analyzed := range []string{"never", "when empty", "when small", "when large"} {
 		for form, open := range forms() {
 			t.Run(analyzed+" with "+form, func(t *testing.T) {

@@ -285,3 +285,12 @@ func TestGroup_GapGrowsWithTheBatch(t *testing.T) {
 		})
 	}
 }
+
+func TestGroup_LingersForABurst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSlow()
+		s.Linger = time.Millisecond
+		require.NoError(t, errors.Join(s.call(t.Context(), []int{1, 2, 3}, []int{1, 2, 3})...))
+		assert.Equal(t, [][]int{{1, 2, 3}}, s.batches)
+	})
+}
