@@ -181,6 +181,7 @@ func (sf *stepFinisher) applyPlan(e *batchEntry, plan commit.Plan) error {
 	e.replies = replies // this overwrites nothing, because a draft never contains replies
 	placeholder := e.recordPosted(s.posted, plan.Store)
 	sf.schedules.finishCall(s, plan, &e.changes)
+	e.sortScheduledCalls()
 	sf.completeReminder(plan, &e.changes)
 	version := w.versionAfter(&e.changes)
 	if err := sf.saveIfAddsUniqueKey(e); err != nil {
