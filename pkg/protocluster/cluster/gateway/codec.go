@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/protocluster/workshop/internal/textfile"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 )
 
 // A codec is the Connect codec named "json" or "proto". It leaves requests encoded, so that
@@ -60,13 +60,7 @@ func (c codec) Marshal(source any) ([]byte, error) {
 	if c == "proto" {
 		return proto.Marshal(message)
 	}
-	data, err := protojson.MarshalOptions{EmitDefaultValues: true}.Marshal(message)
-	if err != nil {
-		return nil, err
-	}
-	var compact bytes.Buffer // protojson adds random spaces
-	err = json.Compact(&compact, data)
-	return compact.Bytes(), err
+	return stablejson.MarshalProto(protojson.MarshalOptions{EmitDefaultValues: true}, message)
 }
 
 // decode fills in request. Unlike Connect's own JSON codec, it rejects unknown fields, which

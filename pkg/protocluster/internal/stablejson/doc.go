@@ -13,6 +13,8 @@
 //
 // An application's MarshalJSON and UnmarshalJSON methods remain responsible for their own part of the text.
 //
+// [MarshalProto] gives protobuf messages a stable form too.
+//
 // All functions are safe for concurrent use and start no goroutines. Read plan.go first, then encode.go and decode.go.
 // The tests compare the package with a record of what Go 1.26 does, in testdata.
 package stablejson
