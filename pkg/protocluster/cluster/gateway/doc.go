@@ -49,7 +49,7 @@
 // node logs the cause with that ID as error_id. Only the library's errors about the request, such as a reused idempotency
 // key, and the denials of [WithAuthenticator] and [WithAuthorizer] have messages of their own.
 //
-// The package starts a goroutine for each heartbeat, and one for each stream's checks of
+// The package starts a goroutine for each heartbeat, one to flush each burst of JSON lines, and one for each stream's checks of
 // [WithStreamRechecks]. They end with their streams.
 // Importing the package registers gRPC's gzip compressor.
 package gateway

@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"sync"
 	"time"
 
 	"google.golang.org/grpc"
@@ -17,12 +16,19 @@ const heartbeatInterval = 5 * time.Second
 
 // A pulse calls a function every heartbeatInterval. It has no goroutine in between.
 type pulse struct {
-	mu      sync.Mutex // held during each call; its owner holds it for a message, so that the two don't overlap
+	mu      writeLock // held during each call; its owner holds it for a message, so that the two don't overlap
 	timer   *time.Timer
 	stopped bool
 }
 
+// A writeLock is a mutex that may be held while a write blocks. Unlike sync.Mutex, it lets time pass in a synctest bubble meanwhile.
+type writeLock chan struct{}
+
+func (l writeLock) Lock()   { l <- struct{}{} }
+func (l writeLock) Unlock() { <-l }
+
 func (p *pulse) start(f func()) {
+	p.mu = make(writeLock, 1)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.timer = time.AfterFunc(heartbeatInterval, func() {

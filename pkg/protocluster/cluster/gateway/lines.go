@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -26,9 +27,15 @@ type lineWriter struct {
 	header  http.Header // discarded, because a heartbeat may already have sent the headers
 	pending []byte      // an incomplete envelope
 
-	out *timed.Writer
-	pulse
+	pulse // its lock guards the fields below
+
+	out      *timed.Writer
+	flushed  time.Time // when a line was last flushed
+	buffered bool      // lines are waiting for flushBurst
 }
+
+// burstTime is how long a line that closely follows a flush waits for others, so that they share a system call.
+const burstTime = time.Millisecond
 
 // These surround a message.
 const beforeResult, afterResult = `{"result":`, "}\n"
@@ -50,7 +57,7 @@ func (h *handler) serveLines(w *timed.Writer, r *http.Request, body []byte, next
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	lines := &lineWriter{header: http.Header{}, out: w}
 	lines.start(func() { _ = w.Send("", nil, "\n") }) // the request's context ends if the caller is gone
-	defer lines.stop()
+	defer lines.close()
 	next.ServeHTTP(lines, r.WithContext(context.WithValue(r.Context(), linesKey{}, lines)))
 }
 
@@ -97,9 +104,34 @@ func (l *lineWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// send writes a line.
+// send writes a line. It flushes that at once, unless it is part of a burst.
 func (l *lineWriter) send(before string, json []byte, after string) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.out.Send(before, json, after)
+	switch {
+	case l.buffered:
+	case time.Since(l.flushed) < burstTime:
+		l.buffered = true
+		time.AfterFunc(burstTime, l.flushBurst)
+	default:
+		l.flushed = time.Now()
+		return l.out.Send(before, json, after)
+	}
+	return l.out.Buffer(before, json, after)
+}
+
+// flushBurst flushes the buffered lines, if there are any. It has no effect after close.
+func (l *lineWriter) flushBurst() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.buffered {
+		l.buffered, l.flushed = false, time.Now()
+		l.out.Flush()
+	}
+}
+
+// close flushes the last lines. The response is not used afterward.
+func (l *lineWriter) close() {
+	l.stop()
+	l.flushBurst()
 }

@@ -1,16 +1,23 @@
 package gateway_test
 
 import (
+	"bytes"
 	"compress/gzip"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway/internal/gen/counterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
@@ -53,4 +60,51 @@ func TestNewHandler_CompressedRequestForLines(t *testing.T) {
 			}
 		}
 	})
+}
+
+// flushCounter is a response that records how many lines have been flushed, and in how many flushes.
+type flushCounter struct {
+	*httptest.ResponseRecorder
+
+	flushes, lines atomic.Int64
+}
+
+func (f *flushCounter) Flush() {
+	f.flushes.Add(1)
+	f.lines.Store(int64(bytes.Count(f.Body.Bytes(), []byte("\n"))))
+}
+
+func TestNewHandler_FlushesABurstOfLinesTogether(t *testing.T) {
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		node := c.Node(0).Cluster
+		handler, err := gateway.NewHandler(node, []cluster.Kind{counters()}, gateway.Limits{}, gateway.WithHosts("gateway.example"))
+		require.NoError(t, err)
+		add := func(note string) {
+			_, err := cluster.Request[any](t.Context(), node, counters().ID("1"), &counterpb.AddRequest{Note: note})
+			require.NoError(t, err)
+			testkit.Advance(0)
+		}
+		w := &flushCounter{ResponseRecorder: httptest.NewRecorder()}
+		r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, base+"Watch", strings.NewReader("{}"))
+		r.Header = http.Header{"Content-Type": {"application/json"}, "Grain-Identity": {"1"}}
+		var served sync.WaitGroup
+		served.Go(func() { handler.ServeHTTP(w, r) })
+		testkit.Advance(time.Second)
+
+		add("")
+		assert.EqualValues(t, 2, w.lines.Load(), "a single line doesn't wait")
+
+		for range 100 {
+			add("")
+		}
+		testkit.Advance(time.Millisecond)
+		assert.EqualValues(t, 102, w.lines.Load())
+		assert.EqualValues(t, 3, w.flushes.Load())
+
+		add("close")
+		served.Wait()
+		assert.EqualValues(t, 104, w.lines.Load(), "the end of a stream doesn't wait")
+		testkit.Advance(time.Second)
+		assert.EqualValues(t, 4, w.flushes.Load(), "nothing uses the response after the handler has returned")
+	}, testkit.WithKinds(counters()))
 }

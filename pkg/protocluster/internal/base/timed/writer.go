@@ -61,13 +61,19 @@ func (w *Writer) yield() {
 
 // Send writes its arguments in order, and flushes them.
 func (w *Writer) Send(before string, data []byte, after string) error {
-	w.Extend()
-	_, _ = io.WriteString(w.ResponseWriter, before) // an error recurs
-	_, _ = w.Write(data)
-	if _, err := io.WriteString(w.ResponseWriter, after); err != nil {
+	if err := w.Buffer(before, data, after); err != nil {
 		return err
 	}
 	return w.flush()
+}
+
+// Buffer is like Send, but leaves the flush to its caller.
+func (w *Writer) Buffer(before string, data []byte, after string) error {
+	w.Extend()
+	_, _ = io.WriteString(w.ResponseWriter, before) // an error recurs
+	_, _ = w.Write(data)
+	_, err := io.WriteString(w.ResponseWriter, after)
+	return err
 }
 
 // Write allows the timeout for each [Chunk] of p. Even an empty write commits the header.
