@@ -198,10 +198,7 @@ func (b *Batch) Add(p *Parcel) {
 		b.Asks = append(b.Asks, Ask{p.Future, n})
 	}
 	if p.Meta != nil {
-		m := meta{message: uint32(n), deadline: p.Meta.Deadline, method: p.Meta.Method}
-		for k, v := range p.Meta.Header {
-			m.header = append(m.header, k, v)
-		}
+		m := meta{message: uint32(n), deadline: p.Meta.Deadline, method: p.Meta.Method, header: c.flatten(p.Meta.Header)}
 		c.meta = append(c.meta, m)
 	}
 }

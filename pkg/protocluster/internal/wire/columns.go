@@ -24,8 +24,8 @@ type columns struct {
 // meta is the Meta message of remote.proto.
 type meta struct {
 	message   uint32
-	remaining uint64 // set from deadline when the batch is sealed
-	header    []string
+	remaining uint64   // set from deadline when the batch is sealed
+	header    []string // keys and values in turn; consecutive messages may share it
 	method    string
 	deadline  time.Time
 }
@@ -71,6 +71,33 @@ func (c *columns) numbers() [4]*[]uint32 {
 
 // names returns the string columns in field order, starting at typesField.
 func (c *columns) names() [3]*[]string { return [...]*[]string{&c.types, &c.targets, &c.senders} }
+
+// lastHeader returns the header of the latest message that has metadata.
+func (c *columns) lastHeader() []string {
+	if len(c.meta) == 0 {
+		return nil
+	}
+	return c.meta[len(c.meta)-1].header
+}
+
+// flatten returns the keys and values of header. The copies of a publication have the same ones, and share the result.
+func (c *columns) flatten(header map[string]string) (flat []string) {
+	last := c.lastHeader()
+	same := len(last) == 2*len(header)
+	for i := 0; same && i < len(last); i += 2 {
+		value, ok := header[last[i]]
+		same = ok && value == last[i+1]
+	}
+	if same {
+		return last
+	}
+
+	flat = make([]string, 0, 2*len(header))
+	for k, v := range header {
+		flat = append(flat, k, v)
+	}
+	return flat
+}
 
 // encoded returns the encoded size of c.
 func (c *columns) encoded() int {
@@ -177,14 +204,16 @@ func (c *columns) read(raw []byte) error {
 		case field == metaField && len(c.meta) == BatchCount:
 			err = tooMany(BatchCount)
 		case field == metaField:
+			last := c.lastHeader()
 			c.meta = append(c.meta, meta{})
-			err = c.meta[len(c.meta)-1].read(content, c.methodOf)
+			err = c.meta[len(c.meta)-1].read(content, last, c.methodOf)
 		}
 		return err
 	})
 }
 
-func (m *meta) read(raw []byte, methodOf func(name []byte) (string, error)) error {
+// read decodes raw into m. Its header shares the memory of last, for as long as the two agree.
+func (m *meta) read(raw []byte, last []string, methodOf func(name []byte) (string, error)) error {
 	return fieldsOf(raw, func(field protowire.Number, value uint64, content []byte) (err error) {
 		switch {
 		case field == messageField && content == nil:
@@ -192,6 +221,11 @@ func (m *meta) read(raw []byte, methodOf func(name []byte) (string, error)) erro
 		case field == remainingField && content == nil:
 			m.remaining = value
 		case field == headerField && content != nil:
+			if n := len(m.header); n < len(last) && last[n] == string(content) {
+				m.header = slices.Clip(last[:n+1])
+				break
+			}
+			last = nil
 			m.header, err = appendName(m.header, content, headerCount)
 		case field == methodField && content != nil:
 			m.method, err = methodOf(content)

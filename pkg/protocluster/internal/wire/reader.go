@@ -54,6 +54,10 @@ type cursor struct {
 	payload []byte // belongs to that message
 	rest    []byte // the remaining payload
 	meta    []meta // metadata of the current and later messages
+
+	// These are the header of the latest message that has one and no deadline, as it arrived and as a map.
+	flatHeader []string
+	header     map[string]string
 }
 
 // A RunReceiver receives runs of messages. The result of actor.System.Internal implements it.
@@ -266,11 +270,23 @@ func (r *Reader) metaOf(i uint32) *actor.Meta {
 		}
 		meta.Deadline = r.began.Add(time.Duration(min(m.remaining, uint64(maxRemaining))))
 	}
-	if len(m.header) > 1 {
-		meta.Header = make(map[string]string, len(m.header)/2)
-		for k := 0; k+1 < len(m.header); k += 2 {
-			meta.Header[m.header[k]] = m.header[k+1]
+	switch {
+	case len(m.header) < 2:
+	case m.remaining > 0:
+		meta.Header = headerOf(m.header)
+	default: // one-way messages share an equal header, as they do on their sender's node
+		if !slices.Equal(m.header, r.flatHeader) {
+			r.flatHeader, r.header = m.header, headerOf(m.header)
 		}
+		meta.Header = r.header
 	}
 	return meta
+}
+
+func headerOf(flat []string) map[string]string {
+	header := make(map[string]string, len(flat)/2)
+	for k := 0; k+1 < len(flat); k += 2 {
+		header[flat[k]] = flat[k+1]
+	}
+	return header
 }
