@@ -146,7 +146,8 @@ func TestSend_BlocksOnlyForAFullGrain(t *testing.T) {
 		sendNumbers(t, client, full, 0, 4, time.Millisecond) // the host refuses the last one
 
 		began := time.Now()
-		err := cluster.Send(t.Context(), client.Cluster, full, -1, client.Internal(bridge.Key{}).NoWait())
+		const wait = false
+		err := client.Internal(bridge.Key{}).SendTo(t.Context(), full, client.Internal(bridge.Key{}).OneWay(t.Context(), -1), wait)
 		require.ErrorIs(t, err, actor.ErrOverloaded)
 		sendNumbers(t, client, other, 0, 2, 0)
 		require.NoError(t, client.Internal(bridge.Key{}).AwaitSends(t.Context(), other))
