@@ -15,6 +15,8 @@ func TestStore(t *testing.T) {
 
 func TestStore_Erase(t *testing.T) { storetest.TestErase(t, memory.New()) }
 
+func TestStore_Maps(t *testing.T) { storetest.TestMaps(t, memory.New()) }
+
 func TestIndex_UnreadableRow(t *testing.T) { storetest.TestIndexWithUnreadableRow(t, memory.New()) }
 
 func TestStore_InboxCheck(t *testing.T) { storetest.TestInboxCheck(t, memory.New()) }

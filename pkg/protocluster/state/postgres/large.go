@@ -2,11 +2,16 @@ package postgres
 
 import (
 	"bytes"
+	"context"
 	"fmt"
+	"slices"
 	"strings"
+
+	"github.com/jackc/pgx/v5"
 )
 
-// This file passes the large states of a batch of saves to the statement of change.go, whose other parameters are arrays.
+// This file passes the large states of a batch of saves to the statement of change.go, whose other parameters are arrays. It also
+// chooses their compression.
 //
 // The driver and the server copy an array several times, and need new memory for each copy of a large one. The large states of a
 // batch therefore share a parameter of their own. A statement for each would do as well, but the server would then lock the first
@@ -57,4 +62,26 @@ func (l largeStates) addTo(statement string, args columns) (string, columns) {
 	// The states come last, because the driver copies its buffer whenever another argument outgrows it.
 	state := fmt.Sprintf(stateFromEither, len(args)+1, len(args)+2)
 	return strings.Replace(statement, stateFromArray, state, 1), append(args, l.offsets, l.joined)
+}
+
+const (
+	// selectLZ4 reports whether the server supports lz4 and default_toast_compression is not configured.
+	selectLZ4 = `SELECT EXISTS (SELECT FROM pg_settings
+		WHERE name = 'default_toast_compression' AND 'lz4' = ANY (enumvals) AND source = 'default')`
+	// useLZ4 applies to the rest of the transaction. A column's own method takes precedence.
+	useLZ4 = `SELECT set_config('default_toast_compression', 'lz4', true)`
+	// compressedFrom is about the size of the smallest row that the server compresses.
+	compressedFrom = 2000
+)
+
+// checkLZ4 sets s.hasLZ4. With the default method, compressing a large state takes most of the time of its save.
+func (s *Store) checkLZ4(ctx context.Context) {
+	_ = s.pool.QueryRow(ctx, selectLZ4, pgx.QueryExecModeExec).Scan(&s.hasLZ4) // if the query is denied, lz4 is not used
+}
+
+// queueCompression adds useLZ4 to p if batch would gain from it.
+func (s *Store) queueCompression(p *pipeline, batch []*saveCall) {
+	if s.hasLZ4 && slices.ContainsFunc(batch, func(c *saveCall) bool { return c.In.size() >= compressedFrom }) {
+		p.queue(useLZ4)
+	}
 }

@@ -27,6 +27,7 @@ func featureFiles() []schema.File {
 		{Name: "effects.sql", Objects: []string{"grain_outbox", "grain_reply"}},
 		{Name: "work.sql", Objects: []string{"grain_schedule", "grain_hold", "grain_pause"}},
 		{Name: "state_indexes.sql", Objects: []string{"grain_index", "grain_index_entry", "grain_index_stale"}},
+		{Name: "maps.sql", Objects: []string{"grain_map"}},
 		{Name: "traces.sql", Objects: []string{traceColumn}},
 		{Name: "indexes.sql", ScansOutbox: true,
 			Objects: []string{"grain_outbox_ready", "grain_outbox_timed", "grain_outbox_holding", "grain_outbox_parked"}},

@@ -49,7 +49,7 @@ func pgBouncer(t *testing.T, server *postgrestest.Server) {
 	statetest.TestStore(t, func(t testing.TB) state.Store {
 		t.Helper()
 		open(t, url)
-		server.Exec(url, "TRUNCATE grain_schedule, grain_hold, grain_pause, grain_outbox, grain_reply, grain_state, grain_event, grain_reminder; DROP FUNCTION grain_index_watch, grain_index_attach, grain_index_wait CASCADE;"+
+		server.Exec(url, "TRUNCATE grain_map, grain_schedule, grain_hold, grain_pause, grain_outbox, grain_reply, grain_state, grain_event, grain_reminder; DROP FUNCTION grain_index_watch, grain_index_attach, grain_index_wait CASCADE;"+
 			"DROP TABLE grain_index, grain_index_entry, grain_index_stale")
 		return open(t, url)
 	})

@@ -28,8 +28,8 @@ const (
 			FROM (`
 	slicedSuffix = `) AS e (key, identity, version, type, state, taken, changed, writer) OFFSET 0) s`
 
-	// selectAsEntry returns one record as an index entry without a key.
-	selectAsEntry = `SELECT NULL::bytea, identity, version, type, ` + wholeState + `, taken, changed, writer
+	// selectAsEntry returns one record as an index entry without a key. Its operand is the expression for the state.
+	selectAsEntry = `SELECT NULL::bytea, identity, version, type, %s, taken, changed, writer
 		FROM grain_state WHERE kind = $1 AND identity = $2`
 )
 
@@ -50,9 +50,9 @@ func (s streamSemaphore) acquire(ctx context.Context) error {
 
 func (s streamSemaphore) release() { <-s }
 
-// loadLarge reads the record of l again, with its state. If ignoreDeadline is set, ctx limits only the wait for the stream to
-// begin.
-func (s *Store) loadLarge(ctx context.Context, l *loadResult, ignoreDeadline bool) error {
+// loadLarge reads the record of l again, with stateExpr as its state. If ignoreDeadline is set, ctx limits only the wait for the
+// stream to begin.
+func (s *Store) loadLarge(ctx context.Context, l *loadResult, stateExpr string, ignoreDeadline bool) error {
 	if err := s.largeLoads.acquire(ctx); err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func (s *Store) loadLarge(ctx context.Context, l *loadResult, ignoreDeadline boo
 		ctx = context.WithoutCancel(ctx)
 	}
 
-	found, err := s.streamEntries(ctx, newPipeline(), s.sendDurable, selectAsEntry, l.id.Kind, l.id.Identity)
+	found, err := s.streamEntries(ctx, newPipeline(), s.sendDurable, fmt.Sprintf(selectAsEntry, stateExpr), l.id.Kind, l.id.Identity)
 	if err != nil {
 		return err
 	}
@@ -79,8 +79,8 @@ func (s *Store) loadLarge(ctx context.Context, l *loadResult, ignoreDeadline boo
 	return nil
 }
 
-// readLargePage is like readPage, but leaves out no state. Like every query, it doesn't wait for a standby.
-func (s *Store) readLargePage(ctx context.Context, q driver.IndexQuery) ([]driver.IndexEntry, error) {
+// readLargePage is like readPage, but with stateExpr for the states. Like every query, it doesn't wait for a standby.
+func (s *Store) readLargePage(ctx context.Context, q driver.IndexQuery, stateExpr string) ([]driver.IndexEntry, error) {
 	if err := s.largePages.acquire(ctx); err != nil {
 		return nil, err
 	}
@@ -88,7 +88,7 @@ func (s *Store) readLargePage(ctx context.Context, q driver.IndexQuery) ([]drive
 
 	p := newPipeline()
 	p.Workload = connection.Queries
-	statement, args := pageStatement(q, wholeState)
+	statement, args := pageStatement(q, stateExpr)
 	return failOnSentinel(s.streamEntries(ctx, p, s.send, statement, args...))
 }
 
@@ -116,9 +116,11 @@ func (s *Store) streamEntries(
 		r.State.JSON = append(slices.Grow(r.State.JSON, size-len(r.State.JSON)), slice...)
 		if isComplete := len(r.State.JSON) == size; isComplete {
 			e.Key = string(key)
+			err := joinMaps(r)
 			entries = append(entries, e)
-			r.State.JSON = nil
+			r.State.JSON, r.Maps = nil, nil
 			size = 0
+			return err
 		}
 		return nil
 	})

@@ -25,6 +25,7 @@ func featureFiles() []schema.File {
 		{Name: "work.sql", Objects: []string{"grain_schedule", "grain_hold", "grain_pause"}},
 		{Name: "state_indexes.sql", Objects: []string{"grain_index", "grain_index_entry", "grain_index_stale",
 			"grain_index_insert", "grain_index_update", "grain_index_clear", "grain_index_delete"}}, // a file may be half applied
+		{Name: "maps.sql", Objects: []string{"grain_map"}},
 		{Name: "traces.sql", Objects: []string{"grain_outbox.traceparent"}, ScansOutbox: true}, // the table is STRICT
 		{Name: "indexes.sql", Objects: []string{"grain_outbox_ready", "grain_outbox_timed", "grain_outbox_holding"}, ScansOutbox: true},
 		{Name: "senders.sql", Objects: []string{"grain_outbox_sender"}, ScansOutbox: true},

@@ -11,7 +11,8 @@ import (
 // is the version at which the column state was written.
 
 const (
-	selectState = `SELECT version, epoch, counter, writer, type, state, taken, changed FROM grain_state WHERE kind = ? AND identity = ?`
+	stateColumns = `version, epoch, counter, writer, type, state, taken, changed`
+	selectState  = `SELECT ` + stateColumns + ` FROM grain_state WHERE kind = ? AND identity = ?`
 	// claimState reads or creates a row and records the fencing token, so that writes with an
 	// older token are rejected. It returns no row if a newer activation has claimed the
 	// identity.
@@ -19,7 +20,7 @@ const (
 		VALUES (?, ?, 0, ?, ?, 0, 0, 0, ?)
 		ON CONFLICT DO UPDATE SET epoch = excluded.epoch, counter = excluded.counter
 			WHERE (epoch, counter) <= (excluded.epoch, excluded.counter)
-		RETURNING version, epoch, counter, writer, type, state, taken, changed`
+		RETURNING ` + stateColumns
 	// updateState applies a driver.Change, if the row has the version that it is based on and no newer fencing token. A change without
 	// a token keeps the stored one. The parameters are these fields of the change:
 	//

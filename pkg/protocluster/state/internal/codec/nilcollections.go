@@ -45,7 +45,7 @@ func (c *Codec) NilCollections(v any) (u NilCollections) {
 	return u
 }
 
-// EncodeWithNils is like Encode, but treats the maps and slices in u as nil if they are empty.
+// EncodeWithNils is like EncodeWithMarkers, but treats the maps and slices in u as nil if they are empty.
 func (c *Codec) EncodeWithNils(v any, u NilCollections) ([]byte, error) {
 	copied := reflect.ValueOf(c.newValue())
 	copied.Elem().Set(reflect.ValueOf(v).Elem())
@@ -55,5 +55,5 @@ func (c *Codec) EncodeWithNils(v any, u NilCollections) ([]byte, error) {
 			f.SetZero()
 		}
 	}
-	return c.Encode(copied.Interface())
+	return c.EncodeWithMarkers(copied.Interface())
 }

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/mapfield"
 )
 
 // This file works out from a type alone whether its values survive being encoded as JSON and decoded again. If they all do, the codec
@@ -40,7 +42,7 @@ func nestedRisk(t reflect.Type, seen map[reflect.Type]roundTripRisk) (r roundTri
 	seen[t] = lossy // a recursive value can exceed the decoder's depth limit
 	defer func() { seen[t] = r }()
 	switch {
-	case t == reflect.TypeFor[time.Time]():
+	case t == reflect.TypeFor[time.Time](), mapfield.IsMap(t): // the values of a state.Map have their own check
 		return lossless
 	case hidesAllFields(t), embedsMarshaler(t) && t.NumField() > 1:
 		return dropsFields

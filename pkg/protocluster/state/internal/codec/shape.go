@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/mapfield"
 )
 
 // This file describes the JSON of a Go type or protobuf message as a tree of shapes. Comparing the shapes of two releases shows
@@ -34,6 +35,7 @@ type shape struct {
 	Fields   map[string]*shape `json:"fields,omitempty"`  // of an object, or the variants by name
 	Elem     *shape            `json:"elem,omitzero"`     // of a list or a map
 	Duration bool              `json:"duration,omitzero"` // an integer that counts nanoseconds
+	Rows     bool              `json:"rows,omitzero"`     // a map that is a state.Map
 	Sample   json.RawMessage   `json:"sample,omitempty"`  // added by hand to replace the made-up values; null leaves the part out
 }
 
@@ -89,6 +91,11 @@ func goShape(t reflect.Type, outer []reflect.Type) *shape {
 		return &shape{Type: "int64", Duration: true}
 	case t == reflect.TypeFor[json.Number]():
 		return &shape{Type: "number"}
+	case mapfield.IsMap(t):
+		ordinary := mapfield.OrdinaryType(t)
+		s := goShape(reflect.MapOf(ordinary.Key(), ordinary.Elem().Elem()), inner)
+		s.Rows = true
+		return s
 	case hasMarshaler(t), decodesOnlyFromText(t):
 		return customShape(t)
 	case k == reflect.Slice && t.Elem().Kind() == reflect.Uint8 && !hasMarshaler(t.Elem()):

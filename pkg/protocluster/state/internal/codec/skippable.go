@@ -80,6 +80,9 @@ type partToDecode struct {
 // withoutLongCollections returns the part of v, whose encoding is data, that must be decoded to learn how v would load. That may be
 // all of it.
 func (c *Codec) withoutLongCollections(v any, data []byte) partToDecode {
+	part := c.withoutMapEntries(v, data)
+	v, data = part.value, part.data
+
 	whole := reflect.ValueOf(v).Elem()
 	var omitted []int
 	omittedSize := 0
@@ -106,6 +109,17 @@ func (c *Codec) withoutLongCollections(v any, data []byte) partToDecode {
 	return partToDecode{value: rest.Interface(), data: shorter, omitted: omitted}
 }
 
+// withoutMapEntries returns v, whose encoding is data, with each state.Map empty. A Lower function stores their entries like any
+// other part of the state, so it leaves them.
+func (c *Codec) withoutMapEntries(v any, data []byte) partToDecode {
+	if !c.HasMaps() || c.lower != nil {
+		return partToDecode{value: v, data: data}
+	}
+	rest := c.maps.WithoutEntries(v)
+	data, _ = c.Encode(rest) // v has been encoded, and decoding would fail without data
+	return partToDecode{value: rest, data: data}
+}
+
 // overestimateSize estimates the length of a collection's encoding, and usually errs on the high side.
 func overestimateSize(collection reflect.Value) int {
 	const growth = 8 // for names, digits and the contents of strings
@@ -117,7 +131,7 @@ func overestimateSize(collection reflect.Value) int {
 	return collection.Len() * int(each) * growth
 }
 
-// reload is like Read for data, the stored form of v. The result shares no memory with v, so its user may modify it.
+// reload is like Read for data, the stored form of v. Its user may modify the result, except for a state.Map, which is a view of that in v.
 func (c *Codec) reload(v any, version int, data []byte) (any, error) {
 	toDecode := c.withoutLongCollections(v, data)
 	loaded, err := c.Read(version, toDecode.data)
@@ -131,6 +145,9 @@ func (c *Codec) reload(v any, version int, data []byte) (any, error) {
 	}
 	if len(toDecode.omitted) > 0 {
 		c.Unalias(loaded)
+	}
+	for i := range c.maps {
+		c.maps[i].ShareView(v, loaded)
 	}
 	return loaded, nil
 }

@@ -73,7 +73,7 @@ func (f Format) Read(ctx context.Context, store driver.Store, id cluster.Identit
 		*r = now
 	}
 
-	if value, _, err = f.codec.ReadState(r.State.Type, r.State.JSON); err != nil {
+	if value, _, err = f.codec.ReadRecord(*r); err != nil {
 		return nil, fmt.Errorf("%w: %w", wire.ErrUnreadable, err)
 	}
 	return value, nil

@@ -22,12 +22,18 @@ type history struct {
 const maxMessages = 3
 
 // options is a set of kind options.
-type options struct{ journal, batch, dedupe, pure bool }
+type options struct {
+	journal, batch, dedupe, pure bool
+	inMap                        bool // the marks are in a state.Map, which a journal can't have
+}
 
 // allOptions lists every combination.
 var allOptions = func() (all []options) {
 	for i := range 16 {
-		all = append(all, options{i&1 != 0, i&2 != 0, i&4 != 0, i&8 != 0})
+		all = append(all, options{i&1 != 0, i&2 != 0, i&4 != 0, i&8 != 0, false})
+	}
+	for i := range 8 {
+		all = append(all, options{batch: i&1 != 0, dedupe: i&2 != 0, pure: i&4 != 0, inMap: true})
 	}
 	return all
 }()
@@ -36,6 +42,8 @@ func (o options) String() string {
 	text := "keep"
 	if o.journal {
 		text = "journal"
+	} else if o.inMap {
+		text = "map"
 	}
 	for i, set := range []bool{o.batch, o.dedupe, o.pure} {
 		if set {

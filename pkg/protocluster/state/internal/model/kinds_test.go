@@ -37,11 +37,51 @@ func (l *Ledger) apply(e *Edit) {
 
 func (l *Ledger) answer() answer { return replyOf(strings.Join(l.Marks, "")) }
 
+// A MapLedger is a Ledger whose marks are in a state.Map, by their positions.
+type MapLedger struct {
+	Marks state.Map[int, string]
+	Ratio float64
+}
+
+func (m *MapLedger) ledger() *Ledger {
+	l := &Ledger{Ratio: m.Ratio}
+	for i := range m.Marks.Len() {
+		l.Marks = append(l.Marks, *m.Marks.Get(i))
+	}
+	return l
+}
+
+// apply adds a mark with Set, and removes one by changing the later values in place.
+func (m *MapLedger) apply(e *Edit) {
+	l := m.ledger()
+	l.apply(e)
+	m.Ratio = l.Ratio
+	for i, mark := range l.Marks {
+		if held := m.Marks.Get(i); held != nil {
+			*held = mark
+		} else {
+			m.Marks.Set(i, &mark)
+		}
+	}
+	m.Marks.Delete(len(l.Marks))
+}
+
+// ledgerOf returns the state of the actor of ctx, or a copy of it if that is a MapLedger.
+func ledgerOf(ctx actor.Context) *Ledger {
+	if id, _ := cluster.IdentityOf(ctx); strings.HasPrefix(id.Kind, "map") {
+		return state.Of[MapLedger](ctx).ledger()
+	}
+	return state.Of[Ledger](ctx)
+}
+
 // edit changes the state of a kind with the options o.
 func (o options) edit(ctx actor.Context, e *Edit) {
-	if o.journal {
+	switch {
+	case o.journal:
 		state.Raise(ctx, e)
-	} else {
+	case o.inMap:
+		state.Of[MapLedger](ctx).apply(e)
+	default:
 		state.Of[Ledger](ctx).apply(e)
 	}
 }
@@ -51,6 +91,8 @@ func (o options) kind(store state.Store, props *actor.Props) cluster.Kind {
 	opts := []cluster.KindOption{cluster.WithoutLoadShedding(), state.Keep(store, state.Type[Ledger]{})}
 	if o.journal {
 		opts[1] = state.KeepJournal(store, state.Journal[Ledger, Edit]{Apply: (*Ledger).apply, Every: 2})
+	} else if o.inMap {
+		opts[1] = state.Keep(store, state.Type[MapLedger]{})
 	}
 	for i, set := range []bool{o.batch, o.dedupe, o.pure} {
 		if set {
@@ -66,7 +108,7 @@ var errFailed = errors.New("the script says to fail")
 
 // respond gives the response that belongs to end, if there is one.
 func respond(ctx actor.Context, end word) {
-	switch ledger := state.Of[Ledger](ctx); end {
+	switch ledger := ledgerOf(ctx); end {
 	case reply, nan, badPost, poison:
 		ctx.Respond(&Ledger{Marks: slices.Clone(ledger.Marks)})
 	case alias:

@@ -100,7 +100,7 @@ func (w *workload) receive(ctx actor.Context, o options) {
 	case *state.Reminder:
 		o.edit(ctx, &Edit{Mark: w.jobOf(m.Name).mark("r")})
 	case bool:
-		ctx.Respond(&Ledger{Marks: slices.Clone(state.Of[Ledger](ctx).Marks)})
+		ctx.Respond(&Ledger{Marks: slices.Clone(ledgerOf(ctx).Marks)})
 	}
 }
 

@@ -107,6 +107,7 @@ func (sf *stepFinisher) gatherFacts(end commit.End) {
 		return
 	}
 	sf.encodeAndAudit()
+	sf.auditMaps()
 	sf.facts.Changed = sf.unstorableErr != nil || s.undoFailed || sf.workingCopy.changedSince(&s.savepoint, sf.encoded)
 }
 

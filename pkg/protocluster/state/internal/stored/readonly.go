@@ -13,13 +13,15 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 
 	"github.com/protocluster/workshop/internal/grainoptions"
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/codec"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
 
 // This file checks that read-only handlers leave the state alone. A read is a step (one run of a handler or continuation) that is
 // declared not to change the state. An audit encodes the state after a read anyway, and fails the read if the state has changed. Only a
-// large state is spared some of the audits. The same goes for every handler of a journal, whose state only events may change.
+// large state is spared some of the audits. The same goes for every handler of a journal, whose state only events may change, and for
+// the entries of a state.Map that a handler has not asked for.
 
 // A readOnlyCode is the code that has declared a read: a method that is marked NO_SIDE_EFFECTS, or all the handlers of a kind
 // that call ReadOnly. The handlers of a journal count as one more.
@@ -70,7 +72,8 @@ func (s *step) alwaysAudited() bool {
 
 // An auditor decides which reads of an activation are audited.
 type auditor struct {
-	limiter codec.CheckLimiter
+	limiter    codec.CheckLimiter
+	mapLimiter codec.CheckLimiter // see auditMaps
 	// unaudited holds the read-only code that has run since the state was last compared. Any of it may have made the change
 	// that the next audit finds.
 	unaudited []*readOnlyCode
@@ -163,4 +166,30 @@ func (sf *stepFinisher) audit() {
 		}
 	}
 	sf.auditor.limiter.Checked(began, size, &sf.auditBudget)
+}
+
+// auditMaps makes the step invalid if an entry of a state.Map has been changed through a pointer from an earlier call. No save would
+// include such a change. Large maps are spared some of these audits, by the same rule as reads, but never the last one.
+func (sf *stepFinisher) auditMaps() {
+	s, w, limiter := sf.step, sf.workingCopy, &sf.auditor.mapLimiter
+	if !w.codec.HasMaps() {
+		return
+	}
+	_, isLastStep := s.ctx.Message().(*actor.Stopping)
+	if due := isLastStep || sf.keepsMapPointers.Load() || limiter.Due(); !due {
+		return
+	}
+
+	began := time.Now()
+	size, err := w.maps.Audit()
+	limiter.Checked(began, size, &sf.auditBudget)
+	if err == nil {
+		return
+	}
+
+	sf.keepsMapPointers.Store(true)
+	err = sf.refusedError(err)
+	sf.client.Warn(err.Error()) // the step may have no caller
+	s.invalidErr = cmp.Or(s.invalidErr, err)
+	sf.facts.End = commit.Invalid
 }

@@ -120,6 +120,7 @@ func (sv *saver) prepare(c *changes) transaction {
 		Replies:  slices.Clip(lastOfEach(c.replies, replyKey)),
 		Indexes:  sv.index.ForSave(c.indexKeys),
 	}
+	c.mapRows.AddTo(change)
 	sv.addReminders(change, lastOfEach(c.reminders, reminderName))
 
 	tx := transaction{change: change, erase: c.erase, keptTopics: c.resubscribed}
@@ -181,6 +182,9 @@ func (sv *saver) warnIfLarge(c *driver.Change) {
 func sizeOf(c *driver.Change) int {
 	n := len(c.State.JSON)
 	for _, e := range c.Events {
+		n += len(e.JSON)
+	}
+	for _, e := range c.MapEntries {
 		n += len(e.JSON)
 	}
 	for _, m := range c.Posted {

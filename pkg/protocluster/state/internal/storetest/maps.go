@@ -1,0 +1,102 @@
+package storetest
+
+import (
+	"encoding/json"
+	"errors"
+	"reflect"
+	"slices"
+	"testing"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
+)
+
+// MapMarker is what the row of a state has in place of the entries of a state.Map.
+const MapMarker = `"in the table grain_map"`
+
+// TestMaps checks that the entries of a state.Map are saved with their state, and read as part of it. The store must be empty.
+func TestMaps(t testing.TB, s driver.Store) {
+	t.Helper()
+	const (
+		both   = `{"A":` + MapMarker + `,"note":` + MapMarker + `,"B":` + MapMarker + `}` // no rows belong to the note
+		oddKey = "é \"\\\x1e'%s<"
+	)
+	id := cluster.Identity{Kind: "stock", Identity: "north"}
+	index := driver.IndexID{Kind: id.Kind, Name: "all"}
+	entry := func(field, key, value string) driver.MapEntry {
+		return driver.MapEntry{Field: field, Key: key, JSON: []byte(value)}
+	}
+	change := func(from uint64, cleared []string, entries ...driver.MapEntry) *driver.Change {
+		return &driver.Change{ID: id, Writer: from + 1, From: from, Version: from + 1, State: driver.Value{Type: 1, JSON: []byte(both)},
+			ClearedMaps: cleared, MapEntries: entries, Indexes: []driver.IndexKeys{{Name: index.Name, Keys: []string{"key"}}}}
+	}
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	want := func(a, b string, maps ...string) {
+		t.Helper()
+		wantWholeState(t, s, index, id, `{"A":`+a+`,"note":`+MapMarker+`,"B":`+b+`}`, maps)
+	}
+	must(errorOf(s.OpenIndex(t.Context(), index)))
+	must(s.Reindex(t.Context(), index, nil, driver.IndexProgress{Built: true}))
+
+	namesake := change(0, nil, entry("A", "other", `0`))
+	namesake.ID.Kind, namesake.Indexes = "shop", nil
+	must(s.Save(t.Context(), namesake))
+	first := change(0, []string{"A", "B"}, entry("A", "x", `{"n":"\u0000"}`), entry("A", oddKey, `null`), entry("B", "", `"b"`))
+	must(s.Save(t.Context(), first))
+	quotedOddKey, err := json.Marshal(oddKey)
+	must(err)
+	want(`{"x":{"n":"\u0000"},`+string(quotedOddKey)+`:null}`, `{"":"b"}`, "A", "B")
+
+	must(s.Save(t.Context(), change(1, nil, entry("A", "x", `2`))))
+	must(s.Save(t.Context(), change(2, nil, driver.MapEntry{Field: "A", Key: oddKey})))
+	want(`{"x":2}`, `{"":"b"}`, "A", "B")
+
+	replace := change(3, []string{"A"}, entry("A", "x", `3`), entry("A", "y", `4`))
+	for range 2 { // a repeat must not clear what the change has written
+		must(s.Save(t.Context(), replace))
+		want(`{"x":3,"y":4}`, `{"":"b"}`, "A", "B")
+	}
+
+	must(errorOf(s.Load(t.Context(), id, actor.Token{Epoch: 2})))
+	fenced := change(4, []string{"B"}, entry("A", "x", `5`), driver.MapEntry{Field: "A", Key: "y"})
+	fenced.Token = actor.Token{Epoch: 1}
+	for _, stale := range []*driver.Change{first, fenced} {
+		if err := s.Save(t.Context(), stale); !errors.Is(err, driver.ErrStale) {
+			t.Errorf("Save of an outdated change = %v, want ErrStale", err)
+		}
+	}
+	want(`{"x":3,"y":4}`, `{"":"b"}`, "A", "B")
+
+	erase := change(4, nil, entry("B", "new", `6`))
+	for range 2 {
+		must(s.Erase(t.Context(), erase))
+		want(MapMarker, `{"new":6}`, "B")
+	}
+	if r, err := s.Load(t.Context(), namesake.ID, actor.Token{}); err != nil || !slices.Equal(r.Maps, []string{"A"}) {
+		t.Errorf("another kind's identity has the maps %q (error: %v), want A", r.Maps, err)
+	}
+}
+
+// wantWholeState checks the state and the maps of id, as each kind of read returns them. It is the only identity in index.
+func wantWholeState(t testing.TB, s driver.Store, index driver.IndexID, id cluster.Identity, state string, maps []string) {
+	t.Helper()
+	loaded, loadErr := s.Load(t.Context(), id, actor.Token{})
+	page, pageErr := s.Entries(t.Context(), driver.IndexQuery{IndexID: index, End: "\xff", Limit: 10})
+	if err := errors.Join(loadErr, pageErr); err != nil || len(page) != 1 {
+		t.Fatalf("found %d entries (error: %v), want 1", len(page), err)
+	}
+
+	for _, r := range []driver.Record{loaded, page[0].Record} {
+		var got, want any
+		err := errors.Join(json.Unmarshal(r.State.JSON, &got), json.Unmarshal([]byte(state), &want))
+		if err != nil || !reflect.DeepEqual(got, want) || !slices.Equal(r.Maps, maps) {
+			t.Errorf("read %s with the maps %q (error: %v), want %s with %q", r.State.JSON, r.Maps, err, state, maps)
+		}
+	}
+}
