@@ -36,3 +36,23 @@ func TestBatch_KeepsSimilarHeadersApart(t *testing.T) {
 	}
 	assert.Equal(t, want, got)
 }
+
+func TestBatch_AllocatesOnceForARepeatedHeader(t *testing.T) {
+	const messages = 100
+	types, _ := wire.NewTypes()
+	allocations := func(meta *actor.Meta) float64 {
+		b, r := new(wire.Batch), wire.NewReader(types, "a:1")
+		return testing.AllocsPerRun(10, func() {
+			b.Reset()
+			fill(t, types, b, messages, 1, meta)
+			b.Seal()
+			raw, _ := wire.BatchOf(b.AppendFrame(nil))
+			require.NoError(t, r.Read(raw))
+			for r.Next() {
+				_, _ = r.Message()
+			}
+		})
+	}
+	extra := allocations(&actor.Meta{Header: map[string]string{"key": "value"}}) - allocations(new(actor.Meta))
+	assert.Less(t, extra, float64(messages)/2)
+}
