@@ -35,11 +35,8 @@ func (d *delivery) send(ctx context.Context) error {
 	if err := d.check(ctx); err != nil {
 		return err
 	}
-	e := actor.Envelope{Message: d.call.outbound()}
-	if d.call.header != nil || d.call.Method != "" {
-		e.Meta = &actor.Meta{Header: d.call.headers(), Method: d.call.Method}
-	}
 
+	e := d.call.oneWayEnvelope()
 	for {
 		pid, err := d.sendAtOnce(ctx, e)
 		if errors.Is(err, errNeedsLookup) {
@@ -54,7 +51,15 @@ func (d *delivery) send(ctx context.Context) error {
 	}
 }
 
-// sendAtOnce makes an attempt that waits for nothing but room. It also returns the destination.
+func (c *Call) oneWayEnvelope() actor.Envelope {
+	e := actor.Envelope{Message: c.outbound()}
+	if c.header != nil || c.Method != "" {
+		e.Meta = &actor.Meta{Header: c.headers(), Method: c.Method}
+	}
+	return e
+}
+
+// sendAtOnce makes an attempt that waits for nothing but room. It also returns the destination. d.failed may be nil.
 func (d *delivery) sendAtOnce(ctx context.Context, e actor.Envelope) (*actor.PID, error) {
 	n, id := d.node, d.id.internal()
 	pid, located := n.directory.Destination(ctx, id)
@@ -98,7 +103,7 @@ func (d *delivery) sendAfterLookup(ctx context.Context, e actor.Envelope) (*acto
 func (d *delivery) hold(ctx context.Context, to *actor.PID, e actor.Envelope) error {
 	until := d.until
 	if d.call.noWait {
-		until = d.failed.began
+		until = d.node.began // any time in the past
 	}
 	return d.node.sends.Send(ctx, until, d.id.internal(), to, e)
 }

@@ -147,7 +147,7 @@ func TestSend_BlocksOnlyForAFullGrain(t *testing.T) {
 
 		began := time.Now()
 		const wait = false
-		err := client.Internal(bridge.Key{}).SendTo(t.Context(), full, client.Internal(bridge.Key{}).OneWay(t.Context(), -1), wait)
+		err := client.Internal(bridge.Key{}).Multicast(t.Context(), -1).SendTo(t.Context(), full, wait)
 		require.ErrorIs(t, err, actor.ErrOverloaded)
 		sendNumbers(t, client, other, 0, 2, 0)
 		require.NoError(t, client.Internal(bridge.Key{}).AwaitSends(t.Context(), other))
