@@ -19,6 +19,11 @@ func Unmarshal(data []byte, into any) error { return decode(data, into, json.Unm
 func UnmarshalStrict(data []byte, into any) error { return decode(data, into, strictly) }
 
 func strictly(data []byte, into any) error {
+	if tryStrictly(data, into) {
+		return nil
+	}
+
+	reflect.ValueOf(into).Elem().SetZero()
 	r := json.NewDecoder(bytes.NewReader(data))
 	r.DisallowUnknownFields()
 	if err := r.Decode(into); err != nil {
