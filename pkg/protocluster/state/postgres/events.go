@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
@@ -15,18 +16,36 @@ import (
 // their positions. A position is a number from a sequence that all events share.
 
 const (
-	selectEvents = `SELECT kind, identity, version, position, recorded, type, event::text FROM grain_event e `
+	eventColumns = `version, position, recorded, type, event`
 	// eventsAfter reads the events of an identity q that follow the version after. A limit must follow it.
-	eventsAfter    = selectEvents + `WHERE e.kind = q.kind AND e.identity = q.identity AND e.version > after ORDER BY e.version LIMIT `
-	selectJournals = `SELECT e.* FROM unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[]) AS q (kind, identity, after, most),
-		LATERAL (` + eventsAfter + `most) e`
+	eventsAfter = `SELECT ` + eventColumns + ` FROM grain_event e
+		WHERE e.kind = q.kind AND e.identity = q.identity AND e.version > after ORDER BY e.version LIMIT `
+	selectJournals = `SELECT q.n, e.* FROM unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[])
+		WITH ORDINALITY AS q (kind, identity, after, most, n), LATERAL (` + eventsAfter + `most) e`
 	// selectFeed reads the events of the kind $1 that follow the position $2. A limit must follow it.
-	selectFeed = selectEvents + `WHERE (kind, position) > ($1, $2) AND kind <= $1 ORDER BY kind, position LIMIT `
+	selectFeed = `SELECT identity, ` + eventColumns + ` FROM grain_event
+		WHERE (kind, position) > ($1, $2) AND kind <= $1 ORDER BY kind, position LIMIT `
 )
 
-func scanEvent(row pgx.CollectableRow) (e driver.Event, err error) {
-	err = row.Scan(&e.ID.Kind, &e.ID.Identity, &e.Version, &e.Position, &e.At, &e.Type, &e.JSON)
-	return e, err
+// queueEvents is like queueRows for a query whose rows have a column of type Owner, followed by eventColumns. The function idOf
+// returns the identity that the first column stands for.
+func queueEvents[Owner any](p *pipeline, into *[]driver.Event, idOf func(Owner) cluster.Identity, query string, args ...any) {
+	p.queue(query, args...).Query(func(rows pgx.Rows) error {
+		*into = nil
+
+		// pgx scans into these types without reflection.
+		var owner Owner
+		var version, position int64
+		var typeVersion int32
+		var recorded pgtype.Timestamptz
+		var data []byte
+		_, err := pgx.ForEachRow(rows, []any{&owner, &version, &position, &recorded, &typeVersion, &data}, func() error {
+			value := driver.Value{Type: int(typeVersion), JSON: data}
+			*into = append(*into, driver.Event{ID: idOf(owner), Version: uint64(version), Position: uint64(position), At: recorded.Time, Value: value})
+			return nil
+		})
+		return err
+	})
 }
 
 // journalQuery is the input of a Journal call.
@@ -48,7 +67,18 @@ func (s *Store) journalBatch(ctx context.Context, batch []*group.Call[cluster.Id
 	for _, c := range batch {
 		rows.add(c.Key.Kind, c.Key.Identity, int64(c.In.after), int64(c.In.limit))
 	}
-	events, err := queryAllDurable(ctx, s, scanEvent, selectJournals, rows...)
+
+	var events []driver.Event
+	p := newPipeline()
+	queueEvents(p, &events, func(n int64) cluster.Identity { return batch[n-1].Key }, selectJournals, rows...)
+	if err := s.sendDurable(ctx, p); err != nil {
+		return err
+	}
+	if len(batch) == 1 { // as in a long replay
+		batch[0].Out = events
+		return nil
+	}
+
 	found := make(map[cluster.Identity][]driver.Event, len(batch))
 	for _, e := range events {
 		found[e.ID] = append(found[e.ID], e)
@@ -56,7 +86,7 @@ func (s *Store) journalBatch(ctx context.Context, batch []*group.Call[cluster.Id
 	for _, c := range batch {
 		c.Out = found[c.Key]
 	}
-	return err
+	return nil
 }
 
 // Positions are assigned before commit, so a higher position can become visible
@@ -97,7 +127,8 @@ func (s *Store) Feed(ctx context.Context, kind string, after uint64, limit int) 
 
 	var events []driver.Event
 	p = newPipeline()
-	queueRows(p, &events, scanEvent, `SELECT * FROM (`+selectFeed+`$4) e WHERE position <= $3`, kind, int64(after), highest, limit)
+	idOf := func(identity string) cluster.Identity { return cluster.Identity{Kind: kind, Identity: identity} }
+	queueEvents(p, &events, idOf, `SELECT * FROM (`+selectFeed+`$4) e WHERE position <= $3`, kind, int64(after), highest, limit)
 	s.queueAwaitStandby(p)
 	if err := s.sendToPrimary(ctx, p); err != nil {
 		return nil, err
