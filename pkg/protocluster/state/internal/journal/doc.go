@@ -16,5 +16,5 @@
 //   - An activation never starts from events that a stamp shows to be incomplete.
 //
 // journal.go also pages through the events of one identity. follow.go reads those of a whole kind in order, for state.Follow
-// and state.Projection.
+// and the projections.
 package journal
