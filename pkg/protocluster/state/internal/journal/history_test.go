@@ -1,6 +1,7 @@
 package journal_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -147,7 +148,9 @@ func TestKeepJournal_GapIsAnError(t *testing.T) {
 func TestKeepJournal_ChangeWithoutEventKeepsTheSnapshot(t *testing.T) {
 	store := memory.New()
 	kind := func(store state.Store) cluster.Kind {
-		return statefixture.Scripted(nil, state.KeepJournal(store, state.Journal[statefixture.Account, Booked]{Apply: func(a *statefixture.Account, b *Booked) { a.Cents += b.Cents }}))
+		return statefixture.Scripted(nil, state.KeepJournal(store, state.Journal[statefixture.Account, Booked]{
+			Every: 100, Apply: func(a *statefixture.Account, b *Booked) { a.Cents += b.Cents },
+		}))
 	}
 	snapshots := make(map[uint64]bool)
 	statefixture.RunScript(t, func(s statefixture.Script) {
@@ -363,4 +366,58 @@ func TestKeepJournal_LiftsWithoutAFutileReplay(t *testing.T) {
 	applied = 0
 	rebuilds(t, store, lifting, Price{17})
 	assert.Zero(t, applied)
+}
+
+// A decodeCounter is an event that counts in decodes how often it is decoded.
+type decodeCounter struct{}
+
+var decodes atomic.Int64
+
+func (decodeCounter) MarshalJSON() ([]byte, error) { return []byte("1"), nil }
+
+func (*decodeCounter) UnmarshalJSON([]byte) error {
+	decodes.Add(1)
+	return nil
+}
+
+func TestReplay_DecodesEachEventOnce(t *testing.T) {
+	j := state.Journal[statefixture.Account, decodeCounter]{Every: 1000, Apply: func(a *statefixture.Account, _ *decodeCounter) { a.Cents++ }}
+	statefixture.RunScript(t, func(s statefixture.Script) {
+		for _, total := range []int64{20, 40} {
+			for range 20 {
+				s.Do(func(ctx actor.Context) { state.Raise(ctx, &decodeCounter{}) })
+			}
+			s.Deactivate()
+			decodes.Store(0)
+			s.WantCents(total)
+			assert.Equal(s, total, decodes.Load())
+		}
+	}, statefixture.Scripted(nil, state.KeepJournal(memory.New(), j)))
+}
+
+// replaysApart checks that the state and its replica don't share an event that Apply keeps and changes. The function cents returns
+// a number in the event, which must start at 0.
+func replaysApart[E any](t *testing.T, newEvent func() *E, cents func(*E) *int64) {
+	t.Helper()
+	type holder struct{ First *E }
+	j := state.Journal[holder, E]{Every: 1000, Apply: func(h *holder, e *E) {
+		h.First = cmp.Or(h.First, e)
+		*cents(h.First)++
+	}}
+	statefixture.RunScript(t, func(s statefixture.Script) {
+		for i := range int64(3) {
+			s.Do(func(ctx actor.Context) {
+				state.Raise(ctx, newEvent())
+				assert.Equal(s, i+1, *cents(state.Of[holder](ctx).First))
+			})
+			s.Deactivate()
+		}
+	}, statefixture.Scripted(nil, state.KeepJournal(memory.New(), j)))
+}
+
+func TestReplay_GivesTheReplicaItsOwnEvents(t *testing.T) {
+	type list struct{ Cents []int64 }
+	replaysApart(t, func() *Booked { return new(Booked) }, func(b *Booked) *int64 { return &b.Cents })
+	replaysApart(t, func() *list { return &list{[]int64{0}} }, func(l *list) *int64 { return &l.Cents[0] })
+	replaysApart(t, func() *wrapperspb.Int64Value { return wrapperspb.Int64(0) }, func(v *wrapperspb.Int64Value) *int64 { return &v.Value })
 }

@@ -64,6 +64,12 @@ func (h *History) Extend(events []driver.Value, snapshot *driver.Value, snapshot
 // SnapshotSize returns the size of the latest snapshot in bytes, or zero if there is none.
 func (h *History) SnapshotSize() int { return h.trail.snapshotSize }
 
+// snapshotsEverySave reports whether each save takes a snapshot, which is the default for a small state. The save rewrites the
+// identity's row anyway, and then neither a query nor an activation has to read events.
+func (h *History) snapshotsEverySave() bool {
+	return h.journal.snapshotEvery == 0 && !h.trail.isLarge() && !h.trail.snapshotFailed
+}
+
 // intervalPassed reports whether it is time for a snapshot, the given number of versions after the previous one. By default, a
 // large state waits until replaying its events costs about as much as loading its snapshot.
 func (h *History) intervalPassed(versions uint64) bool {

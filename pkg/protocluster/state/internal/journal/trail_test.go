@@ -114,6 +114,37 @@ func TestLargeState_SnapshotsCostTheSamePerEvent(t *testing.T) {
 	assert.Less(t, large, 2*small)
 }
 
+// A readCountingStore counts the reads of journals.
+type readCountingStore struct {
+	*memory.Store
+
+	reads atomic.Int64
+}
+
+func (s *readCountingStore) Journal(ctx context.Context, id cluster.Identity, after uint64, limit int) ([]state.Event, error) {
+	s.reads.Add(1)
+	return s.Store.Journal(ctx, id, after, limit)
+}
+
+func TestSmallState_IsQueriedWithoutReadingEvents(t *testing.T) {
+	store := &readCountingStore{Store: memory.New()}
+	byCount := state.Index[stock, int]{Kind: "account", Name: "count", Format: state.Journal[stock, added]{Apply: addToStock},
+		Keys: func(s *stock) []int { return []int{s.Counts["0"]} }}
+	statefixture.RunScript(t, func(s statefixture.Script) {
+		s.Deactivate() // lets the index be built
+		for count := 1; count <= 50; count++ {
+			s.Do(addProducts(1))
+			if count%2 == 0 {
+				s.Do(statefixture.RemindIn(time.Hour)) // a save without an event
+			}
+			page, err := byCount.Find(s.Context(), store, count, state.Paging{})
+			require.NoError(s, err)
+			require.Len(s, page.Items, 1)
+		}
+		assert.Zero(s, store.reads.Load())
+	}, stocks(store, state.WithIndex(byCount)))
+}
+
 func TestLargeState_RollsBack(t *testing.T) {
 	statefixture.RunScript(t, func(s statefixture.Script) {
 		s.Do(addProducts(200))

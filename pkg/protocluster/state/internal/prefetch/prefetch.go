@@ -14,7 +14,7 @@ import (
 )
 
 // Limit is the number of events, and of keys, that a store reads ahead at most. It covers the default
-// interval between snapshots.
+// interval between the snapshots of all but very large states.
 const Limit = 128
 
 // A Hint describes the Load of an activation, and says what it will read afterward.
