@@ -20,6 +20,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/test"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/statefixture"
@@ -193,6 +194,59 @@ func TestLargeState_RollsBackToTheLatestSave(t *testing.T) {
 			}, stocks(memory.New()))
 		})
 	}
+}
+
+// An incoming filter may hide the failure of one run of the handler, and what the step did before that run must remain.
+func TestLargeState_RollsBackOneRunOfAHandler(t *testing.T) {
+	failedRun := func(ctx actor.Context) {
+		ctx.Value(grains.StateKey{}).(grains.Steps).RunHandler(ctx, "message", func() bool {
+			addProducts(300)(ctx)
+			return false
+		})
+	}
+	for _, tt := range []struct {
+		name                string
+		erases              bool
+		wantLen, wantOfZero int
+	}{{"after an event", false, 200, 2}, {"after an erasure", true, 1, 1}} {
+		t.Run(tt.name, func(t *testing.T) {
+			statefixture.RunScript(t, func(s statefixture.Script) {
+				s.Do(addProducts(200))
+				s.Do(func(ctx actor.Context) {
+					if tt.erases {
+						state.Erase(ctx)
+					}
+					addProducts(1)(ctx)
+					failedRun(ctx)
+				})
+				for range 2 {
+					s.Do(func(ctx actor.Context) {
+						assert.Len(s, state.Of[stock](ctx).Counts, tt.wantLen)
+						assert.Equal(s, tt.wantOfZero, state.Of[stock](ctx).Counts["0"])
+					})
+					s.Deactivate()
+				}
+			}, stocks(memory.New()))
+		})
+	}
+}
+
+func TestLargeState_RollsBackWithinABatch(t *testing.T) {
+	store := memory.New()
+	statefixture.RunScript(t, func(s statefixture.Script) {
+		s.Do(addProducts(200))
+		s.Do(func(ctx actor.Context) {
+			for range 50 {
+				ctx.Send(ctx.Self(), addProducts(3))
+				ctx.Send(ctx.Self(), thenFail(addProducts(3)))
+			}
+		})
+		for range 2 {
+			s.Do(func(ctx actor.Context) { assert.Equal(s, 51, state.Of[stock](ctx).Counts["0"]) })
+			s.Deactivate()
+		}
+		assert.Greater(s, statefixture.Record(s.T, store, statefixture.Ada()).Taken, uint64(300), "the version of the snapshot")
+	}, stocks(store, state.BatchCommits()))
 }
 
 func TestLargeState_RollsBackInPlaceForAContinuation(t *testing.T) {
