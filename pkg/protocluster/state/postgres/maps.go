@@ -2,14 +2,15 @@ package postgres
 
 import (
 	"bytes"
+	"context"
 
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/mapfield"
 )
 
 // This file has the SQL for the entries of each state.Map. The statement of change.go writes them. A state that turns out to have some
-// is read again, together with them, as a large state is (stream.go). Other states therefore cost nothing more, and can be read from
-// a database that lacks the table.
+// is read again, together with them. Other states therefore cost nothing more, and can be read from a
+// database that lacks the table.
 
 const (
 	// clearMaps deletes the entries of one field for each input c. Like eraseEffects, it runs before updateStates, and locks the
@@ -35,7 +36,9 @@ const (
 	stateWithMaps = wholeState + ` || coalesce(chr(30) || (SELECT json_object_agg(field, entries) FROM (
 		SELECT field, json_object_agg(key, value) AS entries FROM grain_map m
 		WHERE m.kind = grain_state.kind AND m.identity = grain_state.identity GROUP BY field) f), '')`
-	mapsSeparator = "\x1e" // JSON can't contain it
+	// stateWithMapsUnlessLarge is to stateWithMaps what stateUnlessLarge is to wholeState.
+	stateWithMapsUnlessLarge = `(SELECT ` + stateUnlessLarge + ` FROM (SELECT ` + stateWithMaps + ` AS state OFFSET 0) whole)`
+	mapsSeparator            = "\x1e" // JSON can't contain it
 
 	// mapEntryNamed is a condition for listLocked, whose input has the name that mapEntryName returns.
 	mapEntryNamed = ofIdentity + ` AND r.field = split_part(s.name, '"', 1) AND r.key = substr(s.name, strpos(s.name, '"') + 1)`
@@ -56,7 +59,23 @@ func queueClearedMaps(p *pipeline, batch []*saveCall) {
 	p.queueUnlessEmpty(clearMaps, fields)
 }
 
-// joinMaps completes a record whose state may have been read with stateWithMaps.
+// loadWithMaps reads the record of l again, with the entries of its maps. See loadLarge for ignoreDeadline.
+func (s *Store) loadWithMaps(ctx context.Context, l *loadResult, ignoreDeadline bool) error {
+	again, err := s.loads.Do(ctx, l.id, loadInput{form: withMaps})
+	if err != nil {
+		return err
+	}
+	l.replaceRecord(again.Record)
+
+	if stateWasOmitted(l.State) {
+		if err := s.loadLarge(ctx, l, withMaps, ignoreDeadline); err != nil {
+			return err
+		}
+	}
+	return joinMaps(&l.Record)
+}
+
+// joinMaps completes a record that has been read in the form withMaps.
 func joinMaps(r *driver.Record) error {
 	state, maps, found := bytes.Cut(r.State.JSON, []byte(mapsSeparator))
 	if !found {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
@@ -33,6 +34,30 @@ const (
 		FROM grain_state WHERE kind = $1 AND identity = $2`
 )
 
+// A stateForm says whether a read includes the entries of the state's maps; see maps.go.
+type stateForm bool
+
+const (
+	withoutMaps stateForm = false
+	withMaps    stateForm = true
+)
+
+// whole returns the expression for the state of a row of grain_state.
+func (f stateForm) whole() string {
+	if f == withMaps {
+		return stateWithMaps
+	}
+	return wholeState
+}
+
+// applyTo returns a statement in which stateUnlessLarge has the form f.
+func (f stateForm) applyTo(statement string) string {
+	if f == withMaps {
+		return strings.Replace(statement, stateUnlessLarge, stateWithMapsUnlessLarge, 1)
+	}
+	return statement
+}
+
 // stateWasOmitted reports whether stateUnlessLarge has left out the state.
 func stateWasOmitted(state driver.Value) bool { return state.JSON != nil && len(state.JSON) == 0 }
 
@@ -50,9 +75,9 @@ func (s streamSemaphore) acquire(ctx context.Context) error {
 
 func (s streamSemaphore) release() { <-s }
 
-// loadLarge reads the record of l again, with stateExpr as its state. If ignoreDeadline is set, ctx limits only the wait for the
-// stream to begin.
-func (s *Store) loadLarge(ctx context.Context, l *loadResult, stateExpr string, ignoreDeadline bool) error {
+// loadLarge reads the record of l again, with its state. If ignoreDeadline is set, ctx limits only the wait for the stream to
+// begin.
+func (s *Store) loadLarge(ctx context.Context, l *loadResult, form stateForm, ignoreDeadline bool) error {
 	if err := s.largeLoads.acquire(ctx); err != nil {
 		return err
 	}
@@ -61,7 +86,7 @@ func (s *Store) loadLarge(ctx context.Context, l *loadResult, stateExpr string, 
 		ctx = context.WithoutCancel(ctx)
 	}
 
-	found, err := s.streamEntries(ctx, newPipeline(), s.sendDurable, fmt.Sprintf(selectAsEntry, stateExpr), l.id.Kind, l.id.Identity)
+	found, err := s.streamEntries(ctx, newPipeline(), s.sendDurable, fmt.Sprintf(selectAsEntry, form.whole()), l.id.Kind, l.id.Identity)
 	if err != nil {
 		return err
 	}
@@ -69,18 +94,12 @@ func (s *Store) loadLarge(ctx context.Context, l *loadResult, stateExpr string, 
 	if len(found) > 0 {
 		r = found[0].Record
 	}
-
-	if changed := r.Version != l.Version || r.Writer != l.Writer; changed {
-		// What was read ahead belongs to the older record.
-		l.hasEvents = false
-		l.hasKeys = false
-	}
-	l.Record = r
+	l.replaceRecord(r)
 	return nil
 }
 
-// readLargePage is like readPage, but with stateExpr for the states. Like every query, it doesn't wait for a standby.
-func (s *Store) readLargePage(ctx context.Context, q driver.IndexQuery, stateExpr string) ([]driver.IndexEntry, error) {
+// readLargePage is like readPage, but leaves out no state. Like every query, it doesn't wait for a standby.
+func (s *Store) readLargePage(ctx context.Context, q driver.IndexQuery, form stateForm) ([]driver.IndexEntry, error) {
 	if err := s.largePages.acquire(ctx); err != nil {
 		return nil, err
 	}
@@ -88,7 +107,7 @@ func (s *Store) readLargePage(ctx context.Context, q driver.IndexQuery, stateExp
 
 	p := newPipeline()
 	p.Workload = connection.Queries
-	statement, args := pageStatement(q, stateExpr)
+	statement, args := pageStatement(q, form.whole())
 	return failOnSentinel(s.streamEntries(ctx, p, s.send, statement, args...))
 }
 
@@ -116,11 +135,9 @@ func (s *Store) streamEntries(
 		r.State.JSON = append(slices.Grow(r.State.JSON, size-len(r.State.JSON)), slice...)
 		if isComplete := len(r.State.JSON) == size; isComplete {
 			e.Key = string(key)
-			err := joinMaps(r)
 			entries = append(entries, e)
-			r.State.JSON, r.Maps = nil, nil
+			r.State.JSON = nil
 			size = 0
-			return err
 		}
 		return nil
 	})

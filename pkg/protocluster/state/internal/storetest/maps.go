@@ -5,11 +5,13 @@ import (
 	"errors"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/indexkey"
 )
 
 // MapMarker is what the row of a state has in place of the entries of a state.Map.
@@ -73,7 +75,11 @@ func TestMaps(t testing.TB, s driver.Store) {
 	}
 	want(`{"x":3,"y":4}`, `{"":"b"}`, "A", "B")
 
-	erase := change(4, nil, entry("B", "new", `6`))
+	large := `"` + strings.Repeat("é", 200_000) + `"` // PostgreSQL reads it as a stream
+	must(s.Save(t.Context(), change(4, nil, entry("B", "", large))))
+	want(`{"x":3,"y":4}`, `{"":`+large+`}`, "A", "B")
+
+	erase := change(5, nil, entry("B", "new", `6`))
 	for range 2 {
 		must(s.Erase(t.Context(), erase))
 		want(MapMarker, `{"new":6}`, "B")
@@ -88,15 +94,16 @@ func wantWholeState(t testing.TB, s driver.Store, index driver.IndexID, id clust
 	t.Helper()
 	loaded, loadErr := s.Load(t.Context(), id, actor.Token{})
 	page, pageErr := s.Entries(t.Context(), driver.IndexQuery{IndexID: index, End: "\xff", Limit: 10})
-	if err := errors.Join(loadErr, pageErr); err != nil || len(page) != 1 {
-		t.Fatalf("found %d entries (error: %v), want 1", len(page), err)
+	found, findErr := s.Entries(t.Context(), driver.IndexQuery{IndexID: index, Key: "key", End: "key\x00", Limit: indexkey.LookupLimit})
+	if err := errors.Join(loadErr, pageErr, findErr); err != nil || len(page) != 1 || len(found) != 1 {
+		t.Fatalf("found %d and %d entries (error: %v), want 1", len(page), len(found), err)
 	}
 
-	for _, r := range []driver.Record{loaded, page[0].Record} {
+	for _, r := range []driver.Record{loaded, page[0].Record, found[0].Record} {
 		var got, want any
 		err := errors.Join(json.Unmarshal(r.State.JSON, &got), json.Unmarshal([]byte(state), &want))
 		if err != nil || !reflect.DeepEqual(got, want) || !slices.Equal(r.Maps, maps) {
-			t.Errorf("read %s with the maps %q (error: %v), want %s with %q", r.State.JSON, r.Maps, err, state, maps)
+			t.Errorf("read %.200s with the maps %q (error: %v), want %.200s with %q", r.State.JSON, r.Maps, err, state, maps)
 		}
 	}
 }
