@@ -40,7 +40,8 @@ func (m Map[K, V]) Get(key K) *V {
 	return value
 }
 
-// Set makes value the value of key. Later changes to it by the same handler are saved too. A nil value deletes the key.
+// Set makes value the value of key. Changes to it are saved until the handler and its continuations have ended, and m then keeps
+// a copy. A nil value deletes the key.
 func (m *Map[K, V]) Set(key K, value *V) {
 	if value == nil {
 		m.Delete(key)

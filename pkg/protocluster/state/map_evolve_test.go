@@ -117,6 +117,18 @@ func TestMap_LiftCanChangeItsEntries(t *testing.T) {
 	wantStored(t, store, `{"Name":"ada","Scores":{"1":1000}}`, "Scores")
 }
 
+func TestMap_LiftCanGiveEntriesOneValue(t *testing.T) {
+	store := memory.New()
+	overwrite(t, store, `{"Name":"ada"}`)
+	lifted := state.Type[scores]{Version: 2, Lift: func(_ int, _ []byte, s *scores) error {
+		s.Scores.Set(1, new(10))
+		s.Scores.Set(2, s.Scores.Get(1))
+		return nil
+	}}
+	require.NoError(t, release(t, store, lifted, func(s *scores) { *s.Scores.Get(1)++ }))
+	wantStored(t, store, `{"Name":"","Scores":{"1":11,"2":10}}`, "Scores")
+}
+
 func TestMap_RowsThatWereEditedByHand(t *testing.T) {
 	row := func(key, value string) driver.MapEntry {
 		return driver.MapEntry{Field: "Scores", Key: key, JSON: []byte(value)}

@@ -30,7 +30,6 @@ type product struct {
 	Tags  []string  `json:",omitzero"`
 	Price float64   `json:",omitzero"`
 	Sold  time.Time `json:",omitzero"`
-	Cache int       `json:"-"`
 }
 
 type stock struct {
@@ -191,6 +190,23 @@ func TestMap_SeparatesSharedValues(t *testing.T) {
 	})
 }
 
+func TestMap_CopiesWhatComesFromOutside(t *testing.T) {
+	withStock(t, func(s statefixture.Script, store *memory.Store) {
+		usual := &product{Tags: []string{"usual"}}
+		for _, key := range []string{"a", "b"} {
+			s.Do(func(ctx actor.Context) { stockOf(ctx).Products.Get(key).Tags = usual.Tags })
+			s.Do(func(ctx actor.Context) { stockOf(ctx).Retired.Set(key, usual) })
+		}
+		s.Do(func(ctx actor.Context) {
+			stockOf(ctx).Products.Get("a").Tags[0] = "new"
+			stockOf(ctx).Retired.Get("a").Count = 5
+		})
+		assert.Equal(s, &product{Tags: []string{"usual"}}, usual)
+		wantStock(s, store, `{"Products":{"a":{"Count":1,"Tags":["new"]},"b":{"Count":2,"Tags":["usual"]}},
+			"Retired":{"a":{"Count":5,"Tags":["usual"]},"b":{"Count":0,"Tags":["usual"]}}}`)
+	})
+}
+
 func TestMap_RefusesWhatItCannotSave(t *testing.T) {
 	zone, err := time.LoadLocation("Europe/Paris")
 	require.NoError(t, err)
@@ -216,21 +232,23 @@ func TestMap_RefusesWhatItCannotSave(t *testing.T) {
 }
 
 func TestMap_ReportsAChangeThroughAnOldPointer(t *testing.T) {
-	withStock(t, func(s statefixture.Script, store *memory.Store) {
-		var kept *product
-		s.Do(func(ctx actor.Context) {
-			for i := range 500 {
-				stockOf(ctx).Retired.Set(strings.Repeat("k", i), new(product))
-			}
-			kept = stockOf(ctx).Retired.Get("kk")
+	for name, before := range map[string]statefixture.Step{
+		"of a stored entry": func(actor.Context) {},
+		"of a new entry":    func(ctx actor.Context) { stockOf(ctx).Products.Set("a", &product{Count: 1}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			withStock(t, func(s statefixture.Script, store *memory.Store) {
+				var kept *product
+				s.Do(func(ctx actor.Context) {
+					before(ctx)
+					kept = stockOf(ctx).Products.Get("a")
+				})
+				err := s.Try(func(actor.Context) { kept.Count = 9 })
+				require.ErrorContains(s, err, "stock.Products[a] was changed through a pointer from an earlier call")
+				wantStock(s, store, initialStock)
+			})
 		})
-		require.ErrorContains(s, s.Try(func(actor.Context) { kept.Count = 9 }), "stock.Retired[kk] was changed through a pointer from an earlier call")
-		s.Do(func(ctx actor.Context) {
-			assert.Zero(s, stockOf(ctx).Retired.Get("kk").Count)
-			stockOf(ctx).Retired = state.Map[string, product]{}
-		})
-		wantStock(s, store, initialStock)
-	})
+	}
 }
 
 func TestMap_ReplyIsACopy(t *testing.T) {
@@ -244,15 +262,32 @@ func TestMap_ReplyIsACopy(t *testing.T) {
 	})
 }
 
+type (
+	cachingStock struct {
+		Products state.Map[string, cachingProduct]
+	}
+	cachingProduct struct {
+		Count int
+		Cache int `json:"-"`
+	}
+)
+
 func TestMap_IndexKeysSeeTheStoredForm(t *testing.T) {
-	index := state.Index[stock, int]{Kind: "account", Name: "counts", Keys: func(s *stock) (counts []int) {
+	index := state.Index[cachingStock, int]{Kind: "account", Name: "counts", Keys: func(s *cachingStock) (counts []int) {
 		for _, p := range s.Products.All() {
 			counts = append(counts, p.Count+p.Cache)
 		}
 		return counts
 	}}
-	withStock(t, func(s statefixture.Script, store *memory.Store) {
-		s.Do(func(ctx actor.Context) { *stockOf(ctx).Products.Get("a") = product{Count: 5, Cache: 1} })
+	store := memory.New()
+	statefixture.RunScript(t, func(s statefixture.Script) {
+		s.Do(func(ctx actor.Context) {
+			state.Of[cachingStock](ctx).Products.Set("a", &cachingProduct{Count: 1})
+			state.Of[cachingStock](ctx).Products.Set("b", &cachingProduct{Count: 2})
+		})
+		s.Do(func(ctx actor.Context) {
+			*state.Of[cachingStock](ctx).Products.Get("a") = cachingProduct{Count: 5, Cache: 1}
+		})
 		for count, want := range map[int]int{1: 0, 2: 1, 5: 1, 6: 0} {
 			page, err := index.Find(s.Context(), store, count, state.Paging{})
 			require.NoError(s, err)
@@ -261,7 +296,28 @@ func TestMap_IndexKeysSeeTheStoredForm(t *testing.T) {
 				assert.Equal(s, 2, item.State.Products.Len())
 			}
 		}
-	}, state.WithIndex(index))
+	}, statefixture.Scripted(nil, state.Keep(store, state.Type[cachingStock]{}), state.WithIndex(index)))
+}
+
+func TestMap_FailureReplacesAnActivationWithUnstoredFields(t *testing.T) {
+	fillCaches := func(ctx actor.Context) {
+		if _, started := ctx.Message().(*actor.Started); started {
+			for _, p := range state.Of[cachingStock](ctx).Products.All() {
+				p.Cache = 7
+			}
+		}
+	}
+	first := func(ctx actor.Context) *cachingProduct { return state.Of[cachingStock](ctx).Products.Get("a") }
+	statefixture.RunScript(t, func(s statefixture.Script) {
+		s.Do(func(ctx actor.Context) {
+			state.Of[cachingStock](ctx).Products.Set("a", &cachingProduct{Count: 1, Cache: 7})
+		})
+		require.Error(s, s.Try(func(ctx actor.Context) {
+			first(ctx).Count++
+			ctx.Respond(errors.New("failed"))
+		}))
+		s.Do(func(ctx actor.Context) { assert.Equal(s, &cachingProduct{Count: 1, Cache: 7}, first(ctx)) })
+	}, statefixture.Scripted(fillCaches, state.Keep(memory.New(), state.Type[cachingStock]{})))
 }
 
 func TestMap_OfProtobufMessages(t *testing.T) {
@@ -292,6 +348,59 @@ func TestMap_ChangeCostsTheSameInALargerMap(t *testing.T) {
 		return statefixture.BytesPerCall(t, kind, fill, func(ctx actor.Context) { stockOf(ctx).Products.Get("7").Count++ })
 	}
 	assert.Less(t, bytesPerChange(5000), 2*bytesPerChange(500))
+}
+
+// A pending continuation holds only the entries that its own message has asked for.
+func TestMap_ChangeCostsTheSameBesideAContinuation(t *testing.T) {
+	bytesPerChange := func(entries int) uint64 {
+		calls, done := 0, (*actor.Future)(nil)
+		wait := func(ctx actor.Context) {
+			done = ctx.System().NewFuture(0)
+			ctx.ReenterAfter(done, func(any, error) {})
+		}
+		change := func(ctx actor.Context) {
+			for i := stockOf(ctx).Products.Len(); i < entries; i++ {
+				stockOf(ctx).Products.Set(strconv.Itoa(i), new(product))
+			}
+			stockOf(ctx).Products.Get("7").Count++
+			if calls++; calls == statefixture.MeasuredCalls {
+				done.Complete(true)
+			}
+		}
+		return statefixture.BytesPerCall(t, statefixture.Scripted(nil, state.Keep(memory.New(), state.Type[stock]{})), wait, change)
+	}
+	assert.Less(t, bytesPerChange(5000), 2*bytesPerChange(500))
+}
+
+// A slowText takes a millisecond to encode.
+type slowText string
+
+func (s slowText) MarshalText() ([]byte, error) {
+	<-time.After(time.Millisecond)
+	return []byte(s), nil
+}
+
+func TestMap_ReadOfAllEntriesIsNotAlwaysChecked(t *testing.T) {
+	type notes struct{ ByID state.Map[int, slowText] }
+	statefixture.RunScript(t, func(s statefixture.Script) {
+		s.Do(func(ctx actor.Context) {
+			for id := range 20 {
+				state.Of[notes](ctx).ByID.Set(id, new(slowText(strings.Repeat("x", 100))))
+			}
+		})
+
+		var took []time.Duration
+		for range 3 {
+			began := time.Now()
+			s.Do(func(ctx actor.Context) {
+				state.ReadOnly(ctx)
+				assert.Len(s, maps.Collect(state.Of[notes](ctx).ByID.All()), 20)
+			})
+			took = append(took, time.Since(began))
+		}
+		assert.NotZero(s, took[0])
+		assert.Zero(s, took[2])
+	}, statefixture.Scripted(nil, state.Keep(memory.New(), state.Type[notes]{})))
 }
 
 // A foreignStore is its own base, as a custom store is.

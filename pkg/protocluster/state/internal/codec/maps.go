@@ -80,12 +80,13 @@ type mapValues struct {
 func newMapValues(pointer reflect.Type, path string) mapValues {
 	typ := reflect.MapOf(reflect.TypeFor[string](), pointer)
 	return mapValues{typ: typ, codec: &Codec{
-		name:         path,
-		version:      1,
-		newValue:     func() any { return reflect.New(typ).Interface() },
-		risk:         riskOf(typ),
-		loadsExactly: loadsExactly(typ),
-		hasMessages:  mayHold(typ, isMessage, map[reflect.Type]bool{}),
+		name:              path,
+		version:           1,
+		hasUnstoredFields: findUnstoredField(typ, map[reflect.Type]bool{}),
+		newValue:          func() any { return reflect.New(typ).Interface() },
+		risk:              riskOf(typ),
+		loadsExactly:      loadsExactly(typ),
+		hasMessages:       mayHold(typ, isMessage, map[reflect.Type]bool{}),
 	}}
 }
 
@@ -117,6 +118,17 @@ func (r mapValues) Check(values map[string]any) error {
 }
 
 func (r mapValues) MayHideChanges() bool { return r.codec.risk == dropsFields || r.codec.hasMessages }
+
+func (r mapValues) HasUnstoredFields() bool { return r.codec.hasUnstoredFields }
+
+func (mapValues) Copy(value any) any {
+	rewriter{mustCopy: true}.setInPlace(reflect.ValueOf(&value).Elem(), inElement)
+	return value
+}
+
+func (mapValues) CopyContents(value any) {
+	rewriter{mustCopy: true}.setInPlace(reflect.ValueOf(value).Elem(), inField)
+}
 
 func (r mapValues) LoadsExactly() bool { return r.codec.loadsExactly }
 
@@ -155,6 +167,16 @@ func (c *Codec) ReadRecord(r driver.Record) (any, Unknown, error) {
 		}
 	}
 	return c.ReadState(r.State.Type, r.State.JSON)
+}
+
+// FindShared returns a function that reports whether one of values, which are from the maps of the state v, has memory in common with
+// another, or with the rest of v. It looks at only the memory that the value points to directly.
+func (c *Codec) FindShared(v any, values []any) (isShared func(value any) bool) {
+	overlapping, err := findAliases(v, values...)
+	return func(value any) bool {
+		_, overlaps := overlapping[spanOf(reflect.ValueOf(value))]
+		return overlaps || err != nil
+	}
 }
 
 // checkMapValues returns an error unless every value in the maps of v would load as it is.

@@ -4,9 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"log/slog"
-	"runtime"
-	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -18,10 +15,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/test"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
-	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/statefixture"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
@@ -60,37 +54,9 @@ func thenFail(f statefixture.Step) statefixture.Step {
 	}
 }
 
-// startRealNode starts a cluster of one member outside a synctest bubble.
-func startRealNode(t *testing.T, kind cluster.Kind) *cluster.Cluster {
-	t.Helper()
-	system := actor.NewSystem(actor.WithLogger(slog.New(slog.DiscardHandler)))
-	node := cluster.New(system, cluster.Configure("shop", test.NewTestProvider(test.NewInMemAgent()), partition.New(),
-		remote.Configure("127.0.0.1", 0), cluster.WithKinds(kind)))
-	require.NoError(t, node.Join(t.Context()))
-	t.Cleanup(func() { assert.NoError(t, node.Leave(context.WithoutCancel(t.Context()))) })
-	return node
-}
-
-// In virtual time, every event is checked, so this test needs a real node.
 func TestEvent_CostsTheSameInALargerState(t *testing.T) {
 	bytesPerEvent := func(entries int) uint64 {
-		node := startRealNode(t, stocks(memory.New()))
-		raise := func(n int) {
-			_, err := cluster.Request[any](t.Context(), node, statefixture.Ada(), addProducts(n))
-			require.NoError(t, err)
-		}
-
-		raise(entries)
-		var sizes []uint64
-		for range 101 {
-			var before, after runtime.MemStats
-			runtime.ReadMemStats(&before)
-			raise(1)
-			runtime.ReadMemStats(&after)
-			sizes = append(sizes, after.TotalAlloc-before.TotalAlloc)
-		}
-		slices.Sort(sizes)
-		return sizes[len(sizes)/4] // leaves out the checks, the snapshots and the growth of the store
+		return statefixture.BytesPerCall(t, stocks(memory.New()), addProducts(entries), addProducts(1))
 	}
 	assert.Less(t, bytesPerEvent(5000), 2*bytesPerEvent(500))
 }

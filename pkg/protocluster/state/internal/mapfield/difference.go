@@ -34,6 +34,7 @@ type edit struct {
 
 // Compare returns the changes to the maps. It fails if they can't be stored.
 func (tr *Tracker) Compare() (d Difference, err error) {
+	tr.hasCompared = len(tr.fields) > 0
 	for i := range tr.fields {
 		f := &tr.fields[i]
 		t := f.Table(tr.state)

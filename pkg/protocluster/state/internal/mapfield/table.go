@@ -15,6 +15,7 @@ type Table struct {
 	tracked bool
 	mu      sync.Mutex // lets several goroutines read at once, although that opens entries
 	open    []*entry   // in the order in which they were opened
+	used    []*entry   // those of them that the running step has asked for
 	closed  []*entry   // those that have been open, for the audit; some may be open again, or gone
 
 	// These describe the JSON that the table was decoded from.
@@ -32,9 +33,14 @@ type entry struct {
 
 	// accepted is the value's JSON as of the last accepted step, or nil if it had none. It is first computed when the entry is opened.
 	accepted []byte
-	opened   any // the value when the entry was last opened
+	opened   any // the value when the entry was last opened, which shared no memory; nil if it had no such value
+	returned any // what Get has last returned since then
+
+	// former is a value that Get has returned, and that a copy has since replaced, with its JSON at that time. Only the audit uses it.
+	former *entry
 
 	isOpen   bool // it is in Table.open
+	isUsed   bool // it is in Table.used
 	isListed bool // it is in Table.closed
 }
 
@@ -61,7 +67,7 @@ func (t *Table) Get(key string) any {
 	case t.asLoaded != nil:
 		return t.asLoaded(e.value)
 	}
-	t.openEntry(e)
+	t.openEntry(e, e.value)
 	return e.value
 }
 
@@ -74,7 +80,7 @@ func (t *Table) Set(key string, value any) {
 		t.entries[key] = e
 	}
 
-	t.openEntry(e)
+	t.openEntry(e, nil)
 	if e.value == nil {
 		t.length++
 	}
@@ -92,7 +98,7 @@ func (t *Table) Delete(key string) {
 		return
 	}
 
-	t.openEntry(e)
+	t.openEntry(e, nil)
 	e.value = nil
 	t.length--
 	if !t.tracked {
@@ -139,13 +145,20 @@ func (t *Table) Peek(key string) any {
 	return t.entries[key].value
 }
 
-// openEntry records that a handler may change e, which it has not done yet.
-func (t *Table) openEntry(e *entry) {
+// openEntry records that a handler may change e, which it has not done yet. Get passes the pointer that it is about to return.
+func (t *Table) openEntry(e *entry, returned any) {
 	if !t.tracked {
 		return
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if returned != nil {
+		e.returned = returned
+	}
+	if !e.isUsed {
+		e.isUsed = true
+		t.used = append(t.used, e)
+	}
 	if e.isOpen {
 		return
 	}
@@ -165,14 +178,15 @@ func (t *Table) adopt() {
 	}
 	t.tracked = true
 	for _, e := range t.entries {
-		t.openEntry(e)
+		t.openEntry(e, nil)
+		e.opened = nil
 	}
 }
 
 // closeEntry records that no handler holds e. The caller removes it from t.open.
 func (t *Table) closeEntry(e *entry) {
 	e.isOpen = false
-	e.opened = nil
+	e.opened, e.returned = nil, nil
 	switch {
 	case e.value == nil:
 		delete(t.entries, e.key)

@@ -3,6 +3,7 @@ package mapfield
 import (
 	"bytes"
 	"fmt"
+	"iter"
 	"reflect"
 	"slices"
 )
@@ -15,6 +16,9 @@ type Tracker struct {
 	inRows []string
 	// staysInline is set if saves store the whole state in its own row, as they do while its type has a Lower function.
 	staysInline bool
+
+	held        map[Holder]entrySet // by each message with a pending continuation
+	hasCompared bool                // Compare has run since CloseReleased
 }
 
 // A trackedField describes a map as of the load or the last accepted step.
@@ -43,6 +47,11 @@ func (fs Fields) Track(state any, inRows []string, converted, staysInline bool) 
 		if err != nil {
 			return Tracker{}, fmt.Errorf("%s: %w", f.Path, err)
 		}
+		if converted { // it may have given several entries the same memory
+			for _, e := range t.entries {
+				e.value = f.Values.Copy(e.value)
+			}
+		}
 		t.tracked = true
 		f.table, f.length, f.size = t, t.length, len(data)
 		f.matches = slices.Contains(inRows, f.Name) && !converted && !t.hasRespelledKey
@@ -55,6 +64,17 @@ func (tr *Tracker) Allocate() {
 	for _, f := range tr.fields {
 		if f.Table(tr.state) == nil {
 			f.setTable(tr.state, NewTable())
+		}
+	}
+}
+
+// tables returns the tables that the state has now.
+func (tr *Tracker) tables() iter.Seq[*Table] {
+	return func(yield func(*Table) bool) {
+		for _, f := range tr.fields {
+			if t := f.Table(tr.state); t != nil && !yield(t) {
+				return
+			}
 		}
 	}
 }
@@ -86,21 +106,22 @@ func (tr *Tracker) Savepoint(record func(pointer any)) (p Savepoint) {
 	return p
 }
 
-// Restore undoes the changes to the entries that have been opened since p, and reports whether it could. They stay open, because
-// a continuation may still hold them.
+// Restore undoes the changes to the entries that have been opened since p, and reports whether that has restored all of their
+// fields. They stay open, because a continuation may still hold them.
 func (p Savepoint) Restore() bool {
 	restored := true
 	for _, s := range p {
 		s.table.length = s.length
 		for _, e := range s.table.open[s.open:] {
 			e.value = e.opened
-			restored = s.field.revert(e) == nil && restored
+			err := s.field.revert(e)
+			restored = restored && err == nil && (e.value == nil || !s.field.Values.HasUnstoredFields())
 		}
 	}
 	return restored
 }
 
-// revert gives the value of e its accepted contents, in place.
+// revert gives the value of e its accepted contents, in place. It may clear the fields that are not stored.
 func (f *Field) revert(e *entry) error {
 	if f.isIntact(e) {
 		return nil // other goroutines may be reading a value that came with a message
@@ -130,31 +151,4 @@ func (f *Field) compare(e *entry) (data []byte, changed bool, err error) {
 	}
 	same := bytes.Equal(data, e.accepted) || f.Values.OnlyReordered(e.value, data, e.accepted)
 	return data, !same, nil
-}
-
-// OpenValues returns the variables that hold the values of the open entries. The caller may replace a value with an equal one.
-func (tr *Tracker) OpenValues() (values []*any) {
-	for _, f := range tr.fields {
-		if t := f.Table(tr.state); t != nil {
-			for _, e := range t.open {
-				values = append(values, &e.value)
-			}
-		}
-	}
-	return values
-}
-
-// CloseUnchanged closes the open entries that have no changes left to accept. Call it between two steps, and only if no continuation
-// is pending.
-func (tr *Tracker) CloseUnchanged() {
-	for _, f := range tr.fields {
-		t := f.table
-		t.open = slices.DeleteFunc(t.open, func(e *entry) bool {
-			if !f.isIntact(e) {
-				return false
-			}
-			t.closeEntry(e)
-			return true
-		})
-	}
 }

@@ -13,6 +13,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
+// MeasuredCalls is how often [BytesPerCall] runs its step.
+const MeasuredCalls = 101
+
 // BytesPerCall runs prepare on [Ada], and returns the memory that a typical call of step then allocates. It uses a node outside a
 // synctest bubble, because in virtual time a large state is spared none of its checks.
 func BytesPerCall(t *testing.T, kind cluster.Kind, prepare, step Step) uint64 {
@@ -28,7 +31,7 @@ func BytesPerCall(t *testing.T, kind cluster.Kind, prepare, step Step) uint64 {
 	}
 
 	call(prepare)
-	sizes := make([]uint64, 101)
+	sizes := make([]uint64, MeasuredCalls)
 	for i := range sizes {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)

@@ -158,7 +158,7 @@ func (sf *stepFinisher) audit() {
 		sf.encoded = w.ignoreByteOrder(sf.encoded)
 	}
 
-	size := len(sf.encoded.data)
+	size := len(sf.encoded.data) + sf.encoded.maps.Compared()
 	if w.history != nil {
 		size = w.history.SnapshotSize()
 		if sf.unstorableErr != nil {
@@ -188,6 +188,7 @@ func (sf *stepFinisher) auditMaps() {
 	}
 
 	sf.keepsMapPointers.Store(true)
+	sf.needsReload = true // undoing the change may have cleared fields that are not stored
 	err = sf.refusedError(err)
 	sf.client.Warn(err.Error()) // the step may have no caller
 	s.invalidErr = cmp.Or(s.invalidErr, err)
