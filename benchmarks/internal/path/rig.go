@@ -9,11 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/protocluster/workshop/benchmarks/internal/bench"
-	"github.com/protocluster/workshop/benchmarks/internal/database"
 	"github.com/protocluster/workshop/benchmarks/internal/process"
 )
 
@@ -26,12 +24,9 @@ type rig struct {
 	row  row
 	side side
 
-	database   *database.Server
-	admin      *pgx.Conn
-	postmaster int // the ID of PostgreSQL's first process
-
-	servers []server
-	callers []*caller
+	database *observedDatabase
+	servers  []server
+	callers  []*caller
 }
 
 // A server is a process of a side.
@@ -56,13 +51,8 @@ func openRig(ctx context.Context, w row, s side) (*rig, error) {
 }
 
 func (r *rig) startDatabase(ctx context.Context) (err error) {
-	if r.database, err = database.Start(ctx, r.row.database); err != nil {
-		return err
-	}
-	if r.admin, err = pgx.Connect(ctx, r.database.Direct); err != nil {
-		return err
-	}
-	return r.admin.QueryRow(ctx, `SELECT split_part(pg_read_file('postmaster.pid'), E'\n', 1)::int`).Scan(&r.postmaster)
+	r.database, err = startDatabase(ctx, r.row.database)
+	return err
 }
 
 func (r *rig) startServers(ctx context.Context) error {
@@ -129,11 +119,8 @@ func (r *rig) close() error {
 	for _, s := range r.servers {
 		errs = append(errs, s.Stop())
 	}
-	if r.admin != nil {
-		errs = append(errs, r.admin.Close(context.Background()))
-	}
 	if r.database != nil {
-		errs = append(errs, r.database.Close())
+		errs = append(errs, r.database.close())
 	}
 	return errors.Join(errs...)
 }
@@ -184,7 +171,7 @@ func (r *rig) run(ctx context.Context) (bench.Sample, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.row.sample(times, after.since(before)), errors.Join(r.checkStored(ctx, unstored), r.audit())
+	return r.row.sample(times, after.since(before)), errors.Join(r.checkStored(ctx, unstored), r.checkStock(ctx), r.audit())
 }
 
 // checkStored returns an error if the result of unstored has changed, unless keys expire.
@@ -246,6 +233,6 @@ func (r *rig) usage(ctx context.Context) (u usage, err error) {
 		return u, err
 	}
 	u.serverCPU = servers.cpu
-	u.databaseCPU, err = cpuTime(r.postmaster)
+	u.databaseCPU, err = cpuTime(r.database.postmaster)
 	return u, err
 }

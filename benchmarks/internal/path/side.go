@@ -24,6 +24,8 @@ type side struct {
 	carts, cartColumn string // the table of carts, and its column of identities
 	keys              string // the table of idempotency keys
 	outbox            string // the table of credits that are yet to be committed, or "" if there is none
+
+	units map[string]string // by kind of warehouse, a query for the sum of the stored counts
 }
 
 // settings configure a server.
@@ -39,14 +41,17 @@ type settings struct {
 const baseline = "net/http + pgx"
 
 func sides() []side {
+	const plainUnits = `SELECT sum(count) FROM stock`
 	return []side{{
 		name: bench.Protocluster, clustered: true,
 		carts: "grain_state", cartColumn: "identity", keys: "grain_reply", outbox: "grain_outbox",
+		units: map[string]string{shop.WarehouseWithMap: shop.MapUnits, shop.WarehouseWithJournal: shop.JournalUnits},
 		serve: func(ctx context.Context, s settings, ready func(string)) error {
 			return shop.Serve(ctx, shop.Config{Place: s.Place, Kind: s.Kind, Anonymous: s.Anonymous, Retention: s.Retention}, ready)
 		},
 	}, {
 		name: baseline, carts: "cart_item", cartColumn: "cart", keys: "idempotency_key",
+		units: map[string]string{shop.WarehouseWithMap: plainUnits, shop.WarehouseWithJournal: plainUnits},
 		serve: func(ctx context.Context, s settings, ready func(string)) error {
 			if s.Kind == shoppb.RoomGrainKind {
 				return plain.ServeRooms(ctx, ready)

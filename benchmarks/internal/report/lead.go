@@ -23,6 +23,10 @@ func leads() []lead {
 		{"path/indexes", "", "HTTP: change a state with two indexes"},
 		{"path/transfer", "", "HTTP: transfer between accounts"},
 		{"path/large", "", "HTTP: small change to a state of 50 kB"},
+		{"path/map-50kB", "", "HTTP: change to a state.Map of 50 kB"},
+		{"path/map-500kB", "", "HTTP: change to a state.Map of 500 kB"},
+		{"path/journal-50kB", "", "HTTP: event of a journal of 50 kB"},
+		{"path/journal-500kB", "", "HTTP: event of a journal of 500 kB"},
 		{"path/16-callers", "", "HTTP: change a cart, 16 callers"},
 		{"path/4-callers", "", "HTTP: change a cart, 4 callers"},
 		{"path/1-caller", "", "HTTP: change a cart, 1 caller"},
@@ -48,6 +52,16 @@ func leads() []lead {
 		{"streams/3", "resident memory per stream", "Streams, three members: memory"},
 		{"streams/3-large", "CPU per message", "The same, 10 kB messages: CPU"},
 		{"streams/3-large", "resident memory per stream", "The same, 10 kB messages: memory"},
+		{"features/projection", "CPU per event", "Projection: CPU per event"},
+		{"features/index-page/5", "CPU per page", "Index page, 5 events each: CPU"},
+		{"features/index-page/50", "CPU per page", "Index page, 50 events each: CPU"},
+		{"features/replay/10000", "CPU per event", "Replay of 10,000: CPU per event"},
+		{"features/replay/100000", "CPU per event", "Replay of 100,000: CPU per event"},
+		{"features/stream", "CPU per message", "One long stream: CPU per message"},
+		{"features/pubsub", "CPU per delivery", "Pub/sub: CPU per delivery"},
+		{"features/schedules/300", "round trips per 1,000 schedules", "300 schedules: round trips per 1,000"},
+		{"features/schedules/3000", "round trips per 1,000 schedules", "3,000 schedules: round trips per 1,000"},
+		{"features/idle", "round trips per second", "Idle member: round trips per second"},
 	}
 }
 
