@@ -13,9 +13,14 @@ import (
 	"github.com/protocluster/workshop/internal/process"
 )
 
-// crashReport matches the first line of the runtime's report, which may follow an unfinished line of other output. It also matches
-// the report of a panic that an HTTP server has recovered from.
-var crashReport = regexp.MustCompile(`(panic:|panic serving|fatal error:) .*`)
+// crashReport matches the first line of the runtime's report, which may follow an unfinished line of other output.
+var crashReport = regexp.MustCompile(`(panic|fatal error): .*`)
+
+// handlerPanic is in the first line of the report of a panic that an HTTP server has recovered from.
+const handlerPanic = "panic serving "
+
+// framePosition matches the second line of a frame in a stack trace.
+var framePosition = regexp.MustCompile(`\.go:\d+( (\+0x|fp=).*)?$`)
 
 // fileAndLine matches the end of a position in a stack trace.
 var fileAndLine = regexp.MustCompile(`[^/]+\.go:\d+`)
@@ -38,13 +43,14 @@ type Member[E any] struct {
 	// Until the process has exited, only the goroutine that reads its output uses these.
 	lines   lineWriter
 	end     End
+	heading string // the latest line that looks like the start of a report; it becomes end.Report if a stack trace follows
 	hasHung bool
 }
 
 // An End describes how a member's process has ended.
 type End struct {
 	Cause    Cause
-	Report   string // the report of a hang, or the first line of the latest panic or fatal error
+	Report   string // the report of a hang, or the first line of the latest panic or fatal error; see [End.IsCrash]
 	Place    string // the innermost frame of the learner's code after Report
 	LastLine string
 	Status   string // such as "exit status 1"
@@ -61,6 +67,9 @@ const (
 	FailedOutside                  // it crashed or hung without a frame of the learner's code
 	Signaled
 )
+
+// IsCrash reports whether e.Report is the reason of the end. Otherwise it is empty, or the process has survived that panic.
+func (e End) IsCrash() bool { return e.Cause != Exited && e.Cause != Signaled }
 
 // DescribeCrash returns a sentence on the crash of the named member.
 func (e End) DescribeCrash(name string) string {
@@ -86,7 +95,10 @@ func (m *Member[E]) Start(cmd *exec.Cmd) (err error) {
 func (m *Member[E]) Send(command any) { _ = json.NewEncoder(m.Input).Encode(command) }
 
 // NoteHang records that the member has reported a hang, and is about to print its stacks and exit. Only OnEvent may call it.
-func (m *Member[E]) NoteHang(report string) { m.hasHung, m.end.Report, m.end.Place = true, report, "" }
+func (m *Member[E]) NoteHang(report string) {
+	m.hasHung, m.heading = true, ""
+	m.end.Report, m.end.Place = report, ""
+}
 
 func (m *Member[E]) read(line string) {
 	printed, encoded := m.split(line)
@@ -110,13 +122,25 @@ func (m *Member[E]) split(line string) (printed, encoded string) {
 func (m *Member[E]) readPrinted(line string) {
 	previous := m.end.LastLine
 	m.end.LastLine = line
-	switch crash := crashReport.FindString(line); {
-	case crash != "" && !m.hasHung:
-		m.end.Report, m.end.Place = crash, ""
-	case m.end.Report == "" && m.OnPrint != nil:
+	isHeading := crashReport.MatchString(line) || strings.Contains(line, handlerPanic)
+	switch {
+	case isHeading && !m.hasHung:
+		m.heading = line
+	case m.heading == "" && m.end.Report == "" && m.OnPrint != nil:
 		m.OnPrint(line)
-	case m.end.Report != "" && m.end.Place == "":
-		m.end.Place = m.placeOf(previous, line)
+	case framePosition.MatchString(line):
+		m.readFrame(previous, line)
+	}
+}
+
+// readFrame handles the two lines of a frame in a stack trace.
+func (m *Member[E]) readFrame(function, position string) {
+	if m.heading != "" {
+		m.end.Report, m.end.Place = m.heading, ""
+		m.heading = ""
+	}
+	if m.end.Report != "" && m.end.Place == "" {
+		m.end.Place = m.placeOf(function, position)
 	}
 }
 
@@ -142,11 +166,17 @@ func (m *Member[E]) End() End {
 		end.Status = exit.Error()
 	}
 
-	hasCrashed := end.Report != "" && hasFailed && exit.ExitCode() == crashStatus // the learner's code may only have printed "panic:"
+	isRuntimeCrash := hasFailed && exit.ExitCode() == crashStatus && crashReport.MatchString(end.Report) &&
+		!strings.Contains(end.Report, handlerPanic) && !m.hasHung
+	if isRuntimeCrash {
+		end.Report = crashReport.FindString(end.Report)
+	}
+	endsInItsTrace := end.Place != "" && framePosition.MatchString(end.LastLine) // a kill or a wrapper may have changed the status
+	hasCrashed := isRuntimeCrash || endsInItsTrace
 	switch {
 	case end.Place != "" && m.hasHung:
 		end.Cause = Hung
-	case end.Place != "":
+	case end.Place != "" && hasCrashed:
 		end.Cause = Crashed
 	case m.hasHung || hasCrashed:
 		end.Cause = FailedOutside

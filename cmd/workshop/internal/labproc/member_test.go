@@ -50,6 +50,11 @@ func TestMember_ExplainsItsEnd(t *testing.T) {
 		{"an exit after a misleading print", "panic: not really\n", "fatal", labproc.Exited, "", nil},
 		{"a panic", "hellopanic: oops\n" + stack, "crash", labproc.Crashed, "mine.go:7", nil},
 		{"a panic after a recovered one", "panic: old\n\tmine.go:2\npanic: new\n" + stack, "crash", labproc.Crashed, "mine.go:7", nil},
+		{"an exit after a recovered panic", "panic: old\n" + stack + "bye\n", "fatal", labproc.Exited, "mine.go:7", nil},
+		{"status 2 after a handler's panic", "http: panic serving a: old\n" + stack + "bye\n", "crash", labproc.Exited, "mine.go:7", nil},
+		{"status 2 after a misleading print", "non-fatal error: retrying\nmine.go:3: no\n", "crash", labproc.Exited, "", nil},
+		{"a panic beside other output", "panic: oops\n" + stack + "hello\n", "crash", labproc.Crashed, "mine.go:7", nil},
+		{"a panic in a wrapper", "panic: oops\n" + stack, "fatal", labproc.Crashed, "mine.go:7", nil},
 		{"a panic elsewhere", "panic: oops\n\tlibrary.go:1\n", "crash", labproc.FailedOutside, "", nil},
 		{"a hang", `@"hung"` + "\n" + stack, "fatal", labproc.Hung, "mine.go:7", nil},
 		{"a signal", "", "killed", labproc.Signaled, "", nil},
@@ -80,7 +85,11 @@ func TestMember_ExplainsTheEndOfAnyExecutable(t *testing.T) {
 		wantReport, wantPlace, wantLast string
 	}{
 		{"a panic", "panic: nil map\n" + stack, "crash", "panic: nil map", "main.go:99", "/a b/main.go:40"},
-		{"a handler's panic", "http: panic serving a: oops\n" + stack + "bye\n", "killed", "panic serving a: oops", "main.go:99", "bye"},
+		{"a handler's panic", "http: panic serving a: oops\n" + stack + "bye\n", "killed", "http: panic serving a: oops", "main.go:99", "bye"},
+		{"a panic after an unfinished line", "1panic: EOF\n" + stack, "crash", "panic: EOF", "main.go:99", "/a b/main.go:40"},
+		{"a logged panic", "in load: panic: EOF\n" + stack, "fatal", "in load: panic: EOF", "main.go:99", "/a b/main.go:40"},
+		{"a logged error", "in load: panic: EOF\n", "fatal", "", "", "in load: panic: EOF"},
+		{"a non-fatal error", "non-fatal error: retrying\nbye\n", "fatal", "", "", "bye"},
 		{"an unfinished line", "1\nbye", "success", "", "", "bye"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
