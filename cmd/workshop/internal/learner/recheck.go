@@ -25,6 +25,22 @@ func (tr *Tracker) StagesToRecheck(at *Position, e *course.Exercise) []*course.E
 	})...)
 }
 
+// WholesToRecheck returns the exercises that have passed with the reference solution for part, if the pass of part itself is saved.
+func (tr *Tracker) WholesToRecheck(part *course.Exercise) (wholes []*course.Exercise) {
+	p, _ := tr.Store.Load() // without progress, nothing has passed
+	for _, e := range tr.course.Exercises() {
+		if tr.replacesStandIn(part, p.Exercises[e.ID]) && tr.HasPassed(e) {
+			wholes = append(wholes, e)
+		}
+	}
+	return wholes
+}
+
+// replacesStandIn reports whether part has a saved pass, although the pass in whole used the reference solution for it.
+func (tr *Tracker) replacesStandIn(part *course.Exercise, whole progress.Record) bool {
+	return slices.Contains(whole.StandIns, part.ID) && tr.Saved().HasPassed(part)
+}
+
 // RequestRecheck makes the next recheck include the exercises that have lost their pass because the tool edited file, or
 // because file didn't compile before that. Otherwise only an exercise whose tests have changed is rechecked.
 func (tr *Tracker) RequestRecheck(file string) {

@@ -174,6 +174,9 @@ func (tr *Tracker) StillPasses(e *course.Exercise) bool {
 	if r.RaceUnchecked && tr.detector() {
 		return false
 	}
+	if slices.ContainsFunc(e.PartExercises(), func(part *course.Exercise) bool { return tr.replacesStandIn(part, r) }) {
+		return false
+	}
 	if mark, err := progress.Fingerprint(e); err != nil || mark != r.Passed {
 		return false
 	}

@@ -84,6 +84,7 @@ type Record struct {
 	Failed        string        `json:"failed,omitempty"`   // like Passed, if the latest full run failed
 	Tests         string        `json:"tests,omitempty"`    // fingerprint of the tests that last ran
 	Inputs        string        `json:"inputs,omitempty"`   // [InputsFingerprint] of the last full run, if no run has failed since
+	StandIns      []string      `json:"standIns,omitempty"` // IDs of the parts for which the reference solution ran in the last pass
 	RaceUnchecked bool          `json:"unraced,omitempty"`  // passed without the race detector
 	Revision      int           `json:"revision,omitempty"` // 1 plus the number of changes to the tests that last passed
 	Recent        bool          `json:"recent,omitempty"`   // it first passed after release v0.7.0; see course.Exercise.WaivedBy

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"context"
+	"slices"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
@@ -16,7 +17,7 @@ import (
 // An earlyPass is the latest early pass of an exercise, and what has become of it.
 type earlyPass struct {
 	unchecked *trial // nil once the check is done or given up; the tracker presumes the pass until then
-	isSettled bool   // TryEarly or Confirm has since returned a final verdict
+	isSettled bool   // TryEarly or Confirm has since returned a verdict that is no early pass
 }
 
 // TryEarly is like [Runner.Try], but may return an early pass, which the caller must confirm with [Runner.Confirm].
@@ -59,7 +60,7 @@ func (rn *Runner) dropEarly(e *course.Exercise) {
 	}
 }
 
-// settleEarly notes that a final verdict has replaced e's early pass, if it has had one. The caller has dropped that pass.
+// settleEarly notes that another kind of verdict has replaced e's early pass, if it has had one. The caller has dropped that pass.
 func (rn *Runner) settleEarly(e *course.Exercise) {
 	if rn.HasPassedEarly(e) {
 		rn.early[e] = earlyPass{isSettled: true}
@@ -97,21 +98,32 @@ func (rn *Runner) Unconfirmed() *course.Exercise {
 // Confirm checks the early pass of e, which [Runner.Unconfirmed] has just named, for data races. It records and returns the final verdict.
 // If ctx is done first, the pass stays early. Any other error withdraws it.
 func (rn *Runner) Confirm(ctx context.Context, e *course.Exercise) (*report.Verdict, error) {
-	t := *rn.early[e].unchecked // an interrupted check leaves the original as it was
+	v, err := rn.finish(ctx, *rn.early[e].unchecked)
+	switch {
+	case err == nil:
+		rn.settleEarly(e)
+	case ctx.Err() == nil:
+		rn.dropEarly(e)
+		rn.RemoveVerdict(e)
+	}
+	return v, err
+}
+
+// finish turns t, a copy of an early pass, into a final verdict. It starts over unless the saved passes choose the parts that t ran with.
+func (rn *Runner) finish(ctx context.Context, t trial) (*report.Verdict, error) {
+	e := t.exercise
+	if !slices.Equal(t.parts.own, rn.chooseParts(false, e).own) {
+		return rn.Attempt(ctx, e, t.options, t.isWork)
+	}
+	t.parts.isEarly, t.postponesRaces = false, false
+
 	results := []*suite.Result{new(*t.result)}
 	discardIfChanged(results[0], t.tested) // which saves the check
-	if err := rn.races(ctx, results, "Checking "+e.Title+" for data races. You need not wait."); err != nil {
+	if err := rn.races(ctx, results, t.parts, "Checking "+e.Title+" for data races. You need not wait."); err != nil {
 		return nil, err
 	}
 
-	rn.dropEarly(e)
-	t.result, t.postponesRaces = results[0], false
+	t.result = results[0]
 	t.causes = func() []string { return diagnose.Pointers(ctx, e) }
-	v, err := rn.conclude(context.WithoutCancel(ctx), &t) // the early pass is gone, so its verdict must not be lost
-	if err != nil {
-		rn.RemoveVerdict(e)
-		return nil, err
-	}
-	rn.settleEarly(e)
-	return v, nil
+	return rn.conclude(context.WithoutCancel(ctx), &t) // another check might miss a race that this one has found
 }

@@ -46,7 +46,6 @@ func (rn *Runner) Grade(ctx context.Context, exercises []*course.Exercise, note 
 	broken := map[*course.Exercise]*suite.Result{}
 	unknown := map[*course.Exercise]bool{} // exercises whose generated code may be stale
 	for _, e := range exercises {
-		rn.dropEarly(e)
 		var err error
 		if broken[e], err = rn.regenerate(ctx, e); err != nil {
 			fmt.Fprintln(rn.term.Stderr, err)
@@ -56,7 +55,8 @@ func (rn *Runner) Grade(ctx context.Context, exercises []*course.Exercise, note 
 			return nil, err
 		}
 	}
-	results, err := rn.runTogether(ctx, exercises, broken, note)
+	parts := rn.chooseParts(false, exercises...)
+	results, err := rn.runTogether(ctx, exercises, parts, broken, note)
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ func (rn *Runner) Grade(ctx context.Context, exercises []*course.Exercise, note 
 	var all []Grade
 	for _, r := range results {
 		discardIfChanged(r, before[r.Exercise])
-		v, err := rn.judgeWithParts(ctx, r)
+		v, err := rn.judgeWithParts(ctx, r, parts)
 		if err != nil {
 			return nil, err
 		}
@@ -77,6 +77,9 @@ func (rn *Runner) Grade(ctx context.Context, exercises []*course.Exercise, note 
 		}
 		if unknown[r.Exercise] {
 			g.Solved, g.Problem = false, "Failed to generate Go code from the .proto file."
+		}
+		if !g.Unjudged {
+			rn.dropEarly(r.Exercise)
 		}
 		hadPass := p.Exercises[g.ID].Passed != "" || rn.HasPassedEarly(r.Exercise)
 		if g.Solved || !g.Unjudged && hadPass {
@@ -89,27 +92,28 @@ func (rn *Runner) Grade(ctx context.Context, exercises []*course.Exercise, note 
 }
 
 // runTogether tests exercises, and checks the passes for races. The results in broken, of failed code generation, replace those of the run.
-func (rn *Runner) runTogether(ctx context.Context, exercises []*course.Exercise, broken map[*course.Exercise]*suite.Result, note string,
+func (rn *Runner) runTogether(ctx context.Context, exercises []*course.Exercise, parts partChoice,
+	broken map[*course.Exercise]*suite.Result, note string,
 ) ([]*suite.Result, error) {
 	if slices.ContainsFunc(exercises, func(e *course.Exercise) bool { return e.Judged }) {
 		defer rn.term.ShowElapsed(ctx)()
 	}
 	rn.term.ShowStatus(note)
-	results, err := rn.runSuite(ctx, exercises, suite.Options{Passed: rn.tracker, Lab: rn.ScratchOptions()})
+	results, err := rn.runSuite(ctx, exercises, suite.Options{Passed: parts, Lab: rn.ScratchOptions()})
 	rn.term.EraseStatus()
 	for i, r := range results {
 		results[i] = cmp.Or(broken[r.Exercise], r) // r ran against stale generated code
 	}
 	if err == nil {
-		err = rn.races(ctx, results, raceNote(results))
+		err = rn.races(ctx, results, parts, raceNote(results))
 	}
 	return results, err
 }
 
 // judgeWithParts returns the verdict on r, after it has checked the parts that a pass requires.
-func (rn *Runner) judgeWithParts(ctx context.Context, r *suite.Result) (*report.Verdict, error) {
+func (rn *Runner) judgeWithParts(ctx context.Context, r *suite.Result, parts partChoice) (*report.Verdict, error) {
 	if r.Solved() {
-		if err := rn.checkRequiredParts(ctx, r, rn.tracker.Saved()); err != nil {
+		if err := rn.checkRequiredParts(ctx, r, parts); err != nil {
 			return nil, err
 		}
 	}
@@ -125,7 +129,7 @@ func (rn *Runner) recordGrade(v *report.Verdict, solved bool, tested learner.Fin
 	rn.tracker.Update(v.Exercise, func(record *progress.Record) {
 		record.Tests = tested.Tests
 		if solved {
-			learner.RecordPass(record, v.Exercise, tested.Code, v.RaceSkipReason != "")
+			recordPass(record, v, tested)
 			record.Inputs = tested.Inputs
 		} else {
 			recordFailure(record, v, tested)

@@ -41,7 +41,7 @@ func (rn *Runner) prepareRaces(ctx context.Context, e *course.Exercise) (started
 // any that has a data race, since such code does not count as solved, or that gets no verdict or fails to build.
 // It also reruns an exercise that crashed on a concurrent map access, because only the detector shows
 // both accesses. If the detector cannot run, races records the reason in each result. It shows note meanwhile.
-func (rn *Runner) races(ctx context.Context, results []*suite.Result, note string) error {
+func (rn *Runner) races(ctx context.Context, results []*suite.Result, parts partChoice, note string) error {
 	var suspects []*course.Exercise
 	for _, r := range results {
 		if r.Solved() && !r.Exercise.Judged || hasRace(r) {
@@ -57,8 +57,7 @@ func (rn *Runner) races(ctx context.Context, results []*suite.Result, note strin
 	}
 	rn.term.ShowStatus(note)
 	defer rn.term.EraseStatus()
-	o := suite.Options{Race: true, Short: true, Timeout: raceOverhead * suite.Timeout(suspects...)}
-	o.Passed = rn.tracker.Saved() // a part that has only passed early may have a race of its own
+	o := suite.Options{Race: true, Short: true, Passed: parts, Timeout: raceOverhead * suite.Timeout(suspects...)}
 	raced, err := rn.runSuite(ctx, suspects, o)
 	if err != nil {
 		skipRaces(results, err.Error()) // unsupported platform, or not enough disk space

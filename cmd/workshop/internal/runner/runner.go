@@ -71,20 +71,25 @@ type trial struct {
 	// Running the tests sets these.
 	modified string // see [modifiedTests]
 	tested   learner.Fingerprints
+	parts    partChoice
 	result   *suite.Result
 	causes   func() []string // see [Runner.lookForCauses]
 }
 
-// isFull reports whether t runs all tests with their usual seeds. Only such a run replaces an early pass.
+// isFull reports whether t runs all tests with their usual seeds. Only the verdict of such a run replaces an early pass.
 func (t *trial) isFull() bool { return t.options.Run == "" && t.options.Seed == 0 }
+
+// suiteOptions returns the options of t, with its choice of parts.
+func (t *trial) suiteOptions() suite.Options {
+	o := t.options
+	o.Passed = t.parts
+	return o
+}
 
 // attempt runs the tests of t, and concludes it.
 func (rn *Runner) attempt(ctx context.Context, t *trial) (v *report.Verdict, err error) {
 	e := t.exercise
 	defer rn.MarkRunning(ctx, e.ID)()
-	if t.isFull() {
-		rn.dropEarly(e)
-	}
 	if t.modified, err = modifiedTests(e); err != nil {
 		return nil, err
 	}
@@ -93,6 +98,7 @@ func (rn *Runner) attempt(ctx context.Context, t *trial) (v *report.Verdict, err
 		return nil, err
 	}
 	if broken != nil {
+		rn.dropEarly(e)
 		v := rn.Judge(broken, t.modified)
 		rn.WarnUnsaved(rn.Save(v))
 		return v, nil
@@ -101,12 +107,13 @@ func (rn *Runner) attempt(ctx context.Context, t *trial) (v *report.Verdict, err
 	if t.tested, err = learner.TakeFingerprints(e); err != nil {
 		return nil, err
 	}
-	t.options.Width, t.options.Passed = rn.term.Width, rn.tracker
+	t.options.Width = rn.term.Width
 	t.postponesRaces = t.postponesRaces && t.modified == "" && !rn.hasFailed(e, t.tested.Code)
+	t.parts = rn.chooseParts(t.postponesRaces, e)
 	rn.room.Begin(ctx)
 	causes, stopLooking := rn.lookForCauses(ctx, e)
 	defer stopLooking()
-	if t.result, err = rn.run(ctx, e, t.options, t.postponesRaces); err != nil {
+	if t.result, err = rn.run(ctx, t); err != nil {
 		return nil, err
 	}
 	t.causes = causes
@@ -122,19 +129,18 @@ func (rn *Runner) conclude(ctx context.Context, t *trial) (*report.Verdict, erro
 	if err := r.Unjudged(); err != nil {
 		return nil, err
 	}
-	if err := rn.steps(ctx, r, o); err != nil {
+	if err := rn.steps(ctx, t); err != nil {
 		return nil, err
 	}
 	if r.Solved() || t.isFull() {
-		known := rn.tracker.Saved()
-		if t.postponesRaces {
-			known = rn.tracker // an early pass may build on another
-		}
-		if err := rn.checkRequiredParts(ctx, r, known); err != nil {
+		if err := rn.checkRequiredParts(ctx, r, t.parts); err != nil {
 			return nil, err
 		}
 	}
 
+	if t.isFull() {
+		rn.dropEarly(t.exercise)
+	}
 	v := rn.Judge(r, t.modified)
 	if t.postponesRaces && v.Counts() {
 		rn.passEarly(t, v)
@@ -146,7 +152,9 @@ func (rn *Runner) conclude(ctx context.Context, t *trial) (*report.Verdict, erro
 			v.Causes, rn.failing = t.causes(), t.exercise
 			rn.term.EraseStatus()
 		}
-		rn.recordAttempt(v, o, t.tested)
+		if !t.parts.isEarly {
+			rn.recordAttempt(v, o, t.tested)
+		}
 	}
 	if o.Seed == 0 && (o.Run == "" || v.Kind == report.Passed) {
 		rn.WarnUnsaved(rn.Save(v))
@@ -168,7 +176,7 @@ func (rn *Runner) lookForCauses(ctx context.Context, e *course.Exercise) (causes
 
 // Run runs e's tests, and checks a pass for data races. It records nothing.
 func (rn *Runner) Run(ctx context.Context, e *course.Exercise, o suite.Options) (*suite.Result, error) {
-	r, err := rn.run(ctx, e, o, false)
+	r, err := rn.run(ctx, &trial{exercise: e, options: o, parts: rn.chooseParts(false, e)})
 	if err != nil {
 		return nil, err
 	}
@@ -178,9 +186,10 @@ func (rn *Runner) Run(ctx context.Context, e *course.Exercise, o suite.Options) 
 	return r, nil
 }
 
-// run is like [Runner.Run], but also returns a result without a verdict. If postponesRaces is set, it leaves the check of a pass
+// run is like [Runner.Run], but also returns a result without a verdict. If t postpones races, it leaves the check of a pass
 // to the caller.
-func (rn *Runner) run(ctx context.Context, e *course.Exercise, o suite.Options, postponesRaces bool) (*suite.Result, error) {
+func (rn *Runner) run(ctx context.Context, t *trial) (*suite.Result, error) {
+	e, o := t.exercise, t.suiteOptions()
 	note := fmt.Sprintf("Compiling and testing %s; a hung test is stopped after %.0f s…", e.Title, suite.Timeout(e).Seconds())
 	if e.Judged {
 		defer rn.term.ShowElapsed(ctx)()
@@ -188,7 +197,7 @@ func (rn *Runner) run(ctx context.Context, e *course.Exercise, o suite.Options, 
 	}
 	rn.term.ShowStatus(note)
 	checksRaces, stopBuilding := o.Seed == 0 && !o.Race, func() {}
-	if checksRaces && !postponesRaces {
+	if checksRaces && !t.postponesRaces {
 		o.Started, stopBuilding = rn.prepareRaces(ctx, e)
 	}
 	results, err := rn.runSuite(ctx, []*course.Exercise{e}, o)
@@ -197,8 +206,8 @@ func (rn *Runner) run(ctx context.Context, e *course.Exercise, o suite.Options, 
 	if err != nil {
 		return nil, err
 	}
-	if isPostponed := postponesRaces && results[0].Solved(); checksRaces && !isPostponed {
-		if err := rn.races(ctx, results, raceNote(results)); err != nil {
+	if isPostponed := t.postponesRaces && results[0].Solved(); checksRaces && !isPostponed {
+		if err := rn.races(ctx, results, t.parts, raceNote(results)); err != nil {
 			return nil, err
 		}
 	}
@@ -220,7 +229,7 @@ func (rn *Runner) recordAttempt(v *report.Verdict, o suite.Options, tested learn
 		record.Runs++
 		record.Tests = tested.Tests
 		if v.Counts() && o.Seed == 0 {
-			learner.RecordPass(record, v.Exercise, tested.Code, v.RaceSkipReason != "")
+			recordPass(record, v, tested)
 			if o.Seeds == 0 {
 				record.Inputs = tested.Inputs
 			}
@@ -234,6 +243,15 @@ func (rn *Runner) recordAttempt(v *report.Verdict, o suite.Options, tested learn
 	})
 	if v.Earlier != nil {
 		rn.lucky = append(rn.lucky, v)
+	}
+}
+
+// recordPass notes the pass v in record.
+func recordPass(record *progress.Record, v *report.Verdict, tested learner.Fingerprints) {
+	learner.RecordPass(record, v.Exercise, tested.Code, v.RaceSkipReason != "")
+	record.StandIns = nil
+	for _, part := range v.StandIns {
+		record.StandIns = append(record.StandIns, part.ID)
 	}
 }
 
@@ -282,21 +300,21 @@ func modifiedTests(e *course.Exercise) (string, error) {
 // steps finds the steps that led to a crash by rerunning the crashed test with the same
 // seeds and having it print each step immediately. It does not rerun a test that timed
 // out.
-func (rn *Runner) steps(ctx context.Context, r *suite.Result, o suite.Options) error {
-	v := diagnose.Of(r)
+func (rn *Runner) steps(ctx context.Context, t *trial) error {
+	v := diagnose.Of(t.result)
 	if v == nil || v.In == nil || v.TimedOut {
 		return nil
 	}
 	rn.term.ShowStatus("Finding the steps that led to the crash…")
 	defer rn.term.EraseStatus()
-	t := v.In
-	o.Steps, o.Run = true, "^"+t.Name+"$"
-	again, err := rn.runSuite(ctx, []*course.Exercise{r.Exercise}, o)
+	crashed, o := v.In, t.suiteOptions()
+	o.Steps, o.Run = true, "^"+crashed.Name+"$"
+	again, err := rn.runSuite(ctx, []*course.Exercise{t.exercise}, o)
 	if err != nil {
 		return err
 	}
-	if same := again[0].Test(t.Name); same != nil {
-		t.Steps = same.Steps
+	if same := again[0].Test(crashed.Name); same != nil {
+		crashed.Steps = same.Steps
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package watch
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
@@ -28,6 +29,7 @@ func (w *watcher) confirm(ctx context.Context, e *course.Exercise) error {
 	}
 
 	if v.Kind == report.Passed {
+		w.recheckWholes(e)
 		w.notifyRoomInPassing(ctx, v)
 		if v.RaceSkipReason != "" {
 			w.Term.Println(w.Term.Wrap(e.Title+" was not checked for data races: "+v.RaceSkipReason, ""))
@@ -43,6 +45,13 @@ func (w *watcher) confirm(ctx context.Context, e *course.Exercise) error {
 	w.takeScreen()
 	w.NotifyRoom(ctx, v)
 	return w.printScreen(ctx, v)
+}
+
+// recheckWholes queues the exercises in which the learner's part now replaces the reference solution.
+func (w *watcher) recheckWholes(part *course.Exercise) {
+	for _, whole := range w.Tracker.WholesToRecheck(part) {
+		w.work = w.work.enqueue(whole)
+	}
 }
 
 // notifyRoomInPassing reports v to the room, and leaves the learner there on the exercise of the screen.
@@ -71,11 +80,12 @@ func (w *watcher) withdrawal(v *report.Verdict) string {
 	return w.Term.Paint(terminal.Red, w.Term.Wrap("The pass of "+v.Exercise.Title+" is withdrawn, because "+reason+".", ""))
 }
 
-// saveEarlyPasses tests again each exercise whose early pass is unsaved when the learner quits. It follows the order of the course,
-// because an exercise may build on an earlier one.
+// saveEarlyPasses tests again each exercise whose early pass is unsaved when the learner quits, and each that has passed with a stand-in
+// for one of those. It follows the order of the course, because an exercise may build on an earlier one.
 func (w *watcher) saveEarlyPasses(ctx context.Context) error {
+	var wholes []*course.Exercise
 	for _, e := range w.Course.Exercises() {
-		if !w.Runner.IsUnsettled(e) {
+		if !w.Runner.IsUnsettled(e) && !slices.Contains(wholes, e) {
 			continue
 		}
 		w.Term.Println(w.Term.Wrap("The pass of "+e.Title+" is saved once it has been checked for data races. "+
@@ -92,6 +102,7 @@ func (w *watcher) saveEarlyPasses(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		wholes = append(wholes, w.Tracker.WholesToRecheck(e)...)
 		w.notifyRoomInPassing(ctx, v)
 		if v.Kind != report.Passed {
 			w.Term.Printf("%s\nRun: go tool workshop test %s\n", w.withdrawal(v), e.Name())

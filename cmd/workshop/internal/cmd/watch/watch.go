@@ -164,6 +164,7 @@ func (w *watcher) step(ctx context.Context, at *learner.Position) error {
 		return err
 	}
 	w.work = w.work.afterRun(at, e, outcomeOf(v), w.Tracker.StagesToRecheck(at, e))
+	w.recheckWholes(e)
 	switch isShown := e == w.work.shown; {
 	case !isShown && wasShown:
 		w.NotifyRoom(ctx, v)
