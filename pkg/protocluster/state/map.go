@@ -10,7 +10,8 @@ import (
 
 // A Map is a field of a state for a collection that grows. It behaves like a map[K]*V, but each entry is stored in a row of its own, so
 // a call costs only as much as the entries that it uses. They are saved and rolled back together with the rest of the state.
-// An activation loads all of them, and [WithMaxSize] counts them.
+// An activation loads all of them, and [WithMaxSize] counts them. While any continuation is pending, a call also pays for the entries that
+// earlier calls have used in that time.
 //
 // The zero value is an empty map that is ready to use. To delete all entries, assign it. Like a copy of an ordinary map, a
 // copy of a Map that has entries, or that is in a handler's state, refers to the same entries.
@@ -40,8 +41,7 @@ func (m Map[K, V]) Get(key K) *V {
 	return value
 }
 
-// Set makes value the value of key. Changes to it are saved until the handler and its continuations have ended, and m then keeps
-// a copy. A nil value deletes the key.
+// Set makes value the value of key. It is then part of the state, like a pointer from [Map.Get]. A nil value deletes the key.
 func (m *Map[K, V]) Set(key K, value *V) {
 	if value == nil {
 		m.Delete(key)

@@ -85,6 +85,14 @@ func randomHandler(t *testing.T, random *rand.Rand) statefixture.Step {
 			case 7, 8, 9, 10, 11:
 				twin[key] = &product{Count: key}
 				m.Set(key, &product{Count: key})
+			case 13: // moves a value, which a continuation may hold
+				if p := m.Get(key); p != nil {
+					other, otherTwin := s.pair(1 - i)
+					other.Set(key, p)
+					otherTwin[key] = twin[key]
+					m.Delete(key)
+					delete(twin, key)
+				}
 			case 12:
 				all := maps.Collect(m.All())
 				for _, key := range slices.Sorted(maps.Keys(all)) {

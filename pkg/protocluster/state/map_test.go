@@ -190,20 +190,22 @@ func TestMap_SeparatesSharedValues(t *testing.T) {
 	})
 }
 
-func TestMap_CopiesWhatComesFromOutside(t *testing.T) {
+func TestMap_SeparatesWhatSeveralCallsHaveShared(t *testing.T) {
 	withStock(t, func(s statefixture.Script, store *memory.Store) {
-		usual := &product{Tags: []string{"usual"}}
+		tags, retired := []string{"usual"}, new(product)
 		for _, key := range []string{"a", "b"} {
-			s.Do(func(ctx actor.Context) { stockOf(ctx).Products.Get(key).Tags = usual.Tags })
-			s.Do(func(ctx actor.Context) { stockOf(ctx).Retired.Set(key, usual) })
+			s.Do(func(ctx actor.Context) { stockOf(ctx).Products.Get(key).Tags = tags })
+			s.Do(func(ctx actor.Context) { stockOf(ctx).Retired.Set(key, retired) })
 		}
+		s.Do(func(ctx actor.Context) { stockOf(ctx).Featured = &product{Tags: tags} })
+
+		s.Do(func(ctx actor.Context) { stockOf(ctx).Featured.Tags[0] = "featured" })
 		s.Do(func(ctx actor.Context) {
 			stockOf(ctx).Products.Get("a").Tags[0] = "new"
 			stockOf(ctx).Retired.Get("a").Count = 5
 		})
-		assert.Equal(s, &product{Tags: []string{"usual"}}, usual)
 		wantStock(s, store, `{"Products":{"a":{"Count":1,"Tags":["new"]},"b":{"Count":2,"Tags":["usual"]}},
-			"Retired":{"a":{"Count":5,"Tags":["usual"]},"b":{"Count":0,"Tags":["usual"]}}}`)
+			"Retired":{"a":{"Count":5},"b":{"Count":0}},"Featured":{"Count":0,"Tags":["featured"]}}`)
 	})
 }
 
@@ -249,6 +251,14 @@ func TestMap_ReportsAChangeThroughAnOldPointer(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestMap_ReportsAChangeThroughAnOldSlice(t *testing.T) {
+	withStock(t, func(s statefixture.Script, _ *memory.Store) {
+		kept := []string{"old"}
+		s.Do(func(ctx actor.Context) { stockOf(ctx).Products.Get("a").Tags = kept })
+		require.ErrorContains(s, s.Try(func(actor.Context) { kept[0] = "new" }), "stock.Products[a] was changed through a pointer")
+	})
 }
 
 func TestMap_ReplyIsACopy(t *testing.T) {
@@ -350,24 +360,24 @@ func TestMap_ChangeCostsTheSameInALargerMap(t *testing.T) {
 	assert.Less(t, bytesPerChange(5000), 2*bytesPerChange(500))
 }
 
-// A pending continuation holds only the entries that its own message has asked for.
-func TestMap_ChangeCostsTheSameBesideAContinuation(t *testing.T) {
-	bytesPerChange := func(entries int) uint64 {
+func TestMap_ForgetsDeletedEntriesBesideAContinuation(t *testing.T) {
+	bytesPerChange := func(deleted int) uint64 {
 		calls, done := 0, (*actor.Future)(nil)
-		wait := func(ctx actor.Context) {
+		prepare := func(ctx actor.Context) {
 			done = ctx.System().NewFuture(0)
 			ctx.ReenterAfter(done, func(any, error) {})
+			for i := range deleted {
+				stockOf(ctx).Retired.Set(strconv.Itoa(i), new(product))
+				stockOf(ctx).Retired.Delete(strconv.Itoa(i))
+			}
 		}
 		change := func(ctx actor.Context) {
-			for i := stockOf(ctx).Products.Len(); i < entries; i++ {
-				stockOf(ctx).Products.Set(strconv.Itoa(i), new(product))
-			}
-			stockOf(ctx).Products.Get("7").Count++
+			stockOf(ctx).Products.Set("a", &product{Count: calls})
 			if calls++; calls == statefixture.MeasuredCalls {
 				done.Complete(true)
 			}
 		}
-		return statefixture.BytesPerCall(t, statefixture.Scripted(nil, state.Keep(memory.New(), state.Type[stock]{})), wait, change)
+		return statefixture.BytesPerCall(t, statefixture.Scripted(nil, state.Keep(memory.New(), state.Type[stock]{})), prepare, change)
 	}
 	assert.Less(t, bytesPerChange(5000), 2*bytesPerChange(500))
 }

@@ -121,15 +121,6 @@ func (r mapValues) MayHideChanges() bool { return r.codec.risk == dropsFields ||
 
 func (r mapValues) HasUnstoredFields() bool { return r.codec.hasUnstoredFields }
 
-func (mapValues) Copy(value any) any {
-	rewriter{mustCopy: true}.setInPlace(reflect.ValueOf(&value).Elem(), inElement)
-	return value
-}
-
-func (mapValues) CopyContents(value any) {
-	rewriter{mustCopy: true}.setInPlace(reflect.ValueOf(value).Elem(), inField)
-}
-
 func (r mapValues) LoadsExactly() bool { return r.codec.loadsExactly }
 
 func (r mapValues) OnlyReordered(value any, data, earlier []byte) bool {
@@ -169,14 +160,17 @@ func (c *Codec) ReadRecord(r driver.Record) (any, Unknown, error) {
 	return c.ReadState(r.State.Type, r.State.JSON)
 }
 
-// FindShared returns a function that reports whether one of values, which are from the maps of the state v, has memory in common with
-// another, or with the rest of v. It looks at only the memory that the value points to directly.
-func (c *Codec) FindShared(v any, values []any) (isShared func(value any) bool) {
-	overlapping, err := findAliases(v, values...)
-	return func(value any) bool {
-		_, overlaps := overlapping[spanOf(reflect.ValueOf(value))]
-		return overlaps || err != nil
+// Addresses is a mapfield.AddressFunc. It covers the references that Unalias does.
+func Addresses(pointer any) (addresses []uintptr) {
+	finder := aliasFinders.Get().(*aliasFinder)
+	defer aliasFinders.Put(finder)
+	*finder = aliasFinder{visitor: finder, references: finder.references[:0]}
+	_ = finder.walk(reflect.ValueOf(pointer), walkPlanOf(reflect.TypeOf(pointer)), inRoot) // such a value can't be saved
+
+	for _, ref := range finder.references {
+		addresses = append(addresses, ref.start, ref.end-1)
 	}
+	return addresses
 }
 
 // checkMapValues returns an error unless every value in the maps of v would load as it is.

@@ -22,12 +22,20 @@ import (
 
 // Unalias separates the references of v, a *T, to the same memory: all but one of them get a copy. A pointer into v may then
 // lead to a part that v no longer has. It leaves alone a value that cannot be stored, which a journal allows.
-func (c *Codec) Unalias(v any) {
-	if priorities, err := findAliases(v); err == nil && len(priorities) > 0 {
-		root := reflect.ValueOf(v).Elem()
-		r := rewriter{priorityToKeep: priorities, rewrittenInPlace: typesBehindUnstoredFields(root.Type())}
-		r.setInPlace(root, inRoot)
+//
+// Of the values in each state.Map, it covers those that mapValues point to.
+func (c *Codec) Unalias(v any, mapValues ...*any) {
+	priorities, err := findAliases(v, mapValues...)
+	if err != nil || len(priorities) == 0 {
+		return
 	}
+
+	root := reflect.ValueOf(v).Elem()
+	r := rewriter{priorityToKeep: priorities, rewrittenInPlace: typesBehindUnstoredFields(root.Type())}
+	for _, value := range mapValues {
+		r.setInPlace(reflect.ValueOf(value).Elem(), inElement)
+	}
+	r.setInPlace(root, inRoot)
 }
 
 // CheckProtobufFields returns an error if v, a *T, has unknown protobuf fields, which its encoding would lack. If it has looked for
@@ -43,8 +51,8 @@ func (c *Codec) CheckProtobufFields(v any) (aliasFree bool, err error) {
 	return len(priorities) == 0, nil
 }
 
-// findAliases returns the result of overlappingSpans for the references of v, a *T, and of the given values of its maps.
-func findAliases(v any, mapValues ...any) (priorities map[memorySpan]int, err error) {
+// findAliases returns the result of overlappingSpans for the references of v, a *T, and of the values that mapValues point to.
+func findAliases(v any, mapValues ...*any) (priorities map[memorySpan]int, err error) {
 	root := reflect.ValueOf(v)
 	plan := walkPlanOf(root.Type().Elem())
 	if plan.nothingToVisit {
@@ -60,7 +68,7 @@ func findAliases(v any, mapValues ...any) (priorities map[memorySpan]int, err er
 		return nil, err
 	}
 	for _, value := range mapValues {
-		if err := finder.walk(reflect.ValueOf(value), walkPlanOf(reflect.TypeOf(value)), inElement); err != nil {
+		if err := finder.walk(reflect.ValueOf(value).Elem(), walkPlanOf(reflect.TypeFor[any]()), inElement); err != nil {
 			return nil, err
 		}
 	}

@@ -34,7 +34,6 @@ type edit struct {
 
 // Compare returns the changes to the maps. It fails if they can't be stored.
 func (tr *Tracker) Compare() (d Difference, err error) {
-	tr.hasCompared = len(tr.fields) > 0
 	for i := range tr.fields {
 		f := &tr.fields[i]
 		t := f.Table(tr.state)
@@ -185,8 +184,8 @@ func (f *Field) allEntries(t *Table) (edits []edit, err error) {
 	return edits, nil
 }
 
-// Accept records that the changes in d can no longer be rolled back. If saved is set, the result of Writes will be stored. Otherwise,
-// d must be empty.
+// Accept records that the changes in d can no longer be rolled back, and makes every Savepoint invalid. If saved is set, the result of
+// Writes will be stored. Otherwise, d must be empty.
 func (tr *Tracker) Accept(d Difference, saved bool) {
 	if saved {
 		tr.inRows = tr.inRows[:0:0]
@@ -200,6 +199,7 @@ func (tr *Tracker) Accept(d Difference, saved bool) {
 		for _, e := range d[i].edits {
 			e.accepted = e.data
 		}
+		f.table.forgetDeleted()
 
 		if saved {
 			f.matches = !tr.staysInline && f.length > 0

@@ -12,9 +12,9 @@
 //
 // A handler can change only the entries that it has asked for, so a [Table] records those, and calls them open. An activation's [Tracker]
 // looks at no others to save a step or to undo it. A step is one run of a handler or continuation. An entry stays open until its changes
-// have been accepted, and every message that has asked for it has run its last continuation.
+// have been accepted and no continuation is pending, because the handler may hold its pointer until then.
 //
 // A program can keep the pointer for longer. [Tracker.Audit] finds the changes that it makes in that way.
 //
-// Read table.go first, then tracker.go, difference.go and release.go. The package starts no goroutines.
+// Read table.go first, then tracker.go, difference.go and close.go. The package starts no goroutines.
 package mapfield

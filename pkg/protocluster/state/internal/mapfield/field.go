@@ -42,10 +42,6 @@ type ValueRules interface {
 	MayHideChanges() bool
 	// HasUnstoredFields reports whether a value can have a field that is tagged `json:"-"`.
 	HasUnstoredFields() bool
-	// Copy returns a copy of value, whose stored parts share no memory with it.
-	Copy(value any) any
-	// CopyContents is like Copy, but stores the copy where value points.
-	CopyContents(value any)
 	// LoadsExactly reports whether no code can tell a value from its stored copy.
 	LoadsExactly() bool
 	// OnlyReordered reports whether data, the JSON of value, means the same as earlier, although its bytes are in another order.

@@ -15,8 +15,9 @@ type Table struct {
 	tracked bool
 	mu      sync.Mutex // lets several goroutines read at once, although that opens entries
 	open    []*entry   // in the order in which they were opened
-	used    []*entry   // those of them that the running step has asked for
 	closed  []*entry   // those that have been open, for the audit; some may be open again, or gone
+
+	byAddress map[uintptr]*entry // see close.go
 
 	// These describe the JSON that the table was decoded from.
 	unknownFieldErr error // names a field that the values lack
@@ -32,15 +33,11 @@ type entry struct {
 	value any // nil if the entry is deleted
 
 	// accepted is the value's JSON as of the last accepted step, or nil if it had none. It is first computed when the entry is opened.
-	accepted []byte
-	opened   any // the value when the entry was last opened, which shared no memory; nil if it had no such value
-	returned any // what Get has last returned since then
-
-	// former is a value that Get has returned, and that a copy has since replaced, with its JSON at that time. Only the audit uses it.
-	former *entry
+	accepted  []byte
+	opened    any       // the value when the entry was last opened
+	addresses []uintptr // its keys in Table.byAddress, as of when it was last closed
 
 	isOpen   bool // it is in Table.open
-	isUsed   bool // it is in Table.used
 	isListed bool // it is in Table.closed
 }
 
@@ -67,7 +64,7 @@ func (t *Table) Get(key string) any {
 	case t.asLoaded != nil:
 		return t.asLoaded(e.value)
 	}
-	t.openEntry(e, e.value)
+	t.openEntry(e)
 	return e.value
 }
 
@@ -80,7 +77,7 @@ func (t *Table) Set(key string, value any) {
 		t.entries[key] = e
 	}
 
-	t.openEntry(e, nil)
+	t.openEntry(e)
 	if e.value == nil {
 		t.length++
 	}
@@ -98,7 +95,7 @@ func (t *Table) Delete(key string) {
 		return
 	}
 
-	t.openEntry(e, nil)
+	t.openEntry(e)
 	e.value = nil
 	t.length--
 	if !t.tracked {
@@ -145,20 +142,13 @@ func (t *Table) Peek(key string) any {
 	return t.entries[key].value
 }
 
-// openEntry records that a handler may change e, which it has not done yet. Get passes the pointer that it is about to return.
-func (t *Table) openEntry(e *entry, returned any) {
+// openEntry records that a handler may change e, which it has not done yet.
+func (t *Table) openEntry(e *entry) {
 	if !t.tracked {
 		return
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if returned != nil {
-		e.returned = returned
-	}
-	if !e.isUsed {
-		e.isUsed = true
-		t.used = append(t.used, e)
-	}
 	if e.isOpen {
 		return
 	}
@@ -171,27 +161,13 @@ func (t *Table) openEntry(e *entry, returned any) {
 	t.open = append(t.open, e)
 }
 
-// adopt makes t tracked, if a handler has assigned it to a field of the state. That handler may hold any of its values.
+// adopt makes t tracked, if a handler or a Lift function has put it into the state. Any of its values may be held or shared.
 func (t *Table) adopt() {
 	if t == nil || t.tracked {
 		return
 	}
 	t.tracked = true
 	for _, e := range t.entries {
-		t.openEntry(e, nil)
-		e.opened = nil
-	}
-}
-
-// closeEntry records that no handler holds e. The caller removes it from t.open.
-func (t *Table) closeEntry(e *entry) {
-	e.isOpen = false
-	e.opened, e.returned = nil, nil
-	switch {
-	case e.value == nil:
-		delete(t.entries, e.key)
-	case !e.isListed:
-		e.isListed = true
-		t.closed = append(t.closed, e)
+		t.openEntry(e)
 	}
 }

@@ -16,9 +16,6 @@ type Tracker struct {
 	inRows []string
 	// staysInline is set if saves store the whole state in its own row, as they do while its type has a Lower function.
 	staysInline bool
-
-	held        map[Holder]entrySet // by each message with a pending continuation
-	hasCompared bool                // Compare has run since CloseReleased
 }
 
 // A trackedField describes a map as of the load or the last accepted step.
@@ -47,10 +44,8 @@ func (fs Fields) Track(state any, inRows []string, converted, staysInline bool) 
 		if err != nil {
 			return Tracker{}, fmt.Errorf("%s: %w", f.Path, err)
 		}
-		if converted { // it may have given several entries the same memory
-			for _, e := range t.entries {
-				e.value = f.Values.Copy(e.value)
-			}
+		if converted {
+			t.adopt()
 		}
 		t.tracked = true
 		f.table, f.length, f.size = t, t.length, len(data)
