@@ -82,7 +82,7 @@ func newMapValues(pointer reflect.Type, path string) mapValues {
 	return mapValues{typ: typ, codec: &Codec{
 		name:              path,
 		version:           1,
-		hasUnstoredFields: findUnstoredField(typ, map[reflect.Type]bool{}),
+		hasUnstoredFields: hasUnstoredField(typ),
 		newValue:          func() any { return reflect.New(typ).Interface() },
 		risk:              riskOf(typ),
 		loadsExactly:      loadsExactly(typ),

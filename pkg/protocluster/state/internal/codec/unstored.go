@@ -1,26 +1,70 @@
 package codec
 
-import "reflect"
+import (
+	"errors"
+	"reflect"
+	"strings"
+)
+
+// This file finds what a value may lose when it is stored, although its save is allowed.
 
 // HasUnstoredFields reports whether a value may have a field tagged `json:"-"`, which decoding cannot restore.
 func (c *Codec) HasUnstoredFields() bool { return c.variants != nil || c.hasUnstoredFields }
 
-// findUnstoredField reports whether t, or a type in it that is not in seen, has such a field.
-func findUnstoredField(t reflect.Type, seen map[reflect.Type]bool) bool {
+// LoadsIntact reports whether code that goes on with v, a *T, would work the same on its stored copy. That rules out fields that are not
+// stored, references to the same memory, and empty maps that may load as nil.
+func (c *Codec) LoadsIntact(v any) bool {
+	if c.HasUnstoredFields() {
+		return false
+	}
+	if aliases, err := findAliases(v); err != nil || len(aliases) > 0 {
+		return false
+	}
+	root := reflect.ValueOf(v).Elem()
+	return !c.omitsEmptyMaps || (&walker{visitor: emptyMapFinder{}}).walk(root, walkPlanOf(root.Type()), inRoot) == nil
+}
+
+// An emptyMapFinder is a visitor that fails at a map that is empty but not nil.
+type emptyMapFinder struct{}
+
+var errEmptyMap = errors.New(" is empty")
+
+func (emptyMapFinder) visit(v reflect.Value, _ *walkPlan, _ container) (enter bool, _ error) {
+	if v.Kind() == reflect.Map && !v.IsNil() && v.Len() == 0 {
+		return false, errEmptyMap
+	}
+	return true, nil
+}
+
+func hasUnstoredField(t reflect.Type) bool {
+	return findField(t, map[reflect.Type]bool{}, func(owner reflect.Type, f reflect.StructField) bool {
+		return f.Tag.Get("json") == "-" && !isMessage(owner)
+	})
+}
+
+func omitsEmptyMaps(t reflect.Type) bool {
+	return findField(t, map[reflect.Type]bool{}, func(owner reflect.Type, f reflect.StructField) bool {
+		return isMessage(owner) || f.Type.Kind() == reflect.Map && strings.Contains(f.Tag.Get("json"), ",omitempty")
+	})
+}
+
+// findField reports whether t, or a type in it that is not in seen, has a wanted field.
+func findField(t reflect.Type, seen map[reflect.Type]bool, wanted func(owner reflect.Type, f reflect.StructField) bool) bool {
 	if seen[t] {
 		return false
 	}
 	seen[t] = true
 
-	switch kind := t.Kind(); {
-	case kind == reflect.Pointer, kind == reflect.Slice, kind == reflect.Array, kind == reflect.Map:
-		return findUnstoredField(t.Elem(), seen)
-	case kind == reflect.Struct && !isMessage(t):
+	switch t.Kind() {
+	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
+		return findField(t.Elem(), seen, wanted)
+	case reflect.Struct:
 		for f := range t.Fields() {
-			if f.Tag.Get("json") == "-" || findUnstoredField(f.Type, seen) {
+			if wanted(t, f) || findField(f.Type, seen, wanted) {
 				return true
 			}
 		}
+	default:
 	}
 	return false
 }

@@ -25,7 +25,8 @@ type trail struct {
 	// These are set only if the state is large.
 	snapshot   driver.Value
 	events     []driver.Value
-	replayCost int // of events, in bytes
+	replayCost int  // of events, in bytes
+	lossy      bool // the snapshot would not load as the state that it was taken of
 }
 
 // newTrail returns a trail that begins with snapshot, which may be empty.
@@ -54,6 +55,7 @@ func (h *History) Extend(events []driver.Value, snapshot *driver.Value, snapshot
 		h.trail = trail{snapshotFailed: true}
 	case snapshot != nil:
 		h.trail = newTrail(*snapshot)
+		h.trail.lossy = h.trail.isLarge() && !h.journal.stateCodec.LoadsIntact(h.replica)
 	default:
 		for _, e := range events {
 			h.trail.add(e)
@@ -64,10 +66,12 @@ func (h *History) Extend(events []driver.Value, snapshot *driver.Value, snapshot
 // SnapshotSize returns the size of the latest snapshot in bytes, or zero if there is none.
 func (h *History) SnapshotSize() int { return h.trail.snapshotSize }
 
-// snapshotsEverySave reports whether each save takes a snapshot, which is the default for a small state. The save rewrites the
-// identity's row anyway, and then neither a query nor an activation has to read events.
-func (h *History) snapshotsEverySave() bool {
-	return h.journal.snapshotEvery == 0 && !h.trail.isLarge() && !h.trail.snapshotFailed
+// snapshotsEarly reports whether a save takes a snapshot before the interval has passed, which is the default for a small state. The save
+// rewrites the identity's row anyway, and then neither a query nor an activation has to read events. Such a snapshot must lose nothing
+// that a replay would restore.
+func (h *History) snapshotsEarly() bool {
+	isSmall := !h.trail.isLarge() && !h.trail.snapshotFailed
+	return h.journal.snapshotEvery == 0 && isSmall && h.journal.stateCodec.LoadsIntact(h.replica)
 }
 
 // intervalPassed reports whether it is time for a snapshot, the given number of versions after the previous one. By default, a
@@ -89,7 +93,7 @@ func (h *History) SnapshotEndsBatch() bool {
 
 // CanRewind reports whether Rewind can undo events, so that the state need not be copied before them. The result changes only in Extend.
 func (h *History) CanRewind() bool {
-	return h.trail.isLarge() && !h.journal.stateCodec.HasUnstoredFields()
+	return h.trail.isLarge() && !h.trail.lossy && !h.journal.stateCodec.HasUnstoredFields()
 }
 
 // Rewind sets the state value and the replica to the end of the trail, or to zero if erased is set, and applies events to them.

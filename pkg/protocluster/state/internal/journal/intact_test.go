@@ -1,0 +1,90 @@
+package journal_test
+
+import (
+	"strconv"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/types/known/structpb"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/statefixture"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+)
+
+func add(sku string) statefixture.Step {
+	return func(ctx actor.Context) { state.Raise(ctx, &added{sku}) }
+}
+
+// acrossActivations raises the events "open", "tea" and "tea" in separate activations, and checks the state in another.
+func acrossActivations[T any](t *testing.T, apply func(*T, *added), check func(t *testing.T, got *T)) {
+	t.Helper()
+	statefixture.RunScript(t, func(s statefixture.Script) {
+		for _, sku := range []string{"open", "tea", "tea"} {
+			s.Do(add(sku))
+			s.Deactivate()
+		}
+		s.Do(func(ctx actor.Context) { check(s.T, state.Of[T](ctx)) })
+	}, statefixture.Scripted(nil, state.Durable(memory.New(), state.Journal[T, added]{Apply: apply})))
+}
+
+// A cart makes its map when it is opened, and JSON omits that while it is empty.
+type cart struct {
+	Items map[string]int `json:",omitempty"`
+	Notes []string
+}
+
+func addToCart(c *cart, e *added) {
+	switch _, err := strconv.Atoi(e.SKU); {
+	case e.SKU == "open":
+		c.Items = map[string]int{}
+	case err == nil:
+		c.Notes = append(c.Notes, "note "+e.SKU)
+	default:
+		c.Items[e.SKU]++
+	}
+}
+
+func TestEarlySnapshot_LosesNothingThatAReplayRestores(t *testing.T) {
+	t.Run("an empty map", func(t *testing.T) {
+		acrossActivations(t, addToCart, func(t *testing.T, c *cart) { assert.Equal(t, 2, c.Items["tea"]) })
+	})
+	t.Run("an empty map of protobuf", func(t *testing.T) {
+		acrossActivations(t, func(s *structpb.Struct, e *added) {
+			if e.SKU == "open" {
+				s.Fields = map[string]*structpb.Value{}
+			} else {
+				s.Fields[e.SKU] = structpb.NewBoolValue(true)
+			}
+		}, func(t *testing.T, s *structpb.Struct) { assert.Contains(t, s.GetFields(), "tea") })
+	})
+	t.Run("an unstored field", func(t *testing.T) {
+		type counted struct {
+			Last   string
+			Events int `json:"-"`
+		}
+		acrossActivations(t, func(c *counted, e *added) { c.Last, c.Events = e.SKU, c.Events+1 },
+			func(t *testing.T, c *counted) { assert.Equal(t, 3, c.Events) })
+	})
+	t.Run("shared memory", func(t *testing.T) {
+		type shared struct{ Total, Current *int }
+		acrossActivations(t, func(s *shared, _ *added) {
+			if s.Total == nil {
+				s.Total = new(int)
+				s.Current = s.Total
+			}
+			*s.Current++
+		}, func(t *testing.T, s *shared) { assert.Equal(t, 3, *s.Total) })
+	})
+}
+
+func TestLargeState_KeepsAnEmptyMapThroughAFailure(t *testing.T) {
+	statefixture.RunScript(t, func(s statefixture.Script) {
+		s.Do(add("open"))
+		s.Do(addProducts(200))
+		require.Error(s, s.Try(thenFail(add("1"))))
+		s.Do(add("tea"))
+	}, statefixture.Scripted(nil, state.Durable(memory.New(), state.Journal[cart, added]{Apply: addToCart})))
+}
