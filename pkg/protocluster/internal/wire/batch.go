@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
 // Batch limits.
@@ -98,9 +99,13 @@ func (p *Parcel) addHeader() (valid bool) {
 	return valid
 }
 
+// headers returns the number of p's headers that count toward the limit.
 func (p *Parcel) headers() int {
 	if p.Meta == nil {
 		return 0
+	}
+	if n := len(p.Meta.Header); n > headerCount/2 && p.Meta.Header[grains.TopicHeader] != "" {
+		return n - 1 // see extraHeaderField
 	}
 	return len(p.Meta.Header)
 }

@@ -8,6 +8,8 @@ import (
 	"unicode/utf8"
 
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
 // columns is the Batch message of remote.proto, which documents the fields. It is encoded
@@ -46,6 +48,10 @@ const (
 	remainingField protowire.Number = 2
 	headerField    protowire.Number = 3
 	methodField    protowire.Number = 4
+
+	// extraHeaderField holds grains.TopicHeader if headerField is full. A topic adds that header after the others have been accepted,
+	// and v0.16.0 rejects a longer headerField.
+	extraHeaderField protowire.Number = 5
 )
 
 // methodCount is the number of method names that a reader interns to avoid allocations.
@@ -94,7 +100,12 @@ func (c *columns) flatten(header map[string]string) (flat []string) {
 
 	flat = make([]string, 0, 2*len(header))
 	for k, v := range header {
-		flat = append(flat, k, v)
+		if k != grains.TopicHeader {
+			flat = append(flat, k, v)
+		}
+	}
+	if len(flat) < cap(flat) { // it goes last, for extraHeaderField
+		flat = append(flat, grains.TopicHeader, header[grains.TopicHeader])
 	}
 	return flat
 }
@@ -163,7 +174,9 @@ func (c *columns) append(buf []byte) []byte {
 		buf = protowire.AppendVarint(buf, uint64(m.message))
 		buf = protowire.AppendTag(buf, remainingField, protowire.VarintType)
 		buf = protowire.AppendVarint(buf, m.remaining)
-		buf = appendStrings(buf, headerField, m.header)
+		fits := min(len(m.header), headerCount)
+		buf = appendStrings(buf, headerField, m.header[:fits])
+		buf = appendStrings(buf, extraHeaderField, m.header[fits:])
 		if m.method != "" {
 			buf = protowire.AppendString(protowire.AppendTag(buf, methodField, protowire.BytesType), m.method)
 		}
@@ -227,6 +240,9 @@ func (m *meta) read(raw []byte, last []string, methodOf func(name []byte) (strin
 			}
 			last = nil
 			m.header, err = appendName(m.header, content, headerCount)
+		case field == extraHeaderField && content != nil:
+			last = nil
+			m.header, err = appendName(m.header, content, headerCount+2)
 		case field == methodField && content != nil:
 			m.method, err = methodOf(content)
 		}
