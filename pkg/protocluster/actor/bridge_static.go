@@ -42,6 +42,11 @@ func (statics) SetRoute(f *Future, r route) { f.setRoute(r) }
 
 func (statics) HandleNext(c Context, es []Envelope) { c.handleNext(es) }
 
+// AsStarted returns a context for a *Started handler that runs in place of the message of c.
+func (statics) AsStarted(c Context) Context {
+	return Context{cell: c.cell, message: new(Started), number: c.number}
+}
+
 func (statics) Inherit(c Context, b backlog) { c.cell.inherit(b) }
 
 func (statics) OnBehalf(c Context, e Envelope) Context { return c.onBehalf(e) }

@@ -2,7 +2,9 @@ package pubsub_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -28,15 +30,23 @@ type counters struct {
 	store   driver.Store
 	started inbox
 	heard   inbox
+	onStart func(actor.Context) // may be nil
 }
 
-func newCounters(store driver.Store) *counters {
+// newCounters returns a durable kind, unless opts are given.
+func newCounters(store driver.Store, opts ...cluster.KindOption) *counters {
+	if opts == nil {
+		opts = append(opts, state.Durable(store, state.Type[int]{}))
+	}
 	k := &counters{store: store}
 	k.Kind = cluster.NewKind("counter", actor.PropsFromFunc(func(ctx actor.Context) {
 		self, _ := cluster.IdentityOf(ctx)
 		switch m := ctx.Message().(type) {
 		case *actor.Started:
 			k.started.receive(ctx.WithMessage(self.Identity))
+			if k.onStart != nil {
+				k.onStart(ctx)
+			}
 		case string:
 			if m == "news" {
 				*state.Of[int](ctx)++
@@ -49,13 +59,15 @@ func newCounters(store driver.Store) *counters {
 					<-time.After(time.Second)
 				case "erase":
 					state.Erase(ctx)
+				case "zero":
+					*state.Of[int](ctx) = 0
 				case "stop":
 					ctx.Stop(ctx.Self())
 				}
 			}
 			ctx.Respond("done")
 		}
-	}), state.Durable(store, state.Type[int]{}))
+	}), opts...)
 	return k
 }
 
@@ -132,9 +144,10 @@ var layouts = map[string]func(k cluster.Kind) [][]cluster.Kind{
 }
 
 // Each sequence of three operations runs on a grain of its own. A publication follows each, and another waits in the mailbox
-// behind each erasure. The grain must handle exactly those that reach it while it subscribes.
+// behind each erasure and before each call of UnsubscribeIdentity. The grain must handle exactly those that are published while it
+// subscribes, except that an erasure also drops those that are waiting.
 func TestErase_InEverySequence(t *testing.T) {
-	operations := []string{"subscribe", "erase", "erase stop", "stop"}
+	operations := []string{"subscribe", "erase", "erase stop", "zero stop", "unsubscribe"}
 	for name, layout := range layouts {
 		t.Run(name, func(t *testing.T) {
 			k := newCounters(memory.New())
@@ -152,14 +165,26 @@ func TestErase_InEverySequence(t *testing.T) {
 						case "subscribe":
 							require.NoError(t, pubsub.SubscribeIdentity(t.Context(), client.Cluster, name, k.ID(name)))
 							subscribed = true
-						case "stop":
+						case "zero stop":
 							k.do(t, node, name, operation)
+						case "unsubscribe":
+							k.do(t, node, name, "zero stop")
+							require.NoError(t, cluster.Send(t.Context(), node.Cluster, k.ID(name), "wait zero"))
+							publish(t, node, name, "news")
+							testkit.Advance(0)
+							require.NoError(t, pubsub.UnsubscribeIdentity(t.Context(), client.Cluster, name, k.ID(name)))
+							testkit.Advance(time.Second)
+							require.Equal(t, subscribed, len(k.heard.take()) == 1, name)
+							k.do(t, node, name, "zero")
+							subscribed = false
 						default:
 							require.NoError(t, cluster.Send(t.Context(), node.Cluster, k.ID(name), "wait "+operation))
 							testkit.Advance(0)
 							k.started.take()
 							publish(t, node, name, "news")
 							testkit.Advance(time.Second)
+							_, err := node.Locate(t.Context(), k.ID(name))
+							require.NoError(t, err)
 							require.Empty(t, k.started.take(), name)
 							subscribed = false
 						}
@@ -252,14 +277,13 @@ func (s *readingStore) Load(ctx context.Context, id cluster.Identity, token acto
 }
 
 func TestPublish_ReadsASubscriptionOnlyOnceAfterAnErasure(t *testing.T) {
-	base := memory.New()
-	store := &readingStore{Store: base}
+	store := &readingStore{Store: memory.New()}
 	k := newCounters(store)
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		node := c.Node(0)
 		require.NoError(t, cluster.Send(t.Context(), node.Cluster, k.ID("ada"), "news")) // which gives it a state
 		k.heard.expect(t, "ada")
-		for want, commands := range []string{"stop", "erase"} {
+		for want, commands := range []string{"zero stop", "erase"} {
 			k.do(t, node, "ada", commands)
 			require.NoError(t, pubsub.SubscribeIdentity(t.Context(), node.Cluster, "0", k.ID("ada")))
 			testkit.Advance(time.Second)
@@ -270,14 +294,207 @@ func TestPublish_ReadsASubscriptionOnlyOnceAfterAnErasure(t *testing.T) {
 			assert.Len(t, k.heard.take(), 5)
 			assert.EqualValues(t, want, store.loads.Load())
 		}
-
-		k.do(t, node, "ada", "erase")
-		require.NoError(t, pubsub.SubscribeIdentity(t.Context(), node.Cluster, "0", k.ID("ada")))
-		base.Down(nil)
-		publish(t, node, "0", "news")
-		testkit.Advance(20 * time.Second)
-		base.Up()
-		testkit.Advance(10 * time.Second)
-		assert.Equal(t, "1", k.stored(t, "ada"), "the publication waits for the store")
 	}, hosting, testkit.WithKinds(k.Kind))
+}
+
+func TestErase_LetsOtherMessagesOvertakeAPublicationThatCannotBeChecked(t *testing.T) {
+	for _, meanwhile := range []string{"", "stop"} {
+		for _, count := range []int{3, 1100} { // the latter is more than are set aside
+			t.Run(fmt.Sprint(count, meanwhile), func(t *testing.T) {
+				store := memory.New()
+				k := newCounters(store)
+				testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+					node := c.Node(0)
+					k.do(t, node, "ada", "erase")
+					require.NoError(t, pubsub.SubscribeIdentity(t.Context(), node.Cluster, "0", k.ID("ada")))
+					testkit.Advance(time.Second)
+
+					store.Down(nil)
+					publish(t, node, "0", "news")
+					testkit.Advance(time.Second)
+					_, err := cluster.Request[string](t.Context(), node.Cluster, k.ID("ada"), meanwhile, cluster.Idempotent())
+					require.NoError(t, err)
+					for range count - 1 {
+						publish(t, node, "0", "news")
+					}
+					testkit.Advance(20 * time.Second)
+					assert.Empty(t, k.heard.take())
+
+					store.Up()
+					testkit.Advance(time.Minute)
+					assert.Equal(t, fmt.Sprint(count), k.stored(t, "ada"))
+				}, hosting, testkit.WithKinds(k.Kind))
+			})
+		}
+	}
+}
+
+func TestErase_DoesNotBlockAGrainWhileAHostOfTopicsIsUnreachable(t *testing.T) {
+	for commands, heardAtOnce := range map[string]int{"zero stop": 1, "erase": 0} {
+		t.Run(commands, func(t *testing.T) {
+			k := newCounters(memory.New())
+			testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
+				node := c.Add(cluster.WithKinds(k.Kind))
+				c.Add(cluster.WithKinds(pubsub.Kind()))
+				host := c.Add(cluster.WithKinds(pubsub.Kind()))
+				c.AwaitMembers(3)
+				topic := placedOn(t, host, subscriptions.TopicKind, "")
+				for i := 0; c.NodeOf(node, cluster.Identity{Kind: subscriptions.RegistryKind, Identity: topic.Identity}) != 1; i++ {
+					topic = placedOn(t, host, subscriptions.TopicKind, fmt.Sprint(i, "-"))
+				}
+				require.NoError(t, cluster.Send(t.Context(), node.Cluster, k.ID("ada"), "news"))
+				k.do(t, node, "ada", commands)
+				k.heard.take()
+				require.NoError(t, pubsub.SubscribeIdentity(t.Context(), host.Cluster, topic.Identity, k.ID("ada")))
+				testkit.Advance(20 * time.Second)
+
+				c.Partition(0, 1)
+				publish(t, host, topic.Identity, "news")
+				testkit.Advance(0)
+				began := time.Now()
+				k.do(t, node, "ada", "")
+				assert.LessOrEqual(t, time.Since(began), subscriptions.MaxNotice)
+				assert.Len(t, k.heard.take(), heardAtOnce)
+
+				c.Network.HealAll()
+				testkit.Advance(20 * time.Second)
+				assert.Equal(t, "1", k.stored(t, "ada"))
+			}, partitioned)
+		})
+	}
+}
+
+func TestErase_IsNotUndoneByAStartHookAfterAMove(t *testing.T) {
+	store := memory.New()
+	k := newCounters(store, state.Keep(store, state.Type[int]{}), cluster.Eventual())
+	k.onStart = func(ctx actor.Context) {
+		self, _ := cluster.IdentityOf(ctx)
+		assert.NoError(t, pubsub.SubscribeIdentity(ctx, cluster.FromContext(ctx), "0", self))
+	}
+	testkit.Run(t, 3, func(t *testing.T, c *testkit.Cluster) {
+		const count = 12
+		client := c.AddClient()
+		for i := range count {
+			k.do(t, client, fmt.Sprint(i), "")
+		}
+		testkit.Advance(20 * time.Second)
+		c.Network.Shape(testkit.Link{Latency: time.Millisecond})
+		leaver := (c.NodeOf(client, cluster.Identity{Kind: subscriptions.TopicKind, Identity: "0"}) + 1) % 3
+
+		for i := range count {
+			require.NoError(t, cluster.Send(t.Context(), client.Cluster, k.ID(fmt.Sprint(i)), "wait erase stop"))
+		}
+		testkit.Advance(100 * time.Millisecond)
+		publish(t, client, "0", "news")
+		c.Leave(leaver)
+		testkit.Advance(10 * time.Second)
+		publish(t, client, "0", "news")
+		testkit.Advance(time.Second)
+
+		assert.Empty(t, k.heard.take())
+	}, hosting, testkit.WithKinds(k.Kind))
+}
+
+func TestErase_LetsAStartFailAsUsual(t *testing.T) {
+	for name, fail := range map[string]func(actor.Context){
+		"error": func(ctx actor.Context) {
+			ctx.Respond(assert.AnError)
+			ctx.Stop(ctx.Self())
+		},
+		"panic": func(actor.Context) { panic(assert.AnError) },
+		"stop":  func(ctx actor.Context) { ctx.Stop(ctx.Self()) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			k := newCounters(memory.New())
+			var failing atomic.Bool
+			k.onStart = func(ctx actor.Context) {
+				if failing.Load() {
+					fail(ctx)
+				}
+			}
+			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+				node := c.Node(0)
+				require.NoError(t, state.EraseStored(t.Context(), k.store, k.ID("erased")))
+				failing.Store(true)
+				for _, name := range []string{"new", "erased"} {
+					_, err := cluster.Request[string](t.Context(), node.Cluster, k.ID(name), "")
+					_, failed := errors.AsType[*cluster.ActivationError](err)
+					require.Error(t, err)
+					assert.Equal(t, !strings.HasSuffix(t.Name(), "stop"), failed, "%s: %v", name, err)
+
+					k.started.take()
+					require.NoError(t, cluster.Send(t.Context(), node.Cluster, k.ID(name), "news"))
+					testkit.Advance(10 * time.Second)
+					assert.Less(t, len(k.started.take()), 100, "the starts of %s back off", name)
+				}
+
+				failing.Store(false)
+				testkit.Advance(time.Minute)
+				assert.Equal(t, k.stored(t, "new"), k.stored(t, "erased"))
+			}, hosting, testkit.WithKinds(k.Kind), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
+		})
+	}
+}
+
+func TestErase_IsRecordedUntilAStateIsStored(t *testing.T) {
+	store := memory.New()
+	journal := state.Journal[int, int]{Apply: func(sum, n *int) { *sum += *n }}
+	for name, format := range map[string]cluster.KindOption{
+		"type": state.Durable(store, state.Type[int]{}), "journal": state.Durable(store, journal),
+	} {
+		t.Run(name, func(t *testing.T) {
+			kind := cluster.NewKind(name, actor.PropsFromFunc(func(ctx actor.Context) {
+				switch m := ctx.Message(); {
+				case m == "erase":
+					state.Erase(ctx)
+				case m == "add" && name == "journal":
+					state.Raise(ctx, new(1))
+				case m == "add":
+					*state.Of[int](ctx)++
+				}
+				ctx.Respond("done")
+			}), format)
+			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+				for i, step := range []struct {
+					message string
+					erased  bool
+				}{{"read", false}, {"add", false}, {"erase", true}, {"read", true}, {"add", false}, {"read", false}} {
+					_, err := cluster.Request[string](t.Context(), c.Node(0).Cluster, kind.ID("ada"), step.message,
+						cluster.WithIdempotencyKey(fmt.Sprint(i)))
+					require.NoError(t, err)
+					r, err := store.Load(t.Context(), kind.ID("ada"), actor.Token{})
+					require.NoError(t, err)
+					assert.Equal(t, step.erased, r.State.Type == -1, "after step %d", i)
+				}
+			}, testkit.WithKinds(kind))
+		})
+	}
+}
+
+func TestPublish_LeavesAllHeadersToThePublisher(t *testing.T) {
+	const count, size = 32, len("00") + len("value")
+	withHeaders := func(next cluster.CallFunc) cluster.CallFunc {
+		return func(ctx context.Context, call *cluster.Call) (any, error) {
+			for i := range count {
+				call.SetHeader(fmt.Sprintf("%02d", i), "value")
+			}
+			return next(ctx, call)
+		}
+	}
+	k := newCounters(memory.New())
+	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
+		limit := cluster.WithMaxHeaderBytes(count * size)
+		node := c.Add(cluster.WithKinds(k.Kind))
+		c.Add(cluster.WithKinds(pubsub.Kind()), limit)
+		c.AwaitMembers(2)
+		client := c.AddClient(cluster.WithOutgoingFilters(withHeaders), limit)
+		for _, name := range []string{"kept", "erased"} {
+			require.NoError(t, pubsub.SubscribeIdentity(t.Context(), node.Cluster, "0", k.ID(name)))
+		}
+		require.NoError(t, cluster.Send(t.Context(), node.Cluster, k.ID("erased"), "wait erase"))
+
+		publish(t, client, "0", "news")
+		testkit.Advance(2 * time.Second)
+		k.heard.expect(t, "kept")
+	}, partitioned)
 }

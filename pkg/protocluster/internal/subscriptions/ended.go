@@ -2,10 +2,11 @@ package subscriptions
 
 import (
 	"context"
+	"errors"
+	"slices"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
 
@@ -39,29 +40,22 @@ func StatusIn(ctx context.Context, store driver.Store, topic Mark, id cluster.Id
 	return status, err
 }
 
+var errNoAnswer = errors.New("pubsub: a member that hosts topics did not answer")
+
 // HasEnded reports whether a subscription has ended, given its status in the store of id's kind. If a member may keep it elsewhere,
-// HasEnded asks that member until it answers or leaves the view. It fails only if ctx is done first.
+// HasEnded asks that member, and fails unless it answers within MaxNotice.
 func HasEnded(ctx context.Context, node *cluster.Cluster, topic Mark, id cluster.Identity, status Status) (bool, error) {
-	if status == active {
+	others := otherHosts(node, id.Kind)
+	if status == active || len(others) == 0 {
+		return status == ended, nil
+	}
+
+	topics, allAnswered := askForTopics(ctx, node, others, id)
+	if slices.ContainsFunc(topics, func(name string) bool { return MarkOf(name) == topic }) {
 		return false, nil
 	}
-	for {
-		others := otherHosts(node, id.Kind)
-		if len(others) == 0 {
-			return status == ended, nil
-		}
-
-		topics, allAnswered := askForTopics(ctx, node, others, id)
-		for _, name := range topics {
-			if MarkOf(name) == topic {
-				return false, nil
-			}
-		}
-		if allAnswered {
-			return true, nil
-		}
-		if !background.Sleep(ctx, MaxNotice/10) {
-			return false, ctx.Err()
-		}
+	if !allAnswered {
+		return false, errNoAnswer
 	}
+	return true, nil
 }

@@ -304,7 +304,6 @@ func (sf *stepFinisher) notifyParts(e *batchEntry, plan commit.Plan) {
 	if e.erase {
 		sf.replier.noteErasure(s.request)
 		sf.inbox.Erased(s.posted)
-		sf.subscriber.NoteErasure()
 	}
 }
 

@@ -122,6 +122,20 @@ func TestPruned_ActiveGrainKeepsItsMessage(t *testing.T) {
 	}
 }
 
+func TestPruned_ErasedRecordIsRestoredAsErased(t *testing.T) {
+	for _, journal := range []bool{false, true} {
+		t.Run(fmt.Sprint("journal=", journal), func(t *testing.T) {
+			store := memory.New()
+			testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+				tellAda(t, c.Node(0), "alarm", "erase")
+				pruneAda(t, store)
+				tellAda(t, c.Node(0), "post")
+				assert.Equal(t, driver.Value{Type: -1}, statefixture.Record(t, store, statefixture.Ada()).State)
+			}, testkit.WithKinds(sensorKind(store, journal, func() {})), testkit.WithLookup(partition.New()))
+		})
+	}
+}
+
 // The record may have been deleted by hand, or lost in a restore. The state in memory must not bring it back.
 func TestPruned_RecordWithDataStaysDeleted(t *testing.T) {
 	for _, journal := range []bool{false, true} {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -16,6 +17,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/journal"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/subscriber"
 )
 
 // This file writes to the store. Each save names the version of the record that it builds on, so the store rejects one from an
@@ -39,6 +41,9 @@ type saver struct {
 	// These describe the stored record, as of the load or the last save that is known to have succeeded.
 	version uint64
 	record  recordSummary
+
+	// erasedAt is zero unless record.erased is set, and changes with each erasure. Unlike record, it may be read during a save.
+	erasedAt atomic.Uint64
 
 	// unconfirmed is a save of trySnapshot whose outcome is unknown, or nil. The next save repeats it first, to learn the version.
 	unconfirmed *transaction
@@ -75,6 +80,10 @@ func (sv *saver) resumeFrom(stored driver.Record, history *journal.History, inde
 		hasEvents:    history != nil && !history.NothingStored(),
 		stateVersion: stored.Taken,
 		writer:       stored.Writer,
+	}
+	if stored.State.Type == subscriber.ErasedType && sv.record.empty() {
+		sv.record.erased = true
+		sv.erasedAt.Store(stored.Version)
 	}
 }
 
@@ -127,6 +136,9 @@ func (sv *saver) prepare(c *changes) transaction {
 	if sv.history != nil {
 		tx.tally = sv.history.Prepare(change, c.erase, c.snapshotErr)
 	}
+	if sv.record.isErasedAfter(change, c.erase) {
+		change.State.Type = subscriber.ErasedType
+	}
 	return tx
 }
 
@@ -164,6 +176,11 @@ func (sv *saver) write(ctx context.Context, tx transaction, pacing storecall.Pac
 	sv.inbox.AfterSave(c)
 	sv.index.Saved(c.Indexes)
 	sv.record.update(c, tx.erase)
+	if !sv.record.erased {
+		sv.erasedAt.Store(0)
+	} else if tx.erase {
+		sv.erasedAt.Store(c.Version)
+	}
 	sv.version = c.Version
 	if sv.history != nil {
 		sv.history.Saved(tx.tally)
@@ -216,13 +233,20 @@ func (sv *saver) saveOrErase(ctx context.Context, c *driver.Change, erase bool) 
 // its grain is active.
 type recordSummary struct {
 	hasState, hasEvents  bool
+	erased               bool   // it has been empty since an erasure
 	stateVersion, writer uint64 // Taken and Writer of driver.Record
 }
 
 func (o *recordSummary) empty() bool { return !o.hasState && !o.hasEvents }
 
+// isErasedAfter reports whether c leaves the grain erased. The argument erases reports whether c is an erasure.
+func (o *recordSummary) isErasedAfter(c *driver.Change, erases bool) bool {
+	return (erases || o.erased) && c.State.JSON == nil && len(c.Events) == 0
+}
+
 // update updates o after c has been stored, and the earlier events deleted if erased is set.
 func (o *recordSummary) update(c *driver.Change, erased bool) {
+	o.erased = o.isErasedAfter(c, erased)
 	o.hasEvents = len(c.Events) > 0 || o.hasEvents && !erased
 	o.writer = c.Writer
 	if !c.Keep {
@@ -251,13 +275,18 @@ func (sv *saver) restorePruned(ctx context.Context, staleErr error) error {
 		return staleErr
 	}
 
+	var state driver.Value
+	if sv.record.erased {
+		state.Type = subscriber.ErasedType
+	}
+
 	// The first save restores the version at which the state was last written, and the second the version of the record.
 	for _, version := range []uint64{sv.record.stateVersion, sv.version} {
 		if version <= r.Version {
 			continue
 		}
 		err := sv.client.Store.Save(ctx, &driver.Change{ID: sv.client.ID(), Token: sv.token, Claimed: true, Writer: sv.record.writer,
-			From: r.Version, Version: version, Keep: version != sv.record.stateVersion, Indexes: sv.index.ForSave(nil)})
+			From: r.Version, Version: version, Keep: version != sv.record.stateVersion, State: state, Indexes: sv.index.ForSave(nil)})
 		if err != nil {
 			return err
 		}

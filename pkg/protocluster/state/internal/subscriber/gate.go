@@ -1,92 +1,123 @@
 // Package subscriber keeps publications from bringing an erased grain back. Their senders can't: a publication may already be in the
-// mailbox when the erasure runs, or on a member that is cut off. The package starts no goroutines.
+// mailbox when the erasure runs, or on a member that is cut off. These are the rules:
+//
+//   - An erasure that leaves no state stores [ErasedType] in the grain's record. The grain is erased until it stores a state or an
+//     event, or the record is pruned. The other rules apply only to an erased grain.
+//   - A topic marks each publication with grains.TopicHeader. The grain reads that subscription first, and drops the publication if
+//     the subscription has ended. It admits all other messages.
+//   - If the subscription can't be read, the publication is set aside until it can, and other messages overtake it.
+//   - An activation begins dormant, whatever has caused it, because the handler of *actor.Started could save a state or subscribe again.
+//     That handler runs just before the first message that is admitted. If none is, no handler runs.
+//
+// A [Gate] decides what is admitted, and package stored does the rest. The package starts no goroutines.
 package subscriber
 
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/subscriptions"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
-// A Gate drops the publications of the subscriptions that an erasure has ended. Only its activation's actor may use it.
+// ErasedType is the driver.Value.Type of an erased grain's state, whose JSON is nil. It is part of the stored format. Earlier releases
+// ignore the type of such a value.
+const ErasedType = -1
+
+const (
+	retryDelay = 2 * time.Second
+
+	// maxHeld is how many publications are set aside. Further ones block the mailbox, whose limit then applies.
+	maxHeld = 1024
+)
+
+// A Gate drops the publications of the subscriptions that an erasure has ended. The zero Gate is ready to use, and only its
+// activation's actor may use it.
 type Gate struct {
-	client *storecall.Client
+	erasedAt  uint64               // identifies the erasure that confirmed refers to
+	confirmed []subscriptions.Mark // the topics to which the grain has been found to subscribe since then
+	held      []actor.Envelope     // the publications that are set aside, oldest first
 
-	mayBeErased bool                 // the activation has erased the grain, or has loaded a record that an erasure may have left
-	confirmed   []subscriptions.Mark // the topics to which the grain has been found to subscribe since then
-	dormant     bool
+	retryPending bool // always set while held isn't empty
 }
 
-// A starter is the value of grains.ActivationKey.
-type starter interface{ FirstParked() actor.Envelope }
+// retry is the Timer of the tick that releases the held publications.
+type retry struct{}
 
-// Dormant reports whether only a dropped publication has started the activation. It must then run no handler, since even that of
-// *actor.Started could save a state or subscribe again. All other messages are left to the next activation.
-func (g *Gate) Dormant() bool { return g.dormant }
-
-// NoteErasure makes the next publication of each topic depend on its subscription.
-func (g *Gate) NoteErasure() { g.mayBeErased, g.confirmed = true, nil }
-
-// Start decides whether the activation is dormant, which it also is after an error.
-func (g *Gate) Start(ctx actor.Context, client *storecall.Client, mayBeErased bool) error {
-	g.client, g.mayBeErased = client, mayBeErased
-	if !mayBeErased {
-		return nil
+// Admits reports whether the activation should handle the message of ctx now. The argument erasedAt is zero unless the grain is
+// erased, and changes with each erasure.
+func (g *Gate) Admits(ctx actor.Context, client *storecall.Client, erasedAt uint64) bool {
+	if tick, ok := ctx.Message().(*grains.Tick); ok && tick.Timer == (retry{}) {
+		g.retryPending = false
+		g.Release(ctx)
+		return false
 	}
-
-	unwanted, err := g.isUnwanted(ctx, ctx.Value(grains.ActivationKey{}).(starter).FirstParked())
-	g.dormant = unwanted || err != nil
-	return err
-}
-
-// Admits reports whether the activation should handle the message of ctx. Otherwise it has been dropped, or left to the next one.
-func (g *Gate) Admits(ctx actor.Context) bool {
-	if !g.mayBeErased {
+	if erasedAt == 0 && len(g.held) == 0 {
 		return true
 	}
+	if erasedAt != g.erasedAt {
+		g.erasedAt, g.confirmed = erasedAt, nil
+	}
 
-	unwanted, err := g.isUnwanted(storecall.UntilAnswered(ctx), ctx.Envelope())
-	switch {
-	case unwanted && g.dormant:
-		ctx.Poison(ctx.Self()) // after the publications that are queued
-	case unwanted:
-	case err != nil || g.dormant:
-		actor.Internal(bridge.Key{}).HandleNext(ctx, []actor.Envelope{ctx.Envelope()})
-		ctx.Stop(ctx.Self())
-	default:
+	topic := subscriptions.Mark(ctx.Header(grains.TopicHeader))
+	if topic == "" || ctx.Sender() != nil || slices.Contains(g.confirmed, topic) {
 		return true
 	}
-	return false
+	if len(g.held) > 0 { // publications stay in order
+		g.hold(ctx)
+		return false
+	}
+
+	ended, err := hasEnded(ctx, client, topic)
+	if err != nil {
+		g.hold(ctx)
+		return false
+	}
+	if !ended { // the opposite isn't remembered, because any node may subscribe the grain again
+		g.confirmed = append(g.confirmed, topic)
+	}
+	return !ended
 }
 
-// isUnwanted reports whether e is a publication whose subscription has ended. It doesn't remember that one has, because any node may
-// subscribe the grain again.
-func (g *Gate) isUnwanted(ctx context.Context, e actor.Envelope) (bool, error) {
-	if e.Meta == nil || e.Sender != nil {
-		return false, nil
+// hold sets the publication of ctx aside until the next retry.
+func (g *Gate) hold(ctx actor.Context) {
+	g.held = append(g.held, ctx.Envelope())
+	if len(g.held) > maxHeld {
+		background.Sleep(ctx, retryDelay)
+		g.Release(ctx)
+		return
 	}
-	topic := subscriptions.Mark(e.Meta.Header[grains.TopicHeader])
-	if topic == "" || slices.Contains(g.confirmed, topic) {
-		return false, nil
+	if !g.retryPending {
+		g.retryPending = true
+		ctx.System().Internal(bridge.Key{}).SendTick(ctx, retryDelay, &grains.Tick{Timer: retry{}})
 	}
+}
+
+// Release returns the publications that were set aside to the front of the mailbox.
+func (g *Gate) Release(ctx actor.Context) {
+	if len(g.held) > 0 {
+		actor.Internal(bridge.Key{}).HandleNext(ctx, g.held)
+		g.held = nil
+	}
+}
+
+// hasEnded reports whether the subscription of client's grain to topic has ended. It gives the store the time of one attempt.
+func hasEnded(ctx context.Context, client *storecall.Client, topic subscriptions.Mark) (bool, error) {
+	reading, cancel := context.WithTimeout(ctx, storecall.AttemptTimeout)
+	defer cancel()
 
 	var status subscriptions.Status
-	err := g.client.Read(ctx, func(ctx context.Context) (err error) {
-		status, err = subscriptions.StatusIn(ctx, g.client.Store, topic, g.client.ID())
+	err := client.Read(reading, func(ctx context.Context) (err error) {
+		status, err = subscriptions.StatusIn(ctx, client.Store, topic, client.ID())
 		return err
 	})
 	if err != nil {
 		return false, err
 	}
-
-	ended, err := subscriptions.HasEnded(ctx, g.client.Node(), topic, g.client.ID(), status)
-	if err == nil && !ended {
-		g.confirmed = append(g.confirmed, topic)
-	}
-	return ended, err
+	return subscriptions.HasEnded(ctx, client.Node(), topic, client.ID(), status)
 }

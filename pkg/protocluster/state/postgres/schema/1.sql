@@ -17,7 +17,7 @@ CREATE TABLE grain_state (
 	epoch    bigint  NOT NULL, -- epoch and counter are the newest activation's fencing token
 	counter  bigint  NOT NULL, -- (strict kinds only); writes with an older token are rejected
 	writer   bigint  NOT NULL, -- random ID of the last change, used to recognize retries
-	type     integer NOT NULL, -- version of the Go type that the state was encoded from
+	type     integer NOT NULL, -- version of the Go type that the state was encoded from; -1 after an erasure
 	state    json,             -- NULL if there is no state or it was deleted
 	taken    bigint  NOT NULL, -- version of this snapshot; later events are replayed onto it
 	changed  timestamptz NOT NULL DEFAULT now(),

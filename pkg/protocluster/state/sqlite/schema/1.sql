@@ -16,7 +16,7 @@ CREATE TABLE grain_state (
 	epoch    INTEGER NOT NULL, -- epoch and counter are the newest activation's fencing token
 	counter  INTEGER NOT NULL, -- (strict kinds only); writes with an older token are rejected
 	writer   INTEGER NOT NULL, -- random ID of the last change, used to recognize retries
-	type     INTEGER NOT NULL, -- version of the Go type that the state was encoded from
+	type     INTEGER NOT NULL, -- version of the Go type that the state was encoded from; -1 after an erasure
 	state    TEXT CHECK (state IS NULL OR json_valid(state)), -- NULL if there is no state or it was deleted
 	taken    INTEGER NOT NULL, -- version of this snapshot; later events are replayed onto it
 	changed  TEXT    NOT NULL,
