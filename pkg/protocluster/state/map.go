@@ -100,14 +100,14 @@ func (m *Map[K, V]) allocated() *mapfield.Table {
 func textOf[K comparable](key K) string {
 	text, err := mapfield.FormatKey(reflect.ValueOf(&key).Elem())
 	if err != nil {
-		panic(fmt.Errorf("state: the key of a Map: %w", err)) // as an ordinary map does for a key that it can't hash
+		panic(fmt.Errorf("state: the key of a Map: %w", err)) //nolint:forbidigo // as an ordinary map does for a key that it can't hash
 	}
 	return text
 }
 
 func keyOf[K comparable](text string) (key K) {
 	if err := mapfield.ParseKey(text, reflect.ValueOf(&key).Elem()); err != nil {
-		panic(fmt.Errorf("state: the key of a Map: %w", err))
+		panic(fmt.Errorf("state: the key of a Map: %w", err)) //nolint:forbidigo // likewise
 	}
 	return key
 }

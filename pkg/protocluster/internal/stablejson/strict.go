@@ -10,7 +10,8 @@ import (
 // strictOptions decode like a [json.Decoder] that disallows unknown fields, but stop at the first error, and so need only one pass.
 //
 //nolint:gochecknoglobals // a constant
-var strictOptions = jsonv2.JoinOptions(json.DefaultOptionsV1(), jsonv2.RejectUnknownMembers(true), json.ReportErrorsWithLegacySemantics(false))
+var strictOptions = jsonv2.JoinOptions(json.DefaultOptionsV1(), jsonv2.RejectUnknownMembers(true),
+	json.ReportErrorsWithLegacySemantics(false))
 
 // tryStrictly is the fast path of strictly, which spares it a Decoder. If it reports false, into may be partly set.
 func tryStrictly(data []byte, into any) bool {

@@ -32,7 +32,7 @@ func TestBatch_KeepsSimilarHeadersApart(t *testing.T) {
 	for r.Next() {
 		m, err := r.Message()
 		require.NoError(t, err)
-		got = append(got, m.Envelope.Meta.Header)
+		got = append(got, m.Meta.Header)
 	}
 	assert.Equal(t, want, got)
 }
