@@ -194,7 +194,7 @@ func (c *Codec) checkMapsDecoded(v any) error {
 }
 
 // diffMaps implements diff for two values of one type state.Map.
-func (c *Codec) diffMaps(x, y *mapfield.Table, depth int) (path string, differs bool) {
+func (c comparer) diffMaps(x, y *mapfield.Table, depth int) (path string, differs bool) {
 	if x.Len() != y.Len() {
 		return "", true
 	}
@@ -204,7 +204,7 @@ func (c *Codec) diffMaps(x, y *mapfield.Table, depth int) (path string, differs 
 			path, differs = c.diff(reflect.ValueOf(value), reflect.ValueOf(other), depth+1)
 		}
 		if differs {
-			return fmt.Sprintf("[%v]%.200s", key, path), true
+			return c.prepend("[%v]", key, path), true
 		}
 	}
 	return "", false
