@@ -133,7 +133,7 @@ func (rp *repairer) recordIsStable(r *repairRecord) bool {
 // scan rewrites the entries of the next batch of identities, and records that in r. The store skips an identity that changes
 // meanwhile, whose activation has written its entries.
 func (rp *repairer) scan(ctx context.Context, r *repairRecord) (more bool, _ error) {
-	batch, last, err := rp.nextBatch(ctx, &rp.position, func(limit int) ([]string, error) {
+	batch, last, err := rp.nextBatch(ctx, &rp.position, func(ctx context.Context, limit int) ([]string, error) {
 		return rp.store.Identities(ctx, rp.id.Kind, "", r.LastScanned, limit)
 	})
 	if err != nil {

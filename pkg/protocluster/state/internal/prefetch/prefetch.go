@@ -1,5 +1,5 @@
 // Package prefetch lets a store read all that an activation needs in the round trip of its Load. It does the same for the
-// schedules that a handler looks up (schedules.go).
+// schedules that a handler looks up (schedules.go), and for the records of a list of identities (records.go).
 //
 // The activation still makes its separate calls, with the same context, and the store answers them
 // from the [Hint]. A type that wraps the store therefore sees every call.
