@@ -41,7 +41,8 @@ func queueEvents[Owner any](p *pipeline, into *[]driver.Event, idOf func(Owner) 
 		var data []byte
 		_, err := pgx.ForEachRow(rows, []any{&owner, &version, &position, &recorded, &typeVersion, &data}, func() error {
 			value := driver.Value{Type: int(typeVersion), JSON: data}
-			*into = append(*into, driver.Event{ID: idOf(owner), Version: uint64(version), Position: uint64(position), At: recorded.Time, Value: value})
+			e := driver.Event{ID: idOf(owner), Version: uint64(version), Position: uint64(position), At: recorded.Time, Value: value}
+			*into = append(*into, e)
 			return nil
 		})
 		return err
