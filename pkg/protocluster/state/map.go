@@ -32,7 +32,7 @@ import (
 type Map[K comparable, V any] struct { //nolint:recvcheck // a copy can be read and encoded, as that of an ordinary map can
 	// Package mapfield relies on the order of these fields.
 	_     [0]map[K]*V
-	table *mapfield.Table
+	table *mapfield.Table `undo:"-"`
 }
 
 // Get returns the value of key, or nil if there is none. Changes to the value are saved.

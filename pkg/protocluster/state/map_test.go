@@ -309,25 +309,18 @@ func TestMap_IndexKeysSeeTheStoredForm(t *testing.T) {
 	}, statefixture.Scripted(nil, state.Keep(store, state.Type[cachingStock]{}), state.WithIndex(index)))
 }
 
-func TestMap_FailureReplacesAnActivationWithUnstoredFields(t *testing.T) {
-	fillCaches := func(ctx actor.Context) {
-		if _, started := ctx.Message().(*actor.Started); started {
-			for _, p := range state.Of[cachingStock](ctx).Products.All() {
-				p.Cache = 7
-			}
-		}
-	}
+func TestMap_FailureRestoresUnstoredFields(t *testing.T) {
 	first := func(ctx actor.Context) *cachingProduct { return state.Of[cachingStock](ctx).Products.Get("a") }
 	statefixture.RunScript(t, func(s statefixture.Script) {
 		s.Do(func(ctx actor.Context) {
 			state.Of[cachingStock](ctx).Products.Set("a", &cachingProduct{Count: 1, Cache: 7})
 		})
 		require.Error(s, s.Try(func(ctx actor.Context) {
-			first(ctx).Count++
+			*first(ctx) = cachingProduct{Count: 2, Cache: 8}
 			ctx.Respond(errors.New("failed"))
 		}))
 		s.Do(func(ctx actor.Context) { assert.Equal(s, &cachingProduct{Count: 1, Cache: 7}, first(ctx)) })
-	}, statefixture.Scripted(fillCaches, state.Keep(memory.New(), state.Type[cachingStock]{})))
+	}, statefixture.Scripted(nil, state.Keep(memory.New(), state.Type[cachingStock]{})))
 }
 
 func TestMap_OfProtobufMessages(t *testing.T) {

@@ -80,13 +80,12 @@ type mapValues struct {
 func newMapValues(pointer reflect.Type, path string) mapValues {
 	typ := reflect.MapOf(reflect.TypeFor[string](), pointer)
 	return mapValues{typ: typ, codec: &Codec{
-		name:              path,
-		version:           1,
-		hasUnstoredFields: hasUnstoredField(typ),
-		newValue:          func() any { return reflect.New(typ).Interface() },
-		risk:              riskOf(typ),
-		loadsExactly:      loadsExactly(typ),
-		hasMessages:       mayHold(typ, isMessage, map[reflect.Type]bool{}),
+		name:         path,
+		version:      1,
+		newValue:     func() any { return reflect.New(typ).Interface() },
+		risk:         riskOf(typ),
+		loadsExactly: loadsExactly(typ),
+		hasMessages:  mayHold(typ, isMessage, map[reflect.Type]bool{}),
 	}}
 }
 
@@ -118,8 +117,6 @@ func (r mapValues) Check(values map[string]any) error {
 }
 
 func (r mapValues) MayHideChanges() bool { return r.codec.risk == dropsFields || r.codec.hasMessages }
-
-func (r mapValues) HasUnstoredFields() bool { return r.codec.hasUnstoredFields }
 
 func (r mapValues) LoadsExactly() bool { return r.codec.loadsExactly }
 

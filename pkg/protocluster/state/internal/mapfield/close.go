@@ -1,6 +1,10 @@
 package mapfield
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/undo"
+)
 
 // This file closes entries, which only happens while no handler or continuation can hold one.
 //
@@ -52,7 +56,7 @@ func (tr *Tracker) CloseUnchanged(addressesOf AddressFunc) {
 				return false
 			}
 			t.setAddresses(e, addressesOf(e.value))
-			e.isOpen, e.opened = false, nil
+			e.isOpen, e.whenOpened = false, undo.Log{}
 			if !e.isListed {
 				e.isListed = true
 				t.closed = append(t.closed, e)
@@ -69,7 +73,7 @@ func (t *Table) forgetDeleted() {
 			return false
 		}
 		t.setAddresses(e, nil)
-		e.isOpen, e.opened = false, nil
+		e.isOpen, e.whenOpened = false, undo.Log{}
 		delete(t.entries, e.key)
 		return true
 	})

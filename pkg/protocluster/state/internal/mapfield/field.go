@@ -40,8 +40,6 @@ type ValueRules interface {
 	Check(values map[string]any) error
 	// MayHideChanges reports whether a value can become unstorable without a change to its JSON.
 	MayHideChanges() bool
-	// HasUnstoredFields reports whether a value can have a field that is tagged `json:"-"`.
-	HasUnstoredFields() bool
 	// LoadsExactly reports whether no code can tell a value from its stored copy.
 	LoadsExactly() bool
 	// OnlyReordered reports whether data, the JSON of value, means the same as earlier, although its bytes are in another order.

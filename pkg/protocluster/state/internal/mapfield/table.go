@@ -3,6 +3,8 @@ package mapfield
 import (
 	"iter"
 	"sync"
+
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/undo"
 )
 
 // A Table holds the entries of a state.Map. Its keys are in the form that JSON gives them, and its values are pointers, all of one
@@ -33,9 +35,9 @@ type entry struct {
 	value any // nil if the entry is deleted
 
 	// accepted is the value's JSON as of the last accepted step, or nil if it had none. It is first computed when the entry is opened.
-	accepted  []byte
-	opened    any       // the value when the entry was last opened
-	addresses []uintptr // its keys in Table.byAddress, as of when it was last closed
+	accepted   []byte
+	whenOpened undo.Log  // of value; empty while the entry is closed
+	addresses  []uintptr // its keys in Table.byAddress, as of when it was last closed
 
 	isOpen   bool // it is in Table.open
 	isListed bool // it is in Table.closed
@@ -157,7 +159,7 @@ func (t *Table) openEntry(e *entry) {
 		e.accepted, _ = encode(e.value) // the end of the step encodes it again, and reports the error
 	}
 	e.isOpen = true
-	e.opened = e.value
+	e.whenOpened.Add(&e.value)
 	t.open = append(t.open, e)
 }
 

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"iter"
-	"reflect"
 	"slices"
 )
 
@@ -78,7 +77,6 @@ func (tr *Tracker) tables() iter.Seq[*Table] {
 type Savepoint []tableSavepoint
 
 type tableSavepoint struct {
-	field  *Field
 	table  *Table
 	length int
 	open   int // the number of open entries
@@ -87,45 +85,28 @@ type tableSavepoint struct {
 // Savepoint returns the present moment. The caller must be able to restore the state's own memory, and the variable that each
 // argument of record points to, together with all that it refers to.
 func (tr *Tracker) Savepoint(record func(pointer any)) (p Savepoint) {
-	for _, f := range tr.fields {
-		t := f.Table(tr.state)
-		if t == nil {
-			continue
-		}
+	for t := range tr.tables() {
 		t.adopt()
 		for _, e := range t.open {
 			record(&e.value)
 		}
-		p = append(p, tableSavepoint{field: f.Field, table: t, length: t.length, open: len(t.open)})
+		p = append(p, tableSavepoint{table: t, length: t.length, open: len(t.open)})
 	}
 	return p
 }
 
-// Restore undoes the changes to the entries that have been opened since p, and reports whether that has restored all of their
-// fields. They stay open, because a continuation may still hold them.
+// Restore undoes the changes to the entries that have been opened since p, and reports whether that has restored all that they
+// refer to. They stay open, because a continuation may still hold them.
 func (p Savepoint) Restore() bool {
 	restored := true
 	for _, s := range p {
 		s.table.length = s.length
 		for _, e := range s.table.open[s.open:] {
-			e.value = e.opened
-			err := s.field.revert(e)
-			restored = restored && err == nil && (e.value == nil || !s.field.Values.HasUnstoredFields())
+			e.whenOpened.Restore()
+			restored = restored && !e.whenOpened.Partial()
 		}
 	}
 	return restored
-}
-
-// revert gives the value of e its accepted contents, in place. It may clear the fields that are not stored.
-func (f *Field) revert(e *entry) error {
-	if f.isIntact(e) {
-		return nil // other goroutines may be reading a value that came with a message
-	}
-	accepted, err := reloaded(e.value, e.accepted)
-	if err == nil {
-		reflect.ValueOf(e.value).Elem().Set(reflect.ValueOf(accepted).Elem())
-	}
-	return err
 }
 
 // isIntact reports whether e is as it was last accepted.
