@@ -93,9 +93,7 @@ func storesEverything(t reflect.Type) bool {
 	case reflect.Struct:
 		fields := storedFields(t)
 		for _, f := range fields {
-			collection := f.Type.Kind() == reflect.Slice || f.Type.Kind() == reflect.Map
-			becomesNil := collection && strings.Contains(f.Tag.Get("json"), ",omitempty")
-			if becomesNil || !storesEverything(f.Type) {
+			if emptyLoadsAsNil(f) || !storesEverything(f.Type) {
 				return false
 			}
 		}
@@ -103,6 +101,12 @@ func storesEverything(t reflect.Type) bool {
 	default:
 		return true
 	}
+}
+
+// emptyLoadsAsNil reports whether f is a slice or a map that JSON omits while it is empty.
+func emptyLoadsAsNil(f reflect.StructField) bool {
+	isCollection := f.Type.Kind() == reflect.Slice || f.Type.Kind() == reflect.Map
+	return isCollection && strings.Contains(f.Tag.Get("json"), ",omitempty")
 }
 
 // storedFields returns the fields of a struct that are meant to be stored.

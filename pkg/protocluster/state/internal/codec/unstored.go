@@ -3,7 +3,7 @@ package codec
 import (
 	"errors"
 	"reflect"
-	"strings"
+	"slices"
 )
 
 // This file finds what a value may lose when it is stored, although its save is allowed.
@@ -22,6 +22,31 @@ func (c *Codec) LoadsIntact(v any) bool {
 	}
 	root := reflect.ValueOf(v).Elem()
 	return !c.omitsEmptyMaps || (&walker{visitor: emptyMapFinder{}}).walk(root, walkPlanOf(root.Type()), inRoot) == nil
+}
+
+// IsPlainData reports whether T consists only of numbers, strings, times, and structs, slices and maps of those, all of which JSON
+// stores as they are. Unless it has references to the same memory, no code can tell such a value from its stored copy.
+func (c *Codec) IsPlainData() bool { return c.isPlainData }
+
+func isPlainData(t reflect.Type) bool { return riskOf(t) == lossless && hasOnlyPlainParts(t) }
+
+// hasOnlyPlainParts implements isPlainData for a lossless type, which cannot be recursive, and has no marshaler other than a time's.
+func hasOnlyPlainParts(t reflect.Type) bool {
+	switch t.Kind() {
+	case reflect.Pointer, reflect.Interface:
+		return false
+	case reflect.Slice, reflect.Array, reflect.Map:
+		return hasOnlyPlainParts(t.Elem())
+	case reflect.Struct:
+		if isTime(t) {
+			return true
+		}
+		fields := storedFields(t)
+		mayLoadDifferently := func(f reflect.StructField) bool { return emptyLoadsAsNil(f) || !hasOnlyPlainParts(f.Type) }
+		return len(fields) == t.NumField() && !slices.ContainsFunc(fields, mayLoadDifferently)
+	default:
+		return true
+	}
 }
 
 // An emptyMapFinder is a visitor that fails at a map that is empty but not nil.
@@ -44,7 +69,7 @@ func hasUnstoredField(t reflect.Type) bool {
 
 func omitsEmptyMaps(t reflect.Type) bool {
 	return findField(t, map[reflect.Type]bool{}, func(owner reflect.Type, f reflect.StructField) bool {
-		return isMessage(owner) || f.Type.Kind() == reflect.Map && strings.Contains(f.Tag.Get("json"), ",omitempty")
+		return isMessage(owner) || f.Type.Kind() == reflect.Map && emptyLoadsAsNil(f)
 	})
 }
 

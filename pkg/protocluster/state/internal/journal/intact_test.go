@@ -68,6 +68,21 @@ func TestEarlySnapshot_LosesNothingThatAReplayRestores(t *testing.T) {
 		acrossActivations(t, func(c *counted, e *added) { c.Last, c.Events = e.SKU, c.Events+1 },
 			func(t *testing.T, c *counted) { assert.Equal(t, 3, c.Events) })
 	})
+	t.Run("a pointer to a constant", func(t *testing.T) {
+		type account struct{ Plan *string }
+		gold := new("gold")
+		acrossActivations(t, func(a *account, _ *added) { a.Plan = gold }, func(t *testing.T, a *account) { assert.Same(t, gold, a.Plan) })
+	})
+	t.Run("a shared map", func(t *testing.T) {
+		type game struct{ First, Current map[string]int }
+		acrossActivations(t, func(g *game, e *added) {
+			if g.First == nil {
+				g.First = map[string]int{}
+				g.Current = g.First
+			}
+			g.Current[e.SKU]++
+		}, func(t *testing.T, g *game) { assert.Equal(t, 2, g.First["tea"]) })
+	})
 	t.Run("shared memory", func(t *testing.T) {
 		type shared struct{ Total, Current *int }
 		acrossActivations(t, func(s *shared, _ *added) {
@@ -83,7 +98,7 @@ func TestEarlySnapshot_LosesNothingThatAReplayRestores(t *testing.T) {
 func TestLargeState_KeepsAnEmptyMapThroughAFailure(t *testing.T) {
 	statefixture.RunScript(t, func(s statefixture.Script) {
 		s.Do(add("open"))
-		s.Do(addProducts(200))
+		s.Do(addProducts(200)) // with a snapshot
 		require.Error(s, s.Try(thenFail(add("1"))))
 		s.Do(add("tea"))
 	}, statefixture.Scripted(nil, state.Durable(memory.New(), state.Journal[cart, added]{Apply: addToCart})))

@@ -71,7 +71,8 @@ func (h *History) SnapshotSize() int { return h.trail.snapshotSize }
 // that a replay would restore.
 func (h *History) snapshotsEarly() bool {
 	isSmall := !h.trail.isLarge() && !h.trail.snapshotFailed
-	return h.journal.snapshotEvery == 0 && isSmall && h.journal.stateCodec.LoadsIntact(h.replica)
+	c := h.journal.stateCodec
+	return h.journal.snapshotEvery == 0 && isSmall && c.IsPlainData() && c.LoadsIntact(h.replica)
 }
 
 // intervalPassed reports whether it is time for a snapshot, the given number of versions after the previous one. By default, a
