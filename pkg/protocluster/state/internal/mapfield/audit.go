@@ -19,8 +19,8 @@ func (tr *Tracker) Audit() (compared int, err error) {
 				continue
 			}
 			if revertErr := e.revert(); err == nil {
-				err = errors.Join(fmt.Errorf("%s[%.100s] was changed through a pointer from an earlier call, and that change is discarded; "+
-					"keep the key instead of the pointer, and call Get again", f.Path, e.key), revertErr)
+				err = errors.Join(fmt.Errorf("%s[%.100s] was changed through a pointer from an earlier call, and that change is "+
+					"discarded; keep the key instead of the pointer, and call Get again", f.Path, e.key), revertErr)
 			}
 		}
 	}

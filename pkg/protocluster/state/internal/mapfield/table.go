@@ -107,7 +107,8 @@ func (t *Table) Delete(key string) {
 
 func (t *Table) mustBeWritable() {
 	if t.asLoaded != nil {
-		panic("state: an index's Keys function must not change a state.Map") // package index recovers, and fails the save
+		//nolint:forbidigo // package index recovers, and fails the save
+		panic("state: an index's Keys function must not change a state.Map")
 	}
 }
 

@@ -26,47 +26,36 @@ func TestMaps(t testing.TB, s driver.Store) {
 	)
 	id := cluster.Identity{Kind: "stock", Identity: "north"}
 	index := driver.IndexID{Kind: id.Kind, Name: "all"}
-	entry := func(field, key, value string) driver.MapEntry {
-		return driver.MapEntry{Field: field, Key: key, JSON: []byte(value)}
-	}
 	change := func(from uint64, cleared []string, entries ...driver.MapEntry) *driver.Change {
 		return &driver.Change{ID: id, Writer: from + 1, From: from, Version: from + 1, State: driver.Value{Type: 1, JSON: []byte(both)},
 			ClearedMaps: cleared, MapEntries: entries, Indexes: []driver.IndexKeys{{Name: index.Name, Keys: []string{"key"}}}}
-	}
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
 	}
 	want := func(a, b string, maps ...string) {
 		t.Helper()
 		wantWholeState(t, s, index, id, `{"A":`+a+`,"note":`+MapMarker+`,"B":`+b+`}`, maps)
 	}
-	must(errorOf(s.OpenIndex(t.Context(), index)))
-	must(s.Reindex(t.Context(), index, nil, driver.IndexProgress{Built: true}))
+	must(t, errorOf(s.OpenIndex(t.Context(), index)))
+	must(t, s.Reindex(t.Context(), index, nil, driver.IndexProgress{Built: true}))
 
-	namesake := change(0, nil, entry("A", "other", `0`))
+	namesake := change(0, nil, mapEntry("A", "other", `0`))
 	namesake.ID.Kind, namesake.Indexes = "shop", nil
-	must(s.Save(t.Context(), namesake))
-	first := change(0, []string{"A", "B"}, entry("A", "x", `{"n":"\u0000"}`), entry("A", oddKey, `null`), entry("B", "", `"b"`))
-	must(s.Save(t.Context(), first))
-	quotedOddKey, err := json.Marshal(oddKey)
-	must(err)
-	want(`{"x":{"n":"\u0000"},`+string(quotedOddKey)+`:null}`, `{"":"b"}`, "A", "B")
+	must(t, s.Save(t.Context(), namesake))
+	first := change(0, []string{"A", "B"}, mapEntry("A", "x", `{"n":"\u0000"}`), mapEntry("A", oddKey, `null`), mapEntry("B", "", `"b"`))
+	must(t, s.Save(t.Context(), first))
+	want(`{"x":{"n":"\u0000"},"é \"\\\u001e'%s<":null}`, `{"":"b"}`, "A", "B")
 
-	must(s.Save(t.Context(), change(1, nil, entry("A", "x", `2`))))
-	must(s.Save(t.Context(), change(2, nil, driver.MapEntry{Field: "A", Key: oddKey})))
+	must(t, s.Save(t.Context(), change(1, nil, mapEntry("A", "x", `2`))))
+	must(t, s.Save(t.Context(), change(2, nil, driver.MapEntry{Field: "A", Key: oddKey})))
 	want(`{"x":2}`, `{"":"b"}`, "A", "B")
 
-	replace := change(3, []string{"A"}, entry("A", "x", `3`), entry("A", "y", `4`))
+	replace := change(3, []string{"A"}, mapEntry("A", "x", `3`), mapEntry("A", "y", `4`))
 	for range 2 { // a repeat must not clear what the change has written
-		must(s.Save(t.Context(), replace))
+		must(t, s.Save(t.Context(), replace))
 		want(`{"x":3,"y":4}`, `{"":"b"}`, "A", "B")
 	}
 
-	must(errorOf(s.Load(t.Context(), id, actor.Token{Epoch: 2})))
-	fenced := change(4, []string{"B"}, entry("A", "x", `5`), driver.MapEntry{Field: "A", Key: "y"})
+	must(t, errorOf(s.Load(t.Context(), id, actor.Token{Epoch: 2})))
+	fenced := change(4, []string{"B"}, mapEntry("A", "x", `5`), driver.MapEntry{Field: "A", Key: "y"})
 	fenced.Token = actor.Token{Epoch: 1}
 	for _, stale := range []*driver.Change{first, fenced} {
 		if err := s.Save(t.Context(), stale); !errors.Is(err, driver.ErrStale) {
@@ -76,17 +65,21 @@ func TestMaps(t testing.TB, s driver.Store) {
 	want(`{"x":3,"y":4}`, `{"":"b"}`, "A", "B")
 
 	large := `"` + strings.Repeat("é", 200_000) + `"` // PostgreSQL reads it as a stream
-	must(s.Save(t.Context(), change(4, nil, entry("B", "", large))))
+	must(t, s.Save(t.Context(), change(4, nil, mapEntry("B", "", large))))
 	want(`{"x":3,"y":4}`, `{"":`+large+`}`, "A", "B")
 
-	erase := change(5, nil, entry("B", "new", `6`))
+	erase := change(5, nil, mapEntry("B", "new", `6`))
 	for range 2 {
-		must(s.Erase(t.Context(), erase))
+		must(t, s.Erase(t.Context(), erase))
 		want(MapMarker, `{"new":6}`, "B")
 	}
 	if r, err := s.Load(t.Context(), namesake.ID, actor.Token{}); err != nil || !slices.Equal(r.Maps, []string{"A"}) {
 		t.Errorf("another kind's identity has the maps %q (error: %v), want A", r.Maps, err)
 	}
+}
+
+func mapEntry(field, key, value string) driver.MapEntry {
+	return driver.MapEntry{Field: field, Key: key, JSON: []byte(value)}
 }
 
 // wantWholeState checks the state and the maps of id, as each kind of read returns them. It is the only identity in index.
