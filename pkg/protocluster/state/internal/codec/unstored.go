@@ -11,7 +11,7 @@ import (
 // HasUnstoredFields reports whether a value may have a field tagged `json:"-"`, which decoding cannot restore.
 func (c *Codec) HasUnstoredFields() bool { return c.variants != nil || c.hasUnstoredFields }
 
-// LoadsIntact reports whether code that goes on with v, a *T, would work the same on its stored copy. That rules out fields that are not
+// LoadsIntact reports whether v, a *T, behaves like its stored copy, as far as the value shows. That rules out fields that are not
 // stored, references to the same memory, and empty maps that may load as nil.
 func (c *Codec) LoadsIntact(v any) bool {
 	if c.HasUnstoredFields() {
