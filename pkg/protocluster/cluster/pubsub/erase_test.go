@@ -63,6 +63,8 @@ func newCounters(store driver.Store, opts ...cluster.KindOption) *counters {
 					*state.Of[int](ctx) = 0
 				case "stop":
 					ctx.Stop(ctx.Self())
+				case "panic":
+					panic(assert.AnError)
 				}
 			}
 			ctx.Respond("done")
@@ -416,6 +418,7 @@ func TestErase_LetsAStartFailAsUsual(t *testing.T) {
 				node := c.Node(0)
 				require.NoError(t, state.EraseStored(t.Context(), k.store, k.ID("erased")))
 				failing.Store(true)
+				starts := map[string]int{}
 				for _, name := range []string{"new", "erased"} {
 					_, err := cluster.Request[string](t.Context(), node.Cluster, k.ID(name), "")
 					_, failed := errors.AsType[*cluster.ActivationError](err)
@@ -424,16 +427,55 @@ func TestErase_LetsAStartFailAsUsual(t *testing.T) {
 
 					k.started.take()
 					require.NoError(t, cluster.Send(t.Context(), node.Cluster, k.ID(name), "news"))
-					testkit.Advance(10 * time.Second)
-					assert.Less(t, len(k.started.take()), 100, "the starts of %s back off", name)
+					testkit.Advance(3 * time.Minute)
+					starts[name] = len(k.started.take())
 				}
+				assert.Less(t, starts["erased"], 2*starts["new"], "the starts back off")
 
 				failing.Store(false)
-				testkit.Advance(time.Minute)
+				testkit.Advance(10 * time.Minute)
 				assert.Equal(t, k.stored(t, "new"), k.stored(t, "erased"))
 			}, hosting, testkit.WithKinds(k.Kind), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
 		})
 	}
+}
+
+func TestErase_IsNotUndoneByAReceiveTimeout(t *testing.T) {
+	k := newCounters(memory.New())
+	k.Props = k.Props.With(actor.WithReceiveTimeout(time.Second))
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		require.NoError(t, state.EraseStored(t.Context(), k.store, k.ID("ada")))
+		_, err := c.Node(0).Locate(t.Context(), k.ID("ada"))
+		require.NoError(t, err)
+
+		testkit.Advance(time.Minute)
+		assert.Empty(t, k.started.take())
+	}, hosting, testkit.WithKinds(k.Kind))
+}
+
+func TestErase_LetsAGrainBeUsedAgainAsUsual(t *testing.T) {
+	store := memory.New()
+	var seen inbox
+	k := newCounters(store, func(k *cluster.Kind) {
+		k.Props = k.Props.With(actor.WithReceiverMiddleware(func(next actor.ReceiveFunc) actor.ReceiveFunc {
+			return func(ctx actor.Context) {
+				if _, isCommand := ctx.Message().(string); isCommand {
+					seen.receive(ctx)
+				}
+				next(ctx)
+			}
+		}))
+	}, state.Keep(store, state.Type[int]{}))
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		require.NoError(t, state.EraseStored(t.Context(), store, k.ID("ada")))
+		k.do(t, c.Node(0), "ada", "wait")
+		assert.Len(t, seen.take(), 1, "a middleware sees the first message once")
+		assert.Len(t, k.started.take(), 1)
+
+		require.NoError(t, cluster.Send(t.Context(), c.Node(0).Cluster, k.ID("ada"), "panic"))
+		testkit.Advance(5 * time.Second)
+		assert.Len(t, k.started.take(), 1, "a restart runs the start hook without another message")
+	}, hosting, testkit.WithKinds(k.Kind), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
 }
 
 func TestErase_IsRecordedUntilAStateIsStored(t *testing.T) {

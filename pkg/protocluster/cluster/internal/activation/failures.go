@@ -31,7 +31,8 @@ const (
 type Failures struct {
 	count atomic.Uint64 // total number of failures; lets readers skip the lock while it is 0
 
-	unstarted unstarted
+	unstarted   unstarted
+	startedLate unstarted // those that have failed in Activation.StartLate
 
 	mu      sync.Mutex
 	records map[Identity]startFailure
@@ -74,6 +75,7 @@ func (s *Failures) started(id Identity) {
 		return
 	}
 	s.unstarted.remove(id)
+	s.startedLate.remove(id)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()

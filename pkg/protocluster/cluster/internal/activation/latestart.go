@@ -11,11 +11,17 @@ type lateStart struct {
 	err     error // why, if its start has failed
 }
 
-// StartLate runs a *Started handler that a middleware has postponed. The message of ctx returns to the front of the mailbox. If the
-// handler fails or stops the actor, the activation ends as it would have during an ordinary start.
-func (a *Activation) StartLate(ctx actor.Context, handler actor.ReceiveFunc) {
+// MayStartLate reports whether a middleware may postpone the *Started handler that it has just received. A restart or an attempt after
+// a failed late start may not, because a message has already asked for that start.
+func (a *Activation) MayStartLate() bool {
+	isRestart := a.life.start == serving
+	return !isRestart && a.table.Failures.startedLate.of(a.ID).Failure.Times == 0
+}
+
+// StartLate runs a *Started handler that a middleware has postponed, and reports whether the message of ctx can now be handled. If not,
+// it returns to the front of the mailbox. If the handler fails or stops the actor, the activation ends as during an ordinary start.
+func (a *Activation) StartLate(ctx actor.Context, handler actor.ReceiveFunc) (canHandle bool) {
 	actors, system := actor.Internal(bridge.Key{}), ctx.System().Internal(bridge.Key{})
-	actors.HandleNext(ctx, []actor.Envelope{ctx.Envelope()})
 	started := actors.OnBehalf(actors.AsStarted(ctx), ctx.Envelope())
 
 	a.suspended.Store(false) // the lease has admitted the message
@@ -24,4 +30,10 @@ func (a *Activation) StartLate(ctx actor.Context, handler actor.ReceiveFunc) {
 		system.Kill(ctx.Self())
 	}
 	a.late.stopped = system.Stopped(started)
+
+	if a.late.stopped || a.suspended.Load() || ctx.Err() != nil {
+		actors.HandleNext(ctx, []actor.Envelope{ctx.Envelope()})
+		return false
+	}
+	return true
 }

@@ -7,7 +7,8 @@
 //     the subscription has ended. It admits all other messages.
 //   - If the subscription can't be read, the publication is set aside until it can, and other messages overtake it.
 //   - An activation begins dormant, whatever has caused it, because the handler of *actor.Started could save a state or subscribe again.
-//     That handler runs just before the first message that is admitted. If none is, no handler runs.
+//     That handler runs just before the first message that is admitted. If none is, no handler runs. From then on, restarts and
+//     further attempts after a failed start are ordinary ones.
 //
 // A [Gate] decides what is admitted, and package stored does the rest. The package starts no goroutines.
 package subscriber
