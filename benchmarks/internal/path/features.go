@@ -71,7 +71,7 @@ func features(quick bool) []feature {
 	model := projection{events: bench.Pick(quick, 3000, 50_000)}
 	stream := export{lines: 5000}
 	topic := fanOut{subscribers: 300}
-	rest := idle{schedules: schedules{each: 100}, grains: bench.Pick(quick, 2, 50), seconds: bench.Pick(quick, 1, 10)}
+	rest := idle{each: 100, grains: bench.Pick(quick, 2, 50), seconds: bench.Pick(quick, 1, 10)}
 	return []feature{
 		{name: "projection", title: "Projection into a table", gauges: []gauge{cpuPer("event")},
 			baseline: "pgx", library: model.library, plain: model.plain, stored: true},
