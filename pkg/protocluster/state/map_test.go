@@ -253,6 +253,21 @@ func TestMap_ReportsAChangeThroughAnOldPointer(t *testing.T) {
 	}
 }
 
+func TestMap_FailureDiscardsAChangeThroughAnOldPointer(t *testing.T) {
+	withStock(t, func(s statefixture.Script, store *memory.Store) {
+		var kept *product
+		s.Do(func(ctx actor.Context) { kept = stockOf(ctx).Products.Get("a") })
+		require.Error(s, s.Try(func(ctx actor.Context) {
+			kept.Count -= 5
+			if stockOf(ctx).Products.Get("a").Count < 0 {
+				ctx.Respond(errors.New("out of stock"))
+			}
+		}))
+		s.Do(func(actor.Context) {})
+		wantStock(s, store, initialStock)
+	})
+}
+
 func TestMap_ReportsAChangeThroughAnOldSlice(t *testing.T) {
 	withStock(t, func(s statefixture.Script, _ *memory.Store) {
 		kept := []string{"old"}

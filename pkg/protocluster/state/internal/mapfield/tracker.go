@@ -77,6 +77,7 @@ func (tr *Tracker) tables() iter.Seq[*Table] {
 type Savepoint []tableSavepoint
 
 type tableSavepoint struct {
+	field  *Field
 	table  *Table
 	length int
 	open   int // the number of open entries
@@ -85,12 +86,16 @@ type tableSavepoint struct {
 // Savepoint returns the present moment. The caller must be able to restore the state's own memory, and the variable that each
 // argument of record points to, together with all that it refers to.
 func (tr *Tracker) Savepoint(record func(pointer any)) (p Savepoint) {
-	for t := range tr.tables() {
+	for _, f := range tr.fields {
+		t := f.Table(tr.state)
+		if t == nil {
+			continue
+		}
 		t.adopt()
 		for _, e := range t.open {
 			record(&e.value)
 		}
-		p = append(p, tableSavepoint{table: t, length: t.length, open: len(t.open)})
+		p = append(p, tableSavepoint{field: f.Field, table: t, length: t.length, open: len(t.open)})
 	}
 	return p
 }
@@ -104,6 +109,10 @@ func (p Savepoint) Restore() bool {
 		for _, e := range s.table.open[s.open:] {
 			e.whenOpened.Restore()
 			restored = restored && !e.whenOpened.Partial()
+			if changedWhileClosed := !s.field.isIntact(e); changedWhileClosed { // see Audit
+				_ = e.revert() // the caller finds what remains
+				restored = false
+			}
 		}
 	}
 	return restored
