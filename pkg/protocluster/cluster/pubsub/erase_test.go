@@ -453,6 +453,22 @@ func TestErase_IsNotUndoneByAReceiveTimeout(t *testing.T) {
 	}, hosting, testkit.WithKinds(k.Kind))
 }
 
+func TestErase_IsNotUndoneLongAfterAFailedStart(t *testing.T) {
+	k := newCounters(memory.New())
+	k.onStart = func(actor.Context) { panic(assert.AnError) }
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		require.NoError(t, state.EraseStored(t.Context(), k.store, k.ID("ada")))
+		_, err := cluster.Request[string](t.Context(), c.Node(0).Cluster, k.ID("ada"), "")
+		require.Error(t, err)
+		testkit.Advance(time.Hour)
+		k.started.take()
+
+		_, err = c.Node(0).Locate(t.Context(), k.ID("ada"))
+		require.NoError(t, err)
+		assert.Empty(t, k.started.take())
+	}, hosting, testkit.WithKinds(k.Kind), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
+}
+
 func TestErase_LetsAGrainBeUsedAgainAsUsual(t *testing.T) {
 	store := memory.New()
 	var seen inbox

@@ -1,6 +1,8 @@
 package activation
 
 import (
+	"time"
+
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 )
@@ -11,11 +13,14 @@ type lateStart struct {
 	err     error // why, if its start has failed
 }
 
-// MayStartLate reports whether a middleware may postpone the *Started handler that it has just received. A restart or an attempt after
-// a failed late start may not, because a message has already asked for that start.
+// MayStartLate reports whether a middleware may postpone the *Started handler that it has just received. A restart may not, and neither
+// may an attempt soon after a failed late start, because a message has already asked for that start.
 func (a *Activation) MayStartLate() bool {
 	isRestart := a.life.start == serving
-	return !isRestart && a.table.Failures.startedLate.of(a.ID).Failure.Times == 0
+	failures := &a.table.Failures
+	failedLate := failures.startedLate.of(a.ID).Failure.Times > 0
+	isRetry := failedLate && time.Since(failures.unstarted.of(a.ID).Failure.Last) <= 2*maxStartPause
+	return !isRestart && !isRetry
 }
 
 // StartLate runs a *Started handler that a middleware has postponed, and reports whether the message of ctx can now be handled. If not,
