@@ -160,3 +160,25 @@ func TestEarlyPart_OutlastsACanceledRun(t *testing.T) {
 	assert.True(t, a.Tracker.HasPassed(part))
 	assert.Equal(t, part, a.Runner.Unconfirmed())
 }
+
+func TestWatch_ReportsAPartThatBreaksAPassedWhole(t *testing.T) {
+	l := workshopWithAPart(t)
+	l.solveWith("if err := inTwo(); err != nil { return err }")
+	fixture.Write(t, l.root, "chapters/chapter9/01_one/x.go", `package one
+
+import (
+	"os"
+	"strings"
+)
+
+func inTwo() error {
+	if dir, _ := os.Getwd(); strings.HasSuffix(dir, "two") {
+		return os.ErrInvalid
+	}
+	return nil
+}
+`)
+	l.run(0, "", "test", "9.2")
+	l.run(0, "q\n", "watch", "9.1").Has("Two has passed before, but its tests no longer pass")
+	assert.True(t, l.hasSavedPass("9.2"), "its own code has not changed")
+}

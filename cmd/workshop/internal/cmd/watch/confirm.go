@@ -69,7 +69,7 @@ func (w *watcher) printPendingChecks() {
 	}
 }
 
-// withdrawal returns a line that says why v has replaced an early pass.
+// withdrawal returns a line that says why v has replaced an early pass. An exercise that fails with a new part keeps its saved pass.
 func (w *watcher) withdrawal(v *report.Verdict) string {
 	reason := "its tests no longer pass"
 	if v.Kind == report.BuildsOnUnsolved {
@@ -77,7 +77,11 @@ func (w *watcher) withdrawal(v *report.Verdict) string {
 	} else if v.Crash != nil && v.Crash.Kind == diagnose.Race {
 		reason = "the race detector found a data race"
 	}
-	return w.Term.Paint(terminal.Red, w.Term.Wrap("The pass of "+v.Exercise.Title+" is withdrawn, because "+reason+".", ""))
+	text := "The pass of " + v.Exercise.Title + " is withdrawn, because " + reason + "."
+	if w.Tracker.Saved().HasPassed(v.Exercise) {
+		text = v.Exercise.Title + " has passed before, but " + reason + "."
+	}
+	return w.Term.Paint(terminal.Red, w.Term.Wrap(text, ""))
 }
 
 // saveEarlyPasses tests again each exercise whose early pass is unsaved when the learner quits, and each that has passed with a stand-in
