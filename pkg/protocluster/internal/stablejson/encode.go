@@ -5,6 +5,7 @@ import (
 	"encoding"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
 	"reflect"
@@ -23,9 +24,30 @@ func Marshal(v any) ([]byte, error) {
 // Encode is like [Marshal], but escapes HTML only on request. It also reports whether it replaced invalid UTF-8, in
 // which case the text does not decode as v.
 func Encode(v any, escapeHTML bool) (data []byte, replaced bool, err error) {
+	return options{escapeHTML: escapeHTML}.encode(v)
+}
+
+// MarshalStrict is like [Marshal] for a value that will be stored. It escapes no HTML, and refuses invalid UTF-8.
+func MarshalStrict(v any) ([]byte, error) { return options{}.encodeStrict(v) }
+
+// MarshalWithEmptyMaps is like [MarshalStrict], but omitempty omits a map only if it is nil, so an empty one decodes as empty.
+// That doesn't apply to a map with its own marshaler.
+func MarshalWithEmptyMaps(v any) ([]byte, error) { return options{keepEmptyMaps: true}.encodeStrict(v) }
+
+type options struct{ escapeHTML, keepEmptyMaps bool }
+
+func (o options) encodeStrict(v any) ([]byte, error) {
+	data, replaced, err := o.encode(v)
+	if replaced {
+		return nil, errors.New("a string is not valid UTF-8 and would be corrupted; use []byte instead")
+	}
+	return data, err
+}
+
+func (o options) encode(v any) (data []byte, replaced bool, err error) {
 	e := encoders.Get().(*encoder)
 	defer encoders.Put(e)
-	*e = encoder{data: e.data[:0], escapeHTML: escapeHTML}
+	*e = encoder{data: e.data[:0], options: o}
 	if err := e.dynamic(reflect.ValueOf(v)); err != nil {
 		return nil, false, err
 	}
@@ -36,11 +58,12 @@ func Encode(v any, escapeHTML bool) (data []byte, replaced bool, err error) {
 var encoders = sync.Pool{New: func() any { return new(encoder) }} //nolint:gochecknoglobals // holds no state
 
 type encoder struct {
-	data       []byte
-	escapeHTML bool
-	replaced   bool
-	depth      int                // the number of references that led to the current value
-	path       map[reference]bool // those of them beyond trustedDepth
+	options
+
+	data     []byte
+	replaced bool
+	depth    int                // the number of references that led to the current value
+	path     map[reference]bool // those of them beyond trustedDepth
 }
 
 // trustedDepth is the number of references that are followed without the cost of looking for a cycle.
@@ -233,7 +256,7 @@ func (e *encoder) fields(v reflect.Value, p *plan) error {
 				inside = inside.Field(step)
 			}
 		}
-		if !inside.IsValid() || f.omits(inside) {
+		if !inside.IsValid() || f.omits(inside) && !e.keeps(inside, f.plan) {
 			continue
 		}
 		if e.escapeHTML {
@@ -248,6 +271,12 @@ func (e *encoder) fields(v reflect.Value, p *plan) error {
 	}
 	e.end('}')
 	return nil
+}
+
+// keeps reports whether v, whose type has the plan p, is written although its field's tag would omit it.
+func (e *encoder) keeps(v reflect.Value, p *plan) bool {
+	isOrdinaryMap := v.Kind() == reflect.Map && p.byValue == noMethod && p.byAddress == noMethod
+	return e.keepEmptyMaps && isOrdinaryMap && !v.IsNil() && v.Len() == 0
 }
 
 func (e *encoder) elements(v reflect.Value, p *plan) error {

@@ -1,7 +1,6 @@
 package codec
 
 import (
-	"errors"
 	"reflect"
 	"slices"
 )
@@ -11,17 +10,14 @@ import (
 // HasUnstoredFields reports whether a value may have a field tagged `json:"-"`, which decoding cannot restore.
 func (c *Codec) HasUnstoredFields() bool { return c.variants != nil || c.hasUnstoredFields }
 
-// LoadsIntact reports whether v, a *T, behaves like its stored copy, as far as the value shows. That rules out fields that are not
-// stored, references to the same memory, and empty maps that may load as nil.
+// LoadsIntact reports whether v, a *T, behaves like its snapshot, as far as the value shows. That rules out fields that are not
+// stored, and references to the same memory.
 func (c *Codec) LoadsIntact(v any) bool {
 	if c.HasUnstoredFields() {
 		return false
 	}
-	if aliases, err := findAliases(v); err != nil || len(aliases) > 0 {
-		return false
-	}
-	root := reflect.ValueOf(v).Elem()
-	return !c.omitsEmptyMaps || (&walker{visitor: emptyMapFinder{}}).walk(root, walkPlanOf(root.Type()), inRoot) == nil
+	aliases, err := findAliases(v)
+	return err == nil && len(aliases) == 0
 }
 
 // IsPlainData reports whether T consists only of numbers, strings, times, and structs, slices and maps of those, all of which JSON
@@ -49,32 +45,8 @@ func hasOnlyPlainParts(t reflect.Type) bool {
 	}
 }
 
-// An emptyMapFinder is a visitor that fails at a map that is empty but not nil.
-type emptyMapFinder struct{}
-
-var errEmptyMap = errors.New(" is empty")
-
-func (emptyMapFinder) visit(v reflect.Value, _ *walkPlan, _ container) (enter bool, _ error) {
-	if v.Kind() == reflect.Map && !v.IsNil() && v.Len() == 0 {
-		return false, errEmptyMap
-	}
-	return true, nil
-}
-
-func hasUnstoredField(t reflect.Type) bool {
-	return findField(t, map[reflect.Type]bool{}, func(owner reflect.Type, f reflect.StructField) bool {
-		return f.Tag.Get("json") == "-" && !isMessage(owner)
-	})
-}
-
-func omitsEmptyMaps(t reflect.Type) bool {
-	return findField(t, map[reflect.Type]bool{}, func(owner reflect.Type, f reflect.StructField) bool {
-		return isMessage(owner) || f.Type.Kind() == reflect.Map && emptyLoadsAsNil(f)
-	})
-}
-
-// findField reports whether t, or a type in it that is not in seen, has a wanted field.
-func findField(t reflect.Type, seen map[reflect.Type]bool, wanted func(owner reflect.Type, f reflect.StructField) bool) bool {
+// hasUnstoredField reports whether t, or a type in it that is not in seen, has a field tagged `json:"-"`.
+func hasUnstoredField(t reflect.Type, seen map[reflect.Type]bool) bool {
 	if seen[t] {
 		return false
 	}
@@ -82,10 +54,10 @@ func findField(t reflect.Type, seen map[reflect.Type]bool, wanted func(owner ref
 
 	switch t.Kind() {
 	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
-		return findField(t.Elem(), seen, wanted)
+		return hasUnstoredField(t.Elem(), seen)
 	case reflect.Struct:
 		for f := range t.Fields() {
-			if wanted(t, f) || findField(f.Type, seen, wanted) {
+			if f.Tag.Get("json") == "-" && !isMessage(t) || hasUnstoredField(f.Type, seen) {
 				return true
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/statefixture"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
@@ -93,6 +94,28 @@ func TestEarlySnapshot_LosesNothingThatAReplayRestores(t *testing.T) {
 			*s.Current++
 		}, func(t *testing.T, s *shared) { assert.Equal(t, 3, *s.Total) })
 	})
+}
+
+func TestSnapshot_KeepsAnEmptyMapForTheReplay(t *testing.T) {
+	journal := state.Journal[statepb.Places, added]{Every: 2, Apply: func(p *statepb.Places, e *added) {
+		switch e.SKU {
+		case "open":
+			p.Held = map[string]int64{}
+		case "name":
+			p.Member = "a"
+		default:
+			p.Held[e.SKU]++
+		}
+	}}
+	statefixture.RunScript(t, func(s statefixture.Script) {
+		s.Do(add("open"))
+		s.Do(add("name")) // with a snapshot
+		s.Do(add("tea"))
+		s.Deactivate()
+		s.Do(func(ctx actor.Context) {
+			assert.Equal(s, map[string]int64{"tea": 1}, state.Of[statepb.Places](ctx).GetHeld())
+		})
+	}, statefixture.Scripted(nil, state.Durable(memory.New(), journal)))
 }
 
 func TestLargeState_KeepsAnEmptyMapThroughAFailure(t *testing.T) {

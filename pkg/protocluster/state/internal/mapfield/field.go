@@ -3,6 +3,7 @@ package mapfield
 import (
 	"reflect"
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
 )
 
@@ -70,7 +71,7 @@ func (f *Field) asLoaded(value any) any {
 	if f.Values.LoadsExactly() {
 		return value
 	}
-	if data, err := encode(value); err == nil {
+	if data, err := stablejson.MarshalStrict(value); err == nil {
 		if loaded, err := reloaded(value, data); err == nil {
 			return loaded
 		}

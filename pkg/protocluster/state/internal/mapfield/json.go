@@ -12,15 +12,6 @@ import (
 
 // This file converts a table to and from the JSON of the ordinary map with the same entries.
 
-// encode returns the JSON of a key or a value, as it would be inside a Go struct.
-func encode(v any) ([]byte, error) {
-	data, replacedInvalidUTF8, err := stablejson.Encode(v, false)
-	if replacedInvalidUTF8 {
-		return nil, errors.New("a string is not valid UTF-8 and would be corrupted; use []byte instead")
-	}
-	return data, err
-}
-
 // reloaded returns a new value with the type of value, decoded from data.
 func reloaded(value any, data []byte) (any, error) {
 	loaded := reflect.New(reflect.TypeOf(value).Elem()).Interface()
@@ -35,8 +26,8 @@ func (t *Table) MarshalJSON() ([]byte, error) {
 
 	data := []byte{'{'}
 	for i, key := range slices.Sorted(t.Keys()) {
-		name, keyErr := encode(key)
-		value, err := encode(t.Peek(key))
+		name, keyErr := stablejson.MarshalStrict(key)
+		value, err := stablejson.MarshalStrict(t.Peek(key))
 		if err := errors.Join(keyErr, err); err != nil {
 			return nil, fmt.Errorf("key %.100q: %w", key, err)
 		}

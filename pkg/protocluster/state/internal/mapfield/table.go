@@ -4,6 +4,7 @@ import (
 	"iter"
 	"sync"
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/undo"
 )
 
@@ -157,7 +158,7 @@ func (t *Table) openEntry(e *entry) {
 	}
 
 	if e.accepted == nil && e.value != nil {
-		e.accepted, _ = encode(e.value) // the end of the step encodes it again, and reports the error
+		e.accepted, _ = stablejson.MarshalStrict(e.value) // the end of the step encodes it again, and reports the error
 	}
 	e.isOpen = true
 	e.whenOpened.Add(&e.value)

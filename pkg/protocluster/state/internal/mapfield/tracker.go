@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 )
 
 // A Tracker follows the maps in the state of one activation. Only the actor may use it. The zero value has no maps.
@@ -131,7 +133,7 @@ func (f *Field) compare(e *entry) (data []byte, changed bool, err error) {
 	if e.value == nil {
 		return nil, e.accepted != nil, nil
 	}
-	if data, err = encode(e.value); err != nil {
+	if data, err = stablejson.MarshalStrict(e.value); err != nil {
 		return nil, false, fmt.Errorf("%s[%.100s]: %w", f.Path, e.key, err)
 	}
 	same := bytes.Equal(data, e.accepted) || f.Values.OnlyReordered(e.value, data, e.accepted)
