@@ -94,6 +94,7 @@ func TestStart_PutsANewcomerOnTheDay(t *testing.T) {
 }
 
 func TestStart_KeepsTheCompleteCourse(t *testing.T) {
+	quick.Skip(t, "takes several seconds")
 	for name, begin := range map[string]func(l *student){
 		"chosen": func(l *student) { l.run(0, "", "start", "-agenda=all") },
 		"in a room without an agenda": func(l *student) {

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
@@ -355,6 +356,7 @@ func TestMap_OfProtobufMessages(t *testing.T) {
 }
 
 func TestMap_ChangeCostsTheSameInALargerMap(t *testing.T) {
+	quick.Skip(t, "takes several seconds")
 	bySize := state.Index[stock, int]{Kind: "account", Name: "size", Keys: func(s *stock) []int { return []int{s.Products.Len()} }}
 	bytesPerChange := func(entries int) uint64 {
 		fill := func(ctx actor.Context) {
@@ -369,6 +371,7 @@ func TestMap_ChangeCostsTheSameInALargerMap(t *testing.T) {
 }
 
 func TestMap_ForgetsDeletedEntriesBesideAContinuation(t *testing.T) {
+	quick.Skip(t, "takes several seconds")
 	bytesPerChange := func(deleted int) uint64 {
 		calls, done := 0, (*actor.Future)(nil)
 		prepare := func(ctx actor.Context) {
