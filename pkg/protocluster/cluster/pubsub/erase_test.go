@@ -469,6 +469,43 @@ func TestErase_IsNotUndoneLongAfterAFailedStart(t *testing.T) {
 	}, hosting, testkit.WithKinds(k.Kind), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
 }
 
+// unloadable is a store that can't load a counter while it is down.
+type unloadable struct {
+	driver.Store
+
+	down atomic.Bool
+}
+
+func (s *unloadable) Load(ctx context.Context, id cluster.Identity, fence actor.Token) (driver.Record, error) {
+	if s.down.Load() && id.Kind == "counter" {
+		return driver.Record{}, assert.AnError
+	}
+	return s.Store.Load(ctx, id, fence)
+}
+
+func TestErase_IsNotUndoneByAnOutageLongAfterAFailedStart(t *testing.T) {
+	store := &unloadable{Store: memory.New()}
+	k := newCounters(store)
+	k.onStart = func(actor.Context) { panic(assert.AnError) }
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		require.NoError(t, state.EraseStored(t.Context(), k.store, k.ID("ada")))
+		_, err := cluster.Request[string](t.Context(), c.Node(0).Cluster, k.ID("ada"), "")
+		require.Error(t, err)
+		testkit.Advance(time.Hour)
+		k.started.take()
+
+		store.down.Store(true)
+		_, err = c.Node(0).Locate(t.Context(), k.ID("ada"))
+		require.Error(t, err)
+		store.down.Store(false)
+		testkit.Advance(5 * time.Second)
+
+		_, err = c.Node(0).Locate(t.Context(), k.ID("ada"))
+		require.NoError(t, err)
+		assert.Empty(t, k.started.take())
+	}, hosting, testkit.WithKinds(k.Kind), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
+}
+
 func TestErase_LetsAGrainBeUsedAgainAsUsual(t *testing.T) {
 	store := memory.New()
 	var seen inbox

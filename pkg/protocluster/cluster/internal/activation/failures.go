@@ -84,7 +84,16 @@ func (s *Failures) started(id Identity) {
 	}
 }
 
+// retriesLateStart reports whether a late start of id has failed, and the attempts since then have followed each other closely.
+func (s *Failures) retriesLateStart(id Identity) bool {
+	late, latest := s.startedLate.of(id).Failure, s.unstarted.of(id).Failure
+	return late.Times > 0 && min(time.Since(late.Last), time.Since(latest.Last)) <= 2*maxStartPause
+}
+
 func (s *Failures) record(id Identity, cause error, lapsed bool) (lapses int) {
+	if !s.retriesLateStart(id) {
+		s.startedLate.remove(id) // this failure must not make it look recent
+	}
 	defer s.unstarted.add(id, cause) // after the backoff, which other callers are about to check
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,8 +1,6 @@
 package activation
 
 import (
-	"time"
-
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 )
@@ -17,10 +15,7 @@ type lateStart struct {
 // may an attempt soon after a failed late start, because a message has already asked for that start.
 func (a *Activation) MayStartLate() bool {
 	isRestart := a.life.start == serving
-	failures := &a.table.Failures
-	failedLate := failures.startedLate.of(a.ID).Failure.Times > 0
-	isRetry := failedLate && time.Since(failures.unstarted.of(a.ID).Failure.Last) <= 2*maxStartPause
-	return !isRestart && !isRetry
+	return !isRestart && !a.table.Failures.retriesLateStart(a.ID)
 }
 
 // StartLate runs a *Started handler that a middleware has postponed, and reports whether the message of ctx can now be handled. If not,
