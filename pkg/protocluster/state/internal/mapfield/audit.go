@@ -19,12 +19,16 @@ func (tr *Tracker) Audit() (compared int, err error) {
 				continue
 			}
 			if revertErr := e.revert(); err == nil {
-				err = errors.Join(fmt.Errorf("%s[%.100s] was changed through a pointer from an earlier call, and that change is "+
-					"discarded; keep the key instead of the pointer, and call Get again", f.Path, e.key), revertErr)
+				err = errors.Join(f.lateChangeError(e), revertErr)
 			}
 		}
 	}
 	return compared, err
+}
+
+func (f *Field) lateChangeError(e *entry) error {
+	return fmt.Errorf("%s[%.100s] was changed through a pointer from an earlier call, and that change is discarded; "+
+		"keep the key instead of the pointer, and call Get again", f.Path, e.key)
 }
 
 // revert gives the value of e its accepted contents, as a load would.

@@ -103,21 +103,26 @@ func (tr *Tracker) Savepoint(record func(pointer any)) (p Savepoint) {
 }
 
 // Restore undoes the changes to the entries that have been opened since p, and reports whether that has restored all that they
-// refer to. They stay open, because a continuation may still hold them.
-func (p Savepoint) Restore() bool {
-	restored := true
+// refer to. They stay open, because a continuation may still hold them. Like Audit, it also undoes and reports the changes
+// that were made to them while they were closed.
+func (p Savepoint) Restore() (restored bool, lateChange error) {
+	restored = true
 	for _, s := range p {
 		s.table.length = s.length
 		for _, e := range s.table.open[s.open:] {
 			e.whenOpened.Restore()
 			restored = restored && !e.whenOpened.Partial()
-			if changedWhileClosed := !s.field.isIntact(e); changedWhileClosed { // see Audit
-				_ = e.revert() // the caller finds what remains
-				restored = false
+			if s.field.isIntact(e) {
+				continue
+			}
+			_ = e.revert() // the caller finds what remains
+			restored = false
+			if changedWhileClosed := !e.whenOpened.Partial(); changedWhileClosed {
+				lateChange = s.field.lateChangeError(e)
 			}
 		}
 	}
-	return restored
+	return restored, lateChange
 }
 
 // isIntact reports whether e is as it was last accepted.

@@ -183,14 +183,17 @@ func (sf *stepFinisher) auditMaps() {
 	began := time.Now()
 	size, err := w.maps.Audit()
 	limiter.Checked(began, size, &sf.auditBudget)
-	if err == nil {
-		return
+	if err != nil {
+		sf.reportLateChange(s, err)
+		sf.facts.End = commit.Invalid
 	}
+}
 
-	sf.keepsMapPointers.Store(true)
-	sf.needsReload = true // undoing the change may have cleared fields that are not stored
-	err = sf.refusedError(err)
-	sf.client.Warn(err.Error()) // the step may have no caller
+// reportLateChange makes s invalid, because it has found and undone a change to a state.Map through a pointer from an earlier call.
+func (rn *runner) reportLateChange(s *step, err error) {
+	rn.keepsMapPointers.Store(true)
+	rn.needsReload = true // undoing the change may have cleared fields that are not stored
+	err = rn.refusedError(err)
+	rn.client.Warn(err.Error()) // the step may have no caller
 	s.invalidErr = cmp.Or(s.invalidErr, err)
-	sf.facts.End = commit.Invalid
 }
