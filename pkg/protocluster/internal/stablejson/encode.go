@@ -31,7 +31,7 @@ func Encode(v any, escapeHTML bool) (data []byte, replaced bool, err error) {
 func MarshalStrict(v any) ([]byte, error) { return options{}.encodeStrict(v) }
 
 // MarshalWithEmptyMaps is like [MarshalStrict], but omitempty omits a map only if it is nil, so an empty one decodes as empty.
-// That doesn't apply to a map with its own marshaler.
+// If a map has its own marshaler, that must write {}, [] or null for it.
 func MarshalWithEmptyMaps(v any) ([]byte, error) { return options{keepEmptyMaps: true}.encodeStrict(v) }
 
 type options struct{ escapeHTML, keepEmptyMaps bool }
@@ -275,8 +275,12 @@ func (e *encoder) fields(v reflect.Value, p *plan) error {
 
 // keeps reports whether v, whose type has the plan p, is written although its field's tag would omit it.
 func (e *encoder) keeps(v reflect.Value, p *plan) bool {
-	isOrdinaryMap := v.Kind() == reflect.Map && p.byValue == noMethod && p.byAddress == noMethod
-	return e.keepEmptyMaps && isOrdinaryMap && !v.IsNil() && v.Len() == 0
+	if !e.keepEmptyMaps || v.Kind() != reflect.Map || v.IsNil() || v.Len() > 0 {
+		return false
+	}
+	// A marshaler may rely on omitempty, and write something that would decode as an entry, such as "" for a list of words.
+	var trial encoder
+	return trial.value(v, p, false) == nil && slices.Contains([]string{"{}", "[]", "null"}, string(trial.data))
 }
 
 func (e *encoder) elements(v reflect.Value, p *plan) error {

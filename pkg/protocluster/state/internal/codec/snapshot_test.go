@@ -2,6 +2,9 @@ package codec_test
 
 import (
 	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -16,6 +19,26 @@ type shelf struct {
 	Stock map[string]int `json:",omitempty"`
 	Below []*shelf       `json:",omitempty"`
 }
+
+// A wordSet is stored as one string. Without omitempty, an empty one would load with the word "".
+type wordSet map[string]bool
+
+func (s wordSet) MarshalText() ([]byte, error) {
+	return []byte(strings.Join(slices.Sorted(maps.Keys(s)), ",")), nil
+}
+
+func (s *wordSet) UnmarshalText(text []byte) error {
+	*s = wordSet{}
+	for word := range strings.SplitSeq(string(text), ",") {
+		(*s)[word] = true
+	}
+	return nil
+}
+
+// An ownMap has its own marshaler.
+type ownMap map[string]int
+
+func (m ownMap) MarshalJSON() ([]byte, error) { return json.Marshal(map[string]int(m)) }
 
 // throughSnapshot checks that the snapshot of v is want, and returns what it loads as.
 func throughSnapshot[T any](t *testing.T, c *codec.Codec, v *T, want string) *T {
@@ -42,6 +65,18 @@ func TestSnapshot_TellsEmptyMapsFromNil(t *testing.T) {
 	t.Run("omitempty", func(t *testing.T) {
 		v := &shelf{Below: []*shelf{empty(), {}}}
 		assert.Equal(t, v, throughSnapshot(t, plainCodec[shelf](t), v, `{"Below":[{"Stock":{}},{}]}`))
+	})
+	t.Run("a map with a marshaler", func(t *testing.T) {
+		type box struct {
+			Items ownMap `json:",omitempty"`
+		}
+		assert.NotNil(t, throughSnapshot(t, plainCodec[box](t), &box{Items: ownMap{}}, `{"Items":{}}`).Items)
+	})
+	t.Run("a marshaler that relies on omitempty", func(t *testing.T) {
+		type post struct {
+			Tags wordSet `json:",omitempty"`
+		}
+		assert.Empty(t, throughSnapshot(t, plainCodec[post](t), &post{Tags: wordSet{}}, `{}`).Tags)
 	})
 	t.Run("Lower", func(t *testing.T) {
 		lift := func(_ int, data []byte, s *shelf) error { return json.Unmarshal(data, s) }

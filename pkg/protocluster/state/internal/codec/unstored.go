@@ -21,7 +21,8 @@ func (c *Codec) LoadsIntact(v any) bool {
 }
 
 // IsPlainData reports whether T consists only of numbers, strings, times, and structs, slices and maps of those, all of which JSON
-// stores as they are. Unless it has references to the same memory, no code can tell such a value from its stored copy.
+// stores as they are, without a Lower function. Unless it has references to the same memory, no code can tell such a value from its
+// stored copy.
 func (c *Codec) IsPlainData() bool { return c.isPlainData }
 
 func isPlainData(t reflect.Type) bool { return riskOf(t) == lossless && hasOnlyPlainParts(t) }

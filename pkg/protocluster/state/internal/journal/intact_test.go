@@ -1,6 +1,7 @@
 package journal_test
 
 import (
+	"encoding/json"
 	"strconv"
 	"testing"
 
@@ -9,10 +10,12 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/statefixture"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
 func add(sku string) statefixture.Step {
@@ -116,6 +119,39 @@ func TestSnapshot_KeepsAnEmptyMapForTheReplay(t *testing.T) {
 			assert.Equal(s, map[string]int64{"tea": 1}, state.Of[statepb.Places](ctx).GetHeld())
 		})
 	}, statefixture.Scripted(nil, state.Durable(memory.New(), journal)))
+}
+
+func TestSnapshot_KeepsAnEmptyMapThatLowerWouldOmit(t *testing.T) {
+	type plainCart struct {
+		Items map[string]int
+		Notes []string
+	}
+	journal := state.Journal[plainCart, added]{
+		Apply: func(c *plainCart, e *added) { addToCart((*cart)(c), e) },
+		State: state.Type[plainCart]{
+			Version: 2,
+			Lift:    func(_ int, data []byte, c *plainCart) error { return json.Unmarshal(data, (*cart)(c)) },
+			Lower:   func(c *plainCart) any { return (*cart)(c) },
+		},
+	}
+	statefixture.RunScript(t, func(s statefixture.Script) {
+		s.Do(add("open"))
+		s.Deactivate()
+		s.Do(addProducts(200)) // with a snapshot
+		s.Deactivate()
+		assert.NoError(s, s.Try(add("tea")))
+	}, statefixture.Scripted(nil, state.Durable(memory.New(), journal)))
+}
+
+func TestSetState_KeepsAnEmptyMap(t *testing.T) {
+	kinds := func(store state.Store) []cluster.Kind {
+		return []cluster.Kind{statefixture.Scripted(nil, state.Durable(store, state.Journal[cart, added]{Apply: addToCart}))}
+	}
+	testkit.RunGrain(t, kinds, statefixture.Ada(), func(t *testing.T, g *testkit.Grain[cart]) {
+		g.SetState(&cart{Items: map[string]int{}, Notes: []string{"gift"}})
+		_, err := cluster.Request[any](t.Context(), g.Node, statefixture.Ada(), add("tea"))
+		assert.NoError(t, err)
+	})
 }
 
 func TestLargeState_KeepsAnEmptyMapThroughAFailure(t *testing.T) {
