@@ -27,7 +27,7 @@ func TestInspector(t *testing.T) {
 	follow(b, "#found-inspect")
 
 	for name, want := range map[string]string{
-		"order/1":      "1 posted call from it is parked. main.Charge to wallet/ada: it failed 10 times, and waits for an operator: the wallet is frozen",
+		"order/1":      "1 posted call from it is parked. main.Charge to wallet/ada: it failed 2 times, and waits for an operator: the wallet is frozen",
 		"order/2":      "2 posted calls from it are blocked. main.Charge to courier/carl: the receiver can't start",
 		"courier/carl": `unknown field "Rating"`,
 		"report/daily": "The handler of main.Render is slow",
