@@ -164,11 +164,26 @@ func (s *suite) rotate(t *testing.T, url string, steps []step) {
 		if step.accept != nil {
 			s.accept(t, *step.accept)
 		}
-		s.Exec(s.server.Place(), "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'app'")
-		if !step.midway {
-			save()
+		// The first save may use a login that was under way during the change, and a later step may need the store to have seen it.
+		for range 2 {
+			s.endSessions()
+			if !step.midway {
+				save()
+			}
 		}
 	}
+}
+
+// endSessions ends the sessions of the role app, and waits until they are gone.
+func (s *suite) endSessions() {
+	s.Exec(s.server.Place(), `DO $$
+		DECLARE ended int[] := ARRAY(SELECT pid FROM pg_stat_activity WHERE usename = 'app');
+		BEGIN
+			PERFORM pg_terminate_backend(pid) FROM unnest(ended) AS pid;
+			WHILE EXISTS (SELECT FROM pg_stat_activity WHERE pid = ANY (ended)) LOOP
+				PERFORM pg_sleep(0.005), pg_stat_clear_snapshot();
+			END LOOP;
+		END $$`)
 }
 
 // failover promotes the second host. Only that one asks for the certificate, because the first is a socket.
