@@ -469,22 +469,8 @@ func TestErase_IsNotUndoneLongAfterAFailedStart(t *testing.T) {
 	}, hosting, testkit.WithKinds(k.Kind), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
 }
 
-// unloadable is a store that can't load a counter while it is down.
-type unloadable struct {
-	driver.Store
-
-	down atomic.Bool
-}
-
-func (s *unloadable) Load(ctx context.Context, id cluster.Identity, fence actor.Token) (driver.Record, error) {
-	if s.down.Load() && id.Kind == "counter" {
-		return driver.Record{}, assert.AnError
-	}
-	return s.Store.Load(ctx, id, fence)
-}
-
 func TestErase_IsNotUndoneByAnOutageLongAfterAFailedStart(t *testing.T) {
-	store := &unloadable{Store: memory.New()}
+	store := memory.New()
 	k := newCounters(store)
 	k.onStart = func(actor.Context) { panic(assert.AnError) }
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
@@ -494,10 +480,10 @@ func TestErase_IsNotUndoneByAnOutageLongAfterAFailedStart(t *testing.T) {
 		testkit.Advance(time.Hour)
 		k.started.take()
 
-		store.down.Store(true)
+		store.Down(assert.AnError)
 		_, err = c.Node(0).Locate(t.Context(), k.ID("ada"))
 		require.Error(t, err)
-		store.down.Store(false)
+		store.Up()
 		testkit.Advance(5 * time.Second)
 
 		_, err = c.Node(0).Locate(t.Context(), k.ID("ada"))

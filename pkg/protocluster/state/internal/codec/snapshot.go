@@ -47,7 +47,7 @@ func (c *Codec) WritesAs(v any, snapshot driver.Value) bool {
 		return true
 	}
 	complete, err := c.withEmptyMaps(v, data)
-	return err == nil && matches(complete)
+	return err == nil && !bytes.Equal(complete, data) && matches(complete)
 }
 
 // withEmptyMaps returns data, the stored form of v, with the empty maps that it omits.

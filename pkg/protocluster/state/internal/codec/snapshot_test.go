@@ -52,31 +52,24 @@ func throughSnapshot[T any](t *testing.T, c *codec.Codec, v *T, want string) *T 
 	return loaded.(*T)
 }
 
-func plainCodec[T any](t *testing.T) *codec.Codec {
-	t.Helper()
-	c, err := codec.New[T](1, nil, nil, nil)
-	require.NoError(t, err)
-	return c
-}
-
 func TestSnapshot_TellsEmptyMapsFromNil(t *testing.T) {
 	empty := func() *shelf { return &shelf{Stock: map[string]int{}} }
 
 	t.Run("omitempty", func(t *testing.T) {
 		v := &shelf{Below: []*shelf{empty(), {}}}
-		assert.Equal(t, v, throughSnapshot(t, plainCodec[shelf](t), v, `{"Below":[{"Stock":{}},{}]}`))
+		assert.Equal(t, v, throughSnapshot(t, codecOf[shelf](t, nil), v, `{"Below":[{"Stock":{}},{}]}`))
 	})
 	t.Run("a map with a marshaler", func(t *testing.T) {
 		type box struct {
 			Items ownMap `json:",omitempty"`
 		}
-		assert.NotNil(t, throughSnapshot(t, plainCodec[box](t), &box{Items: ownMap{}}, `{"Items":{}}`).Items)
+		assert.NotNil(t, throughSnapshot(t, codecOf[box](t, nil), &box{Items: ownMap{}}, `{"Items":{}}`).Items)
 	})
 	t.Run("a marshaler that relies on omitempty", func(t *testing.T) {
 		type post struct {
 			Tags wordSet `json:",omitempty"`
 		}
-		assert.Empty(t, throughSnapshot(t, plainCodec[post](t), &post{Tags: wordSet{}}, `{}`).Tags)
+		assert.Empty(t, throughSnapshot(t, codecOf[post](t, nil), &post{Tags: wordSet{}}, `{}`).Tags)
 	})
 	t.Run("Lower", func(t *testing.T) {
 		lift := func(_ int, data []byte, s *shelf) error { return json.Unmarshal(data, s) }
@@ -85,24 +78,23 @@ func TestSnapshot_TellsEmptyMapsFromNil(t *testing.T) {
 		assert.Equal(t, empty(), throughSnapshot(t, c, empty(), `{"Stock":{}}`))
 	})
 	t.Run("a variant", func(t *testing.T) {
-		c, err := codec.New(1, nil, nil, map[string]any{"shelf": &shelf{}})
-		require.NoError(t, err)
+		c := codecOf(t, map[string]any{"shelf": &shelf{}})
 		assert.Equal(t, empty(), *throughSnapshot(t, c, new(any(empty())), `{"shelf":{"Stock":{}}}`))
 	})
 	t.Run("protobuf in a field", func(t *testing.T) {
 		v := &statepb.Census{Places: &statepb.Places{Held: map[string]int64{}, Epoch: 1 << 60}}
-		got := throughSnapshot(t, plainCodec[statepb.Census](t), v, `{"places":{"epoch":"1152921504606846976","held":{}}}`)
+		got := throughSnapshot(t, codecOf[statepb.Census](t, nil), v, `{"places":{"epoch":"1152921504606846976","held":{}}}`)
 		assert.NotNil(t, got.GetPlaces().GetHeld())
 	})
 	t.Run("protobuf in a list", func(t *testing.T) {
 		v := &clusterpb.Gossip{Loads: []*clusterpb.Load{{}, {Activations: map[string]uint64{}}, nil}}
-		got := throughSnapshot(t, plainCodec[clusterpb.Gossip](t), v, `{"loads":[{},{"activations":{}},{}]}`)
+		got := throughSnapshot(t, codecOf[clusterpb.Gossip](t, nil), v, `{"loads":[{},{"activations":{}},{}]}`)
 		assert.Nil(t, got.GetLoads()[0].GetActivations())
 		assert.NotNil(t, got.GetLoads()[1].GetActivations())
 	})
 	t.Run("protobuf in a map", func(t *testing.T) {
 		v := &clusterpb.ContractReply{Kinds: map[string]*clusterpb.Contract{"<a>": {Terms: map[string]string{}}, "b": {}}}
-		got := throughSnapshot(t, plainCodec[clusterpb.ContractReply](t), v, `{"kinds":{"<a>":{"terms":{}},"b":{}}}`)
+		got := throughSnapshot(t, codecOf[clusterpb.ContractReply](t, nil), v, `{"kinds":{"<a>":{"terms":{}},"b":{}}}`)
 		assert.NotNil(t, got.GetKinds()["<a>"].GetTerms())
 	})
 }
