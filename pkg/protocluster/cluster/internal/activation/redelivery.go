@@ -37,7 +37,11 @@ func (p *Parking) deliver(task, step context.Context, id Identity, d delay) {
 		return
 	}
 
-	if err := p.tryDeliver(task, step, id); err != nil && step.Err() == nil {
+	err := p.tryDeliver(task, step, id)
+	if errors.Is(err, errStale) { // no setback yet: a lookup that overlaps a stop can leave the old PID in the cache
+		err = p.tryDeliver(task, step, id)
+	}
+	if err != nil && step.Err() == nil {
 		p.setBack(id, err, d.waited())
 	}
 }

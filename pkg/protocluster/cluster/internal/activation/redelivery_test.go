@@ -61,3 +61,44 @@ func TestParking_OneWayMessagesDoNotWaitForTheLookupOfARequest(t *testing.T) {
 		assert.ErrorIs(t, err, actor.ErrNotDelivered)
 	})
 }
+
+func TestParking_PausesOnlyIfTheLookupKeepsReturningAStoppedActivation(t *testing.T) {
+	id := Identity{"user", "a"}
+	host := roster.Member{ID: "host", Address: "10.0.0.2:8090", Status: roster.Up, Kinds: []string{id.Kind}}
+	for stale, pauses := range map[int]bool{1: false, 2: true} {
+		synctest.Test(t, func(t *testing.T) {
+			system, tasks, sent := actor.NewSystem(), background.NewTasks(t.Context()), new(forwarded)
+			defer system.Shutdown(t.Context())
+			defer tasks.Stop(t.Context())
+			lookups := 0
+			p := NewTable(Config{
+				System: system, Tasks: tasks, Forwarding: tasks, Forwarder: sent, Errors: noFailures{},
+				Roster:      roster.New(false, latest.New(&roster.View{Members: []roster.Member{host}}), nil, nil),
+				Size:        func(any) int { return 1 },
+				Check:       func(Identity) error { return nil },
+				Forget:      func(Identity, *actor.PID) {},
+				Route:       func(Identity) (roster.Member, bool) { return roster.Member{}, false },
+				StoreFailed: func(error) bool { return false },
+				Locate: func(_ context.Context, _ Identity, found func(*actor.PID)) error {
+					if lookups++; lookups <= stale {
+						found(PID(id, system.Address()))
+					} else {
+						found(PID(id, host.Address))
+					}
+					return nil
+				},
+			}, nil).Parking
+
+			p.Park(id.Grain(), actor.Envelope{Message: 1})
+			synctest.Wait()
+			assert.Equal(t, pauses, len(sent.messages) == 0, "after %d stale answers", stale)
+			synctest.Sleep(retryPause)
+			assert.Equal(t, []any{1}, sent.messages)
+		})
+	}
+}
+
+// noFailures is an Errors for tests in which no start fails.
+type noFailures struct{ Errors }
+
+func (noFailures) IsFailed(error) bool { return false }
