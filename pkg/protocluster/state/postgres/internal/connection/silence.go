@@ -79,16 +79,8 @@ func acquire(ctx context.Context, pool *pgxpool.Pool) (*pgxpool.Conn, error) {
 		}
 		discard(ctx, pool, conn)
 		if ctx.Err() == nil {
-			closeIdle(pool)
+			pool.Reset() // the other connections lead to the same server
 		}
-	}
-}
-
-// closeIdle closes the idle connections of pool after one has failed, because they lead to the same server, and each could take as long
-// to fail. It avoids a needless reset, which would also waste the connections that are being opened to that server's successor.
-func closeIdle(pool *pgxpool.Pool) {
-	if pool.Stat().IdleConns() > 0 {
-		pool.Reset()
 	}
 }
 

@@ -2,6 +2,7 @@ package connection
 
 import (
 	"context"
+	"net"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -11,34 +12,42 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The transactions on a silent server time out one after another, and by then a connection in use may lead to its successor.
-func TestSend_ATimeoutClosesIdleConnectionsButSparesABusyOne(t *testing.T) {
-	for busy, wantLeft := range map[bool]int32{false: 0, true: 1} {
-		synctest.Test(t, func(t *testing.T) {
-			config, err := pgxpool.ParseConfig("host=127.0.0.1 user=shop sslmode=disable")
-			require.NoError(t, err)
-			config.ConnConfig.DialFunc = dialSilent
-			pool, err := pgxpool.NewWithConfig(t.Context(), config)
-			require.NoError(t, err)
+// The transactions on a silent server time out one after another, and by then the pool may have connections to its successor.
+func TestSend_ReplacesConnectionsOnceForTheTransactionsInFlight(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		config, err := pgxpool.ParseConfig("host=127.0.0.1 user=shop sslmode=disable pool_max_conns=8")
+		require.NoError(t, err)
+		config.ConnConfig.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
+			conn, err := dialSilent(ctx, network, address)
+			t.Cleanup(func() { _ = conn.Close() }) // pgx may wait for the server to hang up
+			return conn, err
+		}
+		pool, err := pgxpool.NewWithConfig(t.Context(), config)
+		require.NoError(t, err)
+		defer pool.Close()
 
-			var tx Transaction
+		p, results := &Pool{main: pool}, make(chan error)
+		send := func(w Workload) {
+			tx := Transaction{Workload: w}
 			tx.Begin()
-			sent := make(chan error)
-			go func() { sent <- (&Pool{main: pool}).Send(t.Context(), &tx) }()
-			synctest.Wait()
-			other, err := pool.Acquire(t.Context())
+			go func() { results <- p.Send(t.Context(), &tx) }()
+			synctest.Sleep(time.Second)
+		}
+		survivesNextTimeout := func() bool {
+			conn, err := pool.Acquire(t.Context())
 			require.NoError(t, err)
-			if !busy {
-				other.Release()
-			}
-
-			assert.ErrorIs(t, <-sent, context.DeadlineExceeded)
-			other.Release()
+			assert.ErrorIs(t, <-results, context.DeadlineExceeded)
+			used := conn.Conn()
+			conn.Release()
 			synctest.Wait()
-			assert.Equal(t, wantLeft, pool.Stat().IdleConns(), "busy: %v", busy)
+			return !used.IsClosed()
+		}
 
-			pool.Close()
-			synctest.Sleep(time.Minute) // pgx closes the connection in the background
-		})
-	}
+		send(Commits)
+		send(Commits)
+		assert.False(t, survivesNextTimeout(), "the first timeout")
+		assert.True(t, survivesNextTimeout(), "a transaction that was in flight then")
+		send(Queries) // commits would wait for a stall check
+		assert.False(t, survivesNextTimeout(), "a later transaction")
+	})
 }
