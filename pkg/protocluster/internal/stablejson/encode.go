@@ -31,7 +31,7 @@ func Encode(v any, escapeHTML bool) (data []byte, replaced bool, err error) {
 func MarshalStrict(v any) ([]byte, error) { return options{}.encodeStrict(v) }
 
 // MarshalWithEmptyMaps is like [MarshalStrict], but omitempty omits a map only if it is nil, so an empty one decodes as empty.
-// If a map has its own marshaler, that must write {}, [] or null for it.
+// A map with its own methods is still omitted, unless they write {}, [], null or "" for it, and restore that as empty.
 func MarshalWithEmptyMaps(v any) ([]byte, error) { return options{keepEmptyMaps: true}.encodeStrict(v) }
 
 type options struct{ escapeHTML, keepEmptyMaps bool }
@@ -278,9 +278,20 @@ func (e *encoder) keeps(v reflect.Value, p *plan) bool {
 	if !e.keepEmptyMaps || v.Kind() != reflect.Map || v.IsNil() || v.Len() > 0 {
 		return false
 	}
-	// A marshaler may rely on omitempty, and write something that would decode as an entry, such as "" for a list of words.
+	hasMethods := reflect.PointerTo(v.Type()).NumMethod() > 0
+	return !hasMethods || decodesAsEmpty(v, p)
+}
+
+// decodesAsEmpty reports whether the empty map v, whose type has the plan p, survives its own marshalers. They may rely on omitempty,
+// and then panic, or write something that decodes as an entry, such as "" for a list of words.
+func decodesAsEmpty(v reflect.Value, p *plan) bool {
+	defer func() { _ = recover() }() // the result is then false
 	var trial encoder
-	return trial.value(v, p, false) == nil && slices.Contains([]string{"{}", "[]", "null"}, string(trial.data))
+	decoded := reflect.New(v.Type())
+	if trial.value(v, p, false) != nil || !slices.Contains([]string{"{}", "[]", "null", `""`}, string(trial.data)) {
+		return false
+	}
+	return Unmarshal(trial.data, decoded.Interface()) == nil && !decoded.Elem().IsNil() && decoded.Elem().Len() == 0
 }
 
 func (e *encoder) elements(v reflect.Value, p *plan) error {

@@ -27,7 +27,7 @@ func (c *Codec) Snapshot(v any) (driver.Value, error) {
 }
 
 // WritesAs reports whether this program would write v, which it has read from a snapshot, exactly as it is stored. It ignores an
-// order that is not fixed, and accepts a snapshot without the empty maps, because an UnmarshalJSON method may have made them.
+// order that is not fixed, and the empty maps that Snapshot adds, because a Lift or UnmarshalJSON function may make or drop those.
 func (c *Codec) WritesAs(v any, snapshot driver.Value) bool {
 	if snapshot.JSON == nil {
 		return true
@@ -36,18 +36,49 @@ func (c *Codec) WritesAs(v any, snapshot driver.Value) bool {
 	if err != nil || version != snapshot.Type {
 		return false
 	}
-
-	matches := func(now []byte) bool {
-		if bytes.Equal(now, snapshot.JSON) {
-			return true
-		}
-		return c.lower == nil && c.UnorderedHash(now) == c.UnorderedHash(snapshot.JSON) && c.EncodingVaries(v, data)
-	}
-	if matches(data) {
+	if bytes.Equal(data, snapshot.JSON) {
 		return true
 	}
-	complete, err := c.withEmptyMaps(v, data)
-	return err == nil && !bytes.Equal(complete, data) && matches(complete)
+
+	now, stored := data, snapshot.JSON
+	if mayHaveAddedMaps := len(stored) > len(now); mayHaveAddedMaps {
+		nowTree, storedTree := parseTree(now), parseTree(stored)
+		dropAddedMaps(storedTree, nowTree)
+		now, stored = encodeTree(nowTree), encodeTree(storedTree)
+	}
+	return bytes.Equal(now, stored) || c.lower == nil && c.UnorderedHash(now) == c.UnorderedHash(stored) && c.EncodingVaries(v, data)
+}
+
+// dropAddedMaps deletes the empty members of the tree stored (tree.go) that the tree plain lacks.
+func dropAddedMaps(stored, plain any) {
+	switch stored := stored.(type) {
+	case []any:
+		elements, _ := plain.([]any)
+		for i := range min(len(stored), len(elements)) {
+			dropAddedMaps(stored[i], elements[i])
+		}
+	case map[string]any:
+		members, _ := plain.(map[string]any)
+		for name, member := range stored {
+			counterpart, inPlain := members[name]
+			dropAddedMaps(member, counterpart)
+			if !inPlain && isEmptyTree(member) {
+				delete(stored, name)
+			}
+		}
+	}
+}
+
+// isEmptyTree reports whether tree is one of the forms that an empty map takes, with or without a marshaler.
+func isEmptyTree(tree any) bool {
+	switch tree := tree.(type) {
+	case []any:
+		return len(tree) == 0
+	case map[string]any:
+		return len(tree) == 0
+	default:
+		return tree == nil || tree == ""
+	}
 }
 
 // withEmptyMaps returns data, the stored form of v, with the empty maps that it omits.

@@ -2,6 +2,7 @@ package codec_test
 
 import (
 	"encoding/json"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/codec"
 )
 
@@ -40,6 +42,37 @@ type ownMap map[string]int
 
 func (m ownMap) MarshalJSON() ([]byte, error) { return json.Marshal(map[string]int(m)) }
 
+// A letterSet relies on omitempty, because its marshaler panics if it is empty.
+type letterSet map[string]bool
+
+func (s letterSet) MarshalText() ([]byte, error) { return []byte(slices.Sorted(maps.Keys(s))[0]), nil }
+
+func (s *letterSet) UnmarshalText(text []byte) error {
+	*s = letterSet{string(text): true}
+	return nil
+}
+
+// A filledMap relies on omitempty, because it refuses to load as empty.
+type filledMap map[string]int
+
+func (m *filledMap) UnmarshalJSON(data []byte) error {
+	if err := json.Unmarshal(data, (*map[string]int)(m)); err != nil || len(*m) > 0 {
+		return err
+	}
+	return errors.New("no entries")
+}
+
+// A ledger loads with both maps, whichever were stored.
+type ledger struct {
+	Debits, Credits map[string]int `json:",omitempty"`
+}
+
+func (l *ledger) UnmarshalJSON(data []byte) error {
+	type fields ledger
+	*l = ledger{Debits: map[string]int{}, Credits: map[string]int{}}
+	return json.Unmarshal(data, (*fields)(l))
+}
+
 // throughSnapshot checks that the snapshot of v is want, and returns what it loads as.
 func throughSnapshot[T any](t *testing.T, c *codec.Codec, v *T, want string) *T {
 	t.Helper()
@@ -65,11 +98,22 @@ func TestSnapshot_TellsEmptyMapsFromNil(t *testing.T) {
 		}
 		assert.NotNil(t, throughSnapshot(t, codecOf[box](t, nil), &box{Items: ownMap{}}, `{"Items":{}}`).Items)
 	})
-	t.Run("a marshaler that relies on omitempty", func(t *testing.T) {
+	t.Run("marshalers that rely on omitempty", func(t *testing.T) {
 		type post struct {
-			Tags wordSet `json:",omitempty"`
+			Tags    wordSet   `json:",omitempty"`
+			Grades  letterSet `json:",omitempty"`
+			Ratings filledMap `json:",omitempty"`
 		}
-		assert.Empty(t, throughSnapshot(t, codecOf[post](t, nil), &post{Tags: wordSet{}}, `{}`).Tags)
+		v := &post{Tags: wordSet{}, Grades: letterSet{}, Ratings: filledMap{}}
+		assert.Zero(t, *throughSnapshot(t, codecOf[post](t, nil), v, `{}`))
+	})
+	t.Run("an UnmarshalJSON method that makes another map", func(t *testing.T) {
+		throughSnapshot(t, codecOf[ledger](t, nil), &ledger{Debits: map[string]int{}}, `{"Debits":{}}`)
+	})
+	t.Run("a Lift function that drops the map", func(t *testing.T) {
+		c, err := codec.New(2, func(int, []byte, *shelf) error { return nil }, func(s *shelf) any { return s }, nil)
+		require.NoError(t, err)
+		throughSnapshot(t, c, empty(), `{"Stock":{}}`)
 	})
 	t.Run("Lower", func(t *testing.T) {
 		lift := func(_ int, data []byte, s *shelf) error { return json.Unmarshal(data, s) }
@@ -97,4 +141,21 @@ func TestSnapshot_TellsEmptyMapsFromNil(t *testing.T) {
 		got := throughSnapshot(t, codecOf[clusterpb.ContractReply](t, nil), v, `{"kinds":{"<a>":{"terms":{}},"b":{}}}`)
 		assert.NotNil(t, got.GetKinds()["<a>"].GetTerms())
 	})
+}
+
+func TestWritesAs_NoticesAChangeBesideAnAddedMap(t *testing.T) {
+	type bin struct {
+		Stock map[string]int `json:",omitempty"`
+		Owner *string
+		Count int `json:",omitempty"`
+	}
+	c := codecOf[bin](t, nil)
+	for stored, want := range map[string]bool{
+		`{"Stock":{},"Owner":null}`:           true,
+		`{"Stock":{},"Count":0,"Owner":null}`: false,
+		`{"Stock":{},"Old":{"Stock":{}}}`:     false, // Owner is new
+		`{"Stock":{"a":0},"Owner":null}`:      false,
+	} {
+		assert.Equal(t, want, c.WritesAs(&bin{}, driver.Value{Type: 1, JSON: []byte(stored)}), stored)
+	}
 }
