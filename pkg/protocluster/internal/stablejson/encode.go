@@ -275,14 +275,11 @@ func (e *encoder) fields(v reflect.Value, p *plan) error {
 
 // keeps reports whether v, whose type has the plan p, is written although its field's tag would omit it.
 func (e *encoder) keeps(v reflect.Value, p *plan) bool {
-	if !e.keepEmptyMaps || v.Kind() != reflect.Map || v.IsNil() || v.Len() > 0 {
-		return false
-	}
-	hasMethods := reflect.PointerTo(v.Type()).NumMethod() > 0
-	return !hasMethods || decodesAsEmpty(v, p)
+	isEmptyMap := v.Kind() == reflect.Map && !v.IsNil() && v.Len() == 0
+	return e.keepEmptyMaps && isEmptyMap && decodesAsEmpty(v, p)
 }
 
-// decodesAsEmpty reports whether the empty map v, whose type has the plan p, survives its own marshalers. They may rely on omitempty,
+// decodesAsEmpty reports whether the empty map v, whose type has the plan p, survives encoding. Its own marshalers may rely on omitempty,
 // and then panic, or write something that decodes as an entry, such as "" for a list of words.
 func decodesAsEmpty(v reflect.Value, p *plan) bool {
 	defer func() { _ = recover() }() // the result is then false

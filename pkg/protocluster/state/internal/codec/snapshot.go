@@ -36,17 +36,23 @@ func (c *Codec) WritesAs(v any, snapshot driver.Value) bool {
 	if err != nil || version != snapshot.Type {
 		return false
 	}
-	if bytes.Equal(data, snapshot.JSON) {
+
+	matches := func(now, stored []byte) bool {
+		return bytes.Equal(now, stored) || c.lower == nil && c.UnorderedHash(now) == c.UnorderedHash(stored) && c.EncodingVaries(v, data)
+	}
+	if matches(data, snapshot.JSON) {
 		return true
 	}
-
-	now, stored := data, snapshot.JSON
-	if mayHaveAddedMaps := len(stored) > len(now); mayHaveAddedMaps {
-		nowTree, storedTree := parseTree(now), parseTree(stored)
-		dropAddedMaps(storedTree, nowTree)
-		now, stored = encodeTree(nowTree), encodeTree(storedTree)
+	if mayHaveAddedMaps := len(snapshot.JSON) > len(data); !mayHaveAddedMaps {
+		return false
 	}
-	return bytes.Equal(now, stored) || c.lower == nil && c.UnorderedHash(now) == c.UnorderedHash(stored) && c.EncodingVaries(v, data)
+	if complete, err := c.withEmptyMaps(v, data); err == nil && matches(complete, snapshot.JSON) {
+		return true // v has the same empty maps as the snapshot, which spares the much slower comparison of trees
+	}
+
+	now, stored := parseTree(data), parseTree(snapshot.JSON)
+	dropAddedMaps(stored, now)
+	return matches(encodeTree(now), encodeTree(stored))
 }
 
 // dropAddedMaps deletes the empty members of the tree stored (tree.go) that the tree plain lacks.

@@ -107,6 +107,12 @@ func TestSnapshot_TellsEmptyMapsFromNil(t *testing.T) {
 		v := &post{Tags: wordSet{}, Grades: letterSet{}, Ratings: filledMap{}}
 		assert.Zero(t, *throughSnapshot(t, codecOf[post](t, nil), v, `{}`))
 	})
+	t.Run("a key that JSON can't store", func(t *testing.T) {
+		type board struct {
+			Pending map[[2]int]int `json:",omitempty"`
+		}
+		throughSnapshot(t, codecOf[board](t, nil), &board{Pending: map[[2]int]int{}}, `{}`)
+	})
 	t.Run("an UnmarshalJSON method that makes another map", func(t *testing.T) {
 		throughSnapshot(t, codecOf[ledger](t, nil), &ledger{Debits: map[string]int{}}, `{"Debits":{}}`)
 	})
@@ -158,4 +164,18 @@ func TestWritesAs_NoticesAChangeBesideAnAddedMap(t *testing.T) {
 	} {
 		assert.Equal(t, want, c.WritesAs(&bin{}, driver.Value{Type: 1, JSON: []byte(stored)}), stored)
 	}
+}
+
+// The comparison of trees allocates for each value, and depends on the order of a list.
+func TestWritesAs_BuildsNoTreesForAnUnchangedSnapshot(t *testing.T) {
+	type meter struct {
+		Readings []int
+		Alarms   map[string]int `json:",omitempty"`
+	}
+	c := codecOf[meter](t, nil)
+	v := &meter{Readings: slices.Repeat([]int{1234}, 10_000), Alarms: map[string]int{}}
+	snapshot, err := c.Snapshot(v)
+	require.NoError(t, err)
+	allocations := testing.AllocsPerRun(3, func() { assert.True(t, c.WritesAs(v, snapshot)) })
+	assert.Less(t, allocations, 1000.0)
 }
