@@ -47,7 +47,7 @@ func main() {
 	mux := http.NewServeMux()
 	server := httptest.NewServer(mux)
 	kinds := []cluster.Kind{counterpb.NewCounterKind(func() counterpb.CounterGrain { return &counter{url: server.URL} },
-		state.Keep(memory.New(), state.Type[struct{}]{}), state.Deduplicate(0))} // stores only the replies
+		cluster.Eventual(), state.Keep(memory.New(), state.Type[struct{}]{}), state.Deduplicate(0))} // stores only the replies
 	node := cluster.New(actor.NewSystem(), cluster.Configure("browser", automanaged.New(os.Args[1]), disthash.New(),
 		remote.Configure("127.0.0.1", 0), cluster.WithKinds(kinds...)))
 	closed, closedErr := gateway.NewHandler(node, kinds, gateway.Limits{})
