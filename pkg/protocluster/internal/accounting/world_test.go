@@ -177,7 +177,9 @@ func (w *world) send(node *cluster.Cluster, front *actor.PID, n int) (err error)
 	var opts []cluster.CallOption
 	if strings.HasPrefix(j.way, "keyed") {
 		opts = append(opts, cluster.WithIdempotencyKey(fmt.Sprint("key", n)))
-		if !j.deduplicates() && j.front() == "" && !isFatal(w.event) { // it would refuse the key; only a fatal event causes a retry
+		wouldRefuseKey := !j.deduplicates() && j.front() == ""
+		mayLoseReply := isFatal(w.event) || w.event == "reset" // an idempotent call would then run again, as it is allowed to
+		if wouldRefuseKey && !mayLoseReply {
 			opts = append(opts, cluster.Idempotent())
 		}
 	}
