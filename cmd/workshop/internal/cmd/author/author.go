@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/checksum"
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/cmd/workshop/internal/dockerlab"
 	"github.com/protocluster/workshop/cmd/workshop/internal/misconception"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scaffold"
 	"github.com/protocluster/workshop/cmd/workshop/internal/selfcheck"
@@ -20,9 +21,9 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 )
 
-// Dispatch runs the command in args, which is verify or author.
+// Dispatch runs the command in args, which is verify, author or "lab serve".
 func Dispatch(ctx context.Context, args []string, term *terminal.Terminal) error {
-	commands := map[string]func(context.Context, *cli.App, []string) error{"verify": verify, "author": author}
+	commands := map[string]func(context.Context, *cli.App, []string) error{"verify": verify, "author": author, "lab": serveLab}
 	if len(args) == 0 || commands[args[0]] == nil {
 		return cli.Usagef(`run "go tool workshop verify" or "go tool workshop author"`)
 	}
@@ -36,6 +37,21 @@ func Dispatch(ctx context.Context, args []string, term *terminal.Terminal) error
 		return a.PrintUsage(err)
 	}
 	return err
+}
+
+// serveLab runs the control server of the lab that verify has started. A lab starts it by running its own program with "lab serve".
+func serveLab(ctx context.Context, a *cli.App, args []string) error {
+	var project string
+	rest, err := cli.ParseFlags("lab", args, func(f *flag.FlagSet) {
+		f.StringVar(&project, "project", dockerlab.Project, "Docker Compose project `name`")
+	})
+	if err != nil {
+		return err
+	}
+	if !slices.Equal(rest, []string{"serve"}) {
+		return cli.Usagef(`run "go tool workshop lab"`)
+	}
+	return dockerlab.Open(a.Course, project, func(format string, args ...any) { a.Term.Printf(format+"\n", args...) }).Serve(ctx)
 }
 
 // author runs the subcommands for exercise authors.
