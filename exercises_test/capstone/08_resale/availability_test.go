@@ -54,7 +54,7 @@ func TestResale_OutlastsSeatMapOutage(t *testing.T) {
 			return
 		}
 		f := story.Failure{Misconception: "an-error-is-forgotten", Happened: "Ann owns seat 7, but her Offer was never accepted.", Read: "the-rules",
-			Lesson:    "Only a new key helped. An error that a method returns is stored as the answer to the request's key, unless it is an *actor.RejectedError.",
+			Lesson:    "Only a new key helped. A method's error is stored as the answer to the request's key, unless it wraps a temporary cause with %w.",
 			Otherwise: "A failure to read the seat map says nothing about who owns the seat, so it must not decide the request."}
 		if market.Rejected(err) {
 			s.Need(err, f.If(false))

@@ -9,7 +9,6 @@ import (
 
 	"github.com/protocluster/workshop/chapters/capstone/market"
 	"github.com/protocluster/workshop/chapters/capstone/theater"
-	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )
@@ -111,8 +110,8 @@ func find(ctx grain.Context, number int32) (ticket, error) {
 		return t, nil
 	}
 	seats, err := theater.NewShowGrainClient(ctx.Cluster(), ctx.Identity().Identity).Seats(ctx, new(emptypb.Empty))
-	if err != nil { // an ordinary error would be stored as the answer to the request's key
-		return ticket{}, &actor.RejectedError{Reason: fmt.Errorf("%w: reading the seat map: %s", actor.ErrNotDelivered, err.Error())}
+	if err != nil { // without %w, an outage would be stored as the answer to the request's key
+		return ticket{}, fmt.Errorf("reading the seat map: %w", err)
 	}
 	for _, s := range seats.GetTaken() {
 		if s.GetNumber() == number && s.GetStatus() == theater.Status_SOLD {
