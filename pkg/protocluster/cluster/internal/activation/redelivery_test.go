@@ -69,7 +69,7 @@ func TestParking_PausesOnlyIfTheLookupKeepsReturningAStoppedActivation(t *testin
 		synctest.Test(t, func(t *testing.T) {
 			system, tasks, sent := actor.NewSystem(), background.NewTasks(t.Context()), new(forwarded)
 			defer system.Shutdown(t.Context())
-			defer tasks.Stop(t.Context())
+			defer func() { assert.NoError(t, tasks.Stop(t.Context())) }()
 			lookups := 0
 			p := NewTable(Config{
 				System: system, Tasks: tasks, Forwarding: tasks, Forwarder: sent, Errors: noFailures{},
