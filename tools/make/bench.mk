@@ -13,7 +13,7 @@ $(BIN)/benchmarks:
 	$(GO) build -C benchmarks -o $(ABS_BIN)/benchmarks .
 
 .PHONY: bench bench-quick bench-go bench-compare
-bench: $(BIN)/benchmarks ## Compare with protoactor-go and update docs/benchmarks.md (55 min)
+bench: $(BIN)/benchmarks ## Compare with protoactor-go and update docs/benchmarks.md (over 1 h)
 	$(BIN)/benchmarks -rounds=$(ROUNDS) -run='$(BENCH)' -write=docs/benchmarks.md
 	$(GO) test -C benchmarks ./internal/report -run=TestSummary_IsCurrent -update
 bench-quick: $(BIN)/benchmarks ## Run each workload briefly and check that no message is lost

@@ -25,9 +25,10 @@ The project template on PostgreSQL, called over HTTP with JSON, a token and an i
 | The same, with three members on the same cores | {{template "path" "path/users-3"}} |
 | Change an active grain, with 1 caller | {{template "path" "path/1-caller"}} |
 | Make a small change to a state of 50 kB | {{template "path" "path/large"}} |
+| The same, with a ` + "`state.Map`" + ` | {{template "path" "path/map-50kB"}} |
 
-Each request [costs more](docs/choosing.md#a-plain-sql-transaction) on several members, so plain SQL is faster on the same cores
-unless each member has many callers.
+Each request [costs more](docs/choosing.md#a-plain-sql-transaction) on several members, so plain SQL is faster on the same cores,
+or about as fast if each member has many callers.
 Without a database, 64 callers make {{median $remote "protocluster" | rate}} requests per second to virtual actors in another process, and
 {{median $remote "protoactor-go" | rate}} with protoactor-go.
 
