@@ -2,6 +2,8 @@ package activation
 
 import (
 	"context"
+	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -15,10 +17,22 @@ import (
 )
 
 // forwarded is a Forwarder whose messages are confirmed at once.
-type forwarded struct{ messages []any }
+type forwarded struct {
+	mu   sync.Mutex
+	sent []any
+}
+
+// messages returns what has been forwarded so far.
+func (f *forwarded) messages() []any {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.Clone(f.sent)
+}
 
 func (f *forwarded) Forward(_ context.Context, _ Identity, _ *actor.PID, e actor.Envelope) error {
-	f.messages = append(f.messages, e.Message)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.sent = append(f.sent, e.Message)
 	return nil
 }
 
@@ -52,11 +66,11 @@ func TestParking_OneWayMessagesDoNotWaitForTheLookupOfARequest(t *testing.T) {
 
 		p.requeue(id, backlogOf(actor.Envelope{Message: 1}, actor.Envelope{Message: 2}), 0, true)
 		synctest.Wait()
-		assert.Equal(t, []any{1, 2}, sent.messages, "after the activation has stopped")
+		assert.Equal(t, []any{1, 2}, sent.messages(), "after the activation has stopped")
 
 		p.Park(id.Grain(), actor.Envelope{Message: 3})
 		assert.NoError(t, tasks.Stop(t.Context()))
-		assert.Equal(t, []any{1, 2, 3}, sent.messages, "after the member has stopped")
+		assert.Equal(t, []any{1, 2, 3}, sent.messages(), "after the member has stopped")
 		_, err := reply.Wait(t.Context())
 		assert.ErrorIs(t, err, actor.ErrNotDelivered)
 	})
@@ -91,9 +105,9 @@ func TestParking_PausesOnlyIfTheLookupKeepsReturningAStoppedActivation(t *testin
 
 			p.Park(id.Grain(), actor.Envelope{Message: 1})
 			synctest.Wait()
-			assert.Equal(t, pauses, len(sent.messages) == 0, "after %d stale answers", stale)
+			assert.Equal(t, pauses, len(sent.messages()) == 0, "after %d stale answers", stale)
 			synctest.Sleep(retryPause)
-			assert.Equal(t, []any{1}, sent.messages)
+			assert.Equal(t, []any{1}, sent.messages())
 		})
 	}
 }
