@@ -79,8 +79,20 @@ func measureMembers(ctx context.Context, newGroup groupFactory, n int, window ti
 	}
 	moreSegments, moreUsed, err := usage()
 	took := time.Since(start).Seconds()
-	return bench.Sample{float64(moreSegments-segments) / took, 100 * (moreUsed - used).Seconds() / took,
+	return bench.Sample{float64(moreSegments.since(segments)) / took, 100 * (moreUsed - used).Seconds() / took,
 		float64(agreement), float64(held) / float64(n)}, err
+}
+
+// segmentCounts holds the number of TCP data segments that each open socket has sent. The key is the socket's cookie, which
+// unlike its descriptor is never reused.
+type segmentCounts map[uint64]int64
+
+// since returns the number of segments sent since the earlier counts, on the connections that are still open.
+func (c segmentCounts) since(earlier segmentCounts) (sent int64) {
+	for socket, n := range c {
+		sent += n - earlier[socket]
+	}
+	return sent
 }
 
 // join starts more members and waits until every member's view has n members.

@@ -9,21 +9,25 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// usage returns the number of TCP data segments sent on this process's open connections,
+// usage returns the number of TCP data segments sent on each of this process's open connections,
 // and the CPU time that the process has used.
-func usage() (segments uint64, used time.Duration, err error) {
+func usage() (segments segmentCounts, used time.Duration, err error) {
 	files, err := os.ReadDir("/proc/self/fd")
 	if err != nil {
-		return 0, 0, err
+		return nil, 0, err
 	}
+	segments = make(segmentCounts)
 	for _, f := range files {
 		fd, err := strconv.Atoi(f.Name())
 		if err != nil {
 			continue
 		}
-		info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
-		if err == nil { // otherwise fd is not a TCP socket, or has been closed
-			segments += uint64(info.Data_segs_out)
+		socket, err := unix.GetsockoptUint64(fd, unix.SOL_SOCKET, unix.SO_COOKIE)
+		if err != nil { // fd is not a socket, or has been closed
+			continue
+		}
+		if info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO); err == nil {
+			segments[socket] = int64(info.Data_segs_out)
 		}
 	}
 	var r unix.Rusage

@@ -8,8 +8,8 @@ import (
 )
 
 // usage is supported only on Linux.
-func usage() (segments uint64, used time.Duration, err error) {
-	return 0, 0, errors.New("scale: counting TCP segments requires Linux; exclude the members/ workloads")
+func usage() (segments segmentCounts, used time.Duration, err error) {
+	return nil, 0, errors.New("scale: counting TCP segments requires Linux; exclude the members/ workloads")
 }
 
 // allow leaves the open file limit unchanged.
