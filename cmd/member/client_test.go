@@ -13,7 +13,6 @@ import (
 
 	"github.com/protocluster/workshop/cmd/internal/checker"
 	"github.com/protocluster/workshop/internal/ports"
-	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
@@ -48,7 +47,9 @@ func startMember(t *testing.T, args ...string) {
 
 // With -provider database, a load client also finds the members in -store.
 func TestRun_DatabaseProvider(t *testing.T) {
-	quick.Skip(t, "runs members in real time")
+	if testing.Short() {
+		t.Skip("runs members in real time")
+	}
 	observe, store := free(t, 1)[0], filepath.Join(t.TempDir(), "shop.db")
 	startMember(t, "-name", "m1", "-provider", "database", "-store", store, "-ledger", "http://"+observe+"/ledger")
 	startMember(t, "-load", "20", "-observe", observe, "-provider", "database", "-store", store)
@@ -61,7 +62,9 @@ func TestRun_DatabaseProvider(t *testing.T) {
 // A load client checks a member's replies and writes, and both nodes answer probes. A
 // second client starts with an empty ledger and resumes from the users' state.
 func TestRun_LoadClientChecksMember(t *testing.T) {
-	quick.Skip(t, "runs a load in real time")
+	if testing.Short() {
+		t.Skip("runs a load in real time")
+	}
 	at := free(t, 4)
 	endpoint, member, observe := at[0], at[1], at[2]
 	startMember(t, "-name", "m1", "-address", member, "-bind", endpoint, "-ledger", "http://"+observe+"/ledger")
@@ -86,7 +89,9 @@ func TestRun_LoadClientChecksMember(t *testing.T) {
 }
 
 func TestRun_LoadClientCountsEvictions(t *testing.T) {
-	quick.Skip(t, "waits for evictions in real time")
+	if testing.Short() {
+		t.Skip("waits for evictions in real time")
+	}
 	expectEvictions(t)
 }
 

@@ -8,7 +8,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
-	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/internal/verdict"
 )
 
@@ -24,7 +23,9 @@ func TestBook_RejectsAnUnknownExerciseBeforeItBuilds(t *testing.T) {
 }
 
 func TestVerdict_HoldsThePartsOfTheFailure(t *testing.T) {
-	quick.Skip(t, "runs the go command")
+	if testing.Short() {
+		t.Skip("runs the go command")
+	}
 	l := workshop(t)
 	l.run(1, "", "test", "chapter9")
 	assert.True(t, l.verdict().Untouched)

@@ -15,12 +15,13 @@ import (
 	"github.com/protocluster/workshop/internal/markdown"
 	"github.com/protocluster/workshop/internal/ports"
 	"github.com/protocluster/workshop/internal/process"
+	"github.com/protocluster/workshop/internal/soak"
 )
 
 // This test runs the commands in the lesson of From scratch, with the reference solution and on free ports.
 func TestByHand_TheOtherMemberTakesOver(t *testing.T) {
-	if testing.Short() {
-		t.Skip("skipping in short mode: waits for a session to expire")
+	if !soak.Long() {
+		t.Skip("waits for a session to expire")
 	}
 	if _, err := exec.LookPath("curl"); err != nil {
 		t.Skip(err)

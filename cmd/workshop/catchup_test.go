@@ -12,11 +12,12 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 func TestCatchUp_InstallsThePartsOfTheWalletLab(t *testing.T) {
-	quick.Skip(t, "copies the exercises, which a learner may have changed")
+	if testing.Short() {
+		t.Skip("copies the exercises, which a learner may have changed")
+	}
 	l := &student{t: t, root: fixture.Workshop(t, nil, nil)}
 	for _, dir := range []string{"chapters", "solutions", "exercises_test", "exercises_test/testdata/stubs"} {
 		require.NoError(t, os.CopyFS(filepath.Join(l.root, dir, "chapter4"), os.DirFS(filepath.Join("../..", dir, "chapter4"))))

@@ -13,7 +13,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 // editDuringRaceCheck solves One with code whose first check for data races appends text to its own source.
@@ -108,7 +107,9 @@ func TestRaceCheck_BlamesABrokenBuildOnASaveDuringTheRun(t *testing.T) {
 }
 
 func TestRaceCheck_IsSkippedIfTheDetectorDoesNotBuild(t *testing.T) {
-	quick.Skip(t, "compiles and runs exercises")
+	if testing.Short() {
+		t.Skip("compiles and runs exercises")
+	}
 	l := workshop(t)
 	t.Setenv("CGO_ENABLED", "1")
 	t.Setenv("CC", "go") // a program that exists everywhere, and compiles no C

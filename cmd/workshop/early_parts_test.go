@@ -13,13 +13,14 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 // workshopWithAPart makes One a part of Two, and solves Two with code that calls One concurrently.
 func workshopWithAPart(t *testing.T) *student {
 	t.Helper()
-	quick.Skip(t, "compiles and runs exercises")
+	if testing.Short() {
+		t.Skip("compiles and runs exercises")
+	}
 	skipWithoutDetector(t)
 	l := workshop(t)
 	l.replace("chapters/chapter9/exercises.json", `"id": "9.2",`, `"id": "9.2", "parts": ["9.1"],`)

@@ -18,13 +18,14 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
 	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 // holdRaceCheck solves One with code whose check for data races waits until release is called, and then runs the statement.
 func (l *student) holdRaceCheck(statement string) (release func()) {
 	l.t.Helper()
-	quick.Skip(l.t, "compiles and runs exercises")
+	if testing.Short() {
+		l.t.Skip("compiles and runs exercises")
+	}
 	skipWithoutDetector(l.t)
 	gate, err := new(net.ListenConfig).Listen(l.t.Context(), "tcp", "127.0.0.1:0") // accepts nothing, so a read lasts until it closes
 	require.NoError(l.t, err)

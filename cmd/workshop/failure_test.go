@@ -5,12 +5,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 func TestLuckNotice_EndsEveryCommand(t *testing.T) {
-	quick.Skip(t, "compiles and runs exercises")
+	if testing.Short() {
+		t.Skip("compiles and runs exercises")
+	}
 	l := workshop(t)
 	const tests = "exercises_test/chapter9/01_one/one_test.go"
 	l.replace(tests, `"testing"`, `"math/rand/v2"; "testing"`)

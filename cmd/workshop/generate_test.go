@@ -8,7 +8,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 // generator is a fake of the repository's generator. It turns the contents of one.proto
@@ -62,7 +61,9 @@ func withService(t *testing.T) *student {
 
 // The tests never run against code generated from an earlier version of the .proto file.
 func TestGenerate_FollowsProtoChanges(t *testing.T) {
-	quick.Skip(t, "compiles and runs exercises")
+	if testing.Short() {
+		t.Skip("compiles and runs exercises")
+	}
 	l := withService(t)
 	require.Equal(t, "// Your service.\n", fixture.Read(t, l.root, service))
 	l.run(1, "", "test", "9.1").Has("Not implemented yet") // nothing has been generated yet

@@ -15,7 +15,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 const (
@@ -57,7 +56,9 @@ func TestMigrate_ChangesNothingWithoutABackup(t *testing.T) {
 }
 
 func TestMigrate_KeepsAPass(t *testing.T) {
-	quick.Skip(t, "compiles and runs exercises")
+	if testing.Short() {
+		t.Skip("compiles and runs exercises")
+	}
 	l := workshop(t)
 	l.solve()
 	fixture.Write(t, l.root, "pkg/protocluster/state/state.go", "package state\n\nfunc Durable() int { return 0 }\n")
@@ -74,7 +75,9 @@ func TestMigrate_KeepsAPass(t *testing.T) {
 
 // A stage loses its pass if it is tested before the rename, by an old watch or while the file doesn't parse.
 func TestMigrate_RestoresAPassThatAFailedBuildHasCost(t *testing.T) {
-	quick.Skip(t, "compiles and runs exercises")
+	if testing.Short() {
+		t.Skip("compiles and runs exercises")
+	}
 	l := workshop(t)
 	l.solve()
 	fixture.Write(t, l.root, "pkg/protocluster/state/state.go", "package state\n\nfunc Durable() int { return 0 }\n")

@@ -13,7 +13,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 // classroom creates a workshop with the exercises 9.1 to 9.5, and the agenda "short" with 9.1, 9.3 and 9.5.
@@ -69,7 +68,9 @@ func TestPosition_FollowsAgenda(t *testing.T) {
 }
 
 func TestPosition_ContinuesFromLastPass(t *testing.T) {
-	quick.Skip(t, "compiles and runs exercises")
+	if testing.Short() {
+		t.Skip("compiles and runs exercises")
+	}
 	l := classroom(t)
 	l.pass("9.3").IsOn("9.4").Has("workshop test four")
 	t.Chdir(filepath.Dir(two))

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 // tag is a cost metrics file for 9.1 that reports a fixed number of calls.
@@ -28,7 +27,9 @@ func TestPrice(t *testing.T) {
 `
 
 func TestPrice_RequiresPassingCode(t *testing.T) {
-	quick.Skip(t, "compiles and runs exercises")
+	if testing.Short() {
+		t.Skip("compiles and runs exercises")
+	}
 	l := workshop(t)
 	l.run(1, "", "price").Has("first solve an exercise that has cost metrics")
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/price_test.go", tag)

@@ -5,7 +5,6 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 func skipWithoutDetector(tb testing.TB) {
@@ -16,7 +15,9 @@ func skipWithoutDetector(tb testing.TB) {
 }
 
 func TestLearner_DataRaceFails(t *testing.T) {
-	quick.Skip(t, "compiles and runs exercises")
+	if testing.Short() {
+		t.Skip("compiles and runs exercises")
+	}
 	l := workshop(t)
 	skipWithoutDetector(t)
 	fixture.Write(t, l.root, "exercises_test/chapter9/01_one/one_test.go", `package one_test

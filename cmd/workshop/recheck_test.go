@@ -8,14 +8,15 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 const updated = "The workshop has been updated"
 
 // Records written by earlier releases have no fingerprint of the tests.
 func TestRecheck_KeepsProgressFromEarlierRelease(t *testing.T) {
-	quick.Skip(t, "compiles and runs exercises")
+	if testing.Short() {
+		t.Skip("compiles and runs exercises")
+	}
 	l := workshop(t)
 	l.solve()
 	fixture.Write(t, l.root, progress.Dir+"/progress.json",

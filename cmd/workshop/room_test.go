@@ -15,7 +15,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 // instructor is a test room and a client for its page.
@@ -52,7 +51,9 @@ func (i *instructor) sees(parts ...string) {
 }
 
 func TestRoom_LearnerSession(t *testing.T) {
-	quick.Skip(t, "compiles and runs exercises")
+	if testing.Short() {
+		t.Skip("compiles and runs exercises")
+	}
 	l := workshop(t)
 	i := instruct(t, l.root)
 	l.run(0, "", "join", "-seat=12", i.word, i.address()).Has("anonymously as seat 12", `"exercise":"9.1","state":"working","mistake":"","hand":0}`, "go tool workshop leave")

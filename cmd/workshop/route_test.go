@@ -5,7 +5,6 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 func TestStart_NamesTheBadRowOfAnAgenda(t *testing.T) {
@@ -24,7 +23,9 @@ func TestStart_RejectsAMisspelledExerciseRow(t *testing.T) {
 }
 
 func TestWatch_NamesTheIntroductionUntilTheLearnerBegins(t *testing.T) {
-	quick.Skip(t, "compiles and runs exercises")
+	if testing.Short() {
+		t.Skip("compiles and runs exercises")
+	}
 	l := workshop(t)
 	l.run(0, "q\n", "watch", "one").Has("Read first: chapters/chapter9/README.md")
 	fixture.Write(t, l.root, one, "not Go\n")

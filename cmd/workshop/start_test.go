@@ -14,7 +14,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 // startInTerminal runs the start command for a learner who types input.
@@ -40,7 +39,9 @@ func TestStart_EndsWithOneCommand(t *testing.T) {
 }
 
 func TestStart_ServesTheBookWhileItWatches(t *testing.T) {
-	quick.Skip(t, "compiles and runs exercises")
+	if testing.Short() {
+		t.Skip("compiles and runs exercises")
+	}
 	l := workshop(t)
 	fixture.Write(t, l.root, "slides/go.mod", "module slides\n")
 	fixture.Write(t, l.root, "slides/cmd/book/main.go", `package main
@@ -94,7 +95,9 @@ func TestStart_PutsANewcomerOnTheDay(t *testing.T) {
 }
 
 func TestStart_KeepsTheCompleteCourse(t *testing.T) {
-	quick.Skip(t, "takes several seconds")
+	if testing.Short() {
+		t.Skip("takes several seconds")
+	}
 	for name, begin := range map[string]func(l *student){
 		"chosen": func(l *student) { l.run(0, "", "start", "-agenda=all") },
 		"in a room without an agenda": func(l *student) {

@@ -13,10 +13,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/internal/soak"
 )
 
 func TestStart_AllCleansUpWhenItsTerminalCloses(t *testing.T) {
-	if testing.Short() {
+	if !soak.Long() {
 		t.Skip("builds the tool")
 	}
 	bin := t.TempDir()

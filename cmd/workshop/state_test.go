@@ -14,7 +14,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/runner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 // The race detector needs a C compiler.
@@ -51,7 +50,9 @@ func TestCurrent_SkipsOptionalExercise(t *testing.T) {
 
 // A lab's status depends only on the exercises that it imports, not on its whole chapter.
 func TestCurrent_LabDependsOnImports(t *testing.T) {
-	quick.Skip(t, "compiles and runs exercises")
+	if testing.Short() {
+		t.Skip("compiles and runs exercises")
+	}
 	l := workshop(t)
 	tests := []string{"TestDo_RejectsNegative"}
 	fixture.Manifest(t, l.root, []fixture.Exercise{

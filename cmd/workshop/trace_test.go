@@ -9,12 +9,13 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/internal/trace"
 )
 
 func TestTrace_ComparesWithReference(t *testing.T) {
-	quick.Skip(t, "compiles and runs exercises")
+	if testing.Short() {
+		t.Skip("compiles and runs exercises")
+	}
 	l := workshop(t)
 	t.Setenv("BROWSER", filepath.Join(l.root, "no-such-browser"))
 	name := filepath.Join(".workshop", "traces", "9.1-TestDo_RejectsNegative.html")

@@ -12,14 +12,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 // TestShop builds the service of the manual's path from the code that its guides show. It runs the
 // tests of the testing guide, and those in testdata/shop_test.go.
 func TestShop(t *testing.T) {
-	quick.Skip(t, "builds and tests a generated project")
+	if testing.Short() {
+		t.Skip("builds and tests a generated project")
+	}
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)

@@ -7,13 +7,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 // TestStreamReader runs testdata/stream_test.go against the follow function in the streams guide.
 func TestStreamReader(t *testing.T) {
-	quick.Skip(t, "builds and tests the code of a guide")
+	if testing.Short() {
+		t.Skip("builds and tests the code of a guide")
+	}
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)

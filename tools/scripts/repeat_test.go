@@ -12,12 +12,13 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/internal/testenv"
 )
 
 func TestRepeatChanged(t *testing.T) {
-	quick.Skip(t, "runs Git and the go command")
+	if testing.Short() {
+		t.Skip("runs Git and the go command")
+	}
 	t.Cleanup(testenv.IsolateGit())
 	script, err := filepath.Abs("repeat-changed.sh")
 	require.NoError(t, err)

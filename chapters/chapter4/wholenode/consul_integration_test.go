@@ -1,4 +1,4 @@
-//go:build integration && !quick
+//go:build integration
 
 package main
 

@@ -12,7 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/route"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 var update = flag.Bool("update", false, "rewrite the last line of each page")
@@ -21,7 +20,9 @@ var pagerLine = regexp.MustCompile(`\n(Previous|Next): .*\n*$`)
 
 // The last line of each page leads a reader of the Markdown files along a newcomer's route.
 func TestPagers(t *testing.T) {
-	quick.Skip(t, "checks the lessons, which a learner may have changed")
+	if testing.Short() {
+		t.Skip("checks the lessons, which a learner may have changed")
+	}
 	r := route.New(readCourse(t), route.Learner{})
 	for _, s := range r.All()[1:] {
 		text, err := readFile(s.Page)

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -22,7 +23,7 @@ func TestConnectionsOfIdleMembers(t *testing.T) {
 		{"strict kinds", cluster.Strict(), true},
 		{"eventual kinds", cluster.Eventual(), false},
 	} {
-		if testing.Short() && !row.short {
+		if !soak.Long() && !row.short {
 			continue
 		}
 		t.Run(row.name, func(t *testing.T) {

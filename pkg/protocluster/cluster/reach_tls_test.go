@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
@@ -68,7 +69,7 @@ func secured(t testing.TB, valid func(node int) time.Duration) testkit.ClusterOp
 // A member whose certificate has expired can neither make nor accept connections, so its
 // identities move to other members.
 func TestReach_OneCertificateExpires(t *testing.T) {
-	if testing.Short() {
+	if !soak.Long() {
 		t.Skip("handshakes take seconds of CPU time")
 	}
 	for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "eventual": disthash.New()} {
@@ -103,7 +104,7 @@ func TestReach_OneCertificateExpires(t *testing.T) {
 // If all certificates have expired, only established connections work. No member steps
 // aside, since no other member would be more reachable.
 func TestReach_AllCertificatesExpire(t *testing.T) {
-	if testing.Short() {
+	if !soak.Long() {
 		t.Skip("handshakes take seconds of CPU time")
 	}
 	for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "eventual": disthash.New()} {
@@ -154,7 +155,7 @@ func TestReach_JoinReportsCause(t *testing.T) {
 		{"expired certificate", false, []testkit.ClusterOption{secured(t, expired)}, "expired", "certificate has expired"},
 		{"plaintext against TLS", false, []testkit.ClusterOption{secured(t, func(int) time.Duration { return time.Hour }), plain}, "TLS", "TLS"},
 	} {
-		if testing.Short() && row.opts != nil {
+		if !soak.Long() && row.opts != nil {
 			continue // handshakes take seconds of CPU time
 		}
 		for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "eventual": disthash.New()} {

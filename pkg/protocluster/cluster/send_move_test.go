@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
@@ -62,7 +63,7 @@ func TestLeave_DoesNotWaitForADeadSender(t *testing.T) {
 }
 
 func TestSend_SurvivesAPartitionOfManyMinutes_Slow(t *testing.T) {
-	if testing.Short() {
+	if !soak.Long() {
 		t.Skip("it simulates 12 minutes")
 	}
 	s := new(sinks)

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
@@ -46,7 +47,7 @@ func TestSlowNetwork(t *testing.T) {
 	for i, row := range []struct{ lookup, roundTrip time.Duration }{
 		{700 * ms, 0}, {1100 * ms, 2 * ms}, {4990 * ms, 20 * ms}, {5100 * ms, 320 * ms}, {0, 600 * ms},
 	} {
-		if testing.Short() && i > 0 {
+		if !soak.Long() && i > 0 {
 			break
 		}
 		for name, lookup := range map[string]cluster.IdentityLookup{"strict": partition.New(), "eventual": disthash.New()} {
@@ -107,7 +108,7 @@ func TestSlowNetwork_OnOneSide(t *testing.T) {
 // A probe that is slow to connect makes other nodes probe, and theirs are just as slow.
 func TestSlowNetwork_ProbingEnds(t *testing.T) {
 	for i, lookup := range []time.Duration{2500 * time.Millisecond, 1200 * time.Millisecond, 1800 * time.Millisecond} {
-		if testing.Short() && i > 0 {
+		if !soak.Long() && i > 0 {
 			break
 		}
 		t.Run(lookup.String(), func(t *testing.T) {

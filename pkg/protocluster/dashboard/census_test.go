@@ -16,7 +16,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/types/known/emptypb"
 
-	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/example/gen/billingpb"
@@ -135,7 +134,9 @@ func TestWork_ShowsACallThatAsksForALongDelay(t *testing.T) {
 }
 
 func TestWork_EstimatesALargeBacklog_Slow(t *testing.T) {
-	quick.Skip(t, "takes seconds")
+	if testing.Short() {
+		t.Skip("takes seconds")
+	}
 	shopping(t, func(t *testing.T, s *shop) {
 		s.setDown(true)
 		s.place("failing", 1)

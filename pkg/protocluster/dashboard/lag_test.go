@@ -12,7 +12,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/example/gen/billingpb"
@@ -95,7 +94,9 @@ func TestWork_FindsAFailingCallAmongDelayedOnes(t *testing.T) {
 }
 
 func TestWork_PointsOutAHungCallWhileItsLimitHasRoom_Slow(t *testing.T) {
-	quick.Skip(t, "takes seconds")
+	if testing.Short() {
+		t.Skip("takes seconds")
+	}
 	shopping(t, func(t *testing.T, s *shop) {
 		s.place("1", hungCents)
 		testkit.Advance(12 * time.Minute)

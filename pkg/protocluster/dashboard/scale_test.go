@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -59,7 +60,7 @@ func scale(t *testing.T, members, identities int) {
 }
 
 func TestScale(t *testing.T) {
-	if testing.Short() {
+	if !soak.Long() {
 		scale(t, 5, 3_000)
 		return
 	}

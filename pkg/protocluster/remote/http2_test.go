@@ -13,6 +13,7 @@ import (
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -101,7 +102,7 @@ func (w *wire) ending(id uint32) string {
 // Invalid HTTP/2 is rejected early and does not affect other peers.
 func TestBadHTTP(t *testing.T) {
 	streams := uint32(20_000)
-	if testing.Short() {
+	if !soak.Long() {
 		streams = 5_000
 	}
 	for _, row := range []struct {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
@@ -47,7 +48,7 @@ func TestLoopback(t *testing.T) {
 
 // The reason for a TLS rejection reaches the caller over real sockets too.
 func TestMutualTLSOnLoopback(t *testing.T) {
-	if testing.Short() {
+	if !soak.Long() {
 		t.Skip("takes seconds of real time")
 	}
 	ca, other := newAuthority(t), newAuthority(t)
@@ -82,7 +83,7 @@ func TestBetweenProcesses(t *testing.T) {
 		servePeer(t)
 		return
 	}
-	if testing.Short() {
+	if !soak.Long() {
 		t.Skip("takes seconds of real time")
 	}
 	p := startPeer(t)

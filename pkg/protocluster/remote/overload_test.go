@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -60,7 +61,7 @@ func TestOverload_SlowActor(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		const limit = 100
 		messages := 6_000
-		if testing.Short() {
+		if !soak.Long() {
 			messages = 2_000
 		}
 		a, b := start(t, on(n, "a")), start(t, on(n, "b"))

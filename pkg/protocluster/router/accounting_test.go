@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
@@ -341,7 +340,9 @@ func tripsOf(way string) (trips []*trip) {
 }
 
 func TestEveryMessageIsAccountedFor_Slow(t *testing.T) {
-	quick.Skip(t, "crosses thousands of combinations")
+	if testing.Short() {
+		t.Skip("crosses thousands of combinations")
+	}
 	for i, way := range ways {
 		t.Run(way, func(t *testing.T) {
 			trips := tripsOf(way)

@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/protocluster/workshop/internal/program"
-	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
@@ -36,7 +35,9 @@ func (p failingProvider) Run(ctx context.Context, node cluster.Node) error {
 
 // A supervisor such as systemd restarts only a program that has exited.
 func TestRun_ExitsWhenItIsStranded(t *testing.T) {
-	quick.Skip(t, "waits for a readiness check in real time")
+	if testing.Short() {
+		t.Skip("waits for a readiness check in real time")
+	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 

@@ -19,7 +19,7 @@ import (
 // nothing stays blocked once the faults end.
 func TestRandomFaultsPreserveStreams(t *testing.T) {
 	seeds := uint64(10)
-	if testing.Short() {
+	if !soak.Long() {
 		seeds = 3
 	}
 	for _, seed := range soak.Seeds(t, seeds) {

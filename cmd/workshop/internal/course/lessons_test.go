@@ -9,11 +9,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 func TestRepository_LessonsHaveADebrief(t *testing.T) {
-	quick.Skip(t, "checks the lessons, which a learner may have changed")
+	if testing.Short() {
+		t.Skip("checks the lessons, which a learner may have changed")
+	}
 	c, err := course.Load("../../../..")
 	require.NoError(t, err)
 	for _, e := range c.Exercises() {

@@ -11,6 +11,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
+	"github.com/protocluster/workshop/internal/soak"
 )
 
 // row is an exercise whose code ends the test run in a particular way.
@@ -114,8 +115,8 @@ func workshop(t *testing.T, rows []row) *course.Course {
 // All rows run in a single go test invocation, which also shows that one broken exercise
 // does not affect the others.
 func TestOf_DiagnosesAbnormalResults(t *testing.T) {
-	if testing.Short() {
-		t.Skip("skipping in short mode: compiles many small programs")
+	if !soak.Long() {
+		t.Skip("compiles many small programs")
 	}
 	rows := rows()
 	c := workshop(t, rows)

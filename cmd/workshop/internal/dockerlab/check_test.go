@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/cmd/internal/checker"
 	"github.com/protocluster/workshop/cmd/workshop/internal/dockerlab"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/internal/soak"
 )
 
 func at(ms int) time.Time { return start.Add(time.Duration(ms) * time.Millisecond) }
@@ -322,8 +323,8 @@ func TestCheck_SuggestsFewerUsersIfTheReportTimesOut(t *testing.T) {
 }
 
 func TestCheck_SuggestsFewerUsersIfTheWaitEndsWithoutAReport(t *testing.T) {
-	if testing.Short() {
-		t.Skip("skipping in short mode: waits 30 s for a report")
+	if !soak.Long() {
+		t.Skip("waits 30 s for a report")
 	}
 	f := machine(t, `exec*) mkdir $ROOT/asked && exec sleep 60; cat $ROOT/report ;;`)
 	f.runs(1, 1)

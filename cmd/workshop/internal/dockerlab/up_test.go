@@ -16,12 +16,13 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/dockerlab"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 // Every startup failure is reported as one line that tells the learner what to do.
 func TestUp_ExplainsFailures(t *testing.T) {
-	quick.Skip(t, "waits for timeouts in real time")
+	if testing.Short() {
+		t.Skip("waits for timeouts in real time")
+	}
 	const down = "Cannot connect to the Docker daemon at unix:///var/run/docker.sock. Is the docker daemon running?"
 	rows := []struct {
 		name  string

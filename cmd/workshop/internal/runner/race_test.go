@@ -13,7 +13,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 func TestPrepareRaces_BuildsOnlyBesideALongRun(t *testing.T) {
@@ -38,7 +37,9 @@ func TestPrepareRaces_BuildsOnlyBesideALongRun(t *testing.T) {
 }
 
 func TestPrepareRaces_LearnsWhetherTestsStarted(t *testing.T) {
-	quick.Skip(t, "compiles and runs exercises")
+	if testing.Short() {
+		t.Skip("compiles and runs exercises")
+	}
 	root := tooltest.Workshop(t)
 	c := tooltest.Course(t)
 	starts := func() bool {

@@ -14,7 +14,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/room"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
-	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/internal/verdict"
 )
 
@@ -34,7 +33,9 @@ func TestMarkRunning_LastsUntilDone(t *testing.T) {
 }
 
 func TestAttempt_IsMarkedAsRunning(t *testing.T) {
-	quick.Skip(t, "runs the go command")
+	if testing.Short() {
+		t.Skip("runs the go command")
+	}
 	const marker = ".workshop/verdicts/9.1.running"
 	root := tooltest.Workshop(t)
 	fixture.Write(t, root, tooltest.One, "not Go\n") // fails before anything is compiled

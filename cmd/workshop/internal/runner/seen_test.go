@@ -1,5 +1,3 @@
-//go:build !quick
-
 package runner_test
 
 import (

@@ -15,7 +15,7 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scratch"
-	"github.com/protocluster/workshop/internal/quick"
+	"github.com/protocluster/workshop/internal/soak"
 )
 
 const reference = "solutions/chapter4/18_scratch"
@@ -48,7 +48,9 @@ func root(t *testing.T) string {
 // build compiles m, and returns its executable.
 func (m member) build(t *testing.T) string {
 	t.Helper()
-	quick.Skip(t, "runs the go command")
+	if testing.Short() {
+		t.Skip("runs the go command")
+	}
 	dir, source := t.TempDir(), filepath.Join(root(t), reference, m.program)
 	files, err := filepath.Glob(filepath.Join(source, "*.go"))
 	require.NoError(t, err)
@@ -193,7 +195,7 @@ func TestSweep_NamesAFindingForItsReplay_Slow(t *testing.T) {
 	program := m.build(t)
 	m.scenario = m.checkSweep(t, program, labproc.Fake).Trial
 	require.Equal(t, "sweep.deposit.cas-wallet.late-request", m.scenario)
-	if !testing.Short() {
+	if soak.Long() {
 		m.checkSweep(t, program, labproc.Fake)
 	}
 }

@@ -14,12 +14,13 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
+	"github.com/protocluster/workshop/internal/soak"
 )
 
 // The wrong check needs a misconception for each incorrect solution. These mistakes have none of their own, and must
 // not be blamed on another.
 func TestReport_ClaimsOnlyWhatTheRunShows(t *testing.T) {
-	if testing.Short() {
+	if !soak.Long() {
 		t.Skip("builds the tests of real exercises")
 	}
 	c, err := course.Load("../../../..")

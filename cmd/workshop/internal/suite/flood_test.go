@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/internal/soak"
 )
 
 func TestAbridger_KeepsWhatExplainsTheResult(t *testing.T) {
@@ -29,7 +30,7 @@ func TestAbridger_KeepsWhatExplainsTheResult(t *testing.T) {
 }
 
 func TestRun_JudgesCodeThatPrintsTooMuch(t *testing.T) {
-	if testing.Short() {
+	if !soak.Long() {
 		t.Skip("runs exercises that flood their output")
 	}
 	all := exercises(t)

@@ -16,7 +16,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/scaffold"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 // The learner's files in a [Workshop].
@@ -66,7 +65,9 @@ func Solve(t *testing.T, root string) {
 // CopyOfCourse copies the real lessons, the stubs and the given directories, and changes to the directory of the copy.
 func CopyOfCourse(t *testing.T, dirs ...string) (root string) {
 	t.Helper()
-	quick.Skip(t, "copies the exercises, which a learner may have changed")
+	if testing.Short() {
+		t.Skip("copies the exercises, which a learner may have changed")
+	}
 	root = t.TempDir()
 	for _, dir := range append(dirs, "chapters", "exercises_test/testdata/stubs") {
 		require.NoError(t, os.CopyFS(filepath.Join(root, dir), os.DirFS(filepath.Join(fixture.Origin(t), dir))))

@@ -17,7 +17,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/tty"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 // TestMain also serves as a program that prints each key. It exits on q, and aborts on a. An argument selects another action.
@@ -64,7 +63,9 @@ type session struct {
 // startShell runs script, in which $0 is the program of TestMain.
 func startShell(t *testing.T, script string) *session {
 	t.Helper()
-	quick.Skip(t, "needs sh and stty")
+	if testing.Short() {
+		t.Skip("needs sh and stty")
+	}
 	fd, err := unix.Open("/dev/ptmx", unix.O_RDWR|unix.O_NOCTTY|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 	require.NoError(t, err)
 	master := os.NewFile(uintptr(fd), "master") //nolint:gosec // it is not negative

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/types/known/emptypb"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
@@ -139,7 +140,7 @@ func (s shop) credits(name string) int { return int(banktest.SavingsOf(s.T, s.st
 
 func TestRetries_OutlastAnOutage_Soak(t *testing.T) {
 	payments, outage, maxDelay := 1000, 72*time.Hour, time.Hour
-	if testing.Short() {
+	if !soak.Long() {
 		payments, outage, maxDelay = 100, 12*time.Minute, time.Minute
 	}
 	runShop(t, 2, outage, 0, func(s shop) {

@@ -20,7 +20,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/emptypb"
 
-	"github.com/protocluster/workshop/internal/quick"
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
@@ -342,11 +342,13 @@ func TestSchedule_OnStartSkipsNoOccurrence(t *testing.T) {
 	}, testkit.WithKinds(kind))
 }
 
-// exploredRuns limits a search to a sample of every type of fault with -short.
+// exploredRuns limits a search to a sample of every type of fault, except in the soak.
 func exploredRuns(t *testing.T) int {
 	t.Helper()
-	quick.Skip(t, "is slow in full, and a sample prints a warning on the terminal")
 	if testing.Short() {
+		t.Skip("is slow in full, and a sample prints a warning on the terminal")
+	}
+	if !soak.Long() {
 		return 15
 	}
 	return 0

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/pubsub"
@@ -24,7 +25,7 @@ const scenes = 8
 
 // Members join and leave at random, over slow links and during outages. Every accepted publication arrives once, in order.
 func TestPublish_InRandomScenes(t *testing.T) {
-	if testing.Short() {
+	if !soak.Long() {
 		t.Skip("it runs several clusters")
 	}
 	for seed := range uint64(scenes) {

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
@@ -187,7 +188,7 @@ func TestSubscribeIdentity_MovesBetweenMembersWithDifferentStores(t *testing.T) 
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if testing.Short() {
+			if !soak.Long() {
 				t.Skip("it waits until the registries have forgotten their recent changes")
 			}
 			r := newReaders(nil)

@@ -1,5 +1,3 @@
-//go:build !quick
-
 // Package accounting_test sends jobs to every sort of kind in every way, while activations are evicted, panic or stop, while
 // members join, leave or crash, and while the store is down or locked. It checks that:
 //
@@ -88,7 +86,7 @@ type job struct {
 	err                     error                     // what its caller received
 }
 
-// targetsFor returns every valid combination of a kind and a way. With -short, it returns one identity of two kinds for each way.
+// targetsFor returns every valid combination of a kind and a way. Outside the soak, it returns one identity of two kinds for each way.
 func targetsFor(random *rand.Rand) (all []*target) {
 	for _, way := range ways {
 		valid := slices.DeleteFunc(slices.Clone(kinds), func(kind string) bool {
@@ -96,7 +94,7 @@ func targetsFor(random *rand.Rand) (all []*target) {
 			return g.posted() && !g.stateful() || way == "keyed" && !g.deduplicates()
 		})
 		chosen := slices.Repeat(valid, identities)
-		if testing.Short() {
+		if !soak.Long() {
 			random.Shuffle(len(valid), func(i, j int) { valid[i], valid[j] = valid[j], valid[i] })
 			chosen = valid[:2]
 		}

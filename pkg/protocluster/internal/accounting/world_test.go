@@ -1,5 +1,3 @@
-//go:build !quick
-
 package accounting_test
 
 import (

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
 )
 
@@ -88,7 +89,7 @@ func TestRestart_RecoversMembersThatLostTheStore(t *testing.T) {
 	} {
 		for how, stop := range stops {
 			for _, r := range []rollout{{}, {expired: true}, {surge: true}, {expired: true, surge: true}} {
-				if testing.Short() && r.expired != r.surge {
+				if !soak.Long() && r.expired != r.surge {
 					continue
 				}
 				r.members, r.cut, r.stop = strings.Split(tt.members, ""), strings.Split(tt.cut, ""), stop

@@ -68,7 +68,7 @@ func (w *twin) walk(rng *rand.Rand, all [][]model.Step, length int) (served, rem
 
 func TestTwin_MatchesModel(t *testing.T) {
 	walks := 60
-	if testing.Short() {
+	if !soak.Long() {
 		walks = 6
 	}
 	all := steps()

@@ -7,13 +7,14 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storetest"
 )
 
 // The plans must be good whenever the tables were last analyzed.
 func TestCost(t *testing.T) {
-	if testing.Short() {
+	if !soak.Long() {
 		t.Skip("fills eight large databases")
 	}
 	server := postgrestest.Start(t, "fsync = off", "autovacuum = off", "shared_preload_libraries = 'pg_stat_statements'")

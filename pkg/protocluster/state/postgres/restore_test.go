@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/internal/servers"
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storetest"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
@@ -79,7 +80,7 @@ func administer(t *testing.T) (*postgrestest.Server, string) {
 }
 
 func TestDocumentedRestore(t *testing.T) {
-	if testing.Short() {
+	if !soak.Long() {
 		t.Skip("takes seconds of real time")
 	}
 	const member = " dbname=shop user=app"

@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
@@ -132,7 +133,7 @@ func openSlow(t *testing.T, url string, bytes int64) *postgres.Store {
 }
 
 func TestLoad_OnASlowLink(t *testing.T) {
-	if testing.Short() {
+	if !soak.Long() {
 		t.Skip("it outlasts every timeout")
 	}
 	const size = 6_000_000

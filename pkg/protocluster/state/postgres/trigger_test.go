@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
@@ -45,7 +46,7 @@ func raisingTrigger(t *testing.T, server *postgrestest.Server) {
 }
 
 func TestSlowTrigger_StallsNoOtherGrain(t *testing.T) {
-	if testing.Short() {
+	if !soak.Long() {
 		t.Skip("it waits for timeouts")
 	}
 	const slow, others, messages = 2, 22, 30

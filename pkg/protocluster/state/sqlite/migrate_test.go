@@ -9,7 +9,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storetest"
 	"github.com/protocluster/workshop/pkg/protocluster/state/sqlite"
@@ -38,7 +37,9 @@ func TestOpen_CompletesTheSchema(t *testing.T) {
 }
 
 func TestOpen_LeavesALargeOutboxToTheAdministrator(t *testing.T) {
-	quick.Skip(t, "inserts 100,000 rows")
+	if testing.Short() {
+		t.Skip("inserts 100,000 rows")
+	}
 	db, names := bare(t), storetest.RequiredFiles(t)
 	db.Exec(storetest.SchemaFile(t, "1.sql") + storetest.SchemaFile(t, "effects.sql") +
 		`WITH RECURSIVE s (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM s WHERE n <= 100000)
@@ -54,7 +55,9 @@ func TestOpen_LeavesALargeOutboxToTheAdministrator(t *testing.T) {
 
 // A lock passes, so it must not look like a task for the administrator. Nor must it stop a program that only reads.
 func TestCheck_FailsIfALockPreventsAMigration(t *testing.T) {
-	quick.Skip(t, "waits five seconds for the lock")
+	if testing.Short() {
+		t.Skip("waits five seconds for the lock")
+	}
 	path := filepath.Join(t.TempDir(), "shop.db")
 	require.NoError(t, open(t, path).Close())
 	exec(t, path, "DROP INDEX grain_outbox_ready")
@@ -75,7 +78,9 @@ func TestCheck_FailsIfALockPreventsAMigration(t *testing.T) {
 
 // A part of a file can leave triggers on a missing table, which would fail every save.
 func TestSchema_CommandsApplyAllOrNothing(t *testing.T) {
-	quick.Skip(t, "needs the program sqlite3")
+	if testing.Short() {
+		t.Skip("needs the program sqlite3")
+	}
 	if _, err := osexec.LookPath("sqlite3"); err != nil && os.Getenv("CI") != "true" {
 		t.Skip("sqlite3 is not installed; run apt-get install sqlite3")
 	}

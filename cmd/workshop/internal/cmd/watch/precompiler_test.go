@@ -17,7 +17,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/cmd/workshop/route"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 func TestPrecompiler_ResumesWhereItWasStopped(t *testing.T) {
@@ -46,7 +45,9 @@ func TestPrecompiler_ResumesWhereItWasStopped(t *testing.T) {
 }
 
 func TestWatch_CompilesOnlyWhileIdle(t *testing.T) {
-	quick.Skip(t, "runs the go command")
+	if testing.Short() {
+		t.Skip("runs the go command")
+	}
 	root := tooltest.Workshop(t)
 	fixture.Write(t, root, tooltest.One, "not Go\n") // fails before anything is compiled
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -15,7 +15,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 func TestShortcuts_ReplaceOnlyTheCommandsForTheExerciseOnTheScreen(t *testing.T) {
@@ -55,7 +54,9 @@ func TestShortcuts_RunTheirCommandUntilTheScreenIsCleared(t *testing.T) {
 }
 
 func TestShortcuts_OfferKeysInTheirOwnOutput(t *testing.T) {
-	quick.Skip(t, "runs the go command")
+	if testing.Short() {
+		t.Skip("runs the go command")
+	}
 	w := watcherAtTerminal(t)
 	fixture.Write(t, w.Course.Root, tooltest.One, "package one\n\nfunc Do(int) error { panic(1) }\n")
 	pressKey(t, w, "t").Has("Compiling and testing", "replay:  press a").Excludes("go tool workshop")
@@ -64,7 +65,9 @@ func TestShortcuts_OfferKeysInTheirOwnOutput(t *testing.T) {
 }
 
 func TestShortcuts_EndWithOneLuckNotice(t *testing.T) {
-	quick.Skip(t, "compiles and runs exercises")
+	if testing.Short() {
+		t.Skip("compiles and runs exercises")
+	}
 	w := watcherAtTerminal(t)
 	e := w.work.shown
 	tooltest.Solve(t, w.Course.Root)

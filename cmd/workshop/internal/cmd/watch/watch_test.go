@@ -34,7 +34,6 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
-	"github.com/protocluster/workshop/internal/quick"
 )
 
 func TestWatch_NamesFailingExercisesInOneLine(t *testing.T) {
@@ -242,7 +241,9 @@ func TestWatch_RestoresTheTerminalIfAGoroutinePanics(t *testing.T) {
 		a.Runner.Compile = func(context.Context, runner.Build) error { panic("in the precompiler") }
 		t.Fatal(Run(t.Context(), a, []string{"one"}))
 	}
-	quick.Skip(t, "runs the go command")
+	if testing.Short() {
+		t.Skip("runs the go command")
+	}
 	crash := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$", "-test.timeout=1m")
 	crash.Env = append(crash.Environ(), "WATCH_TEST_PANICS=1", "TMPDIR="+t.TempDir())
 	out, err := crash.CombinedOutput()

@@ -19,6 +19,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/cmd/workshop/route"
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/internal/verdict"
 )
 
@@ -263,7 +264,7 @@ func TestWorklist_RandomWalks(t *testing.T) {
 	require.NoError(t, err)
 	ordinary := slices.DeleteFunc(c.Exercises(), func(e *course.Exercise) bool { return !e.HasCode() || e.SharesCode() })
 	walks := 300
-	if testing.Short() {
+	if !soak.Long() {
 		walks = 30
 	}
 	for seed := range walks {

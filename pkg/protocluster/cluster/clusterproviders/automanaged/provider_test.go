@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/automanaged"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -299,7 +300,7 @@ func TestPartition_MergesAfterHealing(t *testing.T) {
 		{"the seed and another node", []int{1, 2}, []int{3, 4}, 5 * time.Minute},
 		{"a node that is not a seed", []int{1, 2, 3}, []int{4}, 10 * time.Minute},
 	} {
-		if testing.Short() {
+		if !soak.Long() {
 			tt.cut /= 5
 		}
 		t.Run(tt.name, func(t *testing.T) {

@@ -6,6 +6,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/protocluster/workshop/internal/soak"
 )
 
 // explore visits every state that start can reach, and checks that the sender can finish from each. A world can't be
@@ -47,7 +49,7 @@ func TestExplore(t *testing.T) {
 		faults, spoiled int
 	}
 	sizes := []size{{"aa", 1, -1}}
-	if !testing.Short() {
+	if soak.Long() {
 		sizes = append(sizes, size{"aa", 2, -1}, size{"aba", 1, -1}, size{"aaa", 1, 1})
 	}
 	if os.Getenv("EXPLORE") == "all" {

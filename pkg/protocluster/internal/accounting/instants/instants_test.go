@@ -1,5 +1,3 @@
-//go:build !quick
-
 // Package instants_test aims work at the very instants at which something happens to an activation or a member. Virtual time doesn't
 // advance within an instant, so only the order of the goroutines decides the outcome. The tests therefore find little by themselves,
 // and much more under make jitter.
@@ -66,12 +64,12 @@ type workload interface {
 	check(t *testing.T)
 }
 
-// play runs a workload through every event, with each of the sorts five times. A short test gives each event only one scene, except
+// play runs a workload through every event, with each of the sorts five times. Outside the soak, it gives each event only one scene, except
 // under make jitter.
 func play(t *testing.T, sorts []sort, newWorkload func(*scene) workload) {
 	t.Helper()
 	scenes := uint64(5 * len(sorts))
-	if testing.Short() && os.Getenv("JITTER") == "" {
+	if !soak.Long() && os.Getenv("JITTER") == "" {
 		scenes = 1
 	}
 

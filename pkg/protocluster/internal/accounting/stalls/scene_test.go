@@ -1,5 +1,3 @@
-//go:build !quick
-
 package stalls_test
 
 import (

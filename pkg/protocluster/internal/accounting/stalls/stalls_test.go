@@ -1,5 +1,3 @@
-//go:build !quick
-
 // Package stalls_test moves grains while their store is failing and their senders keep sending. It checks that each grain saves
 // each sender's messages once and in order, that it loses at most the message in hand, and that Leave and the log tell the truth.
 package stalls_test
@@ -11,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -30,14 +29,14 @@ func (in setting) lossInAJoin() int {
 	return 0
 }
 
-// forEachSetting runs f in a scene for each setting. With -short, it runs only the given one.
+// forEachSetting runs f in a scene for each setting. Outside the soak, it runs only the given one.
 func forEachSetting(t *testing.T, short setting, f func(t *testing.T, s *scene, in setting), opts ...cluster.KindOption) {
 	t.Helper()
 	var all []setting
 	for _, what := range []trouble{outage, lock, silence} {
 		all = append(all, setting{what, false, false}, setting{what, false, true}, setting{what, true, false}, setting{what, true, true})
 	}
-	if testing.Short() {
+	if !soak.Long() {
 		all = []setting{short}
 	}
 

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/protocluster/workshop/internal/soak"
 )
 
 const (
@@ -17,7 +19,7 @@ const (
 // seeds returns the number of seeds to try. They don't follow TURN: shedding acts on estimates, so a
 // rare load costs a few needless rejections, and only fixed loads allow the tests to demand none.
 func seeds() int {
-	if testing.Short() {
+	if !soak.Long() {
 		return 1
 	}
 	return 3

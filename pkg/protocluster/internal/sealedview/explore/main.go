@@ -2,7 +2,7 @@
 // whether two nodes can ever serve the same identity.
 //
 //	explore -all                      every configuration and every mutation
-//	explore -short                    the subset that make test runs
+//	explore -short                    the subset that make check runs
 //	explore -mutation no-r2           show how the protocol fails without rule R2
 //	explore -nodes 4 -plan +3,-0      one configuration
 //	explore -walk 60 -time 10s        random walks instead of a search

@@ -3,6 +3,7 @@ package model_test
 import (
 	"testing"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview/model"
 )
 
@@ -111,8 +112,8 @@ func covered(many, some map[place]map[power]bool) (missing place, can power, ok 
 func TestExpander_LosesNothing(t *testing.T) {
 	for _, c := range small() {
 		t.Run(c.String(), func(t *testing.T) {
-			if testing.Short() && c.Leaving && c.Store != model.StoreOnly {
-				t.Skip("too slow for -short")
+			if !soak.Long() && c.Leaving && c.Store != model.StoreOnly {
+				t.Skip("takes too long for the gate")
 			}
 			got, few := everything(t, newModel(t, c))
 			c.Plain = true

@@ -59,7 +59,7 @@ const (
 
 func TestRun_UpholdsGuarantees(t *testing.T) {
 	seeds := uint64(150)
-	if testing.Short() {
+	if !soak.Long() {
 		seeds = 15
 	}
 	for _, mode := range []sim.Mode{sim.Safety, sim.Liveness} {
@@ -100,7 +100,7 @@ func TestRun_Rolling(t *testing.T) {
 // A full view blocks neither removals nor leaves, and waiting nodes take the room that those free.
 func TestRun_FullView(t *testing.T) {
 	seeds := uint64(100)
-	if testing.Short() {
+	if !soak.Long() {
 		seeds = 8
 	}
 	for _, mode := range []sim.Mode{sim.Safety, sim.Liveness} {

@@ -14,7 +14,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/protocluster/workshop/internal/pgserver"
-	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/internal/servers"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/daemon"
 )
@@ -29,10 +28,12 @@ type Server struct {
 
 // Start starts a server, waits until it accepts connections, and stops it when the test
 // ends. If PostgreSQL is not installed, Start skips the test, or fails it if the CI
-// environment variable is "true". In make test, it always skips the test.
+// environment variable is "true". With -short, it always skips the test.
 func Start(t testing.TB, settings ...string) *Server {
 	t.Helper()
-	quick.Skip(t, "starts PostgreSQL")
+	if testing.Short() {
+		t.Skip("starts PostgreSQL")
+	}
 	binary, err := servers.FindPostgres()
 	if err != nil {
 		daemon.Missing(t, "PostgreSQL is not installed; run apt-get install postgresql, or set POSTGRES_BIN: %v", err)

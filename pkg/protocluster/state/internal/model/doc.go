@@ -27,7 +27,7 @@
 // open, so the model takes that order from the real run, and derives everything else: which
 // handlers may and must run, the state that each step sees, the stored data, and every answer.
 //
-// With -short, the tests run a fixed sample of the histories, and without it a larger one.
+// The tests run a fixed sample of the histories, and with LONG=1 a larger one.
 // "make explore-state" runs every single message with all options and faults, and every pair and
 // triple with a few, which TURN selects. It also checks that the short sample catches planted bugs.
 // A failure prints the command that reruns its history.

@@ -132,7 +132,7 @@ func (s setting) suits(messages []*message) bool {
 type family struct {
 	name             string
 	sequences        iter.Seq[[]*message]
-	short, long, all sample // for -short, by default, and for EXPLORE=all
+	short, long, all sample // by default, for LONG=1, and for EXPLORE=all
 }
 
 // A sample takes one in stride of a family's sequences, and runs each in a number of settings.

@@ -22,12 +22,12 @@ const (
 // budget returns the amount of work for the current kind of run.
 func budget[T any](short, long, all T) T {
 	switch {
-	case testing.Short():
-		return short
 	case os.Getenv("EXPLORE") == "all":
 		return all
+	case soak.Long():
+		return long
 	}
-	return long
+	return short
 }
 
 // turn selects the samples and seeds. The nightly run changes it, but the short tests ignore it.

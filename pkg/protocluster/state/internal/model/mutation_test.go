@@ -56,8 +56,10 @@ func TestMutations(t *testing.T) {
 // testShort runs the short sample of histories in another process.
 func testShort(t *testing.T, flags ...string) (string, error) {
 	t.Helper()
-	args := append([]string{"test", "-vet=off", "-ldflags=-s", "-short", "-failfast", "-timeout=5m", "-run=^TestHistories$"}, flags...)
-	output, err := exec.CommandContext(t.Context(), "go", args...).CombinedOutput()
+	args := append([]string{"test", "-vet=off", "-ldflags=-s", "-failfast", "-timeout=5m", "-run=^TestHistories$"}, flags...)
+	cmd := exec.CommandContext(t.Context(), "go", args...)
+	cmd.Env = append(cmd.Environ(), "LONG=", "EXPLORE=")
+	output, err := cmd.CombinedOutput()
 	return string(output), err
 }
 

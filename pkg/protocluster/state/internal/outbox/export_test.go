@@ -1,5 +1,3 @@
-//go:build !quick
-
 package outbox
 
 // Interrupt interrupts p as if it had been dropped, although its row remains.

@@ -1,5 +1,3 @@
-//go:build !quick
-
 // Package released_test checks that the databases written by each release still open.
 //
 // The files in testdata are dumps of what TestWrite stored when it ran on a release. To add
@@ -30,6 +28,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/test"
@@ -173,14 +172,14 @@ func openPostgres(t *testing.T, url string) state.Store {
 	return store
 }
 
-// eachDump runs f as a subtest for each file in testdata that matches pattern. A short test uses only the oldest release, which needs
+// eachDump runs f as a subtest for each file in testdata that matches pattern. Outside the soak, it uses only the oldest release, which needs
 // every migration, and the latest.
 func eachDump(t *testing.T, pattern string, f func(t *testing.T, dump string)) {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join("testdata", pattern))
 	require.NoError(t, err)
 	require.NotEmpty(t, files)
-	if testing.Short() {
+	if !soak.Long() {
 		byVersion := func(a, b string) int { return slices.Compare(versionOf(t, a), versionOf(t, b)) }
 		files = []string{slices.MinFunc(files, byVersion), slices.MaxFunc(files, byVersion)}
 	}

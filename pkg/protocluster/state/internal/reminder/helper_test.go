@@ -1,12 +1,12 @@
 package reminder_test
 
 import (
-	"testing"
+	"github.com/protocluster/workshop/internal/soak"
 )
 
-// scaled returns the size of a test's workload, which is smaller with -short.
+// scaled returns the size of a test's workload, which is larger in the soak.
 func scaled(short, long int) int {
-	if testing.Short() {
+	if !soak.Long() {
 		return short
 	}
 	return long

@@ -6,13 +6,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 )
 
-// scaled returns the size of a test's workload, which is smaller with -short.
+// scaled returns the size of a test's workload, which is larger in the soak.
 func scaled(short, long int) int {
-	if testing.Short() {
+	if !soak.Long() {
 		return short
 	}
 	return long

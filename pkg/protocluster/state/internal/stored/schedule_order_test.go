@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/types/known/emptypb"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
@@ -68,7 +69,7 @@ func TestSchedule_OverdueCallsRunInOrder(t *testing.T) {
 		onStart bool
 	}{"a few": {slots: 12}, "set in OnStart": {slots: 12, onStart: true}, "more than one poll reads": {slots: 1400}} {
 		t.Run(name, func(t *testing.T) {
-			if testing.Short() && row.slots > 100 {
+			if !soak.Long() && row.slots > 100 {
 				t.Skip("it has many schedules")
 			}
 			h := &thermostat{slots: row.slots, onStart: row.onStart}

@@ -1,5 +1,3 @@
-//go:build !quick
-
 package stored
 
 import (

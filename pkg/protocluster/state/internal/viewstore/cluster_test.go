@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -17,7 +18,7 @@ import (
 // The subtests share one PostgreSQL server, because creating one takes several seconds.
 func TestCluster(t *testing.T) {
 	sizes := []int{1, 2, 3}
-	if testing.Short() {
+	if !soak.Long() {
 		sizes = sizes[2:] // smaller clusters read the database four times a second
 	}
 	eachDatabase(t, func(t *testing.T, create func() database) {

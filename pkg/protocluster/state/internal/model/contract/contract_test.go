@@ -51,7 +51,7 @@ func selection(t *testing.T) (histories []history) {
 	}
 	turn := soak.Turn(t)
 	switch {
-	case testing.Short():
+	case !soak.Long():
 		return append(histories, sample(0, 300)...)
 	case os.Getenv("EXPLORE") == "all":
 		return slices.Concat(histories, singleCalls(turn), sample(turn, 20_000), sampleSetups(turn, 16, labSize))

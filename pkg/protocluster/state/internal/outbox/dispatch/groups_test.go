@@ -10,12 +10,14 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/protocluster/workshop/internal/quick"
+	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
 )
 
 func TestGroups_ACallWaitsForOneRoundBehindAnyBacklog(t *testing.T) {
-	quick.Skip(t, "has a large backlog")
+	if testing.Short() {
+		t.Skip("has a large backlog")
+	}
 	w := newGroupedWorld(ledger.Limit{InProgress: 4}, tenantOf)
 	w.takes = time.Second
 	w.postMany("large/", 100_000)
@@ -46,7 +48,7 @@ func TestGroups_OneAloneUsesTheWholeLimitUnlessItHasItsOwn(t *testing.T) {
 }
 
 func TestGroups_CostDependsOnNeitherTheBacklogNorTheirNumber(t *testing.T) {
-	if testing.Short() {
+	if !soak.Long() {
 		t.Skip("has large backlogs")
 	}
 	for _, groups := range []int{1, 100, 10_000} {

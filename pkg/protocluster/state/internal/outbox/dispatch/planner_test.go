@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
 )
 
@@ -24,7 +23,9 @@ func TestLane_UsesItsAllowance(t *testing.T) {
 				if limit.Interval() > time.Second {
 					calls = 20
 				} else if limit.InProgress == 0 || takes == time.Hour {
-					quick.Skip(t, "simulates thousands of calls, or days")
+					if testing.Short() {
+						t.Skip("simulates thousands of calls, or days")
+					}
 				}
 				w := newWorld(limit)
 				w.takes = takes

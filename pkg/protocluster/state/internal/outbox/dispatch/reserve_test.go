@@ -8,14 +8,15 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/protocluster/workshop/internal/quick"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
 )
 
 // Five receivers handle their mailboxes only between long handlers, while healthy calls always wait. This tries every sort of limit with
 // every pair of handler times: each busy receiver gets its turn, and the limit is still used.
 func TestReservations_ServeEveryBusyReceiverCheaply(t *testing.T) {
-	quick.Skip(t, "simulates days")
+	if testing.Short() {
+		t.Skip("simulates days")
+	}
 	const lasts, takes, tick = 100 * time.Minute, 4 * time.Second, 250 * time.Millisecond
 	handlers := []time.Duration{tick, 3 * tick, 3 * time.Second, 40 * time.Second, 110 * time.Second}
 	for limit, allowance := range map[ledger.Limit]time.Duration{

@@ -1,5 +1,3 @@
-//go:build !quick
-
 package ledger
 
 import (
@@ -12,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/internal/soak"
 )
 
 // This file enumerates the short histories of two members and one stored ledger. A message stays in the network forever, so it may
@@ -243,7 +243,7 @@ func (r rules) explore() (states int, broken []string) {
 
 func TestLedger_EveryShortHistoryKeepsTheLimit_Soak(t *testing.T) {
 	updates := 4
-	if testing.Short() {
+	if !soak.Long() {
 		updates = 3
 	}
 	for name, r := range map[string]rules{
@@ -260,7 +260,7 @@ func TestLedger_EveryShortHistoryKeepsTheLimit_Soak(t *testing.T) {
 }
 
 func TestLedger_TheHistoriesRevealPlantedBugs(t *testing.T) {
-	if testing.Short() {
+	if !soak.Long() {
 		t.Skip("repeats the search for each bug")
 	}
 	for _, b := range []bug{ignoresSerials, omitsClaims, ignoresEpochs, freesOnSilence, runsWhenUnsure, usesOldGrants, writesBlindly, refundsUsedStart} {

@@ -1,5 +1,0 @@
-//go:build quick
-
-package quick
-
-const enabled = true
