@@ -51,8 +51,8 @@ var testedElsewhere = map[string][]string{
 	},
 	"TestHandler":              {"make slides"},
 	"the tests of 2.7 and 3.7": {"go run ./chapters/chapter2/07_system/compare", "go run ./chapters/chapter3/07_processes/pingpong"},
-	"make test-capstone-lab":   {"go run ./solutions/capstone"},
-	"make test-lab and verify-lab": {
+	"make test-docker": {
+		"go run ./solutions/capstone",
 		"go tool workshop lab up", "go tool workshop lab up -code mine", "go tool workshop lab up -code solutions",
 	},
 	"the tests of cmd/workshop/internal/wallet": {
@@ -63,7 +63,7 @@ var testedElsewhere = map[string][]string{
 		"go tool workshop lab parts", "go tool workshop lab parts failover -without failover",
 	},
 	"make servers, which builds the same file": {"make consul"},
-	"make test-scratch":                        {"go tool workshop lab scratch"},
+	"make test-labs": {"go tool workshop lab scratch"},
 	"the tests of cmd/workshop": {
 		"go tool workshop demo", "go tool workshop hand",
 		"go tool workshop hint", "go tool workshop join cedar47 192.168.1.5", "go tool workshop leave", "go tool workshop price",

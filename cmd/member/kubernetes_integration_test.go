@@ -35,19 +35,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote/certificates"
 )
 
-const manifests = "../../deploy/kubernetes"
+const (
+	manifests = "../../deploy/kubernetes"
+	kustomize = "sigs.k8s.io/kustomize/kustomize/v5@v5.8.3"
+)
 
 // build returns the manifest that "kubectl apply -k" would send.
 func build(t *testing.T, dir string) []byte {
 	t.Helper()
-	program := os.Getenv("KUSTOMIZE_BIN")
-	if program == "" {
-		program, _ = filepath.Abs("../../.bin/kustomize")
-	}
-	if _, err := os.Stat(program); err != nil && os.Getenv("CI") != "true" {
-		t.Skipf("kustomize not found; run make kustomize, or set KUSTOMIZE_BIN: %v", err)
-	}
-	manifest, err := exec.CommandContext(t.Context(), program, "build", dir).Output()
+	manifest, err := exec.CommandContext(t.Context(), "go", "run", kustomize, "build", dir).Output()
 	if failed, ok := errors.AsType[*exec.ExitError](err); ok {
 		t.Fatalf("kustomize build %s: %s", dir, failed.Stderr)
 	}

@@ -1,4 +1,4 @@
-//go:build heavy && integration
+//go:build integration
 
 package main
 

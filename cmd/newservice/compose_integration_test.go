@@ -1,4 +1,4 @@
-//go:build integration && containers && unix
+//go:build integration && unix
 
 package main
 
@@ -19,7 +19,7 @@ import (
 )
 
 // A new project's Compose stack shares a cart among its members, and keeps the cart when a member
-// is killed and when the stack is recreated. Run this test with make test-compose.
+// is killed and when the stack is recreated. Run this test with make test-docker.
 func TestCompose(t *testing.T) {
 	tutorial, err := os.ReadFile("../../docs/tutorial.md")
 	require.NoError(t, err)

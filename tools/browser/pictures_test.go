@@ -1,4 +1,4 @@
-//go:build pictures
+//go:build integration
 
 package browser_test
 
@@ -18,9 +18,18 @@ const (
 	maxBoxOfficeBytes = 310_000
 )
 
+// redraws skips a test that overwrites files in the repository, unless PICTURES=1.
+func redraws(t *testing.T) {
+	t.Helper()
+	if os.Getenv("PICTURES") != "1" {
+		t.Skip("overwrites files in the repository; run make pictures or make traces")
+	}
+}
+
 // TestPictures regenerates the dashboard screenshots. They show user/123 just after its
 // host was killed.
 func TestPictures(t *testing.T) {
+	redraws(t)
 	d := startDemo(t)
 	b := openTab(t, browser.Screen{Width: 1280, Height: 720})
 	b.load(d.page + "?q=user/123")
@@ -42,6 +51,7 @@ func TestPictures(t *testing.T) {
 
 // TestPictures_BoxOffice regenerates the screenshot of the sample application, with other customers' seats in every status.
 func TestPictures_BoxOffice(t *testing.T) {
+	redraws(t)
 	b := openBoxOffice(t)
 	buyTickets(b)
 	value[bool](b, `import('/grain.js').then(async ({call}) => {

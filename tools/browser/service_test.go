@@ -1,4 +1,4 @@
-//go:build integration || pictures
+//go:build integration
 
 package browser_test
 

@@ -1,4 +1,4 @@
-//go:build pictures
+//go:build integration
 
 package browser_test
 
@@ -36,6 +36,7 @@ var (
 
 // TestTerminal regenerates the screenshot of the demo running on Consul.
 func TestTerminal(t *testing.T) {
+	redraws(t)
 	bin := t.TempDir()
 	build := exec.CommandContext(t.Context(), "go", "build", "-C", root, "-o", bin, "./cmd/member", "./cmd/demo")
 	if out, err := build.CombinedOutput(); err != nil {

@@ -1,4 +1,4 @@
-//go:build pictures
+//go:build integration
 
 package browser_test
 
@@ -23,6 +23,7 @@ var animation string
 // TestTraces regenerates the traces in the slides, the README's animation and the screenshot of
 // the viewer. Each one is a run of the library under testkit.Explore.
 func TestTraces(t *testing.T) {
+	redraws(t)
 	const wallet = "TestExplore_PassesCorrectServices/retry_without_deduplication"
 	b := openTab(t, browser.Screen{Width: 1280, Height: 720})
 	for name, run := range map[string]struct {

@@ -38,6 +38,6 @@ endif
 .PHONY: measure measure-state
 measure: $(CONSUL) ## Measure failover with KILLS kills and update docs/measured.md (10 min)
 	MEASURED="$(CURDIR)/docs/measured.md" KILLS=$(KILLS) \
-		$(GO) test -v -count=1 -tags=integration,measure -timeout=0 -run='^TestMeasure$$' $(PROCESSES)
+		$(GO) test -v -count=1 -tags=integration -timeout=0 -run='^TestMeasure$$' $(PROCESSES)
 measure-state: $(CONSUL) ## Measure reminder delay while a member is killed (4 min)
-	$(GO) test -v -count=1 -tags=integration,measure -timeout=0 -run='^TestMeasureReminders$$' $(PROCESSES)
+	$(GO) test -v -count=1 -tags=integration -timeout=0 -run='^TestMeasureReminders$$' $(PROCESSES)

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Usage: soak-step.sh RECORD COMMAND...
 #
-# Runs one step of make soak or make weekly. It appends the output to RECORD.log, and writes the
+# Runs one step of make soak. It appends the output to RECORD.log, and writes the
 # outcome to RECORD.result. An attempt that takes longer than STEP_TIMEOUT fails.
 #
 # A command that fails is never retried. During the first attempt, a test that misses a deadline
@@ -11,7 +11,7 @@ set -uo pipefail
 mkdir -p "$(dirname "$1")"
 record=$(realpath "$1")
 shift
-limit=${STEP_TIMEOUT:-15m}
+limit=${STEP_TIMEOUT:-30m}
 unset MISSED_DEADLINES STEP_TIMEOUT
 
 # timeout starts a process group, so that it can end all of the command's processes. Ctrl-C does

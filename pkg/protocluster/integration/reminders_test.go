@@ -1,4 +1,4 @@
-//go:build integration && measure
+//go:build integration
 
 package integration_test
 

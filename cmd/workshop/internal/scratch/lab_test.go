@@ -161,7 +161,7 @@ func (m member) checkAlone(t *testing.T, program string, consul labproc.Source) 
 }
 
 func TestLab_OnTheFake_Slow(t *testing.T) {
-	selection := []string{"sweep.owner.restart"} // make test-scratch plays the whole sweep
+	selection := []string{"sweep.owner.restart"} // make test-labs plays the whole sweep
 	for _, s := range scratch.Scenarios {
 		if s.Name != scratch.Sweep {
 			selection = append(selection, s.Name)

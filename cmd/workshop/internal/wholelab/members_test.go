@@ -1,4 +1,4 @@
-//go:build members
+//go:build integration
 
 package wholelab_test
 
@@ -56,7 +56,7 @@ func serving(t *testing.T, statement string) code {
 	}
 }
 
-func TestMembers(t *testing.T) {
+func TestWhole(t *testing.T) {
 	const green, zombie = `^pause: active once`, `^pause: active twice: n\d is a zombie`
 	for _, c := range []struct {
 		name   string

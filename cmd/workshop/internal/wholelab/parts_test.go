@@ -1,4 +1,4 @@
-//go:build members
+//go:build integration
 
 package wholelab_test
 

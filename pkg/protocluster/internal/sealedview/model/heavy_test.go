@@ -1,4 +1,4 @@
-//go:build heavy
+//go:build integration
 
 package model_test
 
