@@ -44,15 +44,25 @@ const (
 	user    = "package one\n\nimport \"errors\"\n\nfunc Do(n int) error {\n\tif n < least {\n\t\treturn errors.New(\"less\")\n\t}\n\treturn nil\n}\n"
 )
 
+// writePlugins gives the workshop stand-ins for the generator's plugins.
+func (l *student) writePlugins() {
+	l.t.Helper()
+	const program = "package main\n\nfunc main() {}\n"
+	fixture.Write(l.t, l.root, "cmd/protoc-gen-go-grain/main.go", program)
+	fixture.Write(l.t, l.root, "plugins/protobuf/cmd/protoc-gen-go/main.go", program)
+	fixture.Write(l.t, l.root, "plugins/grpc/cmd/protoc-gen-go-grpc/main.go", program)
+	fixture.Write(l.t, l.root, "plugins/go.mod", "module google.golang.org\n")
+	const requirement = "\nrequire google.golang.org v0.0.0\n\nreplace google.golang.org => ./plugins\n"
+	fixture.Write(l.t, l.root, "go.mod", fixture.Read(l.t, l.root, "go.mod")+requirement)
+}
+
 // withService returns a workshop in which exercise 9.1 has a .proto file.
 func withService(t *testing.T) *student {
 	t.Helper()
 	l := workshop(t)
 	l.run(2, "", "generate", "9.1").Has("has no .proto file")
-	fixture.Write(t, l.root, "tools/protoplugins/go.mod", "module example.com/plugin\n\ngo 1.27\n\ntool example.com/plugin\n")
-	fixture.Write(t, l.root, "tools/protoplugins/main.go", "package main\n\nfunc main() {}\n")
+	l.writePlugins()
 	fixture.Write(t, l.root, "tools/protogen/main.go", generator)
-	fixture.Write(t, l.root, "cmd/protoc-gen-go-grain/main.go", "package main\n\nfunc main() {}\n")
 	fixture.Write(t, l.root, "solutions/chapter9/01_one/one.proto", "0\n")
 	fixture.Write(t, l.root, service, "// Your service.\n")
 	l.run(0, "", "author", "stubs", "9.1")

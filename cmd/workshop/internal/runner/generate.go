@@ -116,15 +116,17 @@ func GeneratedFiles(e *course.Exercise) (files []string, err error) {
 // BuildGenerator builds the generator and its plugins into .bin.
 func BuildGenerator(ctx context.Context, n gobuild.Notifier, root string) error {
 	bin := filepath.Join(root, ".bin") + string(filepath.Separator)
-	for _, build := range []gobuild.Command{
-		{Dir: filepath.Join(root, "tools", "protoplugins"), Args: []string{"-o", bin, "tool"}},
-		{Dir: root, Args: []string{"-o", bin, "./tools/protogen", "./cmd/protoc-gen-go-grain"}},
-	} {
-		var output bytes.Buffer
-		build.Output, build.Notifier = &output, n
-		if err := build.Run(ctx); err != nil {
-			return cmp.Or(ctx.Err(), fmt.Errorf("%w: %w\n%s", errNoGenerator, err, bytes.TrimSpace(output.Bytes())))
-		}
+	programs := []string{
+		"./tools/protogen",
+		"./cmd/protoc-gen-go-grain",
+		"google.golang.org/protobuf/cmd/protoc-gen-go",
+		"google.golang.org/grpc/cmd/protoc-gen-go-grpc",
+	}
+
+	var output bytes.Buffer
+	build := gobuild.Command{Dir: root, Args: append([]string{"-o", bin}, programs...), Output: &output, Notifier: n}
+	if err := build.Run(ctx); err != nil {
+		return cmp.Or(ctx.Err(), fmt.Errorf("%w: %w\n%s", errNoGenerator, err, bytes.TrimSpace(output.Bytes())))
 	}
 	return nil
 }
