@@ -40,7 +40,7 @@ func startMember(ctx context.Context, program, name string, flags []string) (*me
 	}
 	args := append([]string{"-name", name, "-cluster", clusterName, "-log-level", "debug"}, flags...)
 	var err error
-	if m.Process, err = start(&lineWriter{handle: read}, program, args...); err != nil {
+	if m.Process, err = start(process.Lines(read), program, args...); err != nil {
 		return nil, fmt.Errorf("demo: start %s: %w; run \"make demo\" to build it", program, err)
 	}
 	err = m.Await(ctx, func(ctx context.Context) bool {

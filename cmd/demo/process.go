@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"io"
 	"os/exec"
 
@@ -15,22 +14,4 @@ func start(out io.Writer, program string, args ...string) (*process.Process, err
 	cmd.Env, cmd.Stdout = []string{}, out
 	prepare(cmd)
 	return process.Start(cmd)
-}
-
-// A lineWriter calls handle with each complete line that is written to it.
-type lineWriter struct {
-	handle  func(line []byte)
-	partial []byte
-}
-
-func (w *lineWriter) Write(b []byte) (int, error) {
-	w.partial = append(w.partial, b...)
-	for {
-		line, rest, complete := bytes.Cut(w.partial, []byte("\n"))
-		if !complete {
-			return len(b), nil
-		}
-		w.handle(line)
-		w.partial = rest
-	}
 }

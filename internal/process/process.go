@@ -32,8 +32,8 @@ type Process struct {
 	output tail
 }
 
-// Start starts cmd. Its standard output and standard error both go to cmd.Stdout, if that
-// is set.
+// Start starts cmd. Its output goes to cmd.Stdout, if that is set. The output includes the
+// standard error, unless cmd.Stderr is set.
 func Start(cmd *exec.Cmd) (*Process, error) { return start(cmd, startAlone) }
 
 // StartTree is like [Start], for a program that may be a wrapper around another. When the
@@ -56,7 +56,11 @@ func start(cmd *exec.Cmd, launch func(*exec.Cmd) (kill func(), err error)) (*Pro
 	if cmd.Stdout != nil {
 		out = io.MultiWriter(out, cmd.Stdout)
 	}
-	cmd.Stdout, cmd.Stderr = out, out
+	cmd.Stdout = out
+	if cmd.Stderr == nil {
+		cmd.Stderr = out
+	}
+
 	kill, err := launch(cmd)
 	if err != nil {
 		return nil, err

@@ -56,3 +56,17 @@ func TestOutput_RetainsOnlyTheEnd(t *testing.T) {
 	require.NoError(t, p.Wait())
 	assert.Equal(t, "last", strings.TrimSpace(p.Output()))
 }
+
+func TestStart_SeparatesLinesFromStandardError(t *testing.T) {
+	var lines []string
+	var stderr strings.Builder
+	cmd := exec.Command("sh", "-c", `printf a; echo oops >&2; printf 'b\nc\nincomplete'`)
+	cmd.Stdout = process.Lines(func(line []byte) { lines = append(lines, string(line)) })
+	cmd.Stderr = &stderr
+	p, err := process.Start(cmd)
+	require.NoError(t, err)
+
+	require.NoError(t, p.Wait())
+	assert.Equal(t, []string{"ab", "c"}, lines)
+	assert.Equal(t, "oops\n", stderr.String())
+}
