@@ -9,7 +9,9 @@ import (
 	"net/netip"
 	"strings"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
+	"connectrpc.com/connect/v2/connectproto"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
@@ -24,27 +26,18 @@ import (
 // connect returns a Connect handler that runs the method's gRPC handler, so that both
 // protocols take the same path to the grain.
 func (m *method) connect(limits Limits) http.Handler {
-	opts := []connect.HandlerOption{
-		connect.WithCodec(codec("json")), connect.WithCodec(codec("proto")), connect.WithIdempotency(connect.IdempotencyLevel(m.level)),
-		connect.WithReadMaxBytes(int(limits.MaxRequestBytes)), connect.WithCompressMinBytes(1 << 10),
+	spec := connect.Spec{Procedure: m.path, IdempotencyLevel: connect.IdempotencyLevel(m.level)}
+	serve := m.connectUnary()
+	if m.streams {
+		spec.StreamType, serve = connect.StreamTypeServer, m.connectStream()
 	}
-	var next http.Handler
-	if unary, stream := m.unary(), m.stream(); m.streams {
-		cache := newJSONCache()
-		next = connect.NewServerStreamHandlerSimple(m.path, func(ctx context.Context, in *encoded, out *replies) error {
-			t := streamTransport{transport{m.path, out.ResponseHeader(), out.ResponseTrailer()}, in, out}
-			lines, _ := ctx.Value(linesKey{}).(*lineWriter)
-			return connectError(stream(nil, &serverStream{t, grpc.NewContextWithServerTransportStream(ctx, t), lines, cache}))
-		}, opts...)
-	} else {
-		next = connect.NewUnaryHandlerSimple(m.path, func(ctx context.Context, in *encoded) (*decoded, error) {
-			call, _ := connect.CallInfoForHandlerContext(ctx)
-			t := unaryTransport{transport{m.path, call.ResponseHeader(), call.ResponseTrailer()}}
-			ctx = grpc.NewContextWithServerTransportStream(ctx, t)
-			reply, err := unary(nil, ctx, func(request any) error { return in.decode(ctx, request) }, nil)
-			return &decoded{reply}, connectError(err)
-		}, opts...)
-	}
+	server := connect.NewServer()
+	server.Register(connect.Method{Spec: spec, Handler: serve})
+
+	handlers := mux{}
+	connecthttp.Mount(handlers, server, connecthttp.WithCodecs(codec("json"), codec("proto")),
+		connecthttp.WithReadMaxBytes(int(limits.MaxRequestBytes)), connecthttp.WithCompressMinBytes(1<<10))
+	next := handlers[m.path]
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, err := incoming(r)
 		if err != nil {
@@ -53,6 +46,39 @@ func (m *method) connect(limits Limits) http.Handler {
 		}
 		next.ServeHTTP(w, r.WithContext(ctx))
 	})
+}
+
+// A mux collects the handlers that Connect mounts, by path.
+type mux map[string]http.Handler
+
+func (m mux) Handle(path string, handler http.Handler) { m[path] = handler }
+
+func (m *method) connectUnary() connect.ServerFunc {
+	unary := m.unary()
+	return func(ctx context.Context, _ connect.Spec, conn connect.ServerStream) error {
+		t, err := receive(ctx, conn)
+		if err != nil {
+			return err
+		}
+		ctx = grpc.NewContextWithServerTransportStream(ctx, unaryTransport{t})
+		reply, err := unary(nil, ctx, func(request any) error { return t.in.decode(ctx, request) }, nil)
+		if err != nil {
+			return connectError(err)
+		}
+		return conn.Send(&decoded{reply})
+	}
+}
+
+func (m *method) connectStream() connect.ServerFunc {
+	stream, cache := m.stream(), newJSONCache()
+	return func(ctx context.Context, _ connect.Spec, conn connect.ServerStream) error {
+		t, err := receive(ctx, conn)
+		if err != nil {
+			return err
+		}
+		lines, _ := ctx.Value(linesKey{}).(*lineWriter)
+		return connectError(stream(nil, &serverStream{t, grpc.NewContextWithServerTransportStream(ctx, t), lines, cache}))
+	}
 }
 
 // incoming returns the context of r with the metadata and peer that gRPC would provide.
@@ -87,10 +113,10 @@ func connectError(err error) error {
 	if !ok {
 		s = status.FromContextError(err)
 	}
-	converted := connect.NewError(connect.Code(s.Code()), errors.New(s.Message()))
+	converted := connect.NewError(connect.Code(s.Code()), s.Message())
 	for _, d := range s.Proto().GetDetails() {
-		if detail, err := connect.NewErrorDetail(d); err == nil {
-			converted.AddDetail(detail)
+		if detail, err := connectproto.NewErrorDetail(d); err == nil {
+			converted = converted.WithDetail(detail)
 		}
 	}
 	return converted
@@ -99,16 +125,28 @@ func connectError(err error) error {
 // transport implements [grpc.ServerTransportStream] by writing metadata to the headers and
 // trailers of a Connect call.
 type transport struct {
-	path            string
-	header, trailer http.Header
+	call *connect.CallInfo
+	in   *encoded
+	out  connect.ServerStream
 }
 
-func (t transport) Method() string                  { return t.path }
-func (t transport) SetHeader(md metadata.MD) error  { return addMetadata(t.header, md) }
-func (t transport) SendHeader(md metadata.MD) error { return addMetadata(t.header, md) }
-func (t transport) SetTrailer(md metadata.MD) error { return addMetadata(t.trailer, md) }
+// receive reads the request of a call.
+func receive(ctx context.Context, conn connect.ServerStream) (transport, error) {
+	call, _ := connect.CallInfoForServerContext(ctx)
+	t := transport{call, new(encoded), conn}
+	return t, conn.Receive(t.in)
+}
 
-func addMetadata(header http.Header, md metadata.MD) error {
+func (t transport) Method() string                  { return t.call.Spec.Procedure }
+func (t transport) SetHeader(md metadata.MD) error  { return addMetadata(t.call.ResponseHeader(), md) }
+func (t transport) SetTrailer(md metadata.MD) error { return addMetadata(t.call.ResponseTrailer(), md) }
+
+// SendHeader sends the headers at once, unless the call is unary.
+func (t transport) SendHeader(md metadata.MD) error {
+	return errors.Join(t.SetHeader(md), t.out.SendHeaders())
+}
+
+func addMetadata(header *connect.Header, md metadata.MD) error {
 	for key, values := range md {
 		for _, value := range values {
 			if strings.HasSuffix(key, "-bin") {
@@ -130,23 +168,9 @@ func (t unaryTransport) SetTrailer(md metadata.MD) error {
 	return errors.Join(t.transport.SetTrailer(md), t.SetHeader(md))
 }
 
-type replies = connect.ServerStream[decoded]
-
-// streamTransport can send the headers before the first message.
-type streamTransport struct {
-	transport
-
-	in  *encoded
-	out *replies
-}
-
-func (t streamTransport) SendHeader(md metadata.MD) error {
-	return errors.Join(t.SetHeader(md), t.out.Send(nil))
-}
-
 // serverStream implements [grpc.ServerStream] for a Connect stream.
 type serverStream struct {
-	streamTransport
+	transport
 
 	ctx   context.Context //nolint:containedctx // gRPC streams carry their context
 	lines *lineWriter     // nil unless the caller reads lines

@@ -5,11 +5,13 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
@@ -25,18 +27,53 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
+// connectClient calls the counter with Connect's own client.
+type connectClient struct{ *connect.Client }
+
+func newConnectClient(over connecthttp.HTTPClient, url string, opts ...connecthttp.Option) connectClient {
+	return connectClient{connect.NewClient(connecthttp.NewTransport(over, url, opts...))}
+}
+
+func (c connectClient) add(ctx context.Context, request *counterpb.AddRequest) error {
+	return c.CallUnary(ctx, connect.Spec{Procedure: "/Add"}, request, new(counterpb.Count))
+}
+
+func (c connectClient) watch(ctx context.Context) (connect.ClientStream, error) {
+	return c.CallServerStream(ctx, connect.Spec{Procedure: "/Watch", StreamType: connect.StreamTypeServer}, &counterpb.WatchRequest{})
+}
+
+// withHeaders returns a context for a Connect call with the given names and values as headers.
+func withHeaders(ctx context.Context, pairs ...string) (context.Context, *connect.CallInfo) {
+	ctx, info := connect.NewClientContext(ctx)
+	for pair := range slices.Chunk(pairs, 2) {
+		info.RequestHeader().Set(pair[0], pair[1])
+	}
+	return ctx, info
+}
+
+// totals reads a stream, which must end without an error.
+func totals(t *testing.T, counts connect.ClientStream) (all []int64) {
+	t.Helper()
+	for {
+		var count counterpb.Count
+		if err := counts.Receive(&count); err != nil {
+			require.ErrorIs(t, err, io.EOF)
+			return all
+		}
+		all = append(all, count.GetTotal())
+	}
+}
+
 func TestNewHandler_UnaryTrailers(t *testing.T) {
 	trail := func(ctx context.Context, request any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
 		_ = grpc.SetTrailer(ctx, metadata.Pairs("cost", "3"))
 		return next(ctx, request)
 	}
 	serveHTTP(t, gateway.Limits{}, func(t *testing.T, _ *testkit.Cluster, w web) {
-		request := connect.NewRequest(&counterpb.AddRequest{})
-		request.Header().Set("Grain-Identity", "1")
-		reply, err := connect.NewClient[counterpb.AddRequest, counterpb.Count](w, base+"Add").CallUnary(t.Context(), request)
-		require.NoError(t, err)
-		assert.Equal(t, []string{"3"}, reply.Trailer().Values("Cost"))
-		assert.Equal(t, []string{"3"}, reply.Header().Values("Cost"))
+		ctx, reply := withHeaders(t.Context(), "Grain-Identity", "1")
+		require.NoError(t, newConnectClient(w, base).add(ctx, &counterpb.AddRequest{}))
+		assert.Equal(t, []string{"3"}, reply.ResponseTrailer().Values("Cost"))
+		assert.Equal(t, []string{"3"}, reply.ResponseHeader().Values("Cost"))
 
 		for _, header := range []string{"Grain-Identity: broken", "Grain-Identity-Bin: !", "Content-Type: text/plain"} {
 			response, _ := w.do("POST Add {}", header, "Origin: https://shop.example")
@@ -90,11 +127,14 @@ func TestNewHandler_SendHeader(t *testing.T) {
 	}
 	serveHTTP(t, gateway.Limits{}, func(t *testing.T, _ *testkit.Cluster, w web) {
 		began := time.Now()
-		client := connect.NewClient[counterpb.WatchRequest, counterpb.Count](w, base+"Watch")
-		counts, err := client.CallServerStream(t.Context(), connect.NewRequest(&counterpb.WatchRequest{}))
+		r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, base+"Watch", strings.NewReader("\x00\x00\x00\x00\x00"))
 		require.NoError(t, err)
-		assert.Equal(t, "north", counts.ResponseHeader().Get("Region"))
-		assert.Equal(t, "no", counts.ResponseHeader().Get("X-Accel-Buffering"))
+		r.Header.Set("Content-Type", "application/connect+proto")
+		response, err := w.Do(r) // Connect's client shows the headers only after a message
+		require.NoError(t, err)
+		defer response.Body.Close()
+		assert.Equal(t, "north", response.Header.Get("Region"))
+		assert.Equal(t, "no", response.Header.Get("X-Accel-Buffering"))
 		assert.Less(t, time.Since(began), time.Second)
 	}, gateway.WithInterceptors(nil, early))
 }
@@ -114,12 +154,10 @@ func TestHeartbeat(t *testing.T) {
 			overGRPC, err := external.Watch(metadata.AppendToOutgoingContext(t.Context(), "grain-identity", asked, "grain-heartbeat", asked),
 				&counterpb.WatchRequest{})
 			require.NoError(t, err)
-			var overConnect []*connect.ServerStreamForClient[counterpb.Count]
-			for _, format := range []connect.ClientOption{connect.WithClientOptions(), connect.WithProtoJSON()} {
-				request := connect.NewRequest(&counterpb.WatchRequest{})
-				request.Header().Set("Grain-Identity", asked)
-				request.Header().Set("Grain-Heartbeat", asked)
-				counts, err := connect.NewClient[counterpb.WatchRequest, counterpb.Count](w, base+"Watch", format).CallServerStream(t.Context(), request)
+			var overConnect []connect.ClientStream
+			for _, format := range []string{"proto", "json"} {
+				ctx, _ := withHeaders(t.Context(), "Grain-Identity", asked, "Grain-Heartbeat", asked)
+				counts, err := newConnectClient(w, base, connecthttp.WithSendCodec(format)).watch(ctx)
 				require.NoError(t, err)
 				overConnect = append(overConnect, counts)
 			}
@@ -136,11 +174,7 @@ func TestHeartbeat(t *testing.T) {
 			require.ErrorIs(t, err, io.EOF)
 			assert.Equal(t, want, got, "gRPC")
 			for _, counts := range overConnect {
-				for got = nil; counts.Receive(); {
-					got = append(got, counts.Msg().GetTotal())
-				}
-				require.NoError(t, counts.Err())
-				assert.Equal(t, want, got, "Connect")
+				assert.Equal(t, want, totals(t, counts), "Connect")
 			}
 		}
 	})

@@ -17,7 +17,8 @@ import (
 	"strings"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/descriptorpb"
@@ -228,7 +229,7 @@ func refuse(w http.ResponseWriter, httpStatus int, code connect.Code, format str
 // reject responds, in the protocol of r, with the status error of a call that was not executed.
 func reject(w http.ResponseWriter, r *http.Request, err error) {
 	markNotExecuted(w.Header())
-	_ = connect.NewErrorWriter().Write(w, r, connectError(err)) // fails only if the caller is gone
+	_ = connecthttp.NewErrorWriter().Write(w, r, connectError(err)) // fails only if the caller is gone
 }
 
 // markNotExecuted adds the trailer for a call that was not executed, in both of its HTTP forms.

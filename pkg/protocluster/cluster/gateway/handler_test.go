@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
@@ -160,25 +160,23 @@ func TestWithInterceptors(t *testing.T) {
 		_, err := counterpb.NewCounterClient(dial(t, c, server)).Add(call(t, "1"), &counterpb.AddRequest{Count: 1})
 		assert.Equal(t, codes.PermissionDenied, status.Code(err))
 
-		add := connect.NewClient[counterpb.AddRequest, counterpb.Count](w, base+"Add")
-		request := connect.NewRequest(&counterpb.AddRequest{Count: 3})
-		_, err = add.CallUnary(t.Context(), request)
+		client, request := newConnectClient(w, base), &counterpb.AddRequest{Count: 3}
+		err = client.add(t.Context(), request)
 		var denied *connect.Error
 		require.ErrorAs(t, err, &denied)
 		require.Len(t, denied.Details(), 1)
-		assert.Equal(t, "counter.Count", denied.Details()[0].Type())
+		assert.Equal(t, "counter.Count", denied.Details()[0].Type)
 		_, body := w.do("POST Watch")
 		w.expect(body, `{"error":{"code":"permission_denied","message":"not yours"`)
 
-		request.Header().Set("Grain-Identity-Bin", connect.EncodeBinaryHeader([]byte("Zoë")))
-		_, err = add.CallUnary(t.Context(), request)
+		ctx, _ := withHeaders(t.Context(), "Grain-Identity-Bin", connect.EncodeBinaryHeader([]byte("Zoë")))
+		require.NoError(t, client.add(ctx, request))
+		ctx, _ = withHeaders(t.Context(), "Grain-Identity", "Zoë")
+		counts, err := client.watch(ctx)
 		require.NoError(t, err)
-		watch := connect.NewRequest(&counterpb.WatchRequest{})
-		watch.Header().Set("Grain-Identity", "Zoë")
-		counts, err := connect.NewClient[counterpb.WatchRequest, counterpb.Count](w, base+"Watch").CallServerStream(t.Context(), watch)
-		require.NoError(t, err)
-		require.True(t, counts.Receive(), counts.Err())
-		assert.Equal(t, int64(3), counts.Msg().GetTotal())
+		var count counterpb.Count
+		require.NoError(t, counts.Receive(&count))
+		assert.Equal(t, int64(3), count.GetTotal())
 	}, opts...)
 }
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"net/http"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
 )
 
 // WithHosts lists the host names, such as "shop.example", by which callers reach the handler from [NewHandler]. It rejects other

@@ -53,7 +53,7 @@ func (c *jsonCache) marshal(m proto.Message) ([]byte, error) {
 			return cached.json, nil
 		}
 	}
-	json, err := codec("json").Marshal(m)
+	json, err := codec("json").marshal(m)
 	if err != nil {
 		return nil, err
 	}

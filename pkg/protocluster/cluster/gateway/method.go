@@ -146,7 +146,7 @@ func (m *method) relay(_ any, caller grpc.ServerStream) error {
 		return err
 	}
 	ctx := caller.Context()
-	if t, overHTTP := grpc.ServerTransportStreamFromContext(ctx).(streamTransport); overHTTP {
+	if t, overHTTP := grpc.ServerTransportStreamFromContext(ctx).(transport); overHTTP {
 		t.in.release()
 	}
 	client, headers, err := m.client(ctx)

@@ -17,11 +17,13 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/internal/ports"
+	"github.com/protocluster/workshop/internal/process/processtest"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/test"
@@ -63,10 +65,7 @@ func startNginx(t *testing.T) string {
 
 	dir, address := t.TempDir(), fmt.Sprint("127.0.0.1:", ports.Reserve(t, 1)[0])
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "nginx.conf"), fmt.Appendf(nil, nginxConfig, address, upstream.URL), 0o600))
-	nginx := exec.CommandContext(t.Context(), program, "-p", dir, "-c", "nginx.conf", "-e", "stderr")
-	nginx.Stderr = t.Output()
-	require.NoError(t, nginx.Start())
-	t.Cleanup(func() { _ = nginx.Wait() })
+	processtest.Start(t, exec.Command(program, "-p", dir, "-c", "nginx.conf", "-e", "stderr"))
 	require.Eventually(t, func() bool {
 		conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", address)
 		return err == nil && conn.Close() == nil
@@ -76,48 +75,42 @@ func startNginx(t *testing.T) string {
 
 func TestNginx(t *testing.T) {
 	proxy := startNginx(t)
-	watch := func(t *testing.T, prefix, heartbeat string, opts ...connect.ClientOption) *connect.ServerStreamForClient[counterpb.Count] {
+	watch := func(t *testing.T, prefix, heartbeat string, opts ...connecthttp.Option) connect.ClientStream {
 		t.Helper()
 		t.Parallel()
 		ctx, cancel := context.WithCancel(t.Context()) // a deadline would reach the gateway, which would end the response
 		t.Cleanup(cancel)
 		time.AfterFunc(30*time.Second, cancel)
-		request := connect.NewRequest(&counterpb.WatchRequest{})
-		request.Header().Set("Grain-Identity", t.Name())
-		request.Header().Set("Grain-Heartbeat", heartbeat)
-		client := connect.NewClient[counterpb.WatchRequest, counterpb.Count](http.DefaultClient, proxy+prefix+"/counter.Counter/Watch", opts...)
-		counts, err := client.CallServerStream(ctx, request)
+		ctx, _ = withHeaders(ctx, "Grain-Identity", t.Name(), "Grain-Heartbeat", heartbeat)
+		counts, err := newConnectClient(http.DefaultClient, proxy+prefix+"/counter.Counter", opts...).watch(ctx)
 		require.NoError(t, err)
-		require.True(t, counts.Receive(), "the first message did not arrive: %v", counts.Err())
+		require.NoError(t, counts.Receive(new(counterpb.Count)), "the first message did not arrive")
 		return counts
 	}
-	finish := func(t *testing.T, counts *connect.ServerStreamForClient[counterpb.Count]) {
+	finish := func(t *testing.T, counts connect.ClientStream) {
 		t.Helper()
-		request := connect.NewRequest(&counterpb.AddRequest{Count: 7, Note: "close"})
-		request.Header().Set("Grain-Identity", t.Name())
-		client := connect.NewClient[counterpb.AddRequest, counterpb.Count](http.DefaultClient, proxy+"/counter.Counter/Add")
-		_, err := client.CallUnary(t.Context(), request)
-		require.NoError(t, err)
+		ctx, _ := withHeaders(t.Context(), "Grain-Identity", t.Name())
+		client := newConnectClient(http.DefaultClient, proxy+"/counter.Counter")
+		require.NoError(t, client.add(ctx, &counterpb.AddRequest{Count: 7, Note: "close"}))
 		var total int64
-		for counts.Receive() {
-			total += counts.Msg().GetTotal()
+		for _, n := range totals(t, counts) {
+			total += n
 		}
-		require.NoError(t, counts.Err())
 		assert.Equal(t, int64(7), total)
 	}
 	t.Run("binary messages are not buffered", func(t *testing.T) { finish(t, watch(t, "", "")) })
-	t.Run("JSON messages are not buffered", func(t *testing.T) { finish(t, watch(t, "", "", connect.WithProtoJSON())) })
+	t.Run("JSON messages are not buffered", func(t *testing.T) { finish(t, watch(t, "", "", connecthttp.WithProtoJSON())) })
 	t.Run("heartbeats keep a silent stream open", func(t *testing.T) {
 		counts := watch(t, "/short", "true")
 		for range 2 {
-			require.True(t, counts.Receive(), counts.Err())
+			require.NoError(t, counts.Receive(new(counterpb.Count)))
 		}
 		finish(t, counts)
 	})
 	t.Run("a silent stream without heartbeats fails", func(t *testing.T) {
 		counts := watch(t, "/short", "")
-		require.False(t, counts.Receive())
-		assert.Equal(t, connect.CodeInternal, connect.CodeOf(counts.Err()), counts.Err())
+		err := counts.Receive(new(counterpb.Count))
+		assert.Equal(t, connect.CodeInternal, connect.CodeOf(err), err)
 	})
 	t.Run("blank lines keep a JSON stream open", func(t *testing.T) {
 		t.Parallel()

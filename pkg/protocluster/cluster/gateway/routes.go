@@ -11,7 +11,7 @@ import (
 	"net/http"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2/connecthttp"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -41,7 +41,7 @@ func WithRoute[T any](pattern string, handle func(r *http.Request) (T, error)) O
 				return nil, err
 			}
 			if m, ok := any(result).(proto.Message); ok {
-				return codec("json").Marshal(&decoded{m})
+				return codec("json").marshal(m)
 			}
 			return json.Marshal(result)
 		}
@@ -102,7 +102,7 @@ func (h *handler) serveRoute(g *gateway, route ownRoute, w http.ResponseWriter, 
 	r.Body = io.NopCloser(bytes.NewReader(body))
 	result, err := g.runRoute(route, r)
 	if err != nil {
-		_ = connect.NewErrorWriter().Write(w, r, connectError(err)) // fails only if the caller is gone
+		_ = connecthttp.NewErrorWriter().Write(w, r, connectError(err)) // fails only if the caller is gone
 		return
 	}
 	w.Header().Set("Content-Type", jsonType)
