@@ -23,9 +23,7 @@ import (
 	"github.com/protocluster/workshop/internal/ports"
 )
 
-// The program is not backported, so with v0.16.0 its kind has no edition. There, a reminder calls the method directly, whereas
-// this version posts the call, so each member must continue what the other implementation has stored. The second upgrade
-// finds the records that the first one wrote, and that the release has not kept up to date.
+// Each version must continue the schedules that the other has stored, also while their calls fail.
 func TestService_SchedulesSurviveAnUpdateAndARollback(t *testing.T) {
 	programs := map[string]string{
 		"old": buildService(t, release.Latest(t, checkout), "schedule"),
@@ -79,9 +77,6 @@ func testSchedules(c *scheduleCluster) {
 }
 
 // checkHistory checks that every call was for a time of the schedule, and that no time had two calls.
-//
-// In v0.16.0, a schedule that is set again starts over at its first time. That may repeat one call, on whichever member hosts
-// the wallet by then.
 func checkHistory(t *testing.T, p schedulePlan, h scheduleHistory) {
 	t.Helper()
 	for _, call := range h.Calls {
@@ -90,7 +85,7 @@ func checkHistory(t *testing.T, p schedulePlan, h scheduleHistory) {
 	}
 
 	distinct := slices.Compact(slices.Sorted(slices.Values(h.Calls)))
-	assert.LessOrEqual(t, len(h.Calls)-len(distinct), h.Restarts, "%s has repeated calls: %v", p.wallet(), h.Calls)
+	assert.Len(t, h.Calls, len(distinct), "%s has repeated calls", p.wallet())
 }
 
 // A schedulePlan is a plan of testdata/schedule.
@@ -113,10 +108,7 @@ func (p schedulePlan) wallet() string {
 func (p schedulePlan) path() string { return "/begin?wallet=" + url.QueryEscape(p.wallet()) }
 
 // A scheduleHistory is a history of testdata/schedule.
-type scheduleHistory struct {
-	Calls    []int64
-	Restarts int
-}
+type scheduleHistory struct{ Calls []int64 }
 
 // A scheduleCluster is two members that run testdata/schedule.
 type scheduleCluster struct {
@@ -143,8 +135,7 @@ func (c *scheduleCluster) replace(ctx context.Context, i int, version string) {
 		c.members[i].terminate(ctx)
 	}
 	c.members[i] = launch(c.t, fmt.Sprint(version, i), c.programs[version], "-provider=database", "-store", c.store,
-		"-api", fmt.Sprint("127.0.0.1:", c.ports[i]), "-outage", c.outage,
-		fmt.Sprint("-keep=", c.keep), fmt.Sprint("-released=", version == "old"))
+		"-api", fmt.Sprint("127.0.0.1:", c.ports[i]), "-outage", c.outage, fmt.Sprint("-keep=", c.keep))
 	c.members[i].awaitLog(ctx, "up")
 }
 

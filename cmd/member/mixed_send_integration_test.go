@@ -15,8 +15,7 @@ import (
 	"github.com/protocluster/workshop/internal/ports"
 )
 
-// The members of v0.16.0 neither number nor confirm one-way messages. Each member is replaced at its own address, so a sender must
-// notice that its host has changed its version.
+// Each member is replaced at its own address, so a sender must notice that its host has lost their session.
 func TestService_MixedVersionsPassOneWayMessages(t *testing.T) {
 	old, current := buildService(t, release.Latest(t, checkout), "tally"), buildService(t, checkout, "tally")
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)

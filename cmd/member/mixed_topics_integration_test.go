@@ -15,7 +15,7 @@ import (
 	"github.com/protocluster/workshop/internal/ports"
 )
 
-// The topics of v0.16.0 keep only the subscriptions that a node renews, and never read the store.
+// The subscriptions of grains pass between the versions when a topic moves, and through the store when every member has stopped.
 func TestService_MixedVersionsKeepSubscriptions(t *testing.T) {
 	old, current := buildService(t, release.Latest(t, checkout), "news"), buildService(t, checkout, "news")
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
@@ -48,7 +48,7 @@ func TestService_MixedVersionsKeepSubscriptions(t *testing.T) {
 	members[2].terminate(ctx)
 	members[0].terminate(ctx)
 	start(0, old)
-	expect(0, "publish", 0)
+	expect(0, "publish", 8)
 
 	start(1, current)
 	members[0].terminate(ctx)

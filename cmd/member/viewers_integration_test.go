@@ -20,6 +20,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/internal/release"
 	"github.com/protocluster/workshop/internal/ports"
 )
 
@@ -30,7 +31,7 @@ func TestViewers_TenThousand(t *testing.T) {
 }
 
 func TestViewers_MixedVersions(t *testing.T) {
-	released := buildBackported(t, "show")
+	released := buildService(t, release.Latest(t, checkout), "show")
 	testViewers(t, 300, released, buildService(t, checkout, "show"), released)
 }
 

@@ -32,28 +32,20 @@ type plan struct {
 
 // A history is a wallet's state.
 type history struct {
-	Calls    []int64 // the times that they were for, in Unix milliseconds
-	Started  bool
-	Restarts int // how often a member with -released has set the schedule again
+	Calls []int64 // the times that they were for, in Unix milliseconds
 }
 
 type wallet struct {
 	theater.WalletStepsGrain
 
-	released bool
-	outage   string
-	plan     plan
+	outage string
+	plan   plan
 }
 
 func (w *wallet) OnStart(ctx grain.Context) error {
 	if err := json.Unmarshal([]byte(ctx.Identity().Identity), &w.plan); err != nil || !w.plan.OnStart {
 		return err
 	}
-	h := state.Of[history](ctx)
-	if h.Started && w.released {
-		h.Restarts++
-	}
-	h.Started = true
 	return w.schedule(ctx)
 }
 
@@ -124,7 +116,6 @@ func main() {
 		service.WithPublicRoutes(func(mux *http.ServeMux, node *cluster.Cluster) { routes(mux, node, store) }),
 		service.WithFlags(func(flags *flag.FlagSet) {
 			flags.BoolVar(&keep, "keep", false, "use state.Keep instead of state.Durable")
-			flags.BoolVar(&config.released, "released", false, "this build has the released library")
 			flags.StringVar(&config.outage, "outage", "", "`directory` that exists during an outage")
 		}))
 }
