@@ -12,8 +12,7 @@ import (
 )
 
 // readModelKind returns the projection of docs/guides/event-sourcing.md. After each statement, it calls stored with the
-// position of the last event. For a library without state.BatchProjection, make bench-compare replaces this file with
-// benchmarks/testdata/old/readmodel.go.
+// position of the last event.
 func readModelKind(name string, store state.Store, stored func(position uint64)) cluster.Kind {
 	const insert = `INSERT INTO delivery (position, product, count)
 		SELECT CAST(key AS bigint), value->>0, CAST(value->>1 AS bigint) FROM json_each($1) WHERE true

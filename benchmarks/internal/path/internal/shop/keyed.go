@@ -17,6 +17,9 @@ const (
 	WarehouseWithJournal = "warehouse with a journal"
 )
 
+// MapUnits is a query for the sum of the stored counts in all warehouses of the kind [WarehouseWithMap].
+const MapUnits = `SELECT sum((value->>'Count')::bigint) FROM grain_map`
+
 // JournalUnits is like [MapUnits] for the kind [WarehouseWithJournal].
 const JournalUnits = `SELECT sum((event->>'Count')::bigint) FROM grain_event`
 
@@ -43,7 +46,7 @@ func (w keyedWarehouse) Restock(ctx grain.Context, r *shoppb.RestockRequest) (*s
 
 // mapWarehouseKind follows docs/guides/collections.md.
 func mapWarehouseKind(store state.Store) cluster.Kind {
-	type stock struct{ Products productMap }
+	type stock struct{ Products state.Map[string, Product] }
 	w := keyedWarehouse{
 		find: func(ctx grain.Context, sku string) *Product { return state.Of[stock](ctx).Products.Get(sku) },
 		add: func(ctx grain.Context, delivery *Product) {
