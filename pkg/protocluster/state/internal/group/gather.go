@@ -45,35 +45,35 @@ func (c *congestion) worthWaiting(n int) bool {
 	return congested && n < attainable
 }
 
-// gather lets more calls join the next batch. The caller holds g.mu, which gather releases meanwhile.
-func (g *Group[K, In, Out]) gather(ctx context.Context) {
-	if g.congestion.meanCallers <= fewCallers {
+// gather lets more calls join the next batch. The caller holds b.mu, which gather releases meanwhile.
+func (b *batcher) gather(ctx context.Context) {
+	if b.congestion.meanCallers <= fewCallers {
 		return
 	}
-	g.yield()
-	if len(g.waiting) > 0 && g.congestion.worthWaiting(len(g.waiting)) {
-		g.mu.Unlock()
+	b.yield()
+	if len(b.waiting) > 0 && b.congestion.worthWaiting(len(b.waiting)) {
+		b.mu.Unlock()
 		background.Sleep(ctx, gatherFor)
-		g.mu.Lock()
+		b.mu.Lock()
 	}
 }
 
 // yield lets the callers that are ready join the queue. A new goroutine runs before them, so its batch would have only one call.
-// The caller holds g.mu, which yield releases meanwhile.
-func (g *Group[K, In, Out]) yield() {
+// The caller holds b.mu, which yield releases meanwhile.
+func (b *batcher) yield() {
 	began := time.Now()
-	if began.Before(g.noYieldBefore) {
+	if began.Before(b.noYieldBefore) {
 		return
 	}
 
 	// Yield for as long as that makes the queue grow.
-	for seen := 0; seen < len(g.waiting) && len(g.waiting) < ampleBatch; {
-		seen = len(g.waiting)
-		g.mu.Unlock()
+	for seen := 0; seen < len(b.waiting) && len(b.waiting) < ampleBatch; {
+		seen = len(b.waiting)
+		b.mu.Unlock()
 		runtime.Gosched()
-		g.mu.Lock()
+		b.mu.Lock()
 		if took := time.Since(began); took > slowYield {
-			g.noYieldBefore = began.Add(yieldPeriod * took)
+			b.noYieldBefore = began.Add(yieldPeriod * took)
 			return
 		}
 	}

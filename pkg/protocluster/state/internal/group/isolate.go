@@ -39,10 +39,10 @@ type suspectSet struct {
 
 func (p *suspectSet) isSlow() bool { return p != nil && p.slow }
 
-// A runningBatch is a batch that has started. Its mutable fields are guarded by Group.mu.
-type runningBatch[K comparable, In, Out any] struct {
+// A runningBatch is a batch that has started. Its mutable fields are guarded by batcher.mu.
+type runningBatch struct {
 	began          time.Time
-	calls          []*Call[K, In, Out]
+	calls          []*call
 	carriesSuspect bool // it is a spare batch with a suspected key, so it must soon make room for the others
 
 	isSlowCall bool          // it is the one slow call that may run
@@ -52,33 +52,33 @@ type runningBatch[K comparable, In, Out any] struct {
 }
 
 // maxInFlight returns the maximum number of batches in flight.
-func (g *Group[K, In, Out]) maxInFlight() int {
-	if g.Isolates {
-		return g.Parallel + 1
+func (b *batcher) maxInFlight() int {
+	if b.Isolates {
+		return b.Parallel + 1
 	}
-	return g.Parallel
+	return b.Parallel
 }
 
 // takeSpareBatch dequeues the call of a spare batch, if there is one, and returns its suspect set. It prefers a key that is not
-// suspected, and avoids large calls and the keys in flight, whose rows may be locked. The caller holds g.mu, as it does for the next
+// suspected, and avoids large calls and the keys in flight, whose rows may be locked. The caller holds b.mu, as it does for the next
 // six methods.
-func (g *Group[K, In, Out]) takeSpareBatch() ([]*Call[K, In, Out], *suspectSet) {
-	inFlight := make(map[K]bool)
-	for _, f := range g.inFlight {
+func (b *batcher) takeSpareBatch() ([]*call, *suspectSet) {
+	inFlight := make(map[keyHash]bool)
+	for _, f := range b.inFlight {
 		for _, c := range f.calls {
-			inFlight[c.Key] = true
+			inFlight[c.key] = true
 		}
 	}
-	eligible := func(c *Call[K, In, Out]) bool {
-		if c.withdrawn || inFlight[c.Key] || g.suspects[c.Key].isSlow() {
+	eligible := func(c *call) bool {
+		if c.withdrawn || inFlight[c.key] || b.suspects[c.key].isSlow() {
 			return false
 		}
-		return g.Size == nil || g.Size(c.In) < maxBytes
+		return c.size < maxBytes
 	}
 
-	i := slices.IndexFunc(g.waiting, eligible)
-	for newest, c := range slices.Backward(g.waiting) { // the oldest have arrived with the slow calls, and may be like them
-		if eligible(c) && g.suspects[c.Key] == nil {
+	i := slices.IndexFunc(b.waiting, eligible)
+	for newest, c := range slices.Backward(b.waiting) { // the oldest have arrived with the slow calls, and may be like them
+		if eligible(c) && b.suspects[c.key] == nil {
 			i = newest
 			break
 		}
@@ -86,27 +86,27 @@ func (g *Group[K, In, Out]) takeSpareBatch() ([]*Call[K, In, Out], *suspectSet) 
 	if i < 0 {
 		return nil, nil
 	}
-	c := g.waiting[i]
+	c := b.waiting[i]
 	c.started = true
-	g.waiting = slices.Delete(g.waiting, i, i+1)
-	return []*Call[K, In, Out]{c}, g.suspects[c.Key]
+	b.waiting = slices.Delete(b.waiting, i, i+1)
+	return []*call{c}, b.suspects[c.key]
 }
 
 // nextSuspectSet returns the set that the next regular batch is taken from. A slow key goes first, unless one is running.
-func (g *Group[K, In, Out]) nextSuspectSet() *suspectSet {
-	if len(g.suspects) == 0 {
+func (b *batcher) nextSuspectSet() *suspectSet {
+	if len(b.suspects) == 0 {
 		return nil
 	}
 	now := time.Now()
-	if now.After(g.nextCleanupAt) {
-		maps.DeleteFunc(g.suspects, func(_ K, p *suspectSet) bool { return now.Sub(p.lastSeenAt) > suspectSetTTL })
-		g.nextCleanupAt = now.Add(time.Second)
+	if now.After(b.nextCleanupAt) {
+		maps.DeleteFunc(b.suspects, func(_ keyHash, p *suspectSet) bool { return now.Sub(p.lastSeenAt) > suspectSetTTL })
+		b.nextCleanupAt = now.Add(time.Second)
 	}
 
 	var others []*suspectSet // in the order of the queue
 	var slow *suspectSet     // the one that has gone longest without running
-	for _, c := range g.waiting {
-		switch p := g.suspects[c.Key]; {
+	for _, c := range b.waiting {
+		switch p := b.suspects[c.key]; {
 		case c.withdrawn:
 		case !p.isSlow():
 			others = append(others, p)
@@ -118,7 +118,7 @@ func (g *Group[K, In, Out]) nextSuspectSet() *suspectSet {
 		}
 	}
 	switch {
-	case slow != nil && !g.slowCallIsRunning():
+	case slow != nil && !b.slowCallIsRunning():
 		slow.lastRunAt = now
 		return slow
 	case len(others) == 0:
@@ -127,34 +127,34 @@ func (g *Group[K, In, Out]) nextSuspectSet() *suspectSet {
 	return others[0]
 }
 
-func (g *Group[K, In, Out]) slowCallIsRunning() bool {
-	return slices.ContainsFunc(g.inFlight, func(f *runningBatch[K, In, Out]) bool { return f.isSlowCall })
+func (b *batcher) slowCallIsRunning() bool {
+	return slices.ContainsFunc(b.inFlight, func(f *runningBatch) bool { return f.isSlowCall })
 }
 
 // allOvertaken reports whether each batch in flight has been overtaken, or comes from one that was.
-func (g *Group[K, In, Out]) allOvertaken() bool {
-	return !slices.ContainsFunc(g.inFlight, func(f *runningBatch[K, In, Out]) bool { return f.timeLimit == 0 })
+func (b *batcher) allOvertaken() bool {
+	return !slices.ContainsFunc(b.inFlight, func(f *runningBatch) bool { return f.timeLimit == 0 })
 }
 
 // interruptOvertaken interrupts the earlier batches that would long have ended at the pace of quick, which has just succeeded.
-func (g *Group[K, In, Out]) interruptOvertaken(quick *runningBatch[K, In, Out]) {
+func (b *batcher) interruptOvertaken(quick *runningBatch) {
 	took := time.Since(quick.began)
-	for _, f := range g.inFlight[:slices.Index(g.inFlight, quick)] {
+	for _, f := range b.inFlight[:slices.Index(b.inFlight, quick)] {
 		expected := took * time.Duration(max(1, len(f.calls)/len(quick.calls)))
 		if timeLimit := slowBatch + 2*expected; time.Since(f.began) >= timeLimit {
 			f.timeLimit = timeLimit
-			g.markOvertaken(f)
+			b.markOvertaken(f)
 		}
 	}
 }
 
 // markOvertaken interrupts f, unless it can be the one slow call.
-func (g *Group[K, In, Out]) markOvertaken(f *runningBatch[K, In, Out]) {
+func (b *batcher) markOvertaken(f *runningBatch) {
 	if f.interrupt == nil {
 		return
 	}
 	f.overtaken = true
-	if len(f.calls) == 1 && !g.slowCallIsRunning() {
+	if len(f.calls) == 1 && !b.slowCallIsRunning() {
 		f.isSlowCall = true
 	}
 	if !f.isSlowCall {
@@ -163,68 +163,68 @@ func (g *Group[K, In, Out]) markOvertaken(f *runningBatch[K, In, Out]) {
 }
 
 // splitIntoSuspectSets assigns the keys of batch to new suspect sets.
-func (g *Group[K, In, Out]) splitIntoSuspectSets(batch []*Call[K, In, Out], timeLimit time.Duration) {
-	if g.suspects == nil {
-		g.suspects = make(map[K]*suspectSet)
+func (b *batcher) splitIntoSuspectSets(batch []*call, timeLimit time.Duration) {
+	if b.suspects == nil {
+		b.suspects = make(map[keyHash]*suspectSet)
 	}
 	for calls := range slices.Chunk(batch, (len(batch)+maxSuspectSets-1)/maxSuspectSets) {
 		p := &suspectSet{slow: len(batch) == 1, lastRunAt: time.Now(), lastSeenAt: time.Now(), timeLimit: timeLimit}
 		for _, c := range calls {
-			if p.slow || !g.suspects[c.Key].isSlow() {
-				g.suspects[c.Key] = p
+			if p.slow || !b.suspects[c.key].isSlow() {
+				b.suspects[c.key] = p
 			}
 		}
 	}
 }
 
 // runInterruptibly is like run for the whole batch of f, which it lets a later batch interrupt.
-func (g *Group[K, In, Out]) runInterruptibly(ctx context.Context, f *runningBatch[K, In, Out]) error {
+func (b *batcher) runInterruptibly(ctx context.Context, f *runningBatch) error {
 	ctx, interrupt := context.WithCancel(ctx)
 	defer interrupt()
-	g.mu.Lock()
+	b.mu.Lock()
 	f.interrupt = interrupt
 	switch {
 	case f.isSlowCall: // it may take as long as it needs
 	case f.timeLimit > 0:
 		defer time.AfterFunc(f.timeLimit, func() {
-			g.mu.Lock()
-			defer g.mu.Unlock()
-			g.markOvertaken(f)
+			b.mu.Lock()
+			defer b.mu.Unlock()
+			b.markOvertaken(f)
 		}).Stop()
 	case f.carriesSuspect:
 		defer time.AfterFunc(slowBatch, interrupt).Stop()
 	}
-	g.mu.Unlock()
+	b.mu.Unlock()
 
-	err := g.run(ctx, f.calls)
+	err := b.run(ctx, f.calls)
 	if err != nil && ctx.Err() != nil {
 		err = failAll(f.calls, errInterrupted)
 	}
-	g.updateSuspects(f, err)
+	b.updateSuspects(f, err)
 	return err
 }
 
 // updateSuspects updates the suspect sets after the batch of f has ended with err.
-func (g *Group[K, In, Out]) updateSuspects(f *runningBatch[K, In, Out], err error) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
+func (b *batcher) updateSuspects(f *runningBatch, err error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
 
 	f.interrupt = nil
 	took := time.Since(f.began)
 	switch {
 	case f.overtaken:
-		g.splitIntoSuspectSets(f.calls, f.timeLimit)
-	case took >= g.Timeout:
-		g.splitIntoSuspectSets(f.calls, 0)
+		b.splitIntoSuspectSets(f.calls, f.timeLimit)
+	case took >= b.Timeout:
+		b.splitIntoSuspectSets(f.calls, 0)
 	case err == nil:
-		g.interruptOvertaken(f)
-		if stillSlow := f.isSlowCall && took > slowBatch+g.fastest; stillSlow || len(g.suspects) == 0 {
+		b.interruptOvertaken(f)
+		if stillSlow := f.isSlowCall && took > slowBatch+b.fastest; stillSlow || len(b.suspects) == 0 {
 			return
 		}
 		for _, c := range f.calls {
-			mayClear := f.isSlowCall || !g.suspects[c.Key].isSlow() // a slow key is cleared only by a quick call of its own
+			mayClear := f.isSlowCall || !b.suspects[c.key].isSlow() // a slow key is cleared only by a quick call of its own
 			if c.Err == nil && mayClear {
-				delete(g.suspects, c.Key)
+				delete(b.suspects, c.key)
 			}
 		}
 	}
