@@ -104,11 +104,11 @@ func visitsOfCalls(t *testing.T, n int) map[string]int {
 // visits returns the number of rows that the calls of s have visited.
 func (s *Store) visits() int {
 	o := &s.outbox
-	n := s.identities.visits + s.replyExpiries.visits + s.schedules.visits +
-		s.events.byIdentity.visits + s.events.byKind.visits + s.reminders.byName.visits + s.reminders.byWake.visits +
-		o.byID.visits + o.byReceiver.visits + o.byScanKey.visits + o.undelayed.visits + o.timed.visits + o.queued.visits
+	n := s.identities.order.visits + s.replyExpiries.order.visits + s.schedules.order.visits +
+		s.events.byIdentity.order.visits + s.events.byKind.order.visits + s.reminders.byName.order.visits + s.reminders.byWake.order.visits +
+		o.byID.order.visits + o.byReceiver.order.visits + o.byScanKey.order.visits + o.undelayed.order.visits + o.timed.order.visits + o.queued.order.visits
 	for _, ix := range s.indexes {
-		n += ix.entries.visits + ix.stale.visits
+		n += ix.entries.order.visits + ix.stale.order.visits
 	}
 	return n
 }

@@ -36,6 +36,11 @@ func TestSortedSet_AgreesWithAMap(t *testing.T) {
 		n := random.IntN(size)
 		set.put(n)
 		model[n] = true
+		if i%4 == 0 { // so that a later element reuses a slot
+			n = random.IntN(size)
+			set.remove(n)
+			delete(model, n)
+		}
 		if i%100 == 0 {
 			check()
 		}
@@ -48,6 +53,6 @@ func TestSortedSet_AgreesWithAMap(t *testing.T) {
 		}
 	}
 	if !set.empty() {
-		t.Errorf("the set has %d blocks after every element was removed, want none", len(set.blocks))
+		t.Errorf("the set has %d blocks after every element was removed, want none", len(set.order.blocks))
 	}
 }
