@@ -10,7 +10,7 @@
 //     catches up with stale identities: those that a member without the index has saved, as in a rolling update.
 //   - A repairer (repair.go) runs beside it. It rewrites all entries if the keys may have changed: when the executable is
 //     another one (build.go), when the sample at its start finds a wrong entry (sample.go), and when a member has left that may
-//     have saved other keys. The hosts share what they know in a stored record (record.go).
+//     have saved other keys. The hosts share what they know in a stored record (package agreement).
 //   - A query (query.go) reads entries together with their states, and checks that they match.
 //
 // Invariant: a query never silently misses an identity, except between a change of the keys and the end of its repair. While the

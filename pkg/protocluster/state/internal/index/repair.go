@@ -10,6 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/index/agreement"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
@@ -28,7 +29,7 @@ const (
 )
 
 // A repairer rewrites the entries of an index whose keys may have changed. Every host runs one. They agree through the index's
-// [repairRecord] on whether a scan is due, who runs it, and how far it has come.
+// [agreement.Record] on whether a scan is due, who runs it, and how far it has come.
 type repairer struct {
 	indexer
 
@@ -70,7 +71,7 @@ func (rp *repairer) run(ctx context.Context) {
 
 // step updates the record, and scans one batch if that is this member's job. It reports whether another batch should follow.
 func (rp *repairer) step(ctx context.Context) (more bool, _ error) {
-	r, err := loadRecord(ctx, rp.store, rp.id)
+	r, err := agreement.Load(ctx, rp.store, rp.id)
 	if err != nil {
 		return false, err
 	}
@@ -79,17 +80,17 @@ func (rp *repairer) step(ctx context.Context) (more bool, _ error) {
 		return false, nil
 	}
 
-	if r.updateHosts(ids, host{ID: self, Build: rp.build}) || rp.sampleFailed {
+	if r.UpdateHosts(ids, agreement.Host{ID: self, Build: rp.build}) || rp.sampleFailed {
 		if rp.sampleFailed {
-			r.markHostsSuspect()
+			r.MarkHostsSuspect()
 		}
-		if err := r.save(ctx, rp.store, rp.id); err != nil {
+		if err := r.Save(ctx, rp.store, rp.id); err != nil {
 			return false, err
 		}
 		rp.sampleFailed = false
 	}
-	if r.version != rp.seenVersion {
-		rp.seenVersion = r.version
+	if r.Version != rp.seenVersion {
+		rp.seenVersion = r.Version
 		rp.changedAt = time.Now()
 	}
 
@@ -102,7 +103,7 @@ func (rp *repairer) step(ctx context.Context) (more bool, _ error) {
 		rp.sampleFailed = rp.sampled && !correct
 		return rp.sampleFailed, err
 	}
-	if r.Done || r.scannerID() != self || !rp.recordIsStable(&r) {
+	if r.Done || r.ScannerID() != self || !rp.recordIsStable(&r) {
 		return false, nil
 	}
 	return rp.scan(ctx, &r)
@@ -123,8 +124,8 @@ func (rp *repairer) hosts() (self string, all []string) {
 	return me.ID, all
 }
 
-func (rp *repairer) recordIsStable(r *repairRecord) bool {
-	if r.hasMixedBuilds() {
+func (rp *repairer) recordIsStable(r *agreement.Record) bool {
+	if r.HasMixedBuilds() {
 		return time.Since(rp.changedAt) >= mixedStableTime
 	}
 	return time.Since(rp.changedAt) >= stableTime
@@ -132,7 +133,7 @@ func (rp *repairer) recordIsStable(r *repairRecord) bool {
 
 // scan rewrites the entries of the next batch of identities, and records that in r. The store skips an identity that changes
 // meanwhile, whose activation has written its entries.
-func (rp *repairer) scan(ctx context.Context, r *repairRecord) (more bool, _ error) {
+func (rp *repairer) scan(ctx context.Context, r *agreement.Record) (more bool, _ error) {
 	batch, last, err := rp.nextBatch(ctx, &rp.position, func(ctx context.Context, limit int) ([]string, error) {
 		return rp.store.Identities(ctx, rp.id.Kind, "", r.LastScanned, limit)
 	})
@@ -146,10 +147,10 @@ func (rp *repairer) scan(ctx context.Context, r *repairRecord) (more bool, _ err
 	}
 
 	r.LastScanned, r.Done = last, last == ""
-	if err := r.save(ctx, rp.store, rp.id); err != nil {
+	if err := r.Save(ctx, rp.store, rp.id); err != nil {
 		return false, err
 	}
-	rp.seenVersion = r.version
+	rp.seenVersion = r.Version
 	if r.Done {
 		rp.log.Info("state: an index is up to date with this build")
 	}

@@ -8,7 +8,7 @@
 // events in memory, and replays them to undo a failed handler.
 //
 // Each event takes one version of the identity, but so does a save that has no events. A missing version is therefore not always a
-// lost event. Saves carry a stamp that says how many versions have no event (gaps); stamp.go has the format and its limits.
+// lost event. Saves carry a stamp that says how many versions have no event (gaps); package stamp has the format and its limits.
 //
 // Invariants:
 //

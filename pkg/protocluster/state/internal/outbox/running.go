@@ -115,7 +115,7 @@ func interruptDropped(ctx context.Context, tables inspect.Tables, attempts []*At
 
 	for i, p := range attempts {
 		if !slices.Contains(existing, p.ID) && !slices.Contains(existing, placeholders[i]) {
-			p.interruptDropped(placeholders[i])
+			p.InterruptDropped(placeholders[i])
 		}
 	}
 	return nil

@@ -1,6 +1,6 @@
 // Package reminder sends each stored reminder to its identity when it is due. That includes the reminders of schedules.
 // A schedule is a grain's rule for when to call one of its own methods, and its reminder holds its next time. In a driver.Change,
-// reminders are in the field Appointments.
+// reminders are in the field Appointments. Until they are saved, an activation keeps them in [Changes].
 //
 // A reminder is a row with the time of its next occurrence (row.go). The rows are divided into 32 slots by identity,
 // and each slot has a scheduler (scheduler.go), which is itself a virtual actor. Every second, it reads the rows that

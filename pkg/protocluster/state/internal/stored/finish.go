@@ -298,7 +298,7 @@ func (sf *stepFinisher) notifyParts(e *batchEntry, plan commit.Plan) {
 	}
 
 	sf.endSlowCallIfDone()
-	if len(e.reminders) > 0 {
+	if len(e.reminders.All) > 0 {
 		sf.inbox.Withdraw(e.consumedPosts, s.posted)
 	}
 	if e.erase {

@@ -130,7 +130,7 @@ func (sv *saver) prepare(c *changes) transaction {
 		Indexes:  sv.index.ForSave(c.indexKeys),
 	}
 	c.mapRows.AddTo(change)
-	sv.addReminders(change, lastOfEach(c.reminders, reminderName))
+	sv.addReminders(change, lastOfEach(c.reminders.All, reminderName))
 
 	tx := transaction{change: change, erase: c.erase, keptTopics: c.resubscribed}
 	if sv.history != nil {

@@ -1,4 +1,5 @@
-package journal
+// Package stamp packs a count of gaps, which are versions without an event, into the Writer field of each save of a journal.
+package stamp
 
 import (
 	"math"
@@ -7,8 +8,6 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
 
-// This file packs a count of gaps, which are versions without an event, into the Writer field of each save.
-//
 // A version without an event is not necessarily a lost event, because a change that only
 // stores a reply or a reminder also takes a version. To tell the two apart, a journal stamps
 // Change.Writer. The stamp asserts how many versions have no event:
@@ -29,9 +28,9 @@ import (
 // Releases up to v0.3.0 recognize a stamp only if every version since the snapshot has an event.
 const (
 	unknownTotalGaps = 1<<12 - 1
-	// maxGaps is the most versions without an event that a stamp can assert since the snapshot. A
+	// MaxGaps is the most versions without an event that a stamp can assert since the snapshot. A
 	// snapshot is due after half as many.
-	maxGaps      = 255
+	MaxGaps      = 255
 	hashValues   = 1<<27 - 1 // number of values of the hash, which is never zero
 	maxWideCount = 1<<31 - 1
 	randomMask   = 1<<24 - 1
@@ -47,8 +46,8 @@ const (
 // goldenRatio is scaled to 64 bits. The top bits of a product with it are a good hash.
 const goldenRatio = 0x9e3779b97f4a7c15
 
-// unknownCount is an event count that no journal has.
-const unknownCount = math.MaxUint64
+// UnknownCount is an event count that no journal has.
+const UnknownCount = math.MaxUint64
 
 // versionHash returns a nonzero 27-bit hash, so that small numbers are never stamps.
 func versionHash(version uint64) uint64 { return max(1, version*goldenRatio>>(64-27)) }
@@ -58,28 +57,35 @@ func wideMask(version, random uint64) uint64 {
 	return (version<<randomWidth | random) * goldenRatio >> (64 - 39)
 }
 
-func (t Tally) stamp(version uint64) uint64 {
-	switch total := version - t.eventCount; {
-	case t.eventCountKnown && total < unknownTotalGaps:
-		return t.narrowStamp(version, total)
-	case t.eventCountKnown && t.eventCount <= maxWideCount:
-		return t.wideStamp(version)
-	}
-	return t.narrowStamp(version, unknownTotalGaps)
+// A Stamp is what a save asserts about its journal. The zero value is that of a journal without events.
+type Stamp struct {
+	Events uint64 // the number of events, or UnknownCount
+	Gaps   uint64 // the number of versions since the snapshot that have no event; at most MaxGaps
 }
 
-func (t Tally) narrowStamp(version, total uint64) uint64 {
-	hashPlusGaps := (versionHash(version)-1+t.gapsSinceSnapshot)%hashValues + 1 // wraps around, skipping zero
+// Writer returns the Change.Writer of a change that leads to version.
+func (s Stamp) Writer(version uint64) uint64 {
+	switch total := version - s.Events; {
+	case s.Events != UnknownCount && total < unknownTotalGaps:
+		return s.narrow(version, total)
+	case s.Events <= maxWideCount:
+		return s.wide(version)
+	}
+	return s.narrow(version, unknownTotalGaps)
+}
+
+func (s Stamp) narrow(version, total uint64) uint64 {
+	hashPlusGaps := (versionHash(version)-1+s.Gaps)%hashValues + 1 // wraps around, skipping zero
 	return hashPlusGaps<<hashShift | total<<randomWidth | rand.Uint64()&randomMask
 }
 
-// wideStamp returns a wide stamp that no release can mistake for a narrow one.
-func (t Tally) wideStamp(version uint64) uint64 {
+// wide returns a wide stamp that no release can mistake for a narrow one.
+func (s Stamp) wide(version uint64) uint64 {
 	for {
 		random := rand.Uint64() & randomMask
-		masked := (t.eventCount<<wideGapsWidth | t.gapsSinceSnapshot) ^ wideMask(version, random)
+		masked := (s.Events<<wideGapsWidth | s.Gaps) ^ wideMask(version, random)
 		writer := masked<<randomWidth | random
-		if writer>>hashShift != 0 && narrowGaps(writer, version) > maxGaps {
+		if writer>>hashShift != 0 && narrowGaps(writer, version) > MaxGaps {
 			return writer
 		}
 	}
@@ -90,36 +96,26 @@ func narrowGaps(writer, version uint64) uint64 {
 	return (writer>>hashShift + hashValues - versionHash(version)) % hashValues
 }
 
-// readStamp reports whether r is stamped. It returns the event count or unknownCount, and the number of
-// versions since the snapshot that have no event.
-func readStamp(r driver.Record) (count, gaps uint64, stamped bool) {
+// Read returns the stamp of r, and reports whether it has one, as it does if a journal has saved it.
+func Read(r driver.Record) (s Stamp, stamped bool) {
 	if r.Writer>>hashShift == 0 {
-		return unknownCount, 0, false
+		return Stamp{Events: UnknownCount}, false
 	}
 
-	mostGaps := min(maxGaps, r.Version-r.Taken)
-	gaps = narrowGaps(r.Writer, r.Version)
+	mostGaps := min(MaxGaps, r.Version-r.Taken)
+	gaps := narrowGaps(r.Writer, r.Version)
 	if isNarrow := gaps <= mostGaps; isNarrow {
 		if total := r.Writer >> randomWidth & unknownTotalGaps; total != unknownTotalGaps {
-			return r.Version - total, gaps, true
+			return Stamp{Events: r.Version - total, Gaps: gaps}, true
 		}
-		return unknownCount, gaps, true
+		return Stamp{Events: UnknownCount, Gaps: gaps}, true
 	}
 
 	wide := r.Writer>>randomWidth ^ wideMask(r.Version, r.Writer&randomMask)
-	count, gaps = wide>>wideGapsWidth, wide&maxGaps
+	count, gaps := wide>>wideGapsWidth, wide&MaxGaps
 	tooManyForNarrow := count+unknownTotalGaps <= r.Version
 	if gaps <= mostGaps && tooManyForNarrow {
-		return count, gaps, true
+		return Stamp{Events: count, Gaps: gaps}, true
 	}
-	return unknownCount, 0, false
-}
-
-// ErasedStamp returns the Change.Writer of a change that leads to version and leaves no events.
-func ErasedStamp(version uint64) uint64 { return Tally{eventCountKnown: true}.stamp(version) }
-
-// Stamped reports whether a journal has saved r.
-func Stamped(r driver.Record) bool {
-	_, _, stamped := readStamp(r)
-	return stamped
+	return Stamp{Events: UnknownCount}, false
 }
