@@ -71,6 +71,9 @@ func (i internals) Receive(address string, m wire.Message) error {
 	return inbound{i.r}.deliverMessage(link.Peer{Address: address}, m)
 }
 
+// Node returns what receives the batches of the connections.
+func (i internals) Node() link.Node { return inbound{i.r} }
+
 // CountRejected adds the rejection of m to the result of Rejected.
 func (i internals) CountRejected(m wire.Message, why error) { i.r.endpoint.Bounce(m, why) }
 

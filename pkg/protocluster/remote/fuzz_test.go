@@ -1,11 +1,13 @@
-package remote
+package remote_test
 
 import (
 	"log/slog"
 	"testing"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
+	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/remote/internal/link"
 )
 
@@ -17,10 +19,14 @@ func FuzzReceive(f *testing.F) {
 	if _, err := system.SpawnNamed(actor.PropsFromFunc(func(actor.Context) {}), "echo"); err != nil {
 		f.Fatal(err)
 	}
-	r := inbound{New(system, Configure("127.0.0.1", 0, WithTypes(Instance{})))}
+	types, err := remote.NewTypes(remote.Instance{})
+	if err != nil {
+		f.Fatal(err)
+	}
+	r := remote.New(system, remote.Configure("127.0.0.1", 0)).Internal(bridge.Key{}).Node()
 	f.Add([]byte("\n\x06string\x12\x04echo\x1a\x02me\"\x02\x01\x00*\x02\x00\x002\x02\x01\x00:\x02\x02\x00B\x02hi"))
 	f.Add([]byte("\n\x06string\x12\x04echo\x1a\x02me\"\x01\x01*\x01\x072\x01\x01:\x01\x02B\x02hi"))
-	b := wire.NewReader(r.types, "client-x")
+	b := wire.NewReader(types, "client-x")
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		if err := b.Read(raw); err != nil {
 			return

@@ -18,25 +18,25 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// wire is a connection for sending raw HTTP/2 frames.
-type wire struct {
+// http2Conn is a connection for sending raw HTTP/2 frames.
+type http2Conn struct {
 	net.Conn
 	*http2.Framer
 }
 
-func dialWire(t testing.TB, n *testkit.Network, address string) *wire {
+func dialHTTP2(t testing.TB, n *testkit.Network, address string) *http2Conn {
 	t.Helper()
 	conn, err := n.Host("intruder").Dial(t.Context(), address)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
-	w := &wire{conn, http2.NewFramer(conn, conn)}
+	w := &http2Conn{conn, http2.NewFramer(conn, conn)}
 	w.ReadMetaHeaders = hpack.NewDecoder(4096, nil)
 	return w
 }
 
-func (w *wire) greet(t testing.TB) {
+func (w *http2Conn) greet(t testing.TB) {
 	t.Helper()
 	if _, err := io.WriteString(w, http2.ClientPreface); err != nil {
 		t.Fatal(err)
@@ -47,7 +47,7 @@ func (w *wire) greet(t testing.TB) {
 }
 
 // open starts stream id with the headers of a call and any additional ones.
-func (w *wire) open(t testing.TB, id uint32, more ...string) {
+func (w *http2Conn) open(t testing.TB, id uint32, more ...string) {
 	t.Helper()
 	var block bytes.Buffer
 	e := hpack.NewEncoder(&block)
@@ -73,7 +73,7 @@ func message(compressed byte, length uint32, content string) []byte {
 }
 
 // ending reads until stream id or the connection ends, and describes how it ended.
-func (w *wire) ending(id uint32) string {
+func (w *http2Conn) ending(id uint32) string {
 	_ = w.SetReadDeadline(time.Now().Add(10 * time.Minute))
 	for {
 		f, err := w.ReadFrame()
@@ -107,32 +107,32 @@ func TestBadHTTP(t *testing.T) {
 	}
 	for _, row := range []struct {
 		name   string
-		act    func(t *testing.T, w *wire)
+		act    func(t *testing.T, w *http2Conn)
 		want   []string // acceptable endings
 		within time.Duration
 	}{
-		{"silence", func(*testing.T, *wire) {}, []string{"EOF", "reset"}, 6 * time.Second},
-		{"half a preface", func(_ *testing.T, w *wire) { _, _ = io.WriteString(w, http2.ClientPreface[:10]) }, []string{"EOF", "reset"}, 6 * time.Second},
-		{"noise", func(_ *testing.T, w *wire) { _, _ = io.WriteString(w, strings.Repeat("noise", 100)) }, []string{"EOF", "reset"}, time.Second},
-		{"slow headers", func(t *testing.T, w *wire) {
+		{"silence", func(*testing.T, *http2Conn) {}, []string{"EOF", "reset"}, 6 * time.Second},
+		{"half a preface", func(_ *testing.T, w *http2Conn) { _, _ = io.WriteString(w, http2.ClientPreface[:10]) }, []string{"EOF", "reset"}, 6 * time.Second},
+		{"noise", func(_ *testing.T, w *http2Conn) { _, _ = io.WriteString(w, strings.Repeat("noise", 100)) }, []string{"EOF", "reset"}, time.Second},
+		{"slow headers", func(t *testing.T, w *http2Conn) {
 			w.greet(t)
 			_ = w.WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: []byte{0x83}})
 		}, []string{"EOF", "goaway"}, 3 * time.Minute},
-		{"idle connection", func(t *testing.T, w *wire) { w.greet(t) }, []string{"goaway"}, 3 * time.Minute},
-		{"huge headers", func(t *testing.T, w *wire) { w.greet(t); w.open(t, 1, "x", strings.Repeat("x", 100_000)) },
+		{"idle connection", func(t *testing.T, w *http2Conn) { w.greet(t) }, []string{"goaway"}, 3 * time.Minute},
+		{"huge headers", func(t *testing.T, w *http2Conn) { w.greet(t); w.open(t, 1, "x", strings.Repeat("x", 100_000)) },
 			[]string{"reset", "goaway", "EOF"}, time.Second},
-		{"message of 4 GiB", func(t *testing.T, w *wire) {
+		{"message of 4 GiB", func(t *testing.T, w *http2Conn) {
 			w.greet(t)
 			w.open(t, 1)
 			_ = w.WriteData(1, false, message(0, 1<<32-1, "x"))
 		}, []string{"grpc-status=8 grpc-message=grpc: received message larger than max"}, time.Second},
-		{"compressed bomb", func(t *testing.T, w *wire) {
+		{"compressed bomb", func(t *testing.T, w *http2Conn) {
 			w.greet(t)
 			w.open(t, 1, "grpc-encoding", "gzip")
 			_ = w.WriteData(1, false, message(1, 4, "bomb"))
 		}, []string{"Decompressor is not installed for grpc-encoding \"gzip\""}, time.Second},
-		{"unknown method", func(t *testing.T, w *wire) { w.greet(t); w.open(t, 1, ":path", "/x") }, []string{"reset PROTOCOL_ERROR", "goaway", "EOF"}, time.Second},
-		{"rapid reset", func(t *testing.T, w *wire) {
+		{"unknown method", func(t *testing.T, w *http2Conn) { w.greet(t); w.open(t, 1, ":path", "/x") }, []string{"reset PROTOCOL_ERROR", "goaway", "EOF"}, time.Second},
+		{"rapid reset", func(t *testing.T, w *http2Conn) {
 			w.greet(t)
 			go func() { // drain the responses so that the server does not block
 				_, _ = io.Copy(io.Discard, w.Conn)
@@ -149,7 +149,7 @@ func TestBadHTTP(t *testing.T) {
 			bubble(t, func(t *testing.T, n *testkit.Network) {
 				healthy, b := start(t, on(n, "healthy")), start(t, on(n, "b"))
 				b.echo(t, "echo")
-				w, begin := dialWire(t, n, b.Address()), time.Now()
+				w, begin := dialHTTP2(t, n, b.Address()), time.Now()
 				row.act(t, w)
 				got, ok := w.ending(1), false
 				for _, want := range row.want {
