@@ -39,7 +39,7 @@ func TestSeenFailure_AfterAnyTwoRuns(t *testing.T) {
 			r.First().TraceFile = page
 		}
 		v := rn.Judge(r, "")
-		rn.recordAttempt(v, suite.Options{}, tested)
+		rn.RecordAttempt(v, suite.Options{}, tested)
 		return v
 	}
 	rounds := []int{unseededRound, 2, crashingRound, 5, noRound}

@@ -153,7 +153,7 @@ func (rn *Runner) conclude(ctx context.Context, t *trial) (*report.Verdict, erro
 			rn.term.EraseStatus()
 		}
 		if !t.parts.isEarly {
-			rn.recordAttempt(v, o, t.tested)
+			rn.RecordAttempt(v, o, t.tested)
 		}
 	}
 	if o.Seed == 0 && (o.Run == "" || v.Kind == report.Passed) {
@@ -222,8 +222,8 @@ func (rn *Runner) runSuite(ctx context.Context, exercises []*course.Exercise, o 
 	return suite.Run(ctx, rn.course.Root, exercises, o)
 }
 
-// recordAttempt saves the outcome of a run with options o in the learner's progress, and adds to v what the progress says about it.
-func (rn *Runner) recordAttempt(v *report.Verdict, o suite.Options, tested learner.Fingerprints) {
+// RecordAttempt saves the outcome of a run with options o in the learner's progress, and adds to v what the progress says about it.
+func (rn *Runner) RecordAttempt(v *report.Verdict, o suite.Options, tested learner.Fingerprints) {
 	rn.tracker.Update(v.Exercise, func(record *progress.Record) {
 		v.Earlier = rn.earlierFailure(v.Result, record.Seen, tested)
 		record.Runs++

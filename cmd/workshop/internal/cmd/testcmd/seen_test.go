@@ -1,4 +1,4 @@
-package runner_test
+package testcmd_test
 
 import (
 	"fmt"
