@@ -49,6 +49,9 @@ var table = []row{
 const versionCheck = "return next.Version == stored.Version+1"
 
 func TestTable_FirstAndLastRowsOnTheFake(t *testing.T) {
+	if testing.Short() {
+		t.Skip("compiles exercises, which a learner may have changed")
+	}
 	checkRows(t, labproc.Fake, table[0], table[len(table)-1])
 }
 

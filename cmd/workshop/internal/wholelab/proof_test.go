@@ -64,6 +64,9 @@ func judgeAsWholeCluster(t *testing.T, cast wholelab.Cast, flags ...string) (out
 }
 
 func TestMember_PassesRoundsOneToFive(t *testing.T) {
+	if testing.Short() {
+		t.Skip("compiles exercises, which a learner may have changed")
+	}
 	output, err := judgeAsWholeCluster(t, referenceCast())
 	require.NoError(t, err, output)
 	assert.Contains(t, output, "--- PASS: TestRound5_AnyFaults")
@@ -71,6 +74,9 @@ func TestMember_PassesRoundsOneToFive(t *testing.T) {
 }
 
 func TestMember_HasTheEnvOfWholeCluster(t *testing.T) {
+	if testing.Short() {
+		t.Skip("reads a chapter, which a learner may have changed")
+	}
 	c := loadCourse(t)
 	e, err := c.Exercise(wholelab.Exercise)
 	require.NoError(t, err)
