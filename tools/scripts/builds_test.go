@@ -47,29 +47,39 @@ func TestInPackageTests_CompileAtMostOneOtherPackageAgain(t *testing.T) {
 	}
 }
 
-func TestMakeTest_CompilesNoExercise(t *testing.T) {
-	stubs, err := filepath.Glob("../../exercises_test/testdata/stubs/*/*")
-	require.NoError(t, err)
-	require.NotEmpty(t, stubs)
-	var exercises []string
-	for _, dir := range stubs {
-		_, name, _ := strings.Cut(dir, "/stubs/")
-		exercises = append(exercises, module+"/chapters/"+name)
-	}
-
+// dependenciesOfMakeTest returns the packages in each test program that make test builds.
+func dependenciesOfMakeTest(t *testing.T) map[string][]string {
+	t.Helper()
 	commands := strings.Join(linesOf(t, "make", "--dry-run", "test"), " ")
 	packages := slices.DeleteFunc(strings.Fields(commands), func(word string) bool {
 		return !strings.HasPrefix(word, module+"/") && !strings.HasPrefix(word, "./")
 	})
 	require.NotEmpty(t, packages, "make test names no packages in: %s", commands)
 
+	dependencies := make(map[string][]string)
 	for _, line := range linesOf(t, "go", append([]string{"list", "-test", `-f={{.ImportPath}} {{join .Deps " "}}`}, packages...)...) {
-		pkg, dependencies, _ := strings.Cut(line, " ")
-		for dependency := range strings.FieldsSeq(dependencies) {
-			isExercise := slices.ContainsFunc(exercises, func(e string) bool { return strings.HasPrefix(dependency+"/", e+"/") })
-			if isExercise && strings.HasSuffix(pkg, ".test") {
-				t.Errorf("%s imports %s, so make test fails while a learner is editing that exercise.\n"+
-					"Remove the import, or move the test to a package that make test leaves out.", pkg, dependency)
+		if fields := strings.Fields(line); strings.HasSuffix(fields[0], ".test") {
+			dependencies[fields[0]] = fields[1:]
+		}
+	}
+	return dependencies
+}
+
+func TestMakeTest_CompilesNeitherExercisesNorSQLite(t *testing.T) {
+	stubs, err := filepath.Glob("../../exercises_test/testdata/stubs/*/*")
+	require.NoError(t, err)
+	require.NotEmpty(t, stubs)
+	reasons := map[string]string{"modernc.org/sqlite/lib": "which takes long to compile"}
+	for _, dir := range stubs {
+		_, name, _ := strings.Cut(dir, "/stubs/")
+		reasons[module+"/chapters/"+name] = "which doesn't compile while a learner is editing it"
+	}
+
+	for program, dependencies := range dependenciesOfMakeTest(t) {
+		for pkg, reason := range reasons {
+			if slices.ContainsFunc(dependencies, func(d string) bool { return strings.HasPrefix(d+"/", pkg+"/") }) {
+				t.Errorf("make test builds %s with %s, %s.\n"+
+					"Remove the import, or move the test to a package that make test leaves out.", program, pkg, reason)
 			}
 		}
 	}
