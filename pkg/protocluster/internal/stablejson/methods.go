@@ -1,0 +1,138 @@
+package stablejson
+
+import (
+	"cmp"
+	"encoding"
+	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
+	"errors"
+	"reflect"
+	"slices"
+	"strconv"
+)
+
+// This file makes encoding/json/v2 call the methods that wrote and read the stored data: MarshalJSON, MarshalText and their
+// counterparts. It would prefer the newer methods AppendText, MarshalJSONTo and UnmarshalJSONFrom, even if a type only inherits
+// them, as struct{ uuid.UUID } does.
+
+//nolint:gochecknoglobals // constants
+var (
+	olderMarshalers = jsonv2.WithMarshalers(jsonv2.JoinMarshalers(
+		jsonv2.MarshalToFunc(callOlderMarshaler[jsonv2.MarshalerTo]),
+		jsonv2.MarshalToFunc(callOlderMarshaler[encoding.TextAppender])))
+
+	olderUnmarshalers = jsonv2.WithUnmarshalers(jsonv2.JoinUnmarshalers(
+		jsonv2.UnmarshalFromFunc(callUnmarshalJSON),
+		jsonv2.UnmarshalFromFunc(callUnmarshalText)))
+)
+
+// callOlderMarshaler encodes a value that has a newer method. It passes on a struct that has only the older one.
+func callOlderMarshaler[Newer any](e *jsontext.Encoder, pointer Newer) error {
+	v := reflect.ValueOf(pointer).Elem()
+	if isStandard(v.Type()) {
+		return errors.ErrUnsupported
+	}
+	if nameIsNext(e.StackIndex(e.StackDepth())) {
+		name, err := keyText(v)
+		return cmp.Or(err, e.WriteToken(jsontext.String(name)))
+	}
+
+	switch m := any(pointer).(type) {
+	case json.Marshaler:
+		return jsonv2.MarshalEncode(e, struct{ json.Marshaler }{m})
+	case encoding.TextMarshaler:
+		return jsonv2.MarshalEncode(e, struct{ encoding.TextMarshaler }{m})
+	}
+	return CheckType(v.Type())
+}
+
+// keyText returns the name under which a map has the key.
+func keyText(key reflect.Value) (string, error) {
+	m, ok := reflect.TypeAssert[encoding.TextMarshaler](key)
+	switch {
+	case key.Kind() == reflect.String:
+		return key.String(), nil
+	case !ok && key.CanInt():
+		return strconv.FormatInt(key.Int(), 10), nil
+	case !ok && key.CanUint():
+		return strconv.FormatUint(key.Uint(), 10), nil
+	case !ok && key.CanAddr(): // the actual key points to it
+		return keyText(key.Addr())
+	case !ok, key.Kind() == reflect.Pointer && key.IsNil():
+		return "", nil
+	}
+	text, err := m.MarshalText()
+	return string(text), err
+}
+
+// callUnmarshalJSON also decodes a map's key if that has UnmarshalText too, which encoding/json/v2 would call instead.
+func callUnmarshalJSON(d *jsontext.Decoder, u json.Unmarshaler) error {
+	if _, readsText := u.(encoding.TextUnmarshaler); !readsText && nameIsNext(d.StackIndex(d.StackDepth())) {
+		return errors.ErrUnsupported
+	}
+	text, err := d.ReadValue()
+	if err != nil {
+		return err
+	}
+	return asFatal(u.UnmarshalJSON(text))
+}
+
+func callUnmarshalText(d *jsontext.Decoder, u encoding.TextUnmarshaler) error {
+	token, err := d.ReadToken()
+	switch {
+	case err != nil, token.Kind() == 'n':
+		return err
+	case token.Kind() != '"':
+		return asFatal(errors.New("json: " + reflect.TypeOf(u).String() + " must be decoded from a string"))
+	}
+	return asFatal(u.UnmarshalText([]byte(token.String())))
+}
+
+// asFatal turns the error of an unmarshaler into one that ends decoding. After any other, version 1 goes on, and reports only the first.
+func asFatal(err error) error {
+	if _, mismatch := errors.AsType[*json.UnmarshalTypeError](err); err == nil || mismatch {
+		return err
+	}
+	return &jsontext.SyntacticError{Err: err}
+}
+
+// nameIsNext reports whether an array or object of the given kind and length continues with the name of a member.
+func nameIsNext(kind jsontext.Kind, length int64) bool { return kind == '{' && length%2 == 0 }
+
+// isStandard reports whether t belongs to a standard package with newer methods, which agree with the older ones.
+func isStandard(t reflect.Type) bool {
+	packages := []string{"crypto/x509", "encoding/json", "log/slog", "math/big", "net", "net/netip", "regexp", "time", "uuid"}
+	return slices.Contains(packages, t.PkgPath())
+}
+
+func hasNewerMarshaler(t reflect.Type) bool {
+	return !isStandard(t) && (implements[jsonv2.MarshalerTo](t) || implements[encoding.TextAppender](t))
+}
+
+func hasNewerUnmarshaler(t reflect.Type) bool {
+	return !isStandard(t) && implements[jsonv2.UnmarshalerFrom](t)
+}
+
+// marshals reports whether *t has one of the older marshalers.
+func marshals(t reflect.Type) bool { return isMarshaler(reflect.PointerTo(t)) }
+
+// isMarshaler is like marshals for t itself.
+func isMarshaler(t reflect.Type) bool {
+	return t.Implements(reflect.TypeFor[json.Marshaler]()) || t.Implements(reflect.TypeFor[encoding.TextMarshaler]())
+}
+
+// encodesItself reports whether a marshaler writes v. One with a pointer receiver does so only if v is addressable.
+func encodesItself(v reflect.Value) bool {
+	return isMarshaler(v.Type()) || v.CanAddr() && marshals(v.Type())
+}
+
+// unmarshals reports whether *t has one of the older unmarshalers.
+func unmarshals(t reflect.Type) bool {
+	return implements[json.Unmarshaler](t) || implements[encoding.TextUnmarshaler](t)
+}
+
+// implements reports whether *t implements the interface I.
+func implements[I any](t reflect.Type) bool {
+	return reflect.PointerTo(t).Implements(reflect.TypeFor[I]())
+}

@@ -1,0 +1,130 @@
+package stablejson_test
+
+import (
+	"crypto/x509"
+	"encoding/json"
+	"encoding/json/jsontext"
+	"errors"
+	"log/slog"
+	"math/big"
+	"net"
+	"net/netip"
+	"reflect"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+	"uuid"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
+)
+
+type (
+	// orderID overrides MarshalText, but inherits AppendText.
+	orderID struct{ uuid.UUID }
+	// streamed has only the newer methods, which must never be called.
+	streamed struct{ A int }
+	// withJSON and withText add older methods.
+	withJSON struct{ streamed }
+	withText struct{ streamed }
+	// level is a key that is written as a number, because only its pointer has MarshalText.
+	level int
+	// defaulted has only an unmarshaler.
+	defaulted struct{ A int }
+)
+
+func (id orderID) MarshalText() ([]byte, error) { return []byte("order-" + id.String()), nil }
+func (id *orderID) UnmarshalText(text []byte) error {
+	return id.UUID.UnmarshalText([]byte(strings.TrimPrefix(string(text), "order-")))
+}
+
+var errNewer = errors.New("a newer method was called")
+
+func (streamed) MarshalJSONTo(*jsontext.Encoder) error      { return errNewer }
+func (*streamed) UnmarshalJSONFrom(*jsontext.Decoder) error { return errNewer }
+
+func (w withJSON) MarshalJSON() ([]byte, error)     { return json.Marshal(w.A) }
+func (w *withJSON) UnmarshalJSON(data []byte) error { return json.Unmarshal(data, &w.A) }
+
+func (w withText) MarshalText() ([]byte, error)     { return json.Marshal(w.A) }
+func (w *withText) UnmarshalText(text []byte) error { return json.Unmarshal(text, &w.A) }
+
+func (level) AppendText([]byte) ([]byte, error) { return nil, errNewer }
+func (*level) MarshalText() ([]byte, error)     { return nil, errNewer }
+
+func (d *defaulted) UnmarshalJSON([]byte) error { d.A = 1; return nil }
+
+func TestOlderMethods_TakePrecedence(t *testing.T) {
+	const id = `"order-ffffffff-ffff-ffff-ffff-ffffffffffff"`
+	for want, v := range map[string]any{
+		id:                  orderID{uuid.Max()},
+		`{` + id + `:null}`: map[orderID]*orderID{{uuid.Max()}: nil},
+		`[1]`:               []withJSON{{streamed{1}}},
+		`{"2":"3","4":"5"}`: map[withText]*withText{{streamed{4}}: {streamed{5}}, {streamed{2}}: {streamed{3}}},
+		`{"6":7}`:           map[level]int{6: 7},
+		`{"A":8,"B":[9]}`: struct {
+			inner
+			B []withJSON
+		}{inner{8}, []withJSON{{streamed{9}}}},
+	} {
+		require.NoError(t, stablejson.CheckType(reflect.TypeOf(v)))
+		data, err := stablejson.Marshal(v)
+		require.NoError(t, err, want)
+		assert.Equal(t, want, string(data))
+
+		got := reflect.New(reflect.TypeOf(v))
+		require.NoError(t, stablejson.UnmarshalStrict(data, got.Interface()), want)
+		assert.Equal(t, v, got.Elem().Interface())
+	}
+}
+
+func TestOlderMethods_TakePrecedenceInAnInterface(t *testing.T) {
+	data, err := stablejson.Marshal(map[string]any{"a": []any{withText{streamed{1}}, &withJSON{streamed{2}}}})
+	require.NoError(t, err)
+	assert.JSONEq(t, `{"a":["1",2]}`, string(data))
+
+	_, err = stablejson.Marshal([]any{streamed{}})
+	assert.ErrorContains(t, err, "earlier releases ignore")
+}
+
+// These are the standard types that have both a newer and an older method.
+func TestStandardTypes_WriteWhatMarshalTextDoes(t *testing.T) {
+	oid, err := x509.ParseOID("1.2.3")
+	require.NoError(t, err)
+	for _, v := range []interface{ MarshalText() ([]byte, error) }{
+		oid, slog.LevelWarn, new(slog.LevelVar), big.NewFloat(1.5), big.NewRat(1, 2), net.IP{1, 2, 3, 4}, net.IP{}, netip.Addr{},
+		netip.MustParseAddrPort("[::1]:2"), netip.MustParsePrefix("::/8"), regexp.MustCompile("a+"), time.Unix(1, 2).UTC(), uuid.Max(),
+	} {
+		require.NoError(t, stablejson.CheckType(reflect.Indirect(reflect.ValueOf(v)).Type()))
+		want, err := v.MarshalText()
+		require.NoError(t, err)
+		got, err := stablejson.Marshal([]any{v})
+		require.NoError(t, err)
+		assert.Equal(t, `["`+string(want)+`"]`, string(got))
+	}
+}
+
+func TestCheckType(t *testing.T) {
+	for want, v := range map[string]any{
+		"add MarshalJSON and UnmarshalJSON": streamed{},
+		"give the embedded field a name":    struct{ json.Number }{},
+		"inherits an unmarshaler": struct {
+			defaulted
+			B int // the unmarshaler would not read it
+		}{},
+		"remove the name":          tagged("°C", 0),
+		"remove each option":       tagged(",case:strict", 0),
+		"remove the option string": tagged(",string", literal("")),
+		"an exported name": struct {
+			one `json:"x,omitzero"` // encoding/json/v2 would drop it
+		}{},
+	} {
+		assert.ErrorContains(t, stablejson.CheckType(reflect.TypeOf(v)), want)
+	}
+	for _, v := range []any{date{}, defaulted{}, json.Number(""), json.RawMessage{}, big.Int{}, tagged("a,omitempty,omitzero,string", 0)} {
+		assert.NoError(t, stablejson.CheckType(reflect.TypeOf(v)))
+	}
+}
