@@ -1,6 +1,9 @@
 package stablejson
 
-import "reflect"
+import (
+	"reflect"
+	"slices"
+)
 
 // A Member describes a member of the JSON object of a struct.
 type Member struct {
@@ -21,4 +24,35 @@ func Members(t reflect.Type) (members []Member) {
 		members = append(members, Member{Name: f.name, Type: f.typ, Index: f.index, Omitted: omitted, Quoted: f.quoted})
 	}
 	return members
+}
+
+// IsShadowed reports whether the object of the struct type t lacks its field f, or one that f promotes, because another has the same name.
+func IsShadowed(t reflect.Type, f reflect.StructField) bool {
+	return isShadowed(t, f.Index, []reflect.Type{t})
+}
+
+// isShadowed implements IsShadowed for the field at index, which the structs in outer promote.
+func isShadowed(t reflect.Type, index []int, outer []reflect.Type) bool {
+	f := t.FieldByIndex(index)
+	inner := pointee(f.Type)
+	switch {
+	case !visible(f):
+		return false
+	case !Promotes(f):
+		return !slices.ContainsFunc(fieldsOf(t), func(member field) bool { return slices.Equal(member.index, index) })
+	case slices.Contains(outer, inner):
+		return true
+	}
+
+	for g := range inner.Fields() {
+		if isShadowed(t, slices.Concat(index, g.Index), append(outer, inner)) {
+			return true
+		}
+	}
+	return false
+}
+
+// Promotes reports whether f is an embedded struct whose fields become members of the enclosing object.
+func Promotes(f reflect.StructField) bool {
+	return visible(f) && f.Anonymous && !parseTag(f).named && pointee(f.Type).Kind() == reflect.Struct
 }

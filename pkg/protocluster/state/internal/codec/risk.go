@@ -1,7 +1,6 @@
 package codec
 
 import (
-	"cmp"
 	"encoding"
 	"encoding/json"
 	"reflect"
@@ -11,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/mapfield"
 )
 
@@ -60,10 +60,10 @@ func nestedRisk(t reflect.Type, seen map[reflect.Type]roundTripRisk) (r roundTri
 	case reflect.Slice, reflect.Array:
 		return nestedRisk(t.Elem(), seen)
 	case reflect.Struct:
-		if hasNameConflict(t, make(map[string]bool), nil) {
-			return dropsFields
-		}
 		for _, f := range storedFields(t) {
+			if stablejson.IsShadowed(t, f) {
+				return dropsFields
+			}
 			if !f.IsExported() && f.Type.Kind() == reflect.Pointer {
 				r = max(r, lossy) // the decoder cannot allocate it
 			}
@@ -119,24 +119,6 @@ func storedFields(t reflect.Type) (fields []reflect.StructField) {
 		}
 	}
 	return fields
-}
-
-// hasNameConflict reports whether two fields of t, including promoted ones, have the same
-// JSON name. The encoder silently omits at least one of them.
-func hasNameConflict(t reflect.Type, names map[string]bool, outer []reflect.Type) bool {
-	if slices.Contains(outer, t) {
-		return true
-	}
-	return slices.ContainsFunc(storedFields(t), func(f reflect.StructField) bool {
-		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-		if inner := indirect(f.Type); f.Anonymous && name == "" && inner.Kind() == reflect.Struct {
-			return hasNameConflict(inner, names, append(outer, t))
-		}
-		name = cmp.Or(name, f.Name)
-		taken := names[name]
-		names[name] = true
-		return taken
-	})
 }
 
 // hidesAllFields reports whether t is a struct that has fields, but none that JSON can see.
