@@ -7,6 +7,7 @@ import (
 	"encoding/json/jsontext"
 	jsonv2 "encoding/json/v2"
 	"errors"
+	"fmt"
 	"reflect"
 	"slices"
 	"strconv"
@@ -18,18 +19,36 @@ import (
 
 //nolint:gochecknoglobals // constants
 var (
-	olderMarshalers = jsonv2.WithMarshalers(jsonv2.JoinMarshalers(
-		jsonv2.MarshalToFunc(callOlderMarshaler[jsonv2.MarshalerTo]),
-		jsonv2.MarshalToFunc(callOlderMarshaler[encoding.TextAppender])))
+	olderMarshalers = newOlderMarshalers(func(reflect.Value) bool { return false })
 
 	olderUnmarshalers = jsonv2.WithUnmarshalers(jsonv2.JoinUnmarshalers(
 		jsonv2.UnmarshalFromFunc(callUnmarshalJSON),
 		jsonv2.UnmarshalFromFunc(callUnmarshalText)))
 )
 
+// marshalers returns the option that calls the older marshalers of the inspected value.
+func (in *inspection) marshalers() jsonv2.Options {
+	if !in.hasCopies {
+		return olderMarshalers
+	}
+	addresses := in.addresses
+	return newOlderMarshalers(func(v reflect.Value) bool { return dependsOnAddress(v.Type()) && !addresses[v.UnsafeAddr()] })
+}
+
+// newOlderMarshalers returns such an option. The function isCopy reports whether a value stands in for one that isn't addressable.
+func newOlderMarshalers(isCopy func(reflect.Value) bool) jsonv2.Options {
+	call := func(e *jsontext.Encoder, pointer any) error {
+		v := reflect.ValueOf(pointer).Elem()
+		return callOlderMarshaler(e, v, isCopy(v))
+	}
+	return jsonv2.WithMarshalers(jsonv2.JoinMarshalers(
+		jsonv2.MarshalToFunc(func(e *jsontext.Encoder, pointer jsonv2.MarshalerTo) error { return call(e, pointer) }),
+		jsonv2.MarshalToFunc(func(e *jsontext.Encoder, pointer encoding.TextAppender) error { return call(e, pointer) })))
+}
+
 // callOlderMarshaler encodes a value that has a newer method. It passes on a struct that has only the older one.
-func callOlderMarshaler[Newer any](e *jsontext.Encoder, pointer Newer) error {
-	v := reflect.ValueOf(pointer).Elem()
+// A method with a pointer receiver doesn't apply to a copy.
+func callOlderMarshaler(e *jsontext.Encoder, v reflect.Value, isCopy bool) error {
 	if isStandard(v.Type()) {
 		return errors.ErrUnsupported
 	}
@@ -38,13 +57,30 @@ func callOlderMarshaler[Newer any](e *jsontext.Encoder, pointer Newer) error {
 		return cmp.Or(err, e.WriteToken(jsontext.String(name)))
 	}
 
-	switch m := any(pointer).(type) {
+	receiver := v.Addr()
+	if isCopy {
+		receiver = v
+	}
+	switch m := receiver.Interface().(type) {
 	case json.Marshaler:
 		return jsonv2.MarshalEncode(e, struct{ json.Marshaler }{m})
 	case encoding.TextMarshaler:
 		return jsonv2.MarshalEncode(e, struct{ encoding.TextMarshaler }{m})
+	case jsonv2.MarshalerTo, encoding.TextAppender:
+		return cmp.Or(CheckType(v.Type()), fmt.Errorf("only a pointer to %v has MarshalJSON or MarshalText; use one", v.Type()))
 	}
-	return CheckType(v.Type())
+	return errors.ErrUnsupported
+}
+
+// dependsOnAddress reports whether t has a newer marshaler, and its preferred older one has a pointer receiver.
+func dependsOnAddress(t reflect.Type) bool {
+	if t.Kind() == reflect.Pointer || !hasNewerMarshaler(t) {
+		return false
+	}
+	if implements[json.Marshaler](t) {
+		return !t.Implements(reflect.TypeFor[json.Marshaler]())
+	}
+	return !isMarshaler(t)
 }
 
 // keyText returns the name under which a map has the key.

@@ -128,3 +128,38 @@ func TestCheckType(t *testing.T) {
 		assert.NoError(t, stablejson.CheckType(reflect.TypeOf(v)))
 	}
 }
+
+// millis inherits the marshalers of time.Time, but only its pointer has MarshalJSON.
+type millis struct{ time.Time }
+
+func (m *millis) MarshalJSON() ([]byte, error) { return json.Marshal(m.UnixMilli()) }
+
+// pointed has marshalers only as a pointer.
+type pointed struct{ A int }
+
+func (*pointed) MarshalText() ([]byte, error)      { return []byte("text"), nil }
+func (*pointed) AppendText([]byte) ([]byte, error) { return nil, errNewer }
+
+func TestPointerMarshaler_WritesOnlyAddressableValues(t *testing.T) {
+	at := millis{time.Unix(1, 5).UTC()}
+	const inherited = `"1970-01-01T00:00:01.000000005Z"`
+	type both struct {
+		Field millis
+		List  []millis
+		ByKey map[string]millis
+		Any   any
+	}
+	all := both{at, []millis{at}, map[string]millis{"k": at}, at}
+	const rest = `,"List":[1000],"ByKey":{"k":` + inherited + `},"Any":` + inherited + `}`
+	for want, v := range map[string]any{
+		inherited:                      at,
+		`1000`:                         &at,
+		`{"Field":` + inherited + rest: all,
+		`{"Field":1000` + rest:         &all,
+		`[{"A":1},"text"]`:             []any{pointed{1}, &pointed{2}},
+	} {
+		data, err := stablejson.MarshalStrict(v)
+		require.NoError(t, err)
+		assert.Equal(t, want, string(data))
+	}
+}
