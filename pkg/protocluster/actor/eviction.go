@@ -27,9 +27,11 @@ func (e *eviction) decline() {
 	}
 }
 
-// evict queues e for a local actor. The actor calls the functions of e, unless it stops first.
-func (s *System) evict(pid *PID, e *eviction) {
-	if c := s.local(pid); c != nil {
+// EvictUnless is like [System.Poison], but an actor that has pending continuations by then keeps running. It calls declined
+// instead, and settled once it has none. If exempt returns true by then, it keeps running too, and calls both at once.
+func (i internals) EvictUnless(pid *PID, exempt func() bool, declined, settled func()) {
+	if c := i.s.local(pid); c != nil {
+		e := &eviction{exempt: exempt, declined: declined, settled: settled}
 		_ = c.post(Envelope{Message: e}) // an error means that it has stopped
 	}
 }

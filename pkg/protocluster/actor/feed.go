@@ -8,8 +8,8 @@ import "github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 // A streamTransport is a Transport that can wait for room before it sends a reply.
 type streamTransport interface{ Feed(f *grains.Feed) }
 
-// respondOnStream is like Respond, but a reply to the other node that f belongs to waits in f, and skips any middleware.
-func (c Context) respondOnStream(f *grains.Feed, message any) {
+// RespondThrough is like Respond, but a reply to the other node that f belongs to waits in f, and skips any middleware.
+func (internals) RespondThrough(c Context, f *grains.Feed, message any) {
 	node := c.cell.system.attachment.Load()
 	to := c.sender
 	t, supportsStreams := node.transport.(streamTransport)

@@ -6,17 +6,18 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
-// allowInterrupt sets the class of the continuation that the handler has just registered, whose message will be delivered
+// AllowInterruptAs sets the class of the continuation that the handler has just registered, whose message will be delivered
 // again if it never runs. The actor calls interrupted if it gives up on the continuation.
-func (c *cell) allowInterrupt(class grains.Await, interrupted func()) {
-	k := c.extras.pending[len(c.extras.pending)-1]
+func (internals) AllowInterruptAs(c Context, class grains.Await, interrupted func()) {
+	pending := c.cell.extras.pending
+	k := pending[len(pending)-1]
 	k.class, k.interrupted = class, interrupted
 }
 
-// interrupt keeps a graceful stop of a local actor from waiting for the continuations of the classes up to the given one.
+// InterruptUpTo keeps a graceful stop of a local actor from waiting for the continuations of the classes up to the given one.
 // It neither begins a stop nor cuts any other work short.
-func (s *System) interrupt(pid *PID, upTo grains.Await) {
-	if c := s.local(pid); c != nil {
+func (i internals) InterruptUpTo(pid *PID, upTo grains.Await) {
+	if c := i.s.local(pid); c != nil {
 		c.postSystem(inTurn(func() { c.ensureExtras().interrupted = max(c.ensureExtras().interrupted, upTo) }))
 	}
 }

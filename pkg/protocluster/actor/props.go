@@ -155,9 +155,9 @@ func WithSenderMiddleware(m ...func(next SendFunc) SendFunc) PropsOption {
 	return func(p *Props) { own := p.own(); own.senders = append(own.senders, m...) }
 }
 
-// withOuterSenderMiddleware is like [WithSenderMiddleware], but places m outside any
+// WithOuterSenderMiddleware is like [WithSenderMiddleware], but places m outside any
 // middleware added earlier.
-func withOuterSenderMiddleware(m ...func(next SendFunc) SendFunc) PropsOption {
+func (statics) WithOuterSenderMiddleware(m ...func(next SendFunc) SendFunc) PropsOption {
 	return func(p *Props) { own := p.own(); own.senders = slices.Concat(m, own.senders) }
 }
 
@@ -185,10 +185,10 @@ func WithValue(key, val any) PropsOption {
 // Value returns the value that [WithValue] associated with key, or nil.
 func (p *Props) Value(key any) any { return p.value.get(key) }
 
-// withLifecycle makes f intercept [Started], [Terminated], [ReceiveTimeout],
+// WithLifecycle makes f intercept [Started], [Terminated], [ReceiveTimeout],
 // [Restarting], [Stopping] and [Stopped]. f runs outside all middleware, and calls next
 // to pass the message on.
-func withLifecycle(f func(ctx Context, next ReceiveFunc)) PropsOption {
+func (statics) WithLifecycle(f func(ctx Context, next ReceiveFunc)) PropsOption {
 	return func(p *Props) { p.own().lifecycle = f }
 }
 
@@ -210,9 +210,9 @@ func WithAfterStop(f AfterStop) PropsOption {
 	}})
 }
 
-// withUnasked makes [Context.Respond] call f when the message has no sender. f runs on
+// WithUnasked makes [Context.Respond] call f when the message has no sender. f runs on
 // the responding goroutine. If it returns false, the reply becomes a dead letter.
-func withUnasked(f func(ctx Context, reply any) (taken bool)) PropsOption {
+func (statics) WithUnasked(f func(ctx Context, reply any) (taken bool)) PropsOption {
 	return func(p *Props) { p.own().unasked = f }
 }
 

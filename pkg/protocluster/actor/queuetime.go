@@ -44,11 +44,11 @@ func (c *cell) stamped(item any) any {
 	return w
 }
 
-// waited returns how long the current message was in the mailbox. Only the actor may call it.
-func (c *cell) waited() time.Duration {
-	item, _ := c.batch.Last()
+// Waited returns how long the message of c was in the mailbox, or zero if that was not measured. Only the actor may call it.
+func (internals) Waited(c Context) time.Duration {
+	item, _ := c.cell.batch.Last()
 	if w, ok := item.(*sizedMessage); ok && w.arrived != 0 {
-		return max(time.Since(c.epoch())-w.arrived, 0)
+		return max(time.Since(c.cell.epoch())-w.arrived, 0)
 	}
 	return 0
 }

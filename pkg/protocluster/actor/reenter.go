@@ -11,10 +11,10 @@ import (
 // future may never complete.
 const finishTimeout = 30 * time.Second
 
-// withReentry adds middleware for continuations, which [WithReceiverMiddleware] does not
+// WithReentry adds middleware for continuations, which [WithReceiverMiddleware] does not
 // see. [Context.ReenterAfter] calls f with its own Context and registers the continuation
 // that f returns. Middleware added earlier is outermost.
-func withReentry(f func(ctx Context, then grains.Continuation) grains.Continuation) PropsOption {
+func (statics) WithReentry(f func(ctx Context, then grains.Continuation) grains.Continuation) PropsOption {
 	return func(p *Props) {
 		own := p.own()
 		if outer := own.reentry; outer != nil {
@@ -35,7 +35,7 @@ type continuation struct {
 	number      uint64       // so does this
 	incarnation uint64       // the instance that registered the continuation
 	place       int          // index in its continuations set
-	class       grains.Await // see cell.allowInterrupt
+	class       grains.Await // see internals.AllowInterruptAs
 	ofTick      bool         // the original message is a grains.Tick
 	interrupted func()       // called if the actor gives up on the continuation; may be nil
 }
@@ -81,10 +81,10 @@ func (c Context) ReenterAfter(f *Future, then func(value any, err error)) {
 	})
 }
 
-// busy reports whether a local actor is handling a message, has queued messages, or has
+// Busy reports whether a local actor is handling a message, has queued messages, or has
 // pending continuations. It does not block.
-func (s *System) busy(pid *PID) bool {
-	c := s.local(pid)
+func (i internals) Busy(pid *PID) bool {
+	c := i.s.local(pid)
 	return c != nil && c.busy()
 }
 
@@ -142,12 +142,12 @@ func (c *cell) poisoned() {
 	c.startFinishTimer()
 }
 
-// finishActor stops a local actor after its current message and its pending continuations,
+// Finish stops a local actor after its current message and its pending continuations,
 // waiting up to 30 seconds for the latter. Unlike [System.Stop], it does not cancel the
 // actor's Contexts in the meantime. Other queued messages are not handled.
 // [WithPoisonedChildren] applies as it does to a [PoisonPill].
-func (s *System) finishActor(pid *PID) {
-	c := s.local(pid)
+func (i internals) Finish(pid *PID) {
+	c := i.s.local(pid)
 	if c == nil {
 		return
 	}

@@ -2,11 +2,11 @@ package actor
 
 import "errors"
 
-// relay returns a copy of c whose sender is a new future that stands in for c's sender. However
+// Relay returns a copy of c whose sender is a new future that stands in for c's sender. However
 // that future is completed, then receives the message that would complete the original in the
 // same way. The stand-in has the original's address, and deadlock detection and cancellation
 // see through it.
-func (c Context) relay(then func(reply any)) Context {
+func (internals) Relay(c Context, then func(reply any)) Context {
 	both := &struct {
 		future    Future
 		requester requester

@@ -116,9 +116,9 @@ func (s *System) ID() string {
 	return s.id
 }
 
-// rename changes the system's ID. Package cluster calls it when a removed node rejoins as
+// Rename changes the system's ID. Package cluster calls it when a removed node rejoins as
 // a new member, so that the system ID matches the member ID.
-func (s *System) rename(id string) { s.renamed.Store(&id) }
+func (i internals) Rename(id string) { i.s.renamed.Store(&id) }
 
 // Address returns the node's host:port, or "local" until [System.Attach] is called.
 func (s *System) Address() string { return s.attachment.Load().address }
@@ -226,11 +226,11 @@ func (s *System) ended() {
 	}
 }
 
-// callerPID returns the PID of the actor whose handler is running on the calling goroutine,
+// Caller returns the PID of the actor whose handler is running on the calling goroutine,
 // or nil if there is none in this system. It returns nil on goroutines that a handler
 // started.
-func (s *System) callerPID() *PID {
-	if c := s.caller(); c != nil {
+func (i internals) Caller() *PID {
+	if c := i.s.caller(); c != nil {
 		return &c.pid
 	}
 	return nil
@@ -374,9 +374,9 @@ func waitFor(ctx context.Context, done <-chan struct{}, who string) error {
 	}
 }
 
-// handleMissing registers take to be called for messages to nonexistent local actors
+// HandleMissing registers take to be called for messages to nonexistent local actors
 // whose IDs start with prefix. take returns true if it accepted the message, and must not
 // block. A nil take removes the handler for prefix.
-func (s *System) handleMissing(prefix string, take func(id string, e Envelope) bool) {
-	s.missing.Add(prefix, take)
+func (i internals) HandleMissing(prefix string, take func(id string, e Envelope) bool) {
+	i.s.missing.Add(prefix, take)
 }

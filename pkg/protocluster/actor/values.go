@@ -19,20 +19,20 @@ type messageWithValues struct {
 
 type contextKey struct{}
 
-// withValues returns a copy of c that has the values of ctx, which must be derived from
+// WithValues returns a copy of c that has the values of ctx, which must be derived from
 // c. Cancellation and the deadline are unchanged. It is intended for middleware.
-func (c Context) withValues(ctx context.Context) Context {
+func (statics) WithValues(c Context, ctx context.Context) Context { //nolint:revive // c is the context
 	c.message = &messageWithValues{ctx, c.ownScope(), c.Message()}
 	return c
 }
 
-// newScope returns a context for withScope. It has no deadline, and is canceled when the actor is stopped or suspended.
-func (c Context) newScope() (context.Context, context.CancelCauseFunc) {
+// NewScope returns a context for WithScope. It has no deadline, and is canceled when the actor of c is stopped or suspended.
+func (internals) NewScope(c Context) (context.Context, context.CancelCauseFunc) {
 	return context.WithCancelCause(c.cell.life.Context(c.number, time.Time{}))
 }
 
-// withScope returns a copy of c that is done when scope is. The message of c must have no deadline.
-func (c Context) withScope(scope context.Context) Context {
+// WithScope returns a copy of c that is done when scope is. The message of c must have no deadline.
+func (internals) WithScope(c Context, scope context.Context) Context { //nolint:revive // c is the context
 	scoped := &messageWithValues{scope: scope, message: c.message}
 	if v, ok := c.message.(*messageWithValues); ok {
 		scoped.values, scoped.message = v.values, v.message
@@ -41,7 +41,7 @@ func (c Context) withScope(scope context.Context) Context {
 	return c
 }
 
-// ownScope returns the argument of withScope, or nil.
+// ownScope returns the argument of WithScope, or nil.
 func (c Context) ownScope() context.Context {
 	if v, ok := c.message.(*messageWithValues); ok {
 		return v.scope

@@ -2,7 +2,7 @@
 //
 //	system.Internal(bridge.Key{}).Kill(pid)
 //
-// The operations are listed in the files bridge*.go of actor, remote and cluster.
+// The operations are the methods of the types that the files bridge*.go of actor, remote and cluster declare.
 package bridge
 
 // Key is the argument of each function or method named Internal. Its field keeps code outside the library
