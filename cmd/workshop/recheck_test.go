@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/cli/clitest"
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
@@ -29,6 +30,20 @@ func TestRecheck_KeepsProgressFromEarlierRelease(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, 2, p.Exercises["9.1"].Hints)
 	assert.Equal(t, 7, p.Exercises["9.1"].Runs)
+}
+
+// Release v0.17.0 asked for a recheck by clearing the fingerprint of the tests, if a failed build had cost the pass.
+func TestRecheck_RestoresAPassThatAFailedBuildHasCost(t *testing.T) {
+	if testing.Short() {
+		t.Skip("compiles and runs exercises")
+	}
+	l := workshop(t)
+	l.solve()
+	a := clitest.App(t)
+	a.Tracker.Update(a.Course.Exercises()[0], func(r *progress.Record) { r.Revision, r.Runs = 1, 2 })
+
+	l.run(0, "", "list").Has(updated, "done     One")
+	l.run(0, "", "list").Has("done     One").Excludes(updated)
 }
 
 func TestRecheck_RunsOnlyAfterUpdate(t *testing.T) {

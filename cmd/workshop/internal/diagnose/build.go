@@ -96,6 +96,10 @@ func compiles(e *course.Exercise, mine []message) string {
 			path.Base(first.file), path.Base(mine[1].file))
 	}
 	if name, ok := strings.CutPrefix(first.text, "undefined: "); ok {
+		if strings.HasSuffix(name, "Edition2026") { // the lessons of v0.6.0 to v0.16.0 taught it
+			return fmt.Sprintf("In line %s of %s, replace Edition2026.Durable with Durable, which now has the same defaults.",
+				first.line, path.Base(first.file))
+		}
 		if from := imported(e, name); from != "" {
 			return fmt.Sprintf("%s does not compile: line %s uses %s, which is undefined. If you mean the package, add import %q.",
 				path.Base(first.file), first.line, name, from)

@@ -36,6 +36,7 @@ func rows() []row {
 		{name: "good", code: good},
 		{name: "does not compile", code: "func F() int {\n\treturn x\n}\n", want: diagnose.Compile, contains: []string{"p.go does not compile. See line 4", "chapters/chapter9/02_p/p.go:4: undefined: x"}},
 		{name: "unused todo import", code: "import \"github.com/protocluster/workshop/chapters/todo\"\n\nfunc F() int { return 0 }\n", want: diagnose.Compile, contains: []string{"Delete line 3 of p.go", "Only the stub needed that import"}},
+		{name: "edition", code: "import state \"strings\"\n\nvar _ = state.Edition2026.Durable()\n\n" + good, want: diagnose.Compile, contains: []string{"In line 5 of p.go, replace Edition2026.Durable with Durable"}},
 		{name: "syntax error", code: "func F( {\n", want: diagnose.Compile, contains: []string{"p.go does not compile. See line 3"}},
 		{name: "missing import", code: "import _ \"github.com/protocluster/workshop/nowhere\"\n\n" + good, want: diagnose.Compile, contains: []string{"imports github.com/protocluster/workshop/nowhere, which was not found", "already in go.mod"}},
 		{name: "renamed", code: "func G() int { return 1 }\n", want: diagnose.Signature, contains: []string{"The tests use p.F, which your code no longer declares", "go tool workshop diff"}},
@@ -243,6 +244,17 @@ func TestOf_MissingImport(t *testing.T) {
 		r := &suite.Result{Exercise: e, Ended: suite.Broken, Build: []string{"# x", e.LearnerDir() + "/p.go:4:9: undefined: " + name}}
 		if v := diagnose.Of(r); v == nil || v.Kind != diagnose.Compile || v.Message != want {
 			t.Errorf("diagnosis = %+v, want %s", v, want)
+		}
+	}
+}
+
+func TestOf_NamesTheEditForAnEdition(t *testing.T) {
+	e := workshop(t, []row{{name: "p", code: good}}).Exercises()[0]
+	const want = "In line 4 of p.go, replace Edition2026.Durable with Durable, which now has the same defaults."
+	for _, name := range []string{"state.Edition2026", "alias.Edition2026", "Edition2026"} {
+		r := &suite.Result{Exercise: e, Ended: suite.Broken, Build: []string{"# x", e.LearnerDir() + "/p.go:4:9: undefined: " + name}}
+		if v := diagnose.Of(r); v == nil || v.Kind != diagnose.Compile || v.Message != want {
+			t.Errorf("diagnosis for %s = %+v, want %s", name, v, want)
 		}
 	}
 }

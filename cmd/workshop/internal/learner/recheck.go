@@ -2,7 +2,6 @@ package learner
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
@@ -39,22 +38,4 @@ func (tr *Tracker) WholesToRecheck(part *course.Exercise) (wholes []*course.Exer
 // replacesStandIn reports whether part has a saved pass, although the pass in whole used the reference solution for it.
 func (tr *Tracker) replacesStandIn(part *course.Exercise, whole progress.Record) bool {
 	return slices.Contains(whole.StandIns, part.ID) && tr.Saved().HasPassed(part)
-}
-
-// RequestRecheck makes the next recheck include the exercises that have lost their pass because the tool edited file, or
-// because file didn't compile before that. Otherwise only an exercise whose tests have changed is rechecked.
-func (tr *Tracker) RequestRecheck(file string) {
-	p, err := tr.Progress()
-	if err != nil {
-		return // the command itself reports unreadable files
-	}
-	for _, e := range tr.course.Exercises() {
-		if !strings.HasPrefix(file, e.LearnerDir()+"/") {
-			continue
-		}
-		record := p.Exercises[e.ID]
-		if s, err := tr.state(e, p); err == nil && s == Changed || record.LostToABuild() {
-			tr.Update(e, func(r *progress.Record) { r.Tests = "" })
-		}
-	}
 }

@@ -194,7 +194,8 @@ func (tr *Tracker) Stale() ([]*course.Exercise, error) {
 	var stale []*course.Exercise
 	for _, e := range tr.course.Exercises() {
 		record := p.Exercises[e.ID]
-		if requested := record.LostToABuild() && record.Tests == ""; record.Passed == "" && !requested { // see RequestRecheck
+		requested := record.LostToABuild() && record.Tests == "" // by v0.17.0, after it had repaired the code
+		if record.Passed == "" && !requested {
 			continue
 		}
 		tests, err := progress.TestsFingerprint(e)

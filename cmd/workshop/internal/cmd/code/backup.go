@@ -29,7 +29,7 @@ func replaceCode(a *cli.App, e *course.Exercise, files map[string][]byte) error 
 	if err != nil {
 		return err
 	}
-	backup, err := backUp(a.Course.Root, e.ID, e.LearnerDir(), names)
+	backup, err := backUp(e, names)
 	if err != nil {
 		return fmt.Errorf("the backup failed, so nothing was changed: %w", err)
 	}
@@ -90,20 +90,20 @@ func shellPath(a *cli.App, file string) string {
 	return file
 }
 
-// backUp copies the named files of the directory from to a new backup directory, whose name starts with label.
-// It returns that directory, or "" if names is empty. Both directories are relative to root.
-func backUp(root, label, from string, names []string) (string, error) {
+// backUp copies the named files of the learner's code for e to a new backup directory.
+// It returns that directory, relative to the workshop's root, or "" if names is empty.
+func backUp(e *course.Exercise, names []string) (string, error) {
 	if len(names) == 0 {
 		return "", nil
 	}
-	dir := path.Join(progress.Dir, "copies", label+"-"+time.Now().Format("20060102-150405.000"))
+	dir := path.Join(progress.Dir, "copies", e.ID+"-"+time.Now().Format("20060102-150405.000"))
 	for _, name := range names {
-		text, err := os.ReadFile(filepath.Join(root, from, name))
+		text, err := os.ReadFile(e.Path(e.LearnerDir(), name))
 		if err != nil {
 			return "", err
 		}
 		// Add an extension so that tools do not treat the copies as source code.
-		if err := atomicfile.Write(filepath.Join(root, dir, name+".txt"), text); err != nil {
+		if err := atomicfile.Write(e.Path(dir, name+".txt"), text); err != nil {
 			return "", err
 		}
 	}

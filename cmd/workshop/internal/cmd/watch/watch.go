@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli"
-	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/code"
 	"github.com/protocluster/workshop/cmd/workshop/internal/cmd/guide"
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/gobuild"
@@ -79,12 +78,6 @@ func (w *watcher) watch(ctx context.Context, e *course.Exercise) error {
 func (w *watcher) loop(ctx context.Context, e *course.Exercise) error {
 	var seen learner.Snapshot
 	for {
-		notice, err := code.MigrateCode(w.App) // a save can repair a file's syntax, or bring back its old text
-		if err != nil {
-			return err
-		}
-		w.heading = append(w.heading, notice...)
-
 		at, err := w.Tracker.Position()
 		if err != nil {
 			return err
