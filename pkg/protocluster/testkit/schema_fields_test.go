@@ -3,6 +3,7 @@ package testkit_test
 import (
 	"encoding/json"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -87,17 +88,26 @@ func TestCheckSchema_CountsTheReleasesOfANewField(t *testing.T) {
 	}
 }
 
-func TestCheckSchema_ProtectsARollbackToV016(t *testing.T) {
-	file := recordAll(t, plain[roomV1]())
-	editFile(t, file, strings.NewReplacer(",\n      \"keepsFields\": true", "").Replace)
+// Release v0.17.0 added "keepsFields" to a new entry, but not to one that an earlier release had written.
+func TestCheckSchema_ReadsTheFilesOfEarlierReleases(t *testing.T) {
+	for _, mark := range []string{"", `, "keepsFields": true`} {
+		file := recordAll(t, plain[roomV1]())
+		const endOfState = "\n    }"
+		editFile(t, file, strings.NewReplacer(endOfState, mark+endOfState).Replace)
 
-	assert.Empty(t, checkSchema(t, plain[roomV1](), file, ""))
-	assert.Empty(t, checkSchema(t, plain[roomV1](), file, "1"))
-	assert.Regexp(t, "compatible(?s:.*)two releases.*v0.16.0", checkSchema(t, plain[roomV2](), file, ""))
-	assert.Regexp(t, "would break(?s:.*)v0.16.0", checkSchema(t, plain[roomWithoutTags](), file, "1"))
+		assert.Empty(t, checkSchema(t, plain[roomV1](), file, ""), mark)
+		assert.Contains(t, checkSchema(t, plain[roomWithoutTags](), file, ""), "takes one release", mark)
+	}
+}
 
-	editFile(t, file, strings.NewReplacer(`"version": 1,`, `"version": 1, "keepsFields": true,`).Replace)
-	assert.Empty(t, checkSchema(t, plain[roomWithoutTags](), file, "1"))
+// A file from before v0.17.0 doesn't show that a struct drops unknown fields, which the release after this one has to know.
+func TestCheckSchema_CompletesTheFileOfAnEarlierRelease(t *testing.T) {
+	file := recordAll(t, plain[withDefaults]())
+	editFile(t, file, func(s string) string { return regexp.MustCompile(`,\s*"unkept": \[[^]]*\]`).ReplaceAllString(s, "") })
+
+	assert.Contains(t, checkSchema(t, plain[withDefaults](), file, ""), "The changes are compatible")
+	assert.Empty(t, checkSchema(t, plain[withDefaults](), file, "1"))
+	assert.Contains(t, checkSchema(t, plain[roomV2](), file, ""), "takes two releases")
 }
 
 func TestCheckSchema_ReadsWhatAnEditorSaves(t *testing.T) {

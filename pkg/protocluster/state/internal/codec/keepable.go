@@ -148,8 +148,8 @@ func (ps partsByPath) firstOmittedIn(next partsByPath) string {
 }
 
 // whyNotKept returns why a release with the record r can't keep a new field of its struct at path, or "" if it can. The parts and
-// the field paths are those of the next release. The field paths stand in for r.StructsKeepingNone, which a record that was marked by
-// hand lacks.
+// the field paths are those of the next release. The field paths stand in for r.StructsKeepingNone, which a record from before
+// v0.17.0 lacks.
 func (r *Record) whyNotKept(path, name string, next partsByPath, fieldPaths map[string]fieldPath) string {
 	_, hasFieldPath := fieldPaths[path]
 	hadFieldPath := hasFieldPath && !slices.Contains(r.StructsKeepingNone, path)
@@ -161,9 +161,6 @@ func (r *Record) whyNotKept(path, name string, next partsByPath, fieldPaths map[
 		return err.Error()
 	case old.firstOmittedIn(next) != "":
 		return old.firstOmittedIn(next) + " is now left out while empty, so the new field could be that one renamed"
-	case !r.KeepsFields:
-		return `the last release may use v0.16.0 of the library, which keeps no unknown fields (if it uses a later version, ` +
-			`add "keepsFields": true beside "version" in the file)`
 	}
 	return ""
 }

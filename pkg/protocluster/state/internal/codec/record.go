@@ -19,10 +19,9 @@ type Record struct {
 	Shape       *shape               `json:"shape"`
 	Older       map[int]olderVersion `json:"older,omitempty"` // by version
 
-	// KeepsFields marks a state whose last release keeps unknown fields. Nothing shows when v0.16.0, which doesn't, has been
-	// replaced, so only a new record gets the mark. The author adds it to an older one.
+	// KeepsFields is from v0.17.0. Like EnumNames, it is only copied.
 	KeepsFields bool `json:"keepsFields,omitzero"`
-	// StructsKeepingNone holds the paths of the structs that keep none, for a reason that Shape doesn't show. It requires KeepsFields.
+	// StructsKeepingNone holds the paths of a state's structs that keep no unknown fields, for a reason that Shape doesn't show.
 	StructsKeepingNone []string `json:"unkept,omitempty"`
 }
 
@@ -38,10 +37,8 @@ func (c *Codec) EvolveState(old *Record) (*Record, Findings) {
 	shape := c.shape()
 	parts, fieldPaths := shape.partsByPath(nil), c.fieldPaths(shape)
 	next, f := c.evolve(old, func(path, name string) string { return old.whyNotKept(path, name, parts, fieldPaths) })
-	next.KeepsFields = old == nil || old.KeepsFields
-	if next.KeepsFields {
-		next.StructsKeepingNone = parts.structsThatKeepNone(fieldPaths)
-	}
+	next.KeepsFields = old != nil && old.KeepsFields
+	next.StructsKeepingNone = parts.structsThatKeepNone(fieldPaths)
 	return next, f
 }
 
