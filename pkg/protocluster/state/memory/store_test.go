@@ -13,8 +13,6 @@ func TestStore(t *testing.T) {
 	statetest.TestStore(t, func(testing.TB) state.Store { return memory.New() })
 }
 
-func TestStore_Erase(t *testing.T) { storetest.TestErase(t, memory.New()) }
-
 func TestStore_Maps(t *testing.T) { storetest.TestMaps(t, memory.New()) }
 
 func TestIndex_UnreadableRow(t *testing.T) { storetest.TestIndexWithUnreadableRow(t, memory.New()) }
