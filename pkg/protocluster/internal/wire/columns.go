@@ -50,7 +50,7 @@ const (
 	methodField    protowire.Number = 4
 
 	// extraHeaderField holds grains.TopicHeader if headerField is full. A topic adds that header after the others have been accepted,
-	// and v0.16.0 rejects a longer headerField.
+	// and a reader rejects a longer headerField.
 	extraHeaderField protowire.Number = 5
 )
 

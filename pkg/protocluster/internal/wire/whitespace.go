@@ -4,7 +4,7 @@ package wire
 // that information as trailing white space, four characters per byte, so the payload remains valid JSON.
 //
 // This side channel is part of the stored format: posted messages and stored replies contain it, so the reader must stay. The writer
-// keeps such values stored as JSON, and members of v0.16.0 look for the information here. To remove the writer, add a field for this
+// keeps such values stored as JSON, and members of v0.17.0 look for the information here. To remove the writer, add a field for this
 // data to remote.proto and to the stored messages, and write both forms until no supported release needs the white space.
 
 // whitespace holds JSON's four white space characters. Each encodes two bits.

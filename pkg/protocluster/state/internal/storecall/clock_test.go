@@ -277,7 +277,6 @@ func TestClock_WrongDatabaseStopsNoMember(t *testing.T) {
 	})
 }
 
-// A member that doesn't tell its time is like one of v0.16.0.
 func TestClock_JoinsMembersThatDoNotTellTheirTime(t *testing.T) {
 	runSite(t, withClock, func(t *testing.T, s site) {
 		require.NoError(t, s.newMachine().Join(t.Context()))

@@ -31,7 +31,7 @@ type Record struct {
 // A Host is a member that hosts the index's kind.
 type Host struct {
 	ID string `json:"id"`
-	// Build is empty until the member registers. One of v0.16.0 or without the index never does.
+	// Build is empty until the member registers. One without the index never does.
 	Build string `json:"build,omitempty"`
 	// Suspect is set if it was there when a sample found a wrong entry, so that its keys may differ from those of others with its build.
 	Suspect bool `json:"suspect,omitempty"`

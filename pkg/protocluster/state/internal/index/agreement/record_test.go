@@ -23,7 +23,7 @@ func TestRecord_ScansAgainWhenOtherCodeHasSaved(t *testing.T) {
 		{"a new build starts", "old", []Host{old}, []string{"a"}, true},
 		{"a new build joins", "old", []Host{old}, []string{"a", "b"}, true},
 		{"the last old member leaves", "new", []Host{old, a}, []string{"a"}, true},
-		{"a member of v0.16.0 leaves", "new", []Host{a, unregistered}, []string{"a"}, true},
+		{"a member without the index leaves", "new", []Host{a, unregistered}, []string{"a"}, true},
 		{"a suspect leaves", "new", []Host{suspect, a}, []string{"a"}, true},
 		{"a canary is rolled back", "old", []Host{a, old}, []string{"a"}, true},
 		{"a canary stays", "old", []Host{a, old}, []string{"a", "b"}, false},
