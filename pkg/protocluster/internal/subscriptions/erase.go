@@ -41,7 +41,7 @@ func Erase(ctx context.Context, node *cluster.Cluster, store driver.Store, id cl
 		_, err := node.RequestFuture(cluster.Identity{Kind: RegistryKind, Identity: topic}, notice, timeout).Wait(ctx)
 		return err
 	}
-	return ForEach(slices.Collect(maps.Keys(topics)), func(topic string) error {
+	return forEach(slices.Collect(maps.Keys(topics)), func(topic string) error {
 		hasRegistry := node != nil && len(node.View().Hosts(RegistryKind)) > 0
 		if hasRegistry && len(others) > 0 { // it may not read store, which has to lead the next attempt to it
 			if err := tell(topic, 0); err != nil {

@@ -9,12 +9,11 @@ import (
 	"math/rand/v2"
 	"net/url"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
@@ -37,14 +36,11 @@ const (
 // Both are escaped.
 type list string
 
-// bySubscriber is the union of the lists that topicsOf returns. It can only be read.
-const bySubscriber list = "subscriber/"
-
 func subscribersOf(topic string) list { return MarkOf(topic).subscribers() }
 
 func (m Mark) subscribers() list { return list("topic/" + m + "/") }
 
-func topicsOf(id cluster.Identity) list { return bySubscriber + list(hash(nameOf(id))+"/") }
+func topicsOf(id cluster.Identity) list { return list("subscriber/" + hash(nameOf(id)) + "/") }
 
 func nameOf(id cluster.Identity) string { return id.Kind + "/" + id.Identity }
 
@@ -156,24 +152,7 @@ func call(ctx context.Context, f func(ctx context.Context) error) (err error) {
 	return f(ctx)
 }
 
-// ForEach calls f for several items at a time, and returns once those calls have. It stops at the first error.
-func ForEach[T any](items []T, f func(T) error) error {
-	var next atomic.Int64
-	var failure atomic.Pointer[error]
-	var workers sync.WaitGroup
-	for range min(len(items), concurrency) {
-		workers.Go(func() {
-			for i := next.Add(1) - 1; i < int64(len(items)) && failure.Load() == nil; i = next.Add(1) - 1 {
-				if err := f(items[i]); err != nil {
-					failure.CompareAndSwap(nil, &err)
-				}
-			}
-		})
-	}
-	workers.Wait()
-
-	if err := failure.Load(); err != nil {
-		return *err
-	}
-	return nil
+// forEach calls f for several items at a time, and returns once those calls have. It stops at the first error.
+func forEach[T any](items []T, f func(T) error) error {
+	return background.Each(len(items), concurrency, func(i int) error { return f(items[i]) })
 }

@@ -8,6 +8,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 )
 
 // bind opens the node's membership endpoint. It uses the configured address if there is
@@ -73,7 +75,7 @@ func (s *session) listenOnSeed(ctx context.Context) (*transport, error) {
 			return err == nil
 		}
 		if len(unknown) == 0 || time.Since(begin) >= s.config.JoinTimeout ||
-			slices.ContainsFunc(known, answers) || !pause(ctx, s.config.JoinRetry/4) {
+			slices.ContainsFunc(known, answers) || !background.Sleep(ctx, s.config.JoinRetry/4) {
 			return nil, nil
 		}
 	}
@@ -123,18 +125,8 @@ func (s *session) resolve(ctx context.Context, address string) ([]netip.AddrPort
 	for begin := time.Now(); ; {
 		found, err := resolve(ctx, s.node.Network(), address)
 		_, unknown := errors.AsType[*net.DNSError](err)
-		if !unknown || time.Since(begin) >= s.config.JoinTimeout || !pause(ctx, s.config.JoinRetry/4) {
+		if !unknown || time.Since(begin) >= s.config.JoinTimeout || !background.Sleep(ctx, s.config.JoinRetry/4) {
 			return found, err
 		}
-	}
-}
-
-// pause waits for d. It returns false if ctx is done first.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
@@ -63,7 +64,7 @@ func (d *datagrams) receive() {
 		case d.t.open.Err() != nil:
 			return
 		default:
-			d.t.pause(50 * time.Millisecond)
+			background.Sleep(d.t.open, 50*time.Millisecond)
 		}
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"sync"
 	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 )
 
 const (
@@ -59,12 +61,7 @@ func (l *lost) pick(alive map[netip.AddrPort]bool) (at netip.AddrPort, found boo
 // recall retries members that were declared dead until ctx is done. This merges the two
 // sides of a healed partition even if no seed remains or the gossip about it was lost.
 func (s *session) recall(ctx context.Context) {
-	for {
-		select {
-		case <-time.After(s.config.JoinRetry + rand.N(s.config.JoinRetry/4+1)):
-		case <-ctx.Done():
-			return
-		}
+	for background.Sleep(ctx, s.config.JoinRetry+rand.N(s.config.JoinRetry/4+1)) {
 		alive, _ := s.roster.endpoints()
 		at, found := s.roster.lost.pick(alive)
 		if !found {

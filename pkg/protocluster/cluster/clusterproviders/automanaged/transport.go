@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
@@ -93,7 +94,7 @@ func (t *transport) accept() {
 		case t.open.Err() != nil:
 			return
 		default: // for example, out of file descriptors
-			t.pause(50 * time.Millisecond)
+			background.Sleep(t.open, 50*time.Millisecond)
 		}
 	}
 }
@@ -141,14 +142,6 @@ func (t *transport) arrived(packet []byte, from net.Addr) {
 	}
 	select {
 	case t.inbox <- &memberlist.Packet{Buf: packet, From: from, Timestamp: at}:
-	case <-t.open.Done():
-	}
-}
-
-// pause waits for d, or until Shutdown is called.
-func (t *transport) pause(d time.Duration) {
-	select {
-	case <-time.After(d):
 	case <-t.open.Done():
 	}
 }

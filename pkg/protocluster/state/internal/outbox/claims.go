@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
 )
@@ -138,7 +139,7 @@ func (mp *memberPermits) applyGrants(pending []*permit, grants []ledger.Grant) (
 			pm.err = errNoRoom
 		case !pm.freed:
 			mp.held[pm] = true
-			mp.lastStart = laterOf(mp.lastStart, pm.startAt)
+			mp.lastStart = timers.Later(mp.lastStart, pm.startAt)
 			started = append(started, pm.ID)
 			if !pm.Invited {
 				mp.unqueued++

@@ -9,6 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/census"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
@@ -131,7 +132,7 @@ func (iv *inviter) run(ctx context.Context) {
 			iv.surveyIfDue(ctx, planner, &requests)
 			paused, pauseErr = iv.isPaused(ctx)
 			refreshedAt = time.Now()
-			lastStart := laterOf(iv.permits.timing().lastStart, planner.LastStart())
+			lastStart := timers.Later(iv.permits.timing().lastStart, planner.LastStart())
 			if pauseErr == nil && !iv.updateCheckpoint(ctx, &saved, lastStart, paused) {
 				return // another member has taken over
 			}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
@@ -101,7 +102,7 @@ func (in *Inbox) queueCall(p *Attempt, r delivery.Row) {
 	r.Queued = p.call.Row().Queued // if this is zero, saveQueuedCalls sets the time, and so the position
 	mayHaveRunBeforeCrash := p.readAtActivation && p.call.Status == delivery.Ready && in.isSuspect(p)
 	if mayHaveRunBeforeCrash && r.Queued.IsZero() {
-		r.Queued = laterOf(p.Due, p.Wake) // it may have started without joining the queue, and a crash must not cost it its position
+		r.Queued = timers.Later(p.Due, p.Wake) // it may have started without joining the queue, and a crash must not cost it its position
 	}
 	in.unsavedHolds = append(in.unsavedHolds, applyRow(p.Message, r))
 	if len(in.unsavedHolds) == 1 {

@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
@@ -98,7 +99,7 @@ func (mp *memberPermits) announceQueued(queued *statepb.Queued) {
 func (mp *memberPermits) noteStart(at time.Time) {
 	mp.mu.Lock()
 	defer mp.mu.Unlock()
-	mp.lastStart = laterOf(mp.lastStart, at)
+	mp.lastStart = timers.Later(mp.lastStart, at)
 }
 
 // timing returns what this member knows of the method's recent calls.

@@ -9,6 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
 
@@ -18,7 +19,7 @@ import (
 // reminder, and occurrence is that reminder's current ID. The message counts as delayed, so it is not ordered.
 func NewScheduled(id cluster.Identity, name, occurrence string, at time.Time) driver.Message {
 	call, _ := grains.ParseScheduledCall(name)
-	wake := laterOf(at, time.Now().Truncate(time.Millisecond))
+	wake := timers.Later(at, time.Now().Truncate(time.Millisecond))
 	return driver.Message{ID: occurrence, From: id, To: id, Method: call.Method, Payload: driver.Payload{Type: call.Type, Data: call.Data},
 		Due: at, Delayed: true, Wake: wake}
 }
@@ -64,11 +65,4 @@ func waitPastDue(ctx actor.Context, due time.Time) {
 		defer ctx.System().Internal(bridge.Key{}).Yield(ctx)()
 		background.Sleep(ctx, time.Millisecond-late)
 	}
-}
-
-func laterOf(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }

@@ -18,6 +18,7 @@ package schedule
 import (
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/calendar"
 )
 
@@ -181,7 +182,7 @@ func (s State) setSingle(r Rule, now time.Time) State {
 // firstUnusedTime returns t, or the earliest later time that cannot have had a call. Even the present may have had one, since
 // LastCallAt can come from another member's clock.
 func (s State) firstUnusedTime(t time.Time) time.Time {
-	return laterOf(t, s.LastCallAt.Add(time.Millisecond))
+	return timers.Later(t, s.LastCallAt.Add(time.Millisecond))
 }
 
 // withTimes returns s with the times of r that begin with first, or with none if first is zero.
@@ -191,11 +192,4 @@ func (s State) withTimes(r Rule, first time.Time) State {
 		s.Remaining = Rule{First: first, Every: r.Every, Calendar: r.Calendar}
 	}
 	return s
-}
-
-func laterOf(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 )
 
 // A fault describes the faults injected between a node and the store.
@@ -171,15 +173,8 @@ func (n *node) loses() bool {
 
 // pause waits for d. It returns ctx's error if ctx is done first.
 func pause(ctx context.Context, d time.Duration) error {
-	if d <= 0 {
-		return ctx.Err()
-	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
+	if d > 0 && background.Sleep(ctx, d) {
 		return nil
-	case <-ctx.Done():
-		return ctx.Err()
 	}
+	return ctx.Err()
 }

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 )
 
 // This file judges a schedule that is set again by the table in docs/reference/messages.md. It shares no code with the library.
@@ -82,7 +83,7 @@ func (t *trace) slots() (slots []slot) {
 		}
 		isNew = false
 		for j := ahead; j < len(times); j++ {
-			s := slot{due: times[j], from: laterOf(times[j], r.at), until: end}
+			s := slot{due: times[j], from: timers.Later(times[j], r.at), until: end}
 			if s.merges = j+1 < len(times); s.merges {
 				s.until = times[j+1]
 			}
@@ -146,9 +147,9 @@ func (t *trace) mustBeCalled(s slot, attempts []*attempt) bool {
 		if !a.due.Before(s.due) {
 			continue
 		}
-		ready = laterOf(ready, laterOf(a.at, a.ended))
+		ready = timers.Later(ready, timers.Later(a.at, a.ended))
 		if by := t.canceler(a.due); by != nil && !t.isSettled(a.operation) { // it was waiting for a retry until then
-			ready = laterOf(ready, by.at)
+			ready = timers.Later(ready, by.at)
 		}
 	}
 	if t.isDisturbed(ready) || t.isDisturbed(ready.Add(reaction)) {
@@ -156,5 +157,3 @@ func (t *trace) mustBeCalled(s slot, attempts []*attempt) bool {
 	}
 	return s.until.Sub(ready) > reaction
 }
-
-func laterOf(a, b time.Time) time.Time { return slices.MaxFunc([]time.Time{a, b}, time.Time.Compare) }

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
 )
 
@@ -124,11 +125,11 @@ func (c *capacity) nextOpening() (at time.Time, free int) {
 	free = c.limit.Permits() - c.used - c.withheld
 	interval := c.limit.Interval()
 	if interval > 0 {
-		at = later(c.nextInviteAt, c.ledger.LastStart.Add(interval-c.startLag))
+		at = timers.Later(c.nextInviteAt, c.ledger.LastStart.Add(interval-c.startLag))
 	}
 	if c.hasSlowRate() {
 		free = min(free, 1)
-		at = later(c.ledger.LastStart, c.lastStart).Add(interval - min(c.startLag, minAnswerTimeout))
+		at = timers.Later(c.ledger.LastStart, c.lastStart).Add(interval - min(c.startLag, minAnswerTimeout))
 	}
 	return at, free - len(c.promised)
 }
@@ -180,7 +181,7 @@ func (c *capacity) promisePermit(inv *invitation, now time.Time) {
 			c.shortenedCount++
 			inv.shortened = true
 		}
-		inv.promisedUntil = later(now.Add(wait), c.membersChangedAt.Add(answerTimeoutAfterMove))
+		inv.promisedUntil = timers.Later(now.Add(wait), c.membersChangedAt.Add(answerTimeoutAfterMove))
 	}
 
 	c.promised[inv] = true

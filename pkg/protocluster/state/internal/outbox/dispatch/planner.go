@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
 )
 
@@ -386,7 +387,7 @@ func (p *Planner) endBackoffs(now time.Time) time.Time {
 			p.queue.restoreReceiver(r.group, receiver)
 		}
 	}
-	p.nextBackoffEnd = later(next, now.Add(backoffTick))
+	p.nextBackoffEnd = timers.Later(next, now.Add(backoffTick))
 	return p.nextBackoffEnd
 }
 
@@ -399,13 +400,6 @@ func (p *Planner) isAvailable(receiver string) bool {
 
 func earlier(a, b time.Time) time.Time {
 	if b.Before(a) {
-		return b
-	}
-	return a
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
 		return b
 	}
 	return a

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 )
 
 // This file decides which part of a method's stored queue to read next, and merges the result into the calls in memory (queue.go).
@@ -170,7 +172,7 @@ func (q *queue) applyRead(now time.Time, r Read, calls []Call) (stillQueued []*e
 	reachedEnd := len(calls) < r.Limit/2 // a store may return only half of Limit even if it has more
 	last := r.From
 	if len(calls) > 0 {
-		last = later(last, calls[len(calls)-1].Queued)
+		last = timers.Later(last, calls[len(calls)-1].Queued)
 	}
 
 	q.rereadCalls = slices.IndexFunc(calls, func(c Call) bool { return c.Queued.After(r.From) })
@@ -179,7 +181,7 @@ func (q *queue) applyRead(now time.Time, r Read, calls []Call) (stillQueued []*e
 	}
 
 	if r.purpose == readNew {
-		q.horizon = later(q.horizon, last)
+		q.horizon = timers.Later(q.horizon, last)
 		q.newFrom = last
 		q.atEnd = reachedEnd
 		q.takenOrSkipped = 0
@@ -260,7 +262,7 @@ func (q *queue) advanceIncomplete(r Read, overflowed map[*group]bool, last time.
 			delete(q.incomplete, g)
 			q.deleteIfEmpty(g)
 		default:
-			g.knownUntil = later(g.knownUntil, last)
+			g.knownUntil = timers.Later(g.knownUntil, last)
 		}
 	}
 }
