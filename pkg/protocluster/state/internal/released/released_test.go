@@ -219,6 +219,9 @@ func checkDump(t *testing.T, store state.Store, dump string) {
 	if strings.Contains(dump, "CREATE TABLE orders") {
 		checkTables(t, store)
 	}
+	if strings.Contains(dump, "grain_map") {
+		checkMaps(t, store)
+	}
 }
 
 // writeDurable stores the data whose formats were first released in v0.4.0.
@@ -253,6 +256,12 @@ func checkCopies(t *testing.T, dump string, restore func(t *testing.T) opener) {
 	}
 	if strings.Contains(dump, "/places'") {
 		t.Run("places", func(t *testing.T) { checkPlaces(t, restore(t)) })
+	}
+	if strings.Contains(dump, "'protocluster.subscription'") {
+		t.Run("subscriptions", func(t *testing.T) { checkSubscriptions(t, restore(t)) })
+	}
+	if strings.Contains(dump, "'protocluster.index'") {
+		t.Run("index record", func(t *testing.T) { checkIndexRecord(t, restore(t)) })
 	}
 }
 
@@ -311,11 +320,14 @@ func TestWrite(t *testing.T) {
 			writeEffects(t, store)
 			writeDurable(t, store)
 			writeTables(t, store)
+			writeMaps(t, store)
 		})
 	}
 	if *sqliteFile != "" {
 		for _, open := range []opener{sqliteAt(*sqliteFile), postgresAt(*postgresURL)} {
 			writeAll(open(t))
+			writeSubscriptions(t, open)
+			writeIndexRecord(t, open)
 			writeWork(t, open)
 		}
 		return
@@ -328,6 +340,13 @@ func TestWrite(t *testing.T) {
 	checkEffects(t, store)
 	checkProgress(t, store)
 	checkTables(t, store)
+	checkMaps(t, store)
+	subscribed := sqliteAt(filepath.Join(t.TempDir(), "state.db"))
+	writeSubscriptions(t, subscribed)
+	checkSubscriptions(t, subscribed)
+	indexed := sqliteAt(filepath.Join(t.TempDir(), "state.db"))
+	writeIndexRecord(t, indexed)
+	checkIndexRecord(t, indexed)
 	slow := sqliteAt(filepath.Join(t.TempDir(), "state.db"))
 	synctest.Test(t, func(t *testing.T) { writeSlowQueue(t, slow(t)) })
 	checkSlowQueue(t, slow)
