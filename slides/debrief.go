@@ -7,7 +7,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/yuin/goldmark"
+	"github.com/yuin/goldmark/v2/parser"
+	"github.com/yuin/goldmark/v2/renderer/html"
 
 	"github.com/protocluster/workshop/internal/markdown"
 )
@@ -28,7 +29,8 @@ func readIncluded(name string) ([]byte, error) {
 	if list == "" {
 		return nil, fmt.Errorf("%s has no list under the heading Debrief", file)
 	}
+	source := []byte(strings.ReplaceAll(list, ":** ", "** ")) // a card's title has a line of its own
 	var cards bytes.Buffer
-	err = goldmark.Convert([]byte(strings.ReplaceAll(list, ":** ", "** ")), &cards) // a card's title has a line of its own
+	err = html.New().Render(&cards, source, parser.New().Parse(source))
 	return cards.Bytes(), err
 }

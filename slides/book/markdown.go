@@ -10,14 +10,21 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	"github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/extension"
+	"github.com/yuin/goldmark/v2/parser"
+	goldhtml "github.com/yuin/goldmark/v2/renderer/html"
+	"github.com/yuin/goldmark/v2/text"
+)
+
+//nolint:gochecknoglobals // They never change.
+var (
+	markdownParser = parser.New(parser.WithExtensions(extension.GFMParser))
+	htmlRenderer   = goldhtml.New(goldhtml.WithExtensions(extension.GFMHTMLRenderer),
+		goldhtml.WithNodeRenderer(kindMarkup, goldhtml.NodeRendererFunc(renderMarkup)))
 )
 
 var (
-	markdown    = goldmark.New(goldmark.WithExtensions(extension.GFM)) //nolint:gochecknoglobals // It never changes.
 	comments    = regexp.MustCompile(`(?s)<!--.*?-->`)
 	allowedTags = regexp.MustCompile(`&lt;(/?(?:details|details open|summary|b|i|em|strong|code|kbd|sub|sup|br ?/?))&gt;`)
 	punctuation = regexp.MustCompile(`[^\pL\pN _-]`)
@@ -38,7 +45,7 @@ func (p *page) parse(name string) (*document, error) {
 		return nil, err
 	}
 	d := &document{page: p, source: []byte(source), anchors: map[string]int{}}
-	d.root = markdown.Parser().Parse(text.NewReader(d.source))
+	d.root = markdownParser.Parse(d.source)
 	for _, n := range descendants(d.root) {
 		switch n := n.(type) {
 		case *ast.Heading:
@@ -59,17 +66,17 @@ func (d *document) anchor(h *ast.Heading) {
 	if earlier := d.anchors[id] - 1; earlier > 0 {
 		id = fmt.Sprintf("%s-%d", id, earlier)
 	}
-	h.SetAttributeString("id", id)
+	setAttribute(h, "id", id)
 }
 
 func fragment(h *ast.Heading) string {
-	id, _ := h.AttributeString("id")
-	return fmt.Sprintf("#%s", id)
+	id, _ := h.Attribute("id")
+	return "#" + id.Value(nil) // anchor has set it, so it is not in the source
 }
 
 // target returns the name of the file that a link refers to, or "" if it refers to something else.
-func (d *document) target(destination []byte) string {
-	u, err := url.Parse(string(destination))
+func (d *document) target(destination string) string {
+	u, err := url.Parse(destination)
 	switch {
 	case err != nil, u.Scheme != "", u.Host != "", u.Path == "":
 		return ""
@@ -81,41 +88,40 @@ func (d *document) target(destination []byte) string {
 
 // link points n at its target's page. An interactive figure also appears below the link's paragraph.
 func (d *document) link(n *ast.Link) {
-	name := d.target(n.Destination)
+	name := d.target(n.Destination.Value(d.source))
 	if name == "" {
 		return
 	}
-	_, anchor, _ := strings.Cut(string(n.Destination), "#")
-	n.Destination = []byte(strings.TrimSuffix(d.page.URL(name)+"#"+d.page.site.anchor(name, anchor), "#"))
+	_, anchor, _ := strings.Cut(n.Destination.Value(d.source), "#")
+	n.Destination = literal(strings.TrimSuffix(d.page.URL(name)+"#"+d.page.site.anchor(name, anchor), "#"))
 	if d.page.site.isInteractive(name) {
 		var block ast.Node = n
 		for block.Parent() != d.root {
 			block = block.Parent()
 		}
 		if name == game {
-			n.Destination = []byte(d.page.refer(game)) // the game at full size
+			n.Destination = literal(d.page.refer(game)) // the game at full size
 		}
-		d.root.InsertAfter(d.root, block, verbatim(d.page.frame(name)))
+		d.root.InsertAfter(block, verbatim(d.page.frame(name)))
 	}
 }
 
 // image points n at its file, and links it to the full-size figure for readers with small screens.
 func (d *document) image(n *ast.Image) {
-	name := d.target(n.Destination)
+	name := d.target(n.Destination.Value(d.source))
 	if name == "" {
 		return
 	}
-	n.Destination = []byte(d.page.refer(name))
+	n.Destination = literal(d.page.refer(name))
 	if path.Ext(name) == ".svg" {
 		if svg, _ := d.page.site.files.text(name); strings.Contains(svg, `class="large-type"`) { // A missing figure is a broken image.
-			n.SetAttributeString("class", "large-type")
+			setAttribute(n, "class", "large-type")
 		}
 	}
 	if parent := n.Parent(); parent.Kind() != ast.KindLink {
-		enlarge := ast.NewLink()
-		enlarge.Destination = n.Destination
-		parent.ReplaceChild(parent, n, enlarge)
-		enlarge.AppendChild(enlarge, n)
+		enlarge := ast.NewLink(n.Destination)
+		parent.ReplaceChild(n, enlarge)
+		enlarge.AppendChild(n)
 	}
 }
 
@@ -124,7 +130,7 @@ func (d *document) takeHeadings() {
 	if h, ok := d.root.FirstChild().(*ast.Heading); ok && h.Level == 1 {
 		d.page.Title = d.plain(h)
 		d.page.Anchor = fragment(h)[1:]
-		d.root.RemoveChild(d.root, h)
+		d.root.RemoveChild(h)
 	}
 	for _, h := range d.sections() {
 		s := section{link{d.plain(h), fragment(h)}, d.roundsIn(h)}
@@ -170,7 +176,7 @@ func (d *document) takePager() {
 			continue
 		}
 		links++
-		button := &link{d.plain(l), string(l.Destination)}
+		button := &link{d.plain(l), l.Destination.Value(d.source)}
 		switch before := strings.TrimSpace(label.String()); {
 		case before == "Previous:":
 			d.page.Previous = button
@@ -182,7 +188,7 @@ func (d *document) takePager() {
 		label.Reset()
 	}
 	if taken > 0 && taken == links {
-		d.root.RemoveChild(d.root, last)
+		d.root.RemoveChild(last)
 	}
 }
 
@@ -190,8 +196,8 @@ func (d *document) takePager() {
 func (d *document) fold() {
 	for _, h := range d.sections() {
 		start := fmt.Sprintf(`<details class="hint" id="%s"><summary>Hint %s</summary>`, fragment(h)[1:], html.EscapeString(d.plain(h)))
-		d.root.ReplaceChild(d.root, h, verbatim(start))
-		d.root.AppendChild(d.root, verbatim("</details>"))
+		d.root.ReplaceChild(h, verbatim(start))
+		d.root.AppendChild(verbatim("</details>"))
 	}
 }
 
@@ -203,19 +209,19 @@ func (d *document) addHints(name string) error {
 	}
 	folded.fold()
 	if title, ok := folded.root.FirstChild().(*ast.Heading); ok {
-		folded.root.RemoveChild(folded.root, title)
+		folded.root.RemoveChild(title)
 	}
 	body, err := folded.html()
-	heading := ast.NewHeading(2)
-	heading.AppendChild(heading, ast.NewString([]byte("Hints")))
+	heading := ast.NewHeading(2, ast.HeadingKindATX)
+	heading.AppendChild(ast.NewText(literal("Hints")))
 	d.anchor(heading)
 	sections := d.sections()
 	if i := slices.IndexFunc(sections, func(h *ast.Heading) bool { return d.plain(h) == "Debrief" }); i >= 0 {
-		d.root.InsertBefore(d.root, sections[i], heading)
+		d.root.InsertBefore(sections[i], heading)
 	} else {
-		d.root.AppendChild(d.root, heading)
+		d.root.AppendChild(heading)
 	}
-	d.root.InsertAfter(d.root, heading, verbatim(string(body)))
+	d.root.InsertAfter(heading, verbatim(string(body)))
 	return err
 }
 
@@ -226,29 +232,28 @@ func (d *document) html() (template.HTML, error) {
 	for _, n := range descendants(d.root) {
 		var replacement string
 		switch n := n.(type) {
-		case *ast.FencedCodeBlock:
+		case *ast.CodeBlock:
+			if n.CodeBlockKind != ast.CodeBlockKindFenced {
+				continue
+			}
 			replacement = d.code(n)
 		case *ast.RawHTML:
-			replacement = sanitize(string(n.Segments.Value(d.source)))
+			replacement = sanitize(n.Value.Value(d.source))
 		case *ast.HTMLBlock:
-			raw := string(n.Lines().Value(d.source))
-			if n.HasClosure() {
-				raw += string(n.ClosureLine.Value(d.source))
-			}
-			replacement = sanitize(raw)
+			replacement = sanitize(n.Value.Str(d.source))
 		default:
 			continue
 		}
-		n.Parent().ReplaceChild(n.Parent(), n, verbatim(replacement))
+		n.Parent().ReplaceChild(n, verbatim(replacement))
 	}
 	var out strings.Builder
-	err := markdown.Renderer().Render(&out, d.source, d.root)
+	err := htmlRenderer.Render(&out, d.source, d.root)
 	return trusted(out.String()), err
 }
 
-func (d *document) code(n *ast.FencedCodeBlock) string {
-	language := string(n.Language(d.source))
-	lines := highlight(language, string(n.Lines().Value(d.source)))
+func (d *document) code(n *ast.CodeBlock) string {
+	language, _ := n.Language(d.source)
+	lines := highlight(language, n.Value.Str(d.source))
 	block := `<div class="code"><pre><code>` + strings.Join(lines, "") + "</code></pre></div>"
 	if language == "mermaid" {
 		return fmt.Sprintf(`<figure class="mermaid">%s<figcaption>This diagram is shown as text. <a href="%s">GitHub draws it.</a>`+
@@ -278,21 +283,21 @@ func (d *document) sections() []*ast.Heading {
 func (d *document) plain(node ast.Node) string {
 	var out strings.Builder
 	for _, n := range descendants(node) {
-		if n.Type() == ast.TypeBlock {
+		if _, ok := n.(ast.BlockNode); ok {
 			out.WriteByte(' ')
 		}
 		switch n := n.(type) {
 		case *ast.Text:
-			out.Write(n.Value(d.source))
+			out.WriteString(n.Value.Value(d.source))
 			if n.SoftLineBreak() || n.HardLineBreak() {
 				out.WriteByte(' ')
 			}
-		case *ast.String:
-			if !n.IsCode() {
-				out.Write(n.Value)
+		case *ast.CodeSpan:
+			out.WriteString(n.Value.Value(d.source))
+		case *ast.CodeBlock:
+			if n.CodeBlockKind == ast.CodeBlockKindFenced {
+				out.Write(n.Value.Bytes(d.source))
 			}
-		case *ast.FencedCodeBlock:
-			out.Write(n.Lines().Value(d.source))
 		}
 	}
 	return strings.Join(strings.Fields(out.String()), " ")
@@ -307,9 +312,11 @@ func descendants(n ast.Node) []ast.Node {
 	return all
 }
 
-// verbatim returns a node that is rendered without escaping.
-func verbatim(markup string) ast.Node {
-	n := ast.NewString([]byte(markup))
-	n.SetCode(true)
-	return n
+// literal returns s as a value that needs no decoding.
+func literal(s string) text.SingleLineValue {
+	return text.NewSingleLineValueFromString(s, text.IdentityDecoder)
+}
+
+func setAttribute(n ast.Node, name, value string) {
+	n.SetAttribute(name, text.NewMultiLineValueFromString(value, text.IdentityDecoder))
 }

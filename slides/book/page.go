@@ -118,7 +118,7 @@ func (p *page) fillText() error {
 // dropPager removes the last line of a page of the course, which knows only a newcomer's route.
 func (d *document) dropPager() {
 	if last := d.root.LastChild(); last != nil && strings.HasPrefix(d.plain(last), "Previous: ") {
-		d.root.RemoveChild(d.root, last)
+		d.root.RemoveChild(last)
 	}
 }
 

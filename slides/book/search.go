@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/yuin/goldmark/ast"
+	"github.com/yuin/goldmark/v2/ast"
 )
 
 // A passage is the text under one heading, which is the unit of search.
@@ -68,8 +68,8 @@ func (d *document) passages(url string) []passage {
 	all := []passage{{URL: url, Page: d.page.Title}}
 	folds := 0
 	for n := d.root.FirstChild(); n != nil; n = n.NextSibling() {
-		if n.Kind() == ast.KindHTMLBlock {
-			raw := string(n.Lines().Value(d.source))
+		if block, ok := n.(*ast.HTMLBlock); ok {
+			raw := block.Value.Str(d.source)
 			folds += strings.Count(raw, "<details") - strings.Count(raw, "</details")
 		}
 		if folds > 0 {

@@ -1,6 +1,6 @@
 package book
 
-import "github.com/yuin/goldmark/ast"
+import "github.com/yuin/goldmark/v2/ast"
 
 // welcome is the book's first page. It takes the address of the repository's README, which moves aside.
 const welcome = "chapters/WELCOME.md"
@@ -14,16 +14,16 @@ func (d *document) addResumeButton() {
 			continue
 		}
 		if d.page.Ending() != nil {
-			d.root.RemoveChild(d.root, block)
+			d.root.RemoveChild(block)
 			return
 		}
-		button.SetAttributeString("class", "resume")
+		setAttribute(button, "class", "resume")
 		if e, ok := d.page.site.resume(); ok {
-			button.Destination = []byte(d.page.URL(e.Name))
-			button.RemoveChildren(button)
-			button.AppendChild(button, ast.NewString([]byte("Continue with "+e.Title)))
+			button.Destination = literal(d.page.URL(e.Name))
+			button.RemoveChildren()
+			button.AppendChild(ast.NewText(literal("Continue with " + e.Title)))
 		} else if d.page.Next != nil {
-			button.Destination = []byte(d.page.Next.URL)
+			button.Destination = literal(d.page.Next.URL)
 		}
 		return
 	}
