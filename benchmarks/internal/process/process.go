@@ -2,7 +2,6 @@
 package process
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +10,8 @@ import (
 	"os/exec"
 	"strings"
 	"time"
+
+	"github.com/protocluster/workshop/internal/process"
 )
 
 // Command is the first argument of a server process. It is followed by the server's name
@@ -38,12 +39,12 @@ func Serve(ctx context.Context, server Server, args []string) error {
 
 // Process is a running server.
 type Process struct {
+	*process.Process
+
 	Address string
 
-	cmd   *exec.Cmd
+	name  string
 	stdin io.Closer
-	ended chan struct{} // closed when the process has exited
-	err   error         // the exit status
 }
 
 // Start starts the named server and waits until it is reachable. The caller must call
@@ -54,37 +55,38 @@ func Start(ctx context.Context, name string, args ...string) (*Process, error) {
 
 // StartProgram is like [Start], but runs the given build of the benchmarks.
 func StartProgram(ctx context.Context, program, name string, args ...string) (*Process, error) {
-	p := &Process{ended: make(chan struct{})}
 	args = append([]string{Command, name}, args...)
-	p.cmd = exec.CommandContext(context.WithoutCancel(ctx), program, args...)
-	p.cmd.Stderr = os.Stderr
-	out, err := p.cmd.StdoutPipe()
+	cmd := exec.CommandContext(context.WithoutCancel(ctx), program, args...)
+	lines := make(chan string, 1)
+	cmd.Stdout = process.Lines(func(line []byte) {
+		select {
+		case lines <- string(line):
+		default: // only the first line is read
+		}
+	})
+	cmd.Stderr = os.Stderr
+
+	p := &Process{name: strings.Join(args, " ")}
+	var err error
+	p.stdin, err = cmd.StdinPipe()
 	if err == nil {
-		p.stdin, err = p.cmd.StdinPipe()
-	}
-	if err == nil {
-		err = p.cmd.Start()
+		p.Process, err = process.Start(cmd)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("process: start %s: %w", name, err)
 	}
-	address := make(chan string, 1)
-	go func() {
-		lines := bufio.NewReader(out)
-		line, _ := lines.ReadString('\n') // if this fails, Wait reports why
-		address <- strings.TrimSpace(line)
-		_, _ = io.Copy(io.Discard, lines)
-		p.err = p.cmd.Wait()
-		close(p.ended)
-	}()
+
 	select {
-	case p.Address = <-address:
+	case p.Address = <-lines:
+		return p, nil
+	case <-p.Done():
 	case <-ctx.Done():
 	}
-	if p.Address == "" {
-		p.Kill()
-		return nil, fmt.Errorf("process: %s did not start: %w", name, errors.Join(context.Cause(ctx), p.err))
+	p.Kill()
+	if len(lines) == 0 || ctx.Err() != nil {
+		return nil, fmt.Errorf("process: %s did not start: %w", name, errors.Join(context.Cause(ctx), p.Wait()))
 	}
+	p.Address = <-lines // the server returned right after it was ready
 	return p, nil
 }
 
@@ -102,19 +104,10 @@ func Output(ctx context.Context, name string, args ...string) (string, error) {
 func (p *Process) Stop() error {
 	_ = p.stdin.Close() // it may have exited already
 	select {
-	case <-p.ended:
-		return p.err
+	case <-p.Done():
+		return p.Wait()
 	case <-time.After(stopTimeout):
 		p.Kill()
-		return fmt.Errorf("process: %s did not exit in time", strings.Join(p.cmd.Args[1:], " "))
+		return fmt.Errorf("process: %s did not exit in time", p.name)
 	}
 }
-
-// Kill kills the server and waits for it to exit.
-func (p *Process) Kill() {
-	_ = p.cmd.Process.Kill() // it may have exited already
-	<-p.ended
-}
-
-// Pid returns the process ID.
-func (p *Process) Pid() int { return p.cmd.Process.Pid }
