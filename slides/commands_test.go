@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/protocluster/workshop/cmd/workshop/route"
+	"github.com/protocluster/workshop/internal/process/processtest"
 )
 
 // A demonstration is one run of a command, and the point that it must make.
@@ -123,7 +124,7 @@ type clone struct{ root, program string }
 
 func newClone(t *testing.T) clone {
 	t.Helper()
-	c := clone{root: t.TempDir(), program: filepath.Join(t.TempDir(), "workshop.exe")}
+	c := clone{root: t.TempDir(), program: processtest.Build(t, "..", "./cmd/workshop")}
 	for _, dir := range []string{"chapters", "cmd", "exercises_test", "internal", "pkg", "solutions"} {
 		if err := os.CopyFS(filepath.Join(c.root, dir), os.DirFS(filepath.Join("..", dir))); err != nil {
 			t.Fatal(err)
@@ -131,9 +132,6 @@ func newClone(t *testing.T) clone {
 	}
 	copyFiles(t, "..", "go.mod", c.root)
 	copyFiles(t, "..", "go.sum", c.root)
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-C", "..", "-o", c.program, "./cmd/workshop").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
 	return c
 }
 

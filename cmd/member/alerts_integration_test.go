@@ -12,13 +12,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/internal/ports"
+	"github.com/protocluster/workshop/internal/process/processtest"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul/consultest"
 )
 
@@ -62,20 +62,8 @@ func watch(t *testing.T, address string, members []string) {
 	config := fmt.Sprintf("global: {scrape_interval: 1s, evaluation_interval: 1s}\nrule_files: [%q]\n"+
 		"scrape_configs:\n  - job_name: bank\n    static_configs: [{targets: [%s]}]\n", alerts, strings.Join(members, ", "))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "prometheus.yml"), []byte(config), 0o600))
-	prometheus := exec.Command(tool(t, "prometheus"), "--config.file="+filepath.Join(dir, "prometheus.yml"), //nolint:noctx,gosec // killed in Cleanup
-		"--storage.tsdb.path="+filepath.Join(dir, "data"), "--web.listen-address="+address)
-	log, err := os.Create(filepath.Join(dir, "log"))
-	require.NoError(t, err)
-	prometheus.Stdout, prometheus.Stderr = log, log
-	require.NoError(t, prometheus.Start())
-	t.Cleanup(func() {
-		_ = prometheus.Process.Kill()
-		_ = prometheus.Wait()
-		if text, _ := os.ReadFile(log.Name()); t.Failed() {
-			t.Logf("Prometheus:\n%s", text)
-		}
-		_ = log.Close()
-	})
+	processtest.Start(t, exec.Command(tool(t, "prometheus"), "--config.file="+filepath.Join(dir, "prometheus.yml"),
+		"--storage.tsdb.path="+filepath.Join(dir, "data"), "--web.listen-address="+address))
 }
 
 // query runs a Prometheus query and returns the value of each series, keyed by the given
@@ -116,9 +104,7 @@ func query(ctx context.Context, address, query, label string) map[string]string 
 // goes down, and none before that.
 func TestAlerts_FireOnFailures(t *testing.T) {
 	tool(t, "prometheus")
-	program := filepath.Join(t.TempDir(), "member")
-	output, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, ".").CombinedOutput()
-	require.NoError(t, err, "%s", output)
+	program := processtest.Build(t, checkout, "./cmd/member")
 	consul := consultest.Start(t, consultest.Config{})
 	free, err := ports.Free(t.Context(), 4)
 	require.NoError(t, err)
@@ -155,17 +141,17 @@ func TestAlerts_FireOnFailures(t *testing.T) {
 	require.Empty(t, firing(), "alerts are firing for a healthy cluster")
 
 	for _, m := range members[1:] { // m1 loses its majority, and so its lease
-		require.NoError(t, m.cmd.Process.Signal(syscall.SIGSTOP))
+		require.NoError(t, m.Pause())
 	}
 	<-time.After(3 * time.Second)
 	for _, m := range members[1:] {
-		require.NoError(t, m.cmd.Process.Signal(syscall.SIGCONT))
+		require.NoError(t, m.Resume())
 	}
 	fires("ProtoclusterLeaseLapsed")
 	await("all members are ready again", func() bool { return len(query(ctx, at(3), `protocluster_ready == 1`, "instance")) == len(members) })
 	require.NotContains(t, firing(), "ProtoclusterStoreOut")
 
-	require.NoError(t, members[2].cmd.Process.Kill())
+	members[2].Kill()
 	fires("ProtoclusterMemberLost")
 	consul.Kill()
 	fires("ProtoclusterStoreOut")

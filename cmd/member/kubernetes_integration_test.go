@@ -18,7 +18,6 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -26,6 +25,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/internal/gen/userpb"
+	"github.com/protocluster/workshop/internal/process/processtest"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/kubernetes"
@@ -92,7 +92,6 @@ type kubelet struct {
 
 	program, account, server string
 	spec                     podSpec
-	logs                     string
 	mounts                   map[string]string // the directory that stands in for each mount path
 }
 
@@ -141,8 +140,10 @@ func createSecret(t *testing.T, server *kubetest.Server) *tls.Config {
 }
 
 type pod struct {
+	*processtest.Process
+
 	name, ip string
-	cmd      *exec.Cmd
+	env      []string
 }
 
 // start starts a pod and waits until it is ready.
@@ -168,13 +169,9 @@ func (k *kubelet) start(name, ip string) *pod {
 		known[e.Name] = value
 		env = append(env, e.Name+"="+value)
 	}
-	log, err := os.Create(filepath.Join(k.logs, name+".log"))
-	require.NoError(k, err)
-	defer log.Close()
-	p := &pod{name: name, ip: ip, cmd: exec.CommandContext(k.Context(), k.program)}
-	p.cmd.Env, p.cmd.Stdout, p.cmd.Stderr = env, log, log
-	require.NoError(k, p.cmd.Start())
-	k.Cleanup(func() { _ = p.cmd.Process.Kill() })
+	cmd := exec.Command(k.program)
+	cmd.Env = env
+	p := &pod{processtest.Start(k, cmd), name, ip, env}
 	port := 0
 	for _, named := range container.Ports {
 		if named.Name == container.ReadinessProbe.HTTPGet.Port {
@@ -190,10 +187,10 @@ func (k *kubelet) start(name, ip string) *pod {
 // killed.
 func (k *kubelet) end(p *pod) {
 	k.Helper()
-	require.NoError(k, p.cmd.Process.Signal(syscall.SIGTERM))
-	force := time.AfterFunc(time.Duration(k.spec.TerminationGracePeriodSeconds)*time.Second, func() { _ = p.cmd.Process.Kill() })
-	defer force.Stop()
-	assert.NoError(k, p.cmd.Wait(), "%s did not exit cleanly", p.name)
+	ctx, cancel := context.WithTimeout(k.Context(), time.Duration(k.spec.TerminationGracePeriodSeconds)*time.Second)
+	defer cancel()
+	p.Stop(ctx)
+	assert.NoError(k, p.Wait(), "%s did not exit cleanly", p.name)
 }
 
 // startLoad sends requests to users until stop is called. The stop function returns the
@@ -244,13 +241,11 @@ func TestDeploy_Kubernetes(t *testing.T) {
 	}
 	require.NoError(t, json.Unmarshal(server.Do(http.MethodGet, "/apis/apps/v1/namespaces/default/deployments/member", "", nil), &deployment))
 	k := &kubelet{
-		TB: t, program: filepath.Join(t.TempDir(), "member"), account: server.Account("default", "member"), server: server.URL,
-		spec: deployment.Spec.Template.Spec, logs: t.TempDir(),
+		TB: t, program: processtest.Build(t, checkout, "./cmd/member"), account: server.Account("default", "member"), server: server.URL,
+		spec: deployment.Spec.Template.Spec,
 	}
 	clientTLS := createSecret(t, server)
 	k.mount(server)
-	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", k.program, ".").CombinedOutput()
-	require.NoError(t, err, string(out))
 	var pods []*pod
 	for i := range deployment.Spec.Replicas {
 		pods = append(pods, k.start(fmt.Sprint("member-", i), fmt.Sprint("127.44.0.", 1+i)))
@@ -274,7 +269,7 @@ func TestDeploy_Kubernetes(t *testing.T) {
 	t.Logf("replaced %d members in %v while serving %d requests", len(pods), time.Since(begin).Round(time.Millisecond), answers)
 
 	admin := exec.CommandContext(t.Context(), k.program, "admin", "members") // like kubectl exec
-	admin.Env = pods[0].cmd.Env
+	admin.Env = pods[0].env
 	answer, err := admin.Output()
 	require.NoError(t, err, string(answer))
 	for _, p := range pods {
@@ -288,8 +283,7 @@ func TestDeploy_Kubernetes(t *testing.T) {
 	assert.Equal(t, written, configMaps(t, server), "a ConfigMap was written although the membership did not change")
 
 	before := memberAt(client, pods[0].ip)
-	require.NoError(t, pods[0].cmd.Process.Kill())
-	_ = pods[0].cmd.Wait() // reports the kill
+	pods[0].Kill()
 	pods[0] = k.start(pods[0].name, pods[0].ip)
 	require.Eventually(t, func() bool { now := memberAt(client, pods[0].ip); return now != "" && now != before }, time.Minute, 50*time.Millisecond)
 	for _, p := range pods {

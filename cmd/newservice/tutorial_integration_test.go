@@ -4,8 +4,8 @@ package main
 
 import (
 	"archive/zip"
-	"bufio"
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -15,15 +15,17 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"testing/fstest"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/protocluster/workshop/internal/process"
+	"github.com/protocluster/workshop/internal/process/processtest"
 )
 
 // A new user follows the tutorial in an empty directory, with this checkout as the library's
@@ -89,38 +91,31 @@ func sh(t *testing.T, command string) string {
 // the messages that were logged.
 func start(t *testing.T) (url string, stop func(syscall.Signal, ...string) []string) {
 	t.Helper()
+	var messages []string
 	cmd := exec.Command("go", "run", ".")
 	cmd.Stderr, cmd.SysProcAttr = os.Stderr, &syscall.SysProcAttr{Setpgid: true}
-	out, err := cmd.StdoutPipe()
-	require.NoError(t, err)
-	require.NoError(t, cmd.Start())
-	var messages []string
-	lines := bufio.NewScanner(out)
-	readUntil := func(last string) {
-		for !slices.Contains(messages, last) && lines.Scan() {
-			var entry struct{ Msg, URL string }
-			require.NoError(t, json.Unmarshal(lines.Bytes(), &entry))
-			if messages = append(messages, entry.Msg); entry.Msg == "api" {
-				url = entry.URL
-			}
-		}
-	}
-	var once sync.Once
+	cmd.Stdout = process.Lines(func(line []byte) {
+		var entry struct{ Msg string }
+		assert.NoError(t, json.Unmarshal(line, &entry))
+		messages = append(messages, entry.Msg)
+	})
+	p := processtest.Start(t, cmd)
 	stop = func(signal syscall.Signal, after ...string) []string {
-		once.Do(func() {
-			for _, message := range after {
-				readUntil(message)
-			}
-			assert.NoError(t, syscall.Kill(-cmd.Process.Pid, signal))
-			readUntil("")
-			_ = cmd.Wait() // go run fails when it is interrupted
-		})
+		for _, message := range after {
+			p.Expect(t.Context(), `"msg":"`+message+`"`)
+		}
+		if !p.Exited() {
+			assert.NoError(t, syscall.Kill(-p.Pid(), signal))
+		}
+		<-p.Done()
 		return messages
 	}
 	t.Cleanup(func() { stop(syscall.SIGKILL) })
-	readUntil("up")
-	require.Contains(t, messages, "up")
-	return url, stop
+
+	compiled, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
+	defer cancel()
+	p.Expect(compiled, `"msg":"up"`)
+	return p.Expect(compiled, `"msg":"api".*"url":"(.*?)"`)[1], stop
 }
 
 // publish makes the go command fetch this checkout from a proxy in a directory, and every other

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
+	"github.com/protocluster/workshop/internal/process/processtest"
 	"github.com/protocluster/workshop/internal/soak"
 )
 
@@ -21,9 +22,7 @@ func TestStart_AllCleansUpWhenItsTerminalCloses(t *testing.T) {
 		t.Skip("builds the tool")
 	}
 	bin := t.TempDir()
-	tool := filepath.Join(bin, "workshop")
-	out, err := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", tool, ".").CombinedOutput()
-	require.NoError(t, err, "%s", out)
+	tool := processtest.Build(t, "../..", "./cmd/workshop")
 	workshop(t).writePrograms()
 	for _, verb := range []string{"build", "test"} {
 		t.Run(verb, func(t *testing.T) {
@@ -32,14 +31,14 @@ func TestStart_AllCleansUpWhenItsTerminalCloses(t *testing.T) {
 			require.NoError(t, syscall.Mkfifo(started, 0o600))
 			fixture.Write(t, bin, "go", "#!/bin/sh\n[ $1 = "+verb+" ] || exit 0\nmkdir \"$GOTMPDIR/go-build\"\nexec sleep 60 3>'"+started+"'\n")
 			require.NoError(t, os.Chmod(filepath.Join(bin, "go"), 0o700))
-			start := exec.CommandContext(t.Context(), tool, "start", "-all")
-			start.Env = append(start.Environ(), "GOTMPDIR="+scratch, "PATH="+bin+":"+os.Getenv("PATH"))
-			require.NoError(t, start.Start())
+			cmd := exec.Command(tool, "start", "-all")
+			cmd.Env = append(cmd.Environ(), "GOTMPDIR="+scratch, "PATH="+bin+":"+os.Getenv("PATH"))
+			start := processtest.Start(t, cmd)
 			running, err := os.Open(started) // blocks until the go command has opened it
 			require.NoError(t, err)
 			defer running.Close()
 
-			require.NoError(t, start.Process.Signal(syscall.SIGHUP))
+			require.NoError(t, start.Signal(syscall.SIGHUP))
 			require.Error(t, start.Wait())
 			left, err := os.ReadDir(scratch)
 			require.NoError(t, err)

@@ -23,6 +23,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/protocluster/workshop/internal/process/processtest"
 	"github.com/protocluster/workshop/internal/soak"
 )
 
@@ -43,11 +44,7 @@ func open(t *testing.T) *lab {
 	t.Helper()
 	root, err := filepath.Abs("../..")
 	require.NoError(t, err)
-	l := &lab{TB: t, engine: engineOf(t), root: root, program: filepath.Join(t.TempDir(), "workshop"), port: freePort(t)}
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", l.program, "./cmd/workshop")
-	build.Dir = root
-	out, err := build.CombinedOutput()
-	require.NoError(t, err, "%s", out)
+	l := &lab{TB: t, engine: engineOf(t), root: root, program: processtest.Build(t, root, "./cmd/workshop"), port: freePort(t)}
 	require.NoError(t, os.RemoveAll(l.reportFile()))
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)

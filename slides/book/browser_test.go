@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/protocluster/workshop/internal/process/processtest"
 	"github.com/protocluster/workshop/slides/book"
 	"github.com/protocluster/workshop/tools/browser"
 )
@@ -117,11 +118,7 @@ func newClone(t *testing.T) (clone *os.Root, workshop func(args ...string)) {
 		must(t, err)
 		put(t, clone, to, string(data))
 	}
-	program := filepath.Join(t.TempDir(), "workshop.exe")
-	build := exec.CommandContext(t.Context(), "go", "build", "-C", "../..", "-o", program, "./cmd/workshop")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	program := processtest.Build(t, "../..", "./cmd/workshop")
 	return clone, func(args ...string) {
 		cmd := exec.CommandContext(t.Context(), program, args...)
 		cmd.Dir = clone.Name()

@@ -1,15 +1,14 @@
 package main
 
 import (
-	"bufio"
 	"io"
 	"net/http"
 	"os"
 	"os/exec"
-	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/protocluster/workshop/internal/process/processtest"
 	"github.com/protocluster/workshop/internal/testenv"
 )
 
@@ -25,27 +24,18 @@ func TestMain(m *testing.M) {
 func TestBoxOffice_KeepsBookingAfterKillAndHidesSteps(t *testing.T) {
 	dir := t.TempDir()
 	for _, want := range []string{`"HELD"`, "seat 7 is taken"} {
-		program := exec.CommandContext(t.Context(), os.Args[0], "-api", "127.0.0.1:0")
-		program.Dir = dir
-		program.Env = append(program.Environ(), "RUN_BOX_OFFICE=1")
-		log, _ := program.StderrPipe() // fails only if the program has started
-		program.Stdout = program.Stderr
-		if err := program.Start(); err != nil {
-			t.Fatal(err)
-		}
-		var url string
-		for lines := bufio.NewScanner(log); lines.Scan() && !strings.Contains(lines.Text(), `"up"`); {
-			url += regexp.MustCompile(`http://[\d.:]+/`).FindString(lines.Text())
-			t.Log(lines.Text())
-		}
+		cmd := exec.Command(os.Args[0], "-api", "127.0.0.1:0")
+		cmd.Dir = dir
+		cmd.Env = append(cmd.Environ(), "RUN_BOX_OFFICE=1")
+		program := processtest.Start(t, cmd)
+		url := program.Expect(t.Context(), `(?s)(http://[\d.:]+/).*"up"`)[1]
 		expect(t, http.MethodGet, url, "<title>Box office")
 		expect(t, http.MethodGet, url+"tickets?customer=ann", `"tickets":[]`)
 		expect(t, http.MethodPost, url+"boxoffice.Show/Book", want)
 		for _, step := range []string{"Show/Settle", "ShowSteps/Settle", "Wallet/Pay", "WalletSteps/Pay"} {
 			expectNotServed(t, url+"boxoffice."+step)
 		}
-		_ = program.Process.Kill()
-		_ = program.Wait() // reports the kill
+		program.Kill()
 	}
 }
 

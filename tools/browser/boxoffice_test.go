@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/protocluster/workshop/internal/process/processtest"
 	"github.com/protocluster/workshop/tools/browser"
 )
 
@@ -21,7 +22,7 @@ func TestBoxOffice(t *testing.T) {
 // openBoxOffice starts the sample application as the README does, and opens its page.
 func openBoxOffice(t *testing.T) *tab {
 	t.Helper()
-	urls := startService(t, buildService(t, "./solutions/capstone"))
+	urls := startService(t, processtest.Build(t, root, "./solutions/capstone"))
 	b := openTab(t, browser.Screen{Width: 1280, Height: 760})
 	b.load(urls["api"])
 	return b

@@ -4,49 +4,32 @@ package browser_test
 
 import (
 	"fmt"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"strconv"
 	"sync/atomic"
 	"syscall"
 	"testing"
 
+	"github.com/protocluster/workshop/internal/process/processtest"
 	"github.com/protocluster/workshop/tools/browser"
 )
 
 // startGateways starts four members that allow origin to call /open/, and returns them by URL.
-func startGateways(t *testing.T, origin string) map[string]*os.Process {
+func startGateways(t *testing.T, origin string) map[string]*processtest.Process {
 	t.Helper()
-	program, source := filepath.Join(t.TempDir(), "member"), "./pkg/protocluster/cluster/gateway/testdata/member"
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-C", root, "-o", program, source).CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	seed, members := httptest.NewServer(nil), map[string]*os.Process{}
+	program := processtest.Build(t, root, "./pkg/protocluster/cluster/gateway/testdata/member")
+	seed, members := httptest.NewServer(nil), map[string]*processtest.Process{}
 	seed.Close() // only its free port is needed
-	var outputs []io.Reader
 	for range 4 {
-		command := exec.CommandContext(t.Context(), program, seed.Listener.Addr().String(), origin)
-		out, err := command.StdoutPipe()
-		if err != nil || command.Start() != nil {
-			t.Fatalf("cannot start %s", command)
-		}
-		t.Cleanup(func() { _ = command.Wait() })
-		var url string
-		if _, err := fmt.Fscanln(out, &url); err != nil {
-			t.Fatalf("%s printed no URL: %v", command, err)
-		}
-		members[url], outputs = command.Process, append(outputs, out)
+		member := processtest.Start(t, exec.Command(program, seed.Listener.Addr().String(), origin))
+		members[member.Expect(t.Context(), `(?m)^(http://\S+)\n`)[1]] = member
 	}
-	for _, out := range outputs { // until all views agree, the counter may move and lose its total
-		if _, err := fmt.Fscanf(out, "ready\n"); err != nil {
-			t.Fatalf("a member did not become ready: %v", err)
-		}
+	for _, member := range members { // until all views agree, the counter may move and lose its total
+		member.Expect(t.Context(), `(?m)^ready$`)
 	}
 	return members
 }
@@ -158,7 +141,7 @@ func TestConnect(t *testing.T) {
 		(async () => { for await (const m of grain.watch(method, "Zoë", (last) => (window.after = last, {}), { servers })) cursor.push(m) })();
 		return ""`, others[0], others[1], others[2]), "")
 	b.await("the first messages", `plain[0].total === "2" && cursor[0].total === "2"`)
-	_ = members[host].Kill()
+	members[host].Kill()
 	b.await("the streams to follow the grain without a new connection",
 		`plain[1].note !== plain[0].note && retries === 0 && cursor[1].note !== cursor[0].note && after.total === "2"`)
 	for i, signal := range []syscall.Signal{syscall.SIGKILL, syscall.SIGSTOP} {

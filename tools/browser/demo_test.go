@@ -3,7 +3,6 @@
 package browser_test
 
 import (
-	"bufio"
 	"fmt"
 	"os"
 	"os/exec"
@@ -15,6 +14,9 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/protocluster/workshop/internal/process"
+	"github.com/protocluster/workshop/internal/process/processtest"
 )
 
 const root = "../.."
@@ -32,38 +34,26 @@ type demo struct {
 	memberPage string         // URL of m1's own dashboard, once known; guarded by mu
 }
 
+// demoCommand builds the demo, and returns a command that runs it on Consul.
+func demoCommand(t *testing.T, args ...string) *exec.Cmd {
+	t.Helper()
+	args = append(args, "-plain", "-provider", "consul", "-member", processtest.Build(t, root, "./cmd/member"), "-consul", consul(t))
+	return exec.Command(processtest.Build(t, root, "./cmd/demo"), args...)
+}
+
 // startDemo builds and starts the demo, and stops it when the test ends.
 func startDemo(t *testing.T) *demo {
 	t.Helper()
-	bin := t.TempDir()
-	build := exec.CommandContext(t.Context(), "go", "build", "-C", root, "-o", bin, "./cmd/member", "./cmd/demo")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	command := exec.Command(filepath.Join(bin, "demo"), "-page", "127.0.0.1:0", "-plain", "-provider", "consul",
-		"-member", filepath.Join(bin, "member"), "-consul", consul(t))
-	out, err := command.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	command.Stderr = os.Stderr
-	if err := command.Start(); err != nil {
-		t.Fatal(err)
-	}
 	d := &demo{processes: make(map[string]int)}
-	var reading sync.WaitGroup
-	up := make(chan struct{})
-	reading.Go(func() { d.read(bufio.NewScanner(out), sync.OnceFunc(func() { close(up) })) })
+	cmd := demoCommand(t, "-page", "127.0.0.1:0")
+	cmd.Stdout = process.Lines(d.read)
+	p := processtest.Start(t, cmd)
 	t.Cleanup(func() {
-		_ = command.Process.Signal(os.Interrupt) // the demo stops its members
-		reading.Wait()
-		_ = command.Wait()
+		_ = p.Signal(os.Interrupt) // the demo stops its members
+		<-p.Done()
 	})
-	select {
-	case <-up:
-	case <-time.After(waitTimeout):
-	}
-	if d.page == "" || d.ownPage() == "" {
+	d.page = p.Expect(t.Context(), `open the dashboard at (http://\S+)\s`)[1]
+	if d.ownPage() == "" {
 		t.Fatal("timed out waiting for the demo to print its dashboard URL")
 	}
 	return d
@@ -90,31 +80,22 @@ func consul(t *testing.T) string {
 
 var (
 	isUp       = regexp.MustCompile(`(m\d+) is up at \S+, process (\d+)`)
-	isPage     = regexp.MustCompile(`open the dashboard at (http://\S+)`)
 	memberPage = regexp.MustCompile(`m1 has one at (http://\S+)`)
 )
 
-// read parses the demo's output until it ends. It calls up once the dashboard URL is
-// known.
-func (d *demo) read(lines *bufio.Scanner, up func()) {
-	defer up()
-	for lines.Scan() {
-		line := lines.Text()
-		d.mu.Lock()
-		if match := isUp.FindStringSubmatch(line); match != nil {
-			d.processes[match[1]], _ = strconv.Atoi(match[2])
-		}
-		if strings.Contains(line, "m1 exited") {
-			d.memberPage = ""
-		}
-		if match := memberPage.FindStringSubmatch(line); match != nil {
-			d.memberPage = match[1]
-		}
-		d.mu.Unlock()
-		if match := isPage.FindStringSubmatch(line); match != nil {
-			d.page = match[1]
-			up()
-		}
+// read parses a line of the demo's output.
+func (d *demo) read(text []byte) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	line := string(text)
+	if match := isUp.FindStringSubmatch(line); match != nil {
+		d.processes[match[1]], _ = strconv.Atoi(match[2])
+	}
+	if strings.Contains(line, "m1 exited") {
+		d.memberPage = ""
+	}
+	if match := memberPage.FindStringSubmatch(line); match != nil {
+		d.memberPage = match[1]
 	}
 }
 

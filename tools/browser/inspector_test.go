@@ -11,12 +11,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/internal/process/processtest"
 	"github.com/protocluster/workshop/tools/browser"
 )
 
 // TestInspector diagnoses four faults as an operator would, from the name of an identity alone.
 func TestInspector(t *testing.T) {
-	stuck := buildService(t, "./cmd/member/testdata/stuck")
+	stuck := processtest.Build(t, root, "./cmd/member/testdata/stuck")
 	startService(t, stuck, "-name", "m2", "-ledger")
 	urls := startService(t, stuck, "-name", "m1", "-dashboard", "127.0.0.1:0")
 	post(t, urls["api"]+"stage")

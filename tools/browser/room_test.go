@@ -3,14 +3,12 @@
 package browser_test
 
 import (
-	"bufio"
 	"os"
 	"os/exec"
-	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/protocluster/workshop/internal/process/processtest"
 	"github.com/protocluster/workshop/tools/browser"
 )
 
@@ -22,30 +20,14 @@ const minFontSize = 0.022
 // function that stops it.
 func rehearsal(t *testing.T) (page string, stop func()) {
 	t.Helper()
-	program := filepath.Join(t.TempDir(), "workshop")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-C", root, "-o", program, "./cmd/workshop").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	command := exec.CommandContext(t.Context(), program, "room", "-rehearse=30", "-http=127.0.0.1:0")
-	command.Dir, command.Stderr = root, os.Stderr
-	out, err := command.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := command.Start(); err != nil {
-		t.Fatal(err)
-	}
+	cmd := exec.Command(processtest.Build(t, root, "./cmd/workshop"), "room", "-rehearse=30", "-http=127.0.0.1:0")
+	cmd.Dir, cmd.Stderr = root, os.Stderr
+	room := processtest.Start(t, cmd)
 	stop = func() {
-		_ = command.Process.Signal(os.Interrupt)
-		_ = command.Wait()
+		_ = room.Signal(os.Interrupt)
+		<-room.Done()
 	}
-	line, err := bufio.NewReader(out).ReadString('\n')
-	page = regexp.MustCompile(`http://\S+`).FindString(line)
-	if page == "" {
-		stop()
-		t.Fatalf("the room printed %q (error %v), want a URL", line, err)
-	}
-	return page, stop
+	return room.Expect(t.Context(), `^.*?(http://\S+)\s`)[1], stop
 }
 
 // TestRoom tests the room page on a projector, with 30 learners.

@@ -3,15 +3,14 @@
 package browser_test
 
 import (
-	"bufio"
 	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
-	"time"
+
+	"github.com/protocluster/workshop/internal/process/processtest"
 )
 
 // TestMain keeps the services that the tests start away from the user's own database and cluster.
@@ -24,48 +23,20 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// buildService builds a program that calls service.Main into a directory of its own, and returns its path.
-func buildService(t *testing.T, pkg string) string {
-	t.Helper()
-	program := filepath.Join(t.TempDir(), filepath.Base(pkg))
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-C", root, "-o", program, pkg).CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	return program
-}
-
 // startService starts a member in the program's directory. It returns the URLs that the member has logged, by the
 // message of the log line.
 func startService(t *testing.T, program string, args ...string) map[string]string {
 	t.Helper()
-	command := exec.Command(program, append(args, "-api", "127.0.0.1:0")...)
-	command.Dir, command.Stderr = filepath.Dir(program), os.Stderr
-	out, err := command.StdoutPipe()
-	if err == nil {
-		err = command.Start()
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	var reading sync.WaitGroup
-	t.Cleanup(func() {
-		_ = command.Process.Kill()
-		reading.Wait()
-		_ = command.Wait()
-	})
-	defer time.AfterFunc(waitTimeout, func() { _ = command.Process.Kill() }).Stop()
-	urls, lines := make(map[string]string), bufio.NewScanner(out)
-	for lines.Scan() {
+	cmd := exec.Command(program, append(args, "-api", "127.0.0.1:0")...)
+	cmd.Dir = filepath.Dir(program)
+	member := processtest.Start(t, cmd)
+	member.Expect(t.Context(), `"msg":"up"`)
+
+	urls := make(map[string]string)
+	for text := range strings.Lines(member.Output()) {
 		var line struct{ Msg, URL string }
-		_ = json.Unmarshal(lines.Bytes(), &line)
-		if urls[line.Msg] = strings.TrimSuffix(line.URL, "/") + "/"; line.Msg == "up" {
-			reading.Go(func() {
-				for lines.Scan() {
-				}
-			})
-			return urls
-		}
+		_ = json.Unmarshal([]byte(text), &line)
+		urls[line.Msg] = strings.TrimSuffix(line.URL, "/") + "/"
 	}
-	t.Fatalf("the member exited before it was up, and logged %v", urls)
-	return nil
+	return urls
 }

@@ -6,7 +6,6 @@ import (
 	"encoding/base64"
 	"html/template"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -37,13 +36,7 @@ var (
 // TestTerminal regenerates the screenshot of the demo running on Consul.
 func TestTerminal(t *testing.T) {
 	redraws(t)
-	bin := t.TempDir()
-	build := exec.CommandContext(t.Context(), "go", "build", "-C", root, "-o", bin, "./cmd/member", "./cmd/demo")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	out, err := exec.CommandContext(t.Context(), filepath.Join(bin, "demo"), "-plain", "-provider", "consul",
-		"-member", filepath.Join(bin, "member"), "-consul", consul(t)).Output()
+	out, err := demoCommand(t).Output()
 	if err != nil {
 		t.Fatalf("demo failed: %v\n%s", err, out)
 	}

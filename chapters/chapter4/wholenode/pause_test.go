@@ -13,13 +13,13 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/protocluster/workshop/internal/process"
+	"github.com/protocluster/workshop/internal/process/processtest"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul/consultest"
 )
 
 // A terminal runs one member.
 type terminal struct {
-	*process.Process
+	*processtest.Process
 	keyboard io.Writer
 }
 
@@ -39,10 +39,7 @@ func startTrial(t *testing.T, program string) *trial {
 		cmd.Env = append(os.Environ(), "CONSUL_HTTP_ADDR="+fake.URL)
 		keyboard, err := cmd.StdinPipe()
 		require.NoError(t, err)
-		p, err := process.Start(cmd)
-		require.NoError(t, err)
-		t.Cleanup(p.Kill)
-		tr.members[address] = terminal{Process: p, keyboard: keyboard}
+		tr.members[address] = terminal{Process: processtest.Start(t, cmd), keyboard: keyboard}
 	}
 	return tr
 }
@@ -51,7 +48,7 @@ func startTrial(t *testing.T, program string) *trial {
 func (tr *trial) pauseHost(t *testing.T) {
 	t.Helper()
 	for _, m := range tr.members {
-		tr.host = await(t, m.Process, `(?s)view \d+: \[\S+ \S+ \S+\](?:.*user/123 on (\S+): visit){3}`)[1]
+		tr.host = m.Expect(t.Context(), `(?s)view \d+: \[\S+ \S+ \S+\](?:.*user/123 on (\S+): visit){3}`)[1]
 	}
 	_, err := io.WriteString(tr.members[tr.host].keyboard, "\n\n")
 	require.NoError(t, err)
@@ -60,11 +57,11 @@ func (tr *trial) pauseHost(t *testing.T) {
 // outOfDate returns what the host printed from when it resumed until it received a view.
 func (tr *trial) outOfDate(t *testing.T) string {
 	t.Helper()
-	printed := await(t, tr.members[tr.host].Process, `(?s)paused for 10s\n(.*?)resumed;(.*?)view \d+:`)
+	printed := tr.members[tr.host].Expect(t.Context(), `(?s)paused for 10s\n(.*?)resumed;(.*?)view \d+:`)
 	assert.NotContains(t, printed[1], "stops here", "during the pause")
 	for address, m := range tr.members {
 		if address != tr.host {
-			heir := await(t, m.Process, `(?s)view \d+: \[\S+ \S+ \S+\].*view \d+: \[\S+ \S+\].*?user/123 on (\S+): visit`)[1]
+			heir := m.Expect(t.Context(), `(?s)view \d+: \[\S+ \S+ \S+\].*view \d+: \[\S+ \S+\].*?user/123 on (\S+): visit`)[1]
 			assert.NotEqual(t, tr.host, heir)
 		}
 	}
@@ -78,7 +75,7 @@ func withoutLease(t *testing.T) string {
 	views, edited := read(t, name), filepath.Join(t.TempDir(), "views.go")
 	require.Contains(t, views, check)
 	require.NoError(t, os.WriteFile(edited, []byte(strings.Replace(views, check, "", 1)), 0o600))
-	return overlay(t, map[string]string{filepath.Join(root, name): edited})
+	return overlay(t, map[string]string{name: edited})
 }
 
 func TestLesson_ZombieAnswersUnlessItHasALease(t *testing.T) {
@@ -95,6 +92,6 @@ func TestLesson_ZombieAnswersUnlessItHasALease(t *testing.T) {
 	assert.NotContains(t, printed, ": visit")
 
 	host := leased.members[leased.host]
-	await(t, host.Process, `(?s)resumed;.*user/123 starts here.*user/123 on `+regexp.QuoteMeta(leased.host)+`: visit`)
+	host.Expect(t.Context(), `(?s)resumed;.*user/123 starts here.*user/123 on `+regexp.QuoteMeta(leased.host)+`: visit`)
 	assert.Equal(t, 1, strings.Count(host.Output(), "paused for"), "Enter during a pause must not start another")
 }

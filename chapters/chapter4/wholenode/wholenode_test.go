@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"net/http/httptest"
@@ -17,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/internal/ports"
-	"github.com/protocluster/workshop/internal/process"
+	"github.com/protocluster/workshop/internal/process/processtest"
 	"github.com/protocluster/workshop/internal/testenv"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul/consultest"
 )
@@ -29,7 +28,7 @@ func TestMain(m *testing.M) {
 
 const root = "../../.."
 
-// read returns a file of the repository. Reading a file also keeps go test from caching a result after that file has changed.
+// read returns a file of the repository.
 func read(t *testing.T, name string) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(root, name))
@@ -40,11 +39,7 @@ func read(t *testing.T, name string) string {
 // build compiles a command of chapter 4, and returns its path.
 func build(t *testing.T, name string, flags ...string) string {
 	t.Helper()
-	program := filepath.Join(t.TempDir(), name+".exe")
-	args := append(append([]string{"build", "-ldflags=-s -w", "-o", program}, flags...), "../"+name)
-	out, err := exec.CommandContext(t.Context(), "go", args...).CombinedOutput()
-	require.NoError(t, err, "%s", out)
-	return program
+	return processtest.Build(t, root, "./chapters/chapter4/"+name, flags...)
 }
 
 func freeAddresses(t *testing.T, n int) (addresses []string) {
@@ -53,27 +48,6 @@ func freeAddresses(t *testing.T, n int) (addresses []string) {
 		addresses = append(addresses, fmt.Sprint("127.0.0.1:", port))
 	}
 	return addresses
-}
-
-func start(t *testing.T, program string, args ...string) *process.Process {
-	t.Helper()
-	p, err := process.Start(exec.CommandContext(t.Context(), program, args...))
-	require.NoError(t, err)
-	t.Cleanup(p.Kill)
-	return p
-}
-
-// await waits until p's output matches pattern, and returns the submatches.
-func await(t *testing.T, p *process.Process, pattern string) (match []string) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	expected := regexp.MustCompile(pattern)
-	require.NoError(t, p.Await(ctx, func(context.Context) bool {
-		match = expected.FindStringSubmatch(p.Output())
-		return match != nil
-	}), "waiting for %s", pattern)
-	return match
 }
 
 // lessonArguments returns what follows the address in the commands that start three members in the lesson.
@@ -89,20 +63,17 @@ func lessonArguments(t *testing.T) []string {
 // killAndRestart follows the lesson with the reference solution, on free ports. It returns how long the failover took.
 func killAndRestart(t *testing.T, consul string) time.Duration {
 	t.Helper()
-	for _, name := range []string{"whole.go", "host.go", "views.go", "env.go"} {
-		read(t, "solutions/chapter4/19_whole/"+name)
-	}
 	args := lessonArguments(t)
-	program, members := build(t, "wholenode", "-tags=reference"), map[string]*process.Process{}
+	program, members := build(t, "wholenode", "-tags=reference"), map[string]*processtest.Process{}
 	join := func(address string) {
-		members[address] = start(t, program, append([]string{"-consul", consul, "-listen", address}, args...)...)
+		members[address] = processtest.Start(t, exec.Command(program, append([]string{"-consul", consul, "-listen", address}, args...)...))
 	}
 	for _, address := range freeAddresses(t, 3) {
 		join(address)
 	}
 	var host string
 	for _, p := range members {
-		host = await(t, p, `(?s)view \d+: \[\S+ \S+ \S+\](?:.*user/123 on (\S+): visit){3}`)[1]
+		host = p.Expect(t.Context(), `(?s)view \d+: \[\S+ \S+ \S+\](?:.*user/123 on (\S+): visit){3}`)[1]
 	}
 
 	members[host].Kill()
@@ -110,22 +81,21 @@ func killAndRestart(t *testing.T, consul string) time.Duration {
 	delete(members, host)
 	var heir string
 	for _, p := range members {
-		heir = await(t, p, `(?s)view \d+: \[\S+ \S+ \S+\].*view \d+: \[\S+ \S+\].*user/123 on (\S+): visit [1-4]\n`)[1]
+		heir = p.Expect(t.Context(), `(?s)view \d+: \[\S+ \S+ \S+\].*view \d+: \[\S+ \S+\].*user/123 on (\S+): visit [1-4]\n`)[1]
 	}
 	took := time.Since(killed)
 	require.Contains(t, members, heir)
 
 	join(host)
-	await(t, members[host], `(?s)user/123 starts here.*user/123 on `+regexp.QuoteMeta(host)+`: visit`)
-	await(t, members[heir], `(?s)view \d+: \[\S+ \S+\].*user/123 starts here.*user/123 stops here`)
+	members[host].Expect(t.Context(), `(?s)user/123 starts here.*user/123 on `+regexp.QuoteMeta(host)+`: visit`)
+	members[heir].Expect(t.Context(), `(?s)view \d+: \[\S+ \S+\].*user/123 starts here.*user/123 stops here`)
 	return took
 }
 
 func TestLesson_ActorMovesAwayAndBack(t *testing.T) {
 	t.Parallel()
-	read(t, "chapters/chapter4/fakeconsul/main.go")
 	consul := freeAddresses(t, 1)[0]
-	await(t, start(t, build(t, "fakeconsul"), "-listen", consul), "starting a fake Consul")
+	processtest.Start(t, exec.Command(build(t, "fakeconsul"), "-listen", consul)).Expect(t.Context(), "starting a fake Consul")
 	killAndRestart(t, consul)
 }
 
@@ -158,19 +128,22 @@ func TestMistakes_GetOneLineWithTheFix(t *testing.T) {
 // stubOverlay returns a file for go build -overlay that replaces the learner's code with the stub.
 func stubOverlay(t *testing.T) string {
 	t.Helper()
-	own, err := filepath.Glob("../19_whole/*.go")
+	const dir = "chapters/chapter4/19_whole/"
+	own, err := filepath.Glob(filepath.Join(root, dir, "*.go"))
 	require.NoError(t, err)
 	replace := map[string]string{}
 	for _, file := range own {
-		replace[file] = ""
+		replace[dir+filepath.Base(file)] = ""
 	}
 	for _, name := range []string{"whole.go", "env.go"} {
-		replace[filepath.Join("../19_whole", name)] = filepath.Join(root, "exercises_test/testdata/stubs/chapter4/19_whole", name+".txt")
+		stub := "exercises_test/testdata/stubs/chapter4/19_whole/" + name + ".txt"
+		read(t, stub) // so that the test cache sees it
+		replace[dir+name] = stub
 	}
 	return overlay(t, replace)
 }
 
-// overlay returns a file for go build -overlay that replaces each key's file with its value's.
+// overlay returns a file for go build -overlay that replaces each key's file with its value's. Paths are relative to root.
 func overlay(t *testing.T, replace map[string]string) string {
 	t.Helper()
 	text, err := json.Marshal(map[string]map[string]string{"Replace": replace})

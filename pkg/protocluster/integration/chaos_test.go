@@ -44,7 +44,7 @@ type faultRound struct {
 
 	rng    *rand.Rand
 	long   time.Duration // maximum duration of a pause
-	burner *process
+	burner *nodeProcess
 }
 
 // TestChaos injects faults into a multi-process cluster for the duration in the CHAOS
@@ -318,5 +318,5 @@ func (b *faultRound) stopCPULoad() {
 		b.Error("no CPU-bound request completed")
 	}
 	b.Logf("%d requests used 20 ms of CPU time each", r.Loaded.Answered)
-	b.burner.kill()
+	b.burner.Kill()
 }

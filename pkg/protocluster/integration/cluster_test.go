@@ -45,16 +45,16 @@ type testCluster struct {
 	store         store         // nil in an eventual cluster
 	starts        time.Duration // how long the store took to start
 	checker       *checker.Server
-	members       []*process // indexed by slot; nil for an empty slot
-	clients       []*process
+	members       []*nodeProcess // indexed by slot; nil for an empty slot
+	clients       []*nodeProcess
 	started       int
 	layout        layout
 	rounds        int64 // iterations of spin per millisecond
 	stalls        *stalls
-	traffic       *rand.Rand // chooses the requests; safe for concurrent use
-	gone          []*process // processes that the test has ended
-	expectedError string     // an error that is expected in the logs, or ""
-	stateDB       string     // location of the state store, or "" for none
+	traffic       *rand.Rand     // chooses the requests; safe for concurrent use
+	gone          []*nodeProcess // processes that the test has ended
+	expectedError string         // an error that is expected in the logs, or ""
+	stateDB       string         // location of the state store, or "" for none
 }
 
 // size specifies the processes of a testCluster.
@@ -109,7 +109,7 @@ func startCluster(t testing.TB, s size) *testCluster {
 		f.store = f.startStore(s.servers)
 		f.starts = time.Since(begin)
 	}
-	f.members, f.clients = make([]*process, s.members), make([]*process, s.clients)
+	f.members, f.clients = make([]*nodeProcess, s.members), make([]*nodeProcess, s.clients)
 	f.start(f.slots()...)
 	for i := range f.clients {
 		f.clients[i] = f.launch(nodeConfig{Process: fmt.Sprint("client-", i+1), Place: f.place(i),
@@ -173,19 +173,19 @@ func (f *testCluster) launchMember(slot int) {
 	})
 }
 
-func (f *testCluster) launch(config nodeConfig) *process {
+func (f *testCluster) launch(config nodeConfig) *nodeProcess {
 	f.Helper()
 	config.Cluster, config.Checker = f.name, f.checker.Address()
 	config.Seed = f.host(11) + fmt.Sprint(":", providerPort)
 	return launch(f.root, f.dir, config)
 }
 
-func (f *testCluster) await(p *process) {
+func (f *testCluster) await(p *nodeProcess) {
 	f.Helper()
 	f.awaitWithin(p, waitTimeout)
 }
 
-func (f *testCluster) awaitWithin(p *process, d time.Duration) {
+func (f *testCluster) awaitWithin(p *nodeProcess, d time.Duration) {
 	f.Helper()
 	ctx, cancel := context.WithTimeout(f.Context(), d)
 	defer cancel()
@@ -196,7 +196,7 @@ func (f *testCluster) awaitWithin(p *process, d time.Duration) {
 
 // kill sends SIGKILL to the member in slot.
 func (f *testCluster) kill(slot int) {
-	f.members[slot].kill()
+	f.members[slot].Kill()
 	f.dismiss(slot)
 }
 
@@ -219,7 +219,7 @@ func (f *testCluster) dismiss(slot int) {
 // stop pauses the member in slot with SIGSTOP.
 func (f *testCluster) stop(slot int) {
 	f.Helper()
-	if err := f.members[slot].stop(f.Context()); err != nil {
+	if err := f.members[slot].stop(); err != nil {
 		f.Fatal(err)
 	}
 }
@@ -228,8 +228,8 @@ func (f *testCluster) stop(slot int) {
 func (f *testCluster) resume(slot int) { f.checker.Paused(f.members[slot].resume()) }
 
 // nodes returns all running members and clients.
-func (f *testCluster) nodes() []*process {
-	var nodes []*process
+func (f *testCluster) nodes() []*nodeProcess {
+	var nodes []*nodeProcess
 	for _, p := range slices.Concat(f.members, f.clients) {
 		if p != nil {
 			nodes = append(nodes, p)
@@ -241,7 +241,7 @@ func (f *testCluster) nodes() []*process {
 // cut replaces each process's cuts with its entry in by; a missing entry heals all of
 // that process's cuts. It skips paused processes and waits for the others to apply the
 // change.
-func (f *testCluster) cut(by map[*process]cuts) {
+func (f *testCluster) cut(by map[*nodeProcess]cuts) {
 	f.Helper()
 	ctx, cancel := context.WithTimeout(f.Context(), waitTimeout)
 	defer cancel()
@@ -264,8 +264,8 @@ func (f *testCluster) cut(by map[*process]cuts) {
 }
 
 // statuses returns the view and statistics of every running node.
-func (f *testCluster) statuses(ctx context.Context) (map[*process]report, error) {
-	statuses := make(map[*process]report)
+func (f *testCluster) statuses(ctx context.Context) (map[*nodeProcess]report, error) {
+	statuses := make(map[*nodeProcess]report)
 	var (
 		mu     sync.Mutex
 		faults []error
@@ -322,7 +322,7 @@ func (f *testCluster) convergeWithin(d time.Duration) (epoch uint64) {
 
 // oneView returns the epoch if all nodes have the same view and it contains exactly the
 // running members. Otherwise it returns an error that lists their views.
-func (f *testCluster) oneView(statuses map[*process]report) (epoch uint64, err error) {
+func (f *testCluster) oneView(statuses map[*nodeProcess]report) (epoch uint64, err error) {
 	var want []string
 	for slot, p := range f.members {
 		if p != nil {
@@ -374,7 +374,7 @@ func (f *testCluster) viewText(v *cluster.View) string {
 }
 
 // tell sends a command to p and waits up to two minutes for the report.
-func (f *testCluster) tell(p *process, o command) report {
+func (f *testCluster) tell(p *nodeProcess, o command) report {
 	f.Helper()
 	ctx, cancel := context.WithTimeout(f.Context(), 2*time.Minute)
 	defer cancel()

@@ -38,9 +38,9 @@ func TestControl_DetectsSplitBrainInEventualCluster(t *testing.T) {
 
 // sides returns the cuts that partition the cluster into two groups of members, each with
 // one client.
-func (f *testCluster) sides(one, other []int) map[*process]cuts {
-	by := make(map[*process]cuts)
-	add := func(p *process, slots []int, clients ...int) {
+func (f *testCluster) sides(one, other []int) map[*nodeProcess]cuts {
+	by := make(map[*nodeProcess]cuts)
+	add := func(p *nodeProcess, slots []int, clients ...int) {
 		c := make(cuts)
 		for _, slot := range slots {
 			c[f.address(slot)], c[f.host(11+slot)+fmt.Sprint(":", providerPort)] = faultnet.Both, faultnet.Both

@@ -95,7 +95,7 @@ func (b *faultRound) paused(n int, least, most time.Duration) {
 func (b *faultRound) cutFromStore(n int) {
 	slots := b.some(n)
 	b.Logf("cut members %v from the store", numbers(slots))
-	by := make(map[*process]cuts)
+	by := make(map[*nodeProcess]cuts)
 	for _, slot := range slots {
 		by[b.members[slot]] = b.fromStore(slot)
 	}
@@ -106,7 +106,7 @@ func (b *faultRound) cutFromStore(n int) {
 
 // between adds cuts between every member in one and every member in other. The direction
 // d is relative to the members in one.
-func (b *faultRound) between(by map[*process]cuts, one, other []int, d faultnet.Direction) {
+func (b *faultRound) between(by map[*nodeProcess]cuts, one, other []int, d faultnet.Direction) {
 	reverse := map[faultnet.Direction]faultnet.Direction{faultnet.Out: faultnet.In, faultnet.In: faultnet.Out, faultnet.Both: faultnet.Both}
 	add := func(from, to int, d faultnet.Direction) {
 		p := b.members[from]
@@ -128,7 +128,7 @@ func (b *faultRound) between(by map[*process]cuts, one, other []int, d faultnet.
 func (b *faultRound) split() {
 	slots := b.some(len(b.members))
 	b.Logf("cut members %v from %v", numbers(slots[:2]), numbers(slots[2:]))
-	by := make(map[*process]cuts)
+	by := make(map[*nodeProcess]cuts)
 	b.between(by, slots[:2], slots[2:], faultnet.Both)
 	b.cut(by)
 	b.hold(b.about(2*time.Second, 8*time.Second))
@@ -149,7 +149,7 @@ func (b *faultRound) splitWithClients() {
 func (b *faultRound) leaveAlone(few, most []int) {
 	b.Helper()
 	b.Logf("cut members %v and client 2 from members %v and client 1, and from the store", numbers(few), numbers(most))
-	by := map[*process]cuts{b.clients[0]: {}, b.clients[1]: b.fromStore(1)}
+	by := map[*nodeProcess]cuts{b.clients[0]: {}, b.clients[1]: b.fromStore(1)}
 	b.between(by, few, most, faultnet.Both)
 	for _, slot := range few {
 		maps.Copy(by[b.members[slot]], b.fromStore(slot))
@@ -180,7 +180,7 @@ func (b *faultRound) startBeyondCut() {
 func (b *faultRound) oneWay(n int) {
 	slots := b.some(len(b.members))
 	b.Logf("member %v receives nothing from members %v", numbers(slots[:1]), numbers(slots[1:min(n+1, len(slots))]))
-	by := make(map[*process]cuts)
+	by := make(map[*nodeProcess]cuts)
 	b.between(by, slots[:1], slots[1:min(n+1, len(slots))], faultnet.In)
 	b.cut(by)
 	b.hold(b.about(2*time.Second, 8*time.Second))
@@ -191,7 +191,7 @@ func (b *faultRound) oneWay(n int) {
 func (b *faultRound) isolate() {
 	slots := b.some(len(b.members))
 	b.Logf("isolate member %v", numbers(slots[:1]))
-	by := make(map[*process]cuts)
+	by := make(map[*nodeProcess]cuts)
 	b.between(by, slots[:1], slots[1:], faultnet.Both)
 	maps.Copy(by[b.members[slots[0]]], b.fromStore(slots[0]))
 	for _, client := range b.clients {

@@ -30,7 +30,7 @@ func (f *testCluster) usage() usage {
 	}
 	pids := []int{os.Getpid()}
 	for _, p := range f.nodes() {
-		pids = append(pids, p.cmd.Process.Pid)
+		pids = append(pids, p.Pid())
 	}
 	for _, pid := range pids {
 		fields := statFields(fmt.Sprintf("/proc/%d/stat", pid))

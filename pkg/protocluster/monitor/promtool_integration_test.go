@@ -94,6 +94,7 @@ func (s *scrapes) wantAlerts(t *testing.T, query string, labels ...string) {
 	}
 	rules, err := filepath.Abs("../../../deploy/prometheus/alerts.yml")
 	require.NoError(t, err)
+	require.FileExists(t, rules) // the test cache doesn't see the files that promtool reads
 	text, err := json.Marshal(object{"rule_files": []string{rules}, "evaluation_interval": scrapeEvery.String(), "tests": []object{{
 		"interval": scrapeEvery.String(), "input_series": input,
 		"promql_expr_test": []object{{"expr": "count by (alertname, kind, work) (" + query + ")",

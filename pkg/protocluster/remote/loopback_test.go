@@ -104,9 +104,7 @@ func TestBetweenProcesses(t *testing.T) {
 	if _, err := a.ask(t, echo, "again", 10*time.Second); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.process.Kill(); err != nil {
-		t.Fatal(err)
-	}
+	p.Kill()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
 	select {

@@ -1,16 +1,15 @@
 package remote_test
 
 import (
-	"bufio"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
-	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"github.com/protocluster/workshop/internal/process/processtest"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
@@ -23,8 +22,9 @@ const (
 // peer is a node in a child process that runs this test binary. It serves the actors echo
 // and sink and the streams of rawDesc.
 type peer struct {
+	*processtest.Process
+
 	address string
-	process *os.Process
 }
 
 // at returns the PID of an actor on p.
@@ -34,26 +34,13 @@ func (p *peer) at(id string) *actor.PID { return actor.NewPID(p.address, id) }
 // TestBetweenProcesses.
 func startPeer(t testing.TB) *peer {
 	t.Helper()
-	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestBetweenProcesses$")
-	child.Env, child.Stderr = append(os.Environ(), peerEnv+"=1"), os.Stderr
-	stdin, in := child.StdinPipe()
-	stdout, out := child.StdoutPipe()
-	if err := child.Start(); in != nil || out != nil || err != nil {
-		t.Fatal(in, out, err)
+	cmd := exec.Command(os.Args[0], "-test.run=^TestBetweenProcesses$")
+	cmd.Env, cmd.Stderr = append(os.Environ(), peerEnv+"=1"), os.Stderr
+	if _, err := cmd.StdinPipe(); err != nil { // it closes if this process dies
+		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		_ = stdin.Close()
-		_, _ = io.Copy(io.Discard, stdout)
-		_ = child.Wait()
-	})
-	address := ""
-	for lines := bufio.NewScanner(stdout); address == "" && lines.Scan(); {
-		_, address, _ = strings.Cut(lines.Text(), "address ")
-	}
-	if address == "" {
-		t.Fatal("the peer did not start")
-	}
-	return &peer{address, child.Process}
+	child := processtest.Start(t, cmd)
+	return &peer{child, child.Expect(t.Context(), `address (\S+)\n`)[1]}
 }
 
 // servePeer runs a peer until its standard input is closed.

@@ -20,7 +20,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/protocluster/workshop/internal/process"
+	"github.com/protocluster/workshop/internal/process/processtest"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
@@ -69,7 +69,7 @@ func TestCopy(t *testing.T) {
 
 // A serviceCopy is a process that runs TestCopy.
 type serviceCopy struct {
-	*process.Process
+	*processtest.Process
 
 	api string
 }
@@ -81,10 +81,7 @@ func startCopy(t *testing.T, dir string, env ...string) serviceCopy {
 	cmd.Dir = dir
 	cmd.Env = append(cmd.Environ(), copyVariable+"=1", "MEMBER_API="+api)
 	cmd.Env = append(cmd.Env, env...)
-	p, err := process.Start(cmd)
-	require.NoError(t, err)
-	t.Cleanup(p.Kill)
-	return serviceCopy{p, api}
+	return serviceCopy{processtest.Start(t, cmd), api}
 }
 
 // await waits until the copy has logged text.
@@ -92,7 +89,7 @@ func (c serviceCopy) await(t *testing.T, text string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), promptly)
 	defer cancel()
-	require.NoError(t, c.Await(ctx, func(context.Context) bool { return strings.Contains(c.Output(), text) }))
+	c.Expect(ctx, regexp.QuoteMeta(text))
 }
 
 // wantCount waits until the counter responds, adds 1 to it, and checks the result.

@@ -6,11 +6,8 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -18,39 +15,25 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/internal/ports"
+	"github.com/protocluster/workshop/internal/process/processtest"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
 )
 
 // A slowMember is a process of testdata/slow.
 type slowMember struct {
-	t        *testing.T
-	cmd      *exec.Cmd
-	api, log string
+	*processtest.Process
+
+	t   *testing.T
+	api string
 }
 
 func startSlowMember(t *testing.T, program, store string) *slowMember {
 	t.Helper()
-	m := &slowMember{t: t, api: fmt.Sprint("127.0.0.1:", ports.Reserve(t, 1)[0]), log: filepath.Join(t.TempDir(), "log")}
-	out, err := os.Create(m.log)
-	require.NoError(t, err)
-	defer out.Close()
-	m.cmd = exec.CommandContext(t.Context(), program, "-provider=database", "-lookup=partition", "-store", store, //nolint:gosec // built by the test
-		"-api", m.api, "-drain=40s")
-	m.cmd.Stdout, m.cmd.Stderr = out, out
-	require.NoError(t, m.cmd.Start())
-	t.Cleanup(func() {
-		if _ = m.cmd.Wait(); t.Failed() {
-			t.Log(m.logged())
-		}
-	})
-	require.Eventually(t, func() bool { return strings.Contains(m.logged(), `"msg":"up"`) }, time.Minute, 20*time.Millisecond)
-	return m
-}
-
-func (m *slowMember) logged() string {
-	text, _ := os.ReadFile(m.log)
-	return string(text)
+	api := fmt.Sprint("127.0.0.1:", ports.Reserve(t, 1)[0])
+	p := processtest.Start(t, exec.Command(program, "-provider=database", "-lookup=partition", "-store", store, "-api", api, "-drain=40s"))
+	p.Expect(t.Context(), `"msg":"up"`)
+	return &slowMember{p, t, api}
 }
 
 // call makes a request about a wallet, which must succeed.
@@ -69,9 +52,8 @@ func (m *slowMember) call(method string, wallet int) string {
 // Each of three members is replaced just after thirty more calls of 30 seconds have begun.
 func TestDeploy_RepeatsNoRunningCall(t *testing.T) {
 	t.Parallel()
-	program, store := filepath.Join(t.TempDir(), "slow"), postgrestest.Start(t, "max_connections = 300").URL()
-	output, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "./testdata/slow").CombinedOutput()
-	require.NoError(t, err, "%s", output)
+	program := processtest.Build(t, "../../..", "./pkg/protocluster/service/testdata/slow")
+	store := postgrestest.Start(t, "max_connections = 300").URL()
 	var members []*slowMember
 	for range 3 {
 		members = append(members, startSlowMember(t, program, store))
@@ -94,19 +76,17 @@ func TestDeploy_RepeatsNoRunningCall(t *testing.T) {
 			wallets++
 		}
 		members = append(members, startSlowMember(t, program, store))
-		require.NoError(t, old.cmd.Process.Signal(syscall.SIGTERM))
-		exited := make(chan error, 1)
-		go func() { exited <- old.cmd.Wait() }()
-		for len(exited) == 0 && background.Sleep(t.Context(), 50*time.Millisecond) {
+		require.NoError(t, old.Terminate())
+		for !old.Exited() && background.Sleep(t.Context(), 50*time.Millisecond) {
 			readAll()
 		}
-		require.NoError(t, <-exited)
-		assert.Contains(t, old.logged(), "waiting for running calls before leaving")
+		require.NoError(t, old.Wait())
+		assert.Contains(t, old.Output(), "waiting for running calls before leaving")
 	}
 	require.Eventually(t, func() bool { return readAll() == wallets }, time.Minute, 100*time.Millisecond)
 	var began int
 	for _, m := range members {
-		began += strings.Count(m.logged(), `"msg":"work began"`)
+		began += strings.Count(m.Output(), `"msg":"work began"`)
 	}
 	t.Logf("%d calls began their work %d times, and the slowest of %d reads took %v", wallets, began, reads, slowest)
 	assert.Equal(t, wallets, began)

@@ -3,7 +3,6 @@
 package automanaged_test
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -11,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/protocluster/workshop/internal/process/processtest"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/automanaged"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
@@ -43,23 +43,16 @@ func TestAKilledProcessIsDropped(t *testing.T) {
 	allSee(t, nodes...)
 	for i := range 5 {
 		id := fmt.Sprint("child-", i)
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		defer cancel()
-		child := exec.CommandContext(ctx, os.Args[0], "-test.run=^TestChild$")
-		child.Env = append(os.Environ(), seedOfChild+"="+seed, idOfChild+"="+id)
-		if err := child.Start(); err != nil {
-			t.Fatal(err)
-		}
+		cmd := exec.Command(os.Args[0], "-test.run=^TestChild$", "-test.timeout=1m")
+		cmd.Env = append(os.Environ(), seedOfChild+"="+seed, idOfChild+"="+id)
+		child := processtest.Start(t, cmd)
 		for _, n := range nodes {
 			n.until(t, "a view with the child", func(members []cluster.Member) bool {
 				return slices.ContainsFunc(members, func(m cluster.Member) bool { return m.ID == id })
 			})
 		}
-		if err := child.Process.Kill(); err != nil {
-			t.Fatal(err)
-		}
 		began := time.Now()
-		_ = child.Wait() // the process was killed
+		child.Kill()
 		allSee(t, nodes...)
 		t.Logf("dropped after %v", time.Since(began).Round(time.Millisecond))
 	}
