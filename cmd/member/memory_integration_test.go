@@ -21,12 +21,13 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/protocluster/workshop/cmd/internal/gen/userpb"
+	"github.com/protocluster/workshop/internal/process/processtest"
 )
 
 // A member with the limits of docker-compose.yml stays below the 256 MB that the
 // file allows it, whatever the callers of its gateway do.
 func TestGateway_MemoryIsBounded(t *testing.T) {
-	program := buildProgram(t, checkout, "./cmd/member")
+	program := processtest.Build(t, checkout, "./cmd/member")
 	for name, load := range map[string]func(ctx context.Context, t *testing.T, dial func() *grpc.ClientConn){
 		"long identities":        longIdentities,
 		"calls without requests": callsWithoutRequests,
@@ -47,7 +48,7 @@ func TestGateway_MemoryIsBounded(t *testing.T) {
 				_, err := visit(ctx, conn, "ada")
 				return err == nil
 			}, time.Minute, 100*time.Millisecond, "the gateway did not recover")
-			peak := peakRSS(t, member.cmd.Process.Pid)
+			peak := peakRSS(t, member.Pid())
 			t.Logf("peak RSS: %d MB", peak>>20)
 			assert.Less(t, peak, 256<<20)
 		})

@@ -132,7 +132,7 @@ func (c *scheduleCluster) replace(ctx context.Context, i int, version string) {
 	c.mu.Unlock()
 
 	if c.members[i] != nil {
-		c.members[i].terminate(ctx)
+		c.members[i].Stop(ctx)
 	}
 	c.members[i] = launch(c.t, fmt.Sprint(version, i), c.programs[version], "-provider=database", "-store", c.store,
 		"-api", fmt.Sprint("127.0.0.1:", c.ports[i]), "-outage", c.outage, fmt.Sprint("-keep=", c.keep))

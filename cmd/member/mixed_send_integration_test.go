@@ -25,7 +25,7 @@ func TestService_MixedVersionsPassOneWayMessages(t *testing.T) {
 	var members [2]*process
 	replace := func(i int, program string) {
 		if members[i] != nil {
-			members[i].terminate(ctx)
+			members[i].Stop(ctx)
 		}
 		members[i] = launch(t, fmt.Sprint("member ", i), program, "-provider=database", "-store", store,
 			"-address", fmt.Sprint("127.0.0.1:", peer[i]), "-api", fmt.Sprint("127.0.0.1:", api[i]))

@@ -38,19 +38,19 @@ func TestService_MixedVersionsKeepSubscriptions(t *testing.T) {
 	expect(1, "subscribe", 12)
 	start(2, current)
 	expect(2, "unsubscribe", 8)
-	members[1].terminate(ctx)
+	members[1].Stop(ctx)
 	expect(0, "publish", 8)
-	members[0].terminate(ctx)
+	members[0].Stop(ctx)
 	expect(2, "publish", 8)
 
 	start(0, old) // a rollback
 	expect(0, "publish", 8)
-	members[2].terminate(ctx)
-	members[0].terminate(ctx)
+	members[2].Stop(ctx)
+	members[0].Stop(ctx)
 	start(0, old)
 	expect(0, "publish", 8)
 
 	start(1, current)
-	members[0].terminate(ctx)
+	members[0].Stop(ctx)
 	expect(1, "publish", 8)
 }

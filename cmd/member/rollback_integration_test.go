@@ -99,8 +99,8 @@ func TestService_SurvivesDeploysAndARollback(t *testing.T) {
 		for i := range members {
 			if members[i] != nil {
 				b.remove(api[i])
-				members[i].terminate(ctx)
-				require.NoError(t, members[i].cmd.Wait(), "member %d has not left cleanly", i)
+				members[i].Stop(ctx)
+				require.NoError(t, members[i].Wait(), "member %d has not left cleanly", i)
 			}
 			members[i] = launch(t, fmt.Sprint("member ", i), program, "-store", store,
 				"-address", fmt.Sprint("127.0.0.1:", peer[i]), "-api", fmt.Sprint("127.0.0.1:", api[i]))

@@ -61,8 +61,8 @@ func testViewers(t *testing.T, viewers int, first string, deploys ...string) {
 			a.ready = (i + 1) % len(a.members)
 			a.calling.Unlock()
 			a.publish(ctx) // it is still on its way when the member stops
-			a.members[i].terminate(ctx)
-			require.NoError(t, a.members[i].cmd.Wait())
+			a.members[i].Stop(ctx)
+			require.NoError(t, a.members[i].Wait())
 			a.start(ctx, i, program)
 			a.await("an update during a replacement")
 			a.publish(ctx)
