@@ -110,7 +110,7 @@ func TestNginx(t *testing.T) {
 	t.Run("a silent stream without heartbeats fails", func(t *testing.T) {
 		counts := watch(t, "/short", "")
 		err := counts.Receive(new(counterpb.Count))
-		assert.Equal(t, connect.CodeInternal, connect.CodeOf(err), err)
+		assert.Equal(t, connect.CodeUnavailable, connect.CodeOf(err), err)
 	})
 	t.Run("blank lines keep a JSON stream open", func(t *testing.T) {
 		t.Parallel()
