@@ -297,7 +297,7 @@ func TestAccess_MovesNothing_Slow(t *testing.T) {
 	}
 }
 
-func TestAccess_MemberStaysOutUntilItsStoreAnswers(t *testing.T) {
+func TestAccess_MemberStaysOutUntilItsStoreAnswers_Slow(t *testing.T) {
 	const longWait = 90 * time.Second // by then, a joining node has replaced members that are down
 	for name, stop := range map[string]func(c *linked, i int){
 		"its peers crash": func(c *linked, i int) { c.Crash(i) },

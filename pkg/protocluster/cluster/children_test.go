@@ -180,7 +180,7 @@ func TestChildren_FinishTheirQueues(t *testing.T) {
 }
 
 // The jobs need the actor, so it must still be running. Work that never ends doesn't keep it for good.
-func TestChildren_KeepTheActorActiveWhileTheyWork(t *testing.T) {
+func TestChildren_KeepTheActorActiveWhileTheyWork_Slow(t *testing.T) {
 	for name, option := range map[string]cluster.KindOption{"idle": cluster.WithIdleTimeout(time.Second), "limit": cluster.WithMaxActive(1)} {
 		for _, depth := range []int{1, 3} {
 			for _, endless := range []bool{false, true} {

@@ -25,7 +25,7 @@ func withClientWithoutStore(t *testing.T, f func(t *testing.T, c *testkit.Cluste
 		testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
 }
 
-func TestClient_GetsViewsFromMembers(t *testing.T) {
+func TestClient_GetsViewsFromMembers_Slow(t *testing.T) {
 	for name, change := range map[string]func(c *testkit.Cluster){
 		"leave": func(c *testkit.Cluster) { c.Leave(1) },
 		"crash": func(c *testkit.Cluster) { c.Crash(1) },

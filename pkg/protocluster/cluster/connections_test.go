@@ -13,7 +13,7 @@ import (
 
 // An idle member connects only to the monitors, if there are any, and to its current and
 // former gossip peers.
-func TestConnectionsOfIdleMembers(t *testing.T) {
+func TestConnectionsOfIdleMembers_Slow(t *testing.T) {
 	const members = 16
 	for _, row := range []struct {
 		name        string

@@ -120,7 +120,7 @@ func TestWork_NamesTheLargestGroups(t *testing.T) {
 	}, chargeLimit(state.Limit{InProgress: 1}), state.WithGroups(tenant, billingpb.OrderGrainChargeMethod))
 }
 
-func TestWork_ShowsACallThatAsksForALongDelay(t *testing.T) {
+func TestWork_ShowsACallThatAsksForALongDelay_Slow(t *testing.T) {
 	shopping(t, func(t *testing.T, s *shop) {
 		s.setDown(true)
 		s.place("1", 1, 2, 3)

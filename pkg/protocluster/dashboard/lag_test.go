@@ -138,7 +138,7 @@ func TestWork_EstimatesTheLargestGroup(t *testing.T) {
 	}, chargeLimit(state.Limit{InProgress: 100}), state.WithGroups(tenant, billingpb.OrderGrainChargeMethod))
 }
 
-func TestWork_AReplayThatAdvancesIsHealthy(t *testing.T) {
+func TestWork_AReplayThatAdvancesIsHealthy_Slow(t *testing.T) {
 	shopping(t, func(t *testing.T, s *shop) {
 		for i := range 200 {
 			s.raise(strconv.Itoa(i))

@@ -61,7 +61,7 @@ func connectPair(t *testing.T, n *testkit.Network, role, patient string) (a, b *
 	return a, b
 }
 
-func TestDrop_EndsTheWatchesInBothDirections(t *testing.T) {
+func TestDrop_EndsTheWatchesInBothDirections_Slow(t *testing.T) {
 	faults := map[string][]testkit.Route{
 		"a to b": {{From: "a", To: "b"}}, "b to a": {{From: "b", To: "a"}}, "both ways": {{From: "a", To: "b"}, {From: "b", To: "a"}}}
 	for _, role := range []string{"listener", "client", "undialable"} {

@@ -53,7 +53,7 @@ func TestUnsendableReply(t *testing.T) {
 }
 
 // An error reply is delivered even if its text exceeds the message limit.
-func TestErrorWithALongText(t *testing.T) {
+func TestErrorWithALongText_Slow(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		long := strings.Repeat("long ", 1<<21)
 		errEmpty := errors.New("empty")

@@ -138,7 +138,7 @@ func (s shop) parked() []driver.Message {
 
 func (s shop) credits(name string) int { return int(banktest.SavingsOf(s.T, s.store, name).Cents) }
 
-func TestRetries_OutlastAnOutage_Soak(t *testing.T) {
+func TestRetries_OutlastAnOutage_Soak_Slow(t *testing.T) {
 	payments, outage, maxDelay := 1000, 72*time.Hour, time.Hour
 	if !soak.Long() {
 		payments, outage, maxDelay = 100, 12*time.Minute, time.Minute
@@ -160,7 +160,7 @@ func TestRetries_OutlastAnOutage_Soak(t *testing.T) {
 	}, state.WithRetries(state.RetryPolicy{For: banktest.Week, MaxDelay: maxDelay}))
 }
 
-func TestRetries_HandlerGivesUpAndRefunds(t *testing.T) {
+func TestRetries_HandlerGivesUpAndRefunds_Slow(t *testing.T) {
 	runShop(t, 1, banktest.Week, time.Hour, func(s shop) {
 		s.place(3, "")
 		testkit.Advance(30 * time.Minute)

@@ -34,7 +34,7 @@ import (
 )
 
 // One option makes a transfer safe under every fault.
-func TestDurable_TransfersOnceUnderFaults(t *testing.T) {
+func TestDurable_TransfersOnceUnderFaults_Slow(t *testing.T) {
 	var store state.Store
 	testkit.Explore(t, testkit.Scenario{
 		Runs:  exploredRuns(t),
@@ -136,7 +136,7 @@ func fees(ctx grain.Context, r *bankpb.TransferRequest) error {
 	return self.ScheduleChargeFee(ctx, fee, time.Now().Add(time.Minute), time.Minute)
 }
 
-func TestSchedule(t *testing.T) {
+func TestSchedule_Slow(t *testing.T) {
 	for name, opts := range map[string][]cluster.KindOption{"single": nil, "batched": {state.BatchCommits()}} {
 		t.Run(name, func(t *testing.T) {
 			store := memory.New()
@@ -167,7 +167,7 @@ func TestSchedule(t *testing.T) {
 	}
 }
 
-func TestRunGrain_ListsScheduledCalls(t *testing.T) {
+func TestRunGrain_ListsScheduledCalls_Slow(t *testing.T) {
 	testkit.RunGrain(t, banktest.Accounts(banktest.Account{Before: fees}), bankpb.AccountGrainID("ada"), func(t *testing.T, g *testkit.Grain[banktest.Savings]) {
 		for _, r := range []*bankpb.TransferRequest{{Cents: 1}, {Cents: 2}, {Cents: 2}, {To: "stop", Cents: 1}} {
 			_, err := bankpb.NewAccountGrainClient(g.Node, "ada").Transfer(t.Context(), r)
@@ -292,7 +292,7 @@ func TestPost_FromTheGoroutinesOfAHandler(t *testing.T) {
 	})
 }
 
-func TestSchedule_TakesEffectOnceUnderFaults(t *testing.T) {
+func TestSchedule_TakesEffectOnceUnderFaults_Slow(t *testing.T) {
 	var store state.Store
 	once := func(ctx grain.Context, _ *bankpb.TransferRequest) error {
 		return bankpb.AccountGrainSelf(ctx).ScheduleCredit(ctx, &bankpb.Money{Cents: 1}, time.Now().Add(time.Second), 0)

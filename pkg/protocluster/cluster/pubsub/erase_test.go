@@ -148,7 +148,7 @@ var layouts = map[string]func(k cluster.Kind) [][]cluster.Kind{
 // Each sequence of three operations runs on a grain of its own. A publication follows each, and another waits in the mailbox
 // behind each erasure and before each call of UnsubscribeIdentity. The grain must handle exactly those that are published while it
 // subscribes, except that an erasure also drops those that are waiting.
-func TestErase_InEverySequence(t *testing.T) {
+func TestErase_InEverySequence_Slow(t *testing.T) {
 	operations := []string{"subscribe", "erase", "erase stop", "zero stop", "unsubscribe"}
 	for name, layout := range layouts {
 		t.Run(name, func(t *testing.T) {
@@ -453,7 +453,7 @@ func TestErase_IsNotUndoneByAReceiveTimeout(t *testing.T) {
 	}, hosting, testkit.WithKinds(k.Kind))
 }
 
-func TestErase_IsNotUndoneLongAfterAFailedStart(t *testing.T) {
+func TestErase_IsNotUndoneLongAfterAFailedStart_Slow(t *testing.T) {
 	k := newCounters(memory.New())
 	k.onStart = func(actor.Context) { panic(assert.AnError) }
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
@@ -469,7 +469,7 @@ func TestErase_IsNotUndoneLongAfterAFailedStart(t *testing.T) {
 	}, hosting, testkit.WithKinds(k.Kind), testkit.WithClusterLogger(slog.New(slog.DiscardHandler)))
 }
 
-func TestErase_IsNotUndoneByAnOutageLongAfterAFailedStart(t *testing.T) {
+func TestErase_IsNotUndoneByAnOutageLongAfterAFailedStart_Slow(t *testing.T) {
 	store := memory.New()
 	k := newCounters(store)
 	k.onStart = func(actor.Context) { panic(assert.AnError) }

@@ -189,7 +189,7 @@ func exploreLists(bug listBug) (worlds int, violation string) {
 	return worlds, ""
 }
 
-func TestStayLists_AllowNoSecondActivation(t *testing.T) {
+func TestStayLists_AllowNoSecondActivation_Slow(t *testing.T) {
 	worlds, violation := exploreLists(listBug{})
 	t.Log(worlds, "worlds")
 	if violation != "" {

@@ -257,7 +257,7 @@ func TestQueue_AddsTheDelayOfLoadsUnlessItStalled(t *testing.T) {
 }
 
 // A save that times out has an unknown outcome, so a sudden overload must be noticed before the first one does.
-func TestQueue_OnsetCausesFewTimeouts(t *testing.T) {
+func TestQueue_OnsetCausesFewTimeouts_Slow(t *testing.T) {
 	rows := []struct {
 		name     string
 		database database
@@ -277,7 +277,7 @@ func TestQueue_OnsetCausesFewTimeouts(t *testing.T) {
 
 // Work that takes a second must cause no rejection. More brings the estimate close to the timeout, where
 // rejections are allowed, but they must end.
-func TestQueue_BurstsAndPauses(t *testing.T) {
+func TestQueue_BurstsAndPauses_Slow(t *testing.T) {
 	rows := []struct {
 		name         string
 		extra        stream

@@ -156,7 +156,7 @@ func negativeZeros(v reflect.Value) (n int) {
 }
 
 // The reference is a codec without bulk fields, which decodes every state whole. An index computes its keys from Reloaded.
-func TestBulk_ChangesNoResult(t *testing.T) {
+func TestBulk_ChangesNoResult_Slow(t *testing.T) {
 	seeds := uint64(50_000)
 	if !soak.Long() {
 		seeds = 2000

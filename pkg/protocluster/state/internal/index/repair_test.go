@@ -47,7 +47,7 @@ func (d directory) runFor(t *testing.T, n int) string {
 	return log.String()
 }
 
-func TestRepair_FollowsChangedKeys(t *testing.T) {
+func TestRepair_FollowsChangedKeys_Slow(t *testing.T) {
 	rows := []struct {
 		name string
 		keys func(string) string

@@ -166,7 +166,7 @@ func TestClock_WrongMemberCannotJoin(t *testing.T) {
 	}
 }
 
-func TestClock_MemberStepsAsideUntilItsClockIsCorrected(t *testing.T) {
+func TestClock_MemberStepsAsideUntilItsClockIsCorrected_Slow(t *testing.T) {
 	for _, members := range []int{2, 3} {
 		for _, skew := range []time.Duration{day, -day} {
 			t.Run(fmt.Sprint(members, "/", skew), func(t *testing.T) {
@@ -238,7 +238,7 @@ func TestClock_DatabaseIsAWitness(t *testing.T) {
 	})
 }
 
-func TestClock_MembersOfOneMachineCannotOutvoteTheDatabase(t *testing.T) {
+func TestClock_MembersOfOneMachineCannotOutvoteTheDatabase_Slow(t *testing.T) {
 	for _, others := range []int{0, 1} {
 		runSite(t, withClock, func(t *testing.T, s site) {
 			together, healthy := s.start(3), s.start(others)

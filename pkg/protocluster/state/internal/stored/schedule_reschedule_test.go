@@ -29,7 +29,7 @@ func (s series) latest(now int) int {
 }
 
 // However a schedule is moved, it runs once if it begins in the past, and then exactly when one of its times comes.
-func TestSchedule_MovedAtRandomNeitherRepeatsNorSkips(t *testing.T) {
+func TestSchedule_MovedAtRandomNeitherRepeatsNorSkips_Slow(t *testing.T) {
 	for _, seed := range soak.Seeds(t, uint64(40)) {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { testMoves(t, rand.New(rand.NewPCG(seed, 0))) })
 	}
