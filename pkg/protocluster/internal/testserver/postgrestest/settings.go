@@ -232,6 +232,7 @@ func (s *suite) reset(t *testing.T) {
 // accept restarts the server so that app needs both the password and the certificate of l over TCP. The role guest needs neither.
 func (s *suite) accept(t *testing.T, l login) {
 	t.Helper()
+	//nolint:dupword // the columns of pg_hba.conf
 	const rules = `local all all trust
 		local replication all trust
 		host all guest 127.0.0.1/32 trust
