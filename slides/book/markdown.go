@@ -19,8 +19,8 @@ import (
 
 //nolint:gochecknoglobals // They never change.
 var (
-	markdownParser = parser.New(parser.WithExtensions(extension.GFMParser))
-	htmlRenderer   = goldhtml.New(goldhtml.WithExtensions(extension.GFMHTMLRenderer),
+	markdownParser = parser.New(parser.WithExtensions(extension.NewGFMParser()))
+	htmlRenderer   = goldhtml.New(goldhtml.WithExtensions(extension.NewGFMHTMLRenderer()),
 		goldhtml.WithNodeRenderer(kindMarkup, goldhtml.NodeRendererFunc(renderMarkup)))
 )
 
