@@ -52,7 +52,7 @@ func TestGate_CacheNeverHidesAChange(t *testing.T) {
 	}
 
 	// Go doesn't cache a test that reads a very recent file, so make the copy's files older.
-	out, ok := gate(`.ci/run help-all && find "$GATE_DIR" -exec touch -d '1 hour ago' {} +`)
+	out, ok := gate(`.ci/run help-all && find "$GATE_DIR" -exec touch -d '1 hour ago' {} + && git -C "$GATE_DIR" update-index --refresh`)
 	require.True(t, ok, out)
 	clone := filepath.Join(t.TempDir(), "clone")
 	out, ok = gate("git clone -q . " + clone + " && cd " + clone)
