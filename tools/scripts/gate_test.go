@@ -85,3 +85,19 @@ func testFile(imported string, expressions map[string]string) string {
 	}
 	return source.String()
 }
+
+func TestGate_LeavesTheRepositoryAloneInAHook(t *testing.T) {
+	c := checkout{t, t.TempDir()}
+	c.copyIn(".ci/run")
+	c.write("fakes/make", "#!/bin/sh\ncat untracked\n")
+	c.commit()
+	c.write("untracked", "the gate sees this")
+
+	const describe = "cat .git/HEAD .git/config && git status --porcelain"
+	before, _ := c.run(describe)
+	out, ok := c.run(".ci/run help-all", "GATE_DIR="+t.TempDir(), "GIT_DIR="+c.dir+"/.git", "GIT_INDEX_FILE="+c.dir+"/.git/index")
+	assert.True(t, ok, out)
+	assert.Contains(t, out, "the gate sees this")
+	after, _ := c.run(describe)
+	assert.Equal(t, before, after)
+}
