@@ -53,6 +53,7 @@ func (p *page) parse(name string) (*document, error) {
 		case *ast.Link:
 			d.link(n)
 		case *ast.Image:
+			d.keepAltText(n)
 			d.image(n)
 		}
 	}
@@ -103,6 +104,18 @@ func (d *document) link(n *ast.Link) {
 			n.Destination = literal(d.page.refer(game)) // the game at full size
 		}
 		d.root.InsertAfter(block, verbatim(d.page.frame(name)))
+	}
+}
+
+// keepAltText turns the HTML and the code in the description of an image into text, which is all that the renderer writes there.
+func (d *document) keepAltText(image *ast.Image) {
+	for _, n := range descendants(image) {
+		switch n := n.(type) {
+		case *ast.RawHTML:
+			n.Parent().ReplaceChild(n, ast.NewText(literal(n.Value.Value(d.source))))
+		case *ast.CodeSpan:
+			n.Parent().ReplaceChild(n, ast.NewText(literal(n.Value.Value(d.source))))
+		}
 	}
 }
 

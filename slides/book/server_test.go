@@ -43,6 +43,7 @@ func TestHandler_RendersFiles(t *testing.T) {
 	for _, tt := range []struct{ name, file, text, want, unwanted string }{
 		{"HTML block", "a.md", "<script>x()</script>", "&lt;script&gt;x()", "<script>"},
 		{"attribute", "a.md", "a <b onclick=x()>", "&lt;b onclick", "<b onclick"},
+		{"code in alt text", "a.md", "![a `b`](a.svg)", `alt="a b"`, `alt="a "`},
 		{"HTML in alt text", "a.md", `![<b c="d">](a.svg)`, "&quot;d&quot;", `c="d"`},
 		{"script link", "a.md", "[a](javascript:x())", ">a</a>", "javascript:"},
 		{"comment", "a.md", "<!-- go\nsecret\n-->\n\n<details><summary>Why</summary>", "<summary>Why</summary>", "secret"},
