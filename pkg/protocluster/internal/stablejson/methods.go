@@ -125,7 +125,7 @@ func callUnmarshalText(d *jsontext.Decoder, u encoding.TextUnmarshaler) error {
 	return asFatal(u.UnmarshalText([]byte(token.String())))
 }
 
-// asFatal turns the error of an unmarshaler into one that ends decoding. After any other, version 1 goes on, and reports only the first.
+// asFatal turns the error of an unmarshaler into one that ends decoding. After any other, version 1 continues, and reports only the first.
 func asFatal(err error) error {
 	if _, mismatch := errors.AsType[*json.UnmarshalTypeError](err); err == nil || mismatch {
 		return err
