@@ -10,7 +10,7 @@ shift
 mkdir -p "$(dirname "$log")"
 echo "Running the integration tests; the log is $log"
 status=0
-"$(dirname "$0")/retry-race.sh" "${GO:-go}" test -vet=off -v -count=1 -tags=integration "$@" >"$log" 2>&1 || status=$?
+"$(dirname "$0")/retry-race.sh" "${GO:-go}" test -vet=off -v -tags=integration "$@" >"$log" 2>&1 || status=$?
 
 [ "$status" -eq 0 ] || cat "$log"
 grep -E '^(ok|FAIL| *--- (FAIL|SKIP))' "$log"
