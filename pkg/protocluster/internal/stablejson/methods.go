@@ -115,12 +115,14 @@ func callUnmarshalJSON(d *jsontext.Decoder, u json.Unmarshaler) error {
 }
 
 func callUnmarshalText(d *jsontext.Decoder, u encoding.TextUnmarshaler) error {
+	if kind := d.PeekKind(); kind != '"' && kind != 'n' {
+		mismatch := &json.UnmarshalTypeError{Value: kind.String(), Type: reflect.TypeOf(u)}
+		return cmp.Or[error](d.SkipValue(), mismatch)
+	}
+
 	token, err := d.ReadToken()
-	switch {
-	case err != nil, token.Kind() == 'n':
+	if err != nil || token.Kind() == 'n' {
 		return err
-	case token.Kind() != '"':
-		return asFatal(errors.New("json: " + reflect.TypeOf(u).String() + " must be decoded from a string"))
 	}
 	return asFatal(u.UnmarshalText([]byte(token.String())))
 }

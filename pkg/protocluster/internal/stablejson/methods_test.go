@@ -109,8 +109,10 @@ func TestStandardTypes_WriteWhatMarshalTextDoes(t *testing.T) {
 
 func TestCheckType(t *testing.T) {
 	for want, v := range map[string]any{
-		"add MarshalJSON and UnmarshalJSON": streamed{},
-		"give the embedded field a name":    struct{ json.Number }{},
+		"remove that method": streamed{},
+		"Number json.Number": struct{ json.Number }{},
+		"field Degrees":      writeOnly{},
+		"remove the option string, which had no effect": tagged(",string", intPointer(nil)),
 		"inherits an unmarshaler": struct {
 			defaulted
 			B int // the unmarshaler would not read it
@@ -162,4 +164,37 @@ func TestPointerMarshaler_WritesOnlyAddressableValues(t *testing.T) {
 		require.NoError(t, err)
 		assert.Equal(t, want, string(data))
 	}
+}
+
+// writeOnly has no unmarshaler, so its parts are decoded by their own rules.
+type writeOnly struct {
+	Next *writeOnly
+	Last []struct {
+		Degrees int `json:"°C"` //nolint:staticcheck // the mistake under test
+	}
+}
+
+func (writeOnly) MarshalJSON() ([]byte, error) { return []byte("{}"), nil }
+
+type intPointer *int
+
+// Package wire repairs a mismatch of types, such as the {} of a value that only a pointer would have written as text.
+func TestUnmarshal_ContinuesAfterTextThatIsNoString(t *testing.T) {
+	var v struct {
+		Rate big.Rat
+		Meta any
+	}
+	err := stablejson.Unmarshal([]byte(`{"Rate":{"a":[1]},"Meta":"read"}`), &v)
+	require.ErrorAs(t, err, new(*json.UnmarshalTypeError))
+	assert.Equal(t, "read", v.Meta)
+}
+
+func TestMarshal_RefusesACycleThroughAnUnexportedField(t *testing.T) {
+	type node struct {
+		*node `json:"next"`
+	}
+	n := new(node)
+	n.node = n
+	_, err := stablejson.Marshal(n)
+	assert.ErrorContains(t, err, "cycle")
 }
