@@ -170,7 +170,7 @@ func TestPointerMarshaler_WritesOnlyAddressableValues(t *testing.T) {
 type writeOnly struct {
 	Next *writeOnly
 	Last []struct {
-		Degrees int `json:"°C"` //nolint:staticcheck // the mistake under test
+		Degrees int `json:"°C"`
 	}
 }
 
