@@ -111,6 +111,7 @@ func TestCheckType(t *testing.T) {
 	for want, v := range map[string]any{
 		"remove that method": streamed{},
 		"Number json.Number": struct{ json.Number }{},
+		"field Celsius":      ambiguous{},
 		"field Degrees":      writeOnly{},
 		"remove the option string, which had no effect": tagged(",string", intPointer(nil)),
 		"inherits an unmarshaler": struct {
@@ -126,7 +127,7 @@ func TestCheckType(t *testing.T) {
 	} {
 		assert.ErrorContains(t, stablejson.CheckType(reflect.TypeOf(v)), want)
 	}
-	for _, v := range []any{date{}, defaulted{}, json.Number(""), json.RawMessage{}, big.Int{}, tagged("a,omitempty,omitzero,string", 0)} {
+	for _, v := range []any{entry{}, date{}, defaulted{}, json.Number(""), json.RawMessage{}, big.Int{}, tagged("a,omitempty,omitzero,string", 0)} {
 		assert.NoError(t, stablejson.CheckType(reflect.TypeOf(v)))
 	}
 }
@@ -177,6 +178,28 @@ type writeOnly struct {
 func (writeOnly) MarshalJSON() ([]byte, error) { return []byte("{}"), nil }
 
 type intPointer *int
+
+// ambiguous inherits no marshalers, because both of its parts have them.
+type ambiguous struct {
+	ownMethods
+	json.RawMessage
+}
+
+type ownMethods struct {
+	Celsius int `json:"°C"`
+}
+
+func (ownMethods) MarshalJSON() ([]byte, error) { return []byte("0"), nil }
+func (*ownMethods) UnmarshalJSON([]byte) error  { return nil }
+
+// An entry writes its severity itself, so it doesn't matter that the severity has only a newer marshaler.
+type (
+	entry    struct{ Severity severity }
+	severity int
+)
+
+func (entry) MarshalJSON() ([]byte, error)         { return []byte("{}"), nil }
+func (severity) AppendText([]byte) ([]byte, error) { return nil, errNewer }
 
 // Package wire repairs a mismatch of types, such as the {} of a value that only a pointer would have written as text.
 func TestUnmarshal_ContinuesAfterTextThatIsNoString(t *testing.T) {
