@@ -2,6 +2,7 @@ package actor
 
 import (
 	"fmt"
+	"sync"
 	"time"
 )
 
@@ -13,6 +14,9 @@ import (
 // so its next activation never overlaps with them. Stop and Kill cut a drain short.
 
 const (
+	// listenTimeout is how long a deactivation waits for a handler that may only be listening. It is shorter than the default
+	// timeout of the requests that wait for the next activation.
+	listenTimeout = 3 * time.Second
 	// probeEvery is how often a child that is being drained shows that it is not stuck.
 	probeEvery = time.Second
 	// maxSetAside limits the messages that a draining actor takes from its mailbox in search of its descendants' requests.
@@ -31,7 +35,24 @@ func (c *cell) draining() bool { return c.phase == stopping && c.extras.drains }
 // stopGracefully stops an actor that has finished its own work.
 func (c *cell) stopGracefully() {
 	c.ensureExtras().drains = c.deactivates()
+	for _, descendant := range c.extras.descendants.all() {
+		descendant.cancelIfListening()
+	}
 	c.beginStop(nil)
+}
+
+// cancelIfListening cancels the Context of c's current handler if it is still running after listenTimeout, with no work behind it.
+// Such a handler is likely to be waiting for that Context. Any goroutine may call it.
+func (c *cell) cancelIfListening() {
+	var decide sync.Once // keeps c from beginning another message during the cancellation
+	timer := time.AfterFunc(listenTimeout, func() {
+		decide.Do(func() {
+			if c.user.Empty() && c.batched.Load() == 0 && c.pending.Load() == 0 {
+				c.life.Suspend()
+			}
+		})
+	})
+	c.postSystem(inTurn(func() { decide.Do(func() { timer.Stop() }) }))
 }
 
 // poisonChild makes child stop after the messages that it has queued.

@@ -1,6 +1,8 @@
 package actor
 
 import (
+	"maps"
+	"slices"
 	"sync"
 	"time"
 )
@@ -33,7 +35,10 @@ func (c *cell) family() *descendants {
 	return c.extras.descendants
 }
 
-// add and remove do nothing if d is nil.
+// isDescendant reports whether an ancestor of c is a virtual actor.
+func (c *cell) isDescendant() bool { return c.parent != nil && c.parent.family() != nil }
+
+// add, remove and all do nothing if d is nil.
 func (d *descendants) add(c *cell) {
 	if d != nil {
 		d.mu.Lock()
@@ -48,6 +53,15 @@ func (d *descendants) remove(c *cell) {
 		defer d.mu.Unlock()
 		delete(d.cells, c)
 	}
+}
+
+func (d *descendants) all() []*cell {
+	if d == nil {
+		return nil
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Collect(maps.Keys(d.cells))
 }
 
 // working reports whether any descendant has a message or a pending continuation.

@@ -36,8 +36,8 @@ var (
 	// encoded. It wraps [ErrNotDelivered], so check for it first when deciding whether to
 	// retry.
 	ErrPermanent = fmt.Errorf("%w: permanent failure", ErrNotDelivered)
-	// ErrSuspended is the [context.Cause] of a [Context] whose node has lost its lease. It
-	// wraps [context.Canceled].
+	// ErrSuspended is the [context.Cause] of a [Context] whose node has lost its lease, or of a child's
+	// handler that a deactivation has canceled; see [PoisonPill]. It wraps [context.Canceled].
 	ErrSuspended = lifetime.ErrSuspended
 	// ErrNameTaken reports that another actor in the system already has the name.
 	ErrNameTaken = errors.New("actor: name taken")

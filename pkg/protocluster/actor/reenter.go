@@ -175,12 +175,18 @@ func (c *cell) awaitsChildren() bool {
 }
 
 // startFinishTimer limits the wait for continuations and for the guard. The wait for children is
-// unlimited, because they are making progress.
+// unlimited, because they are making progress. For the same reason, the time starts over when a draining child's stash has shrunk.
 func (c *cell) startFinishTimer() {
-	time.AfterFunc(finishTimeout, func() {
+	e := c.extras
+	if e.finishBy.IsZero() || c.awaitsChildren() || e.stash.Len() < e.stashed {
+		e.finishBy = time.Now().Add(finishTimeout)
+		e.stashed = e.stash.Len()
+	}
+
+	time.AfterFunc(time.Until(e.finishBy), func() {
 		c.postSystem(inTurn(func() {
 			switch {
-			case c.phase != finishing:
+			case c.phase != finishing, time.Now().Before(e.finishBy):
 			case c.awaitsChildren():
 				c.startFinishTimer()
 			default:

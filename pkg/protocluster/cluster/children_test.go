@@ -276,6 +276,18 @@ func TestChildren_TimeLimits(t *testing.T) {
 		{name: "a stuck child", jobs: times(2, forever), deactivate: poison, takes: 30 * time.Second, want: deactivated("canceled")},
 		{name: "a stuck grandchild", depth: 2, jobs: []time.Duration{20 * time.Second, forever}, deactivate: poison,
 			takes: 50 * time.Second, want: deactivated("done", "canceled")},
+		{name: "a listener", jobs: times(1, forever), deactivate: poison, takes: 3 * time.Second, want: deactivated("canceled")},
+		{name: "a listening grandchild", depth: 3, jobs: times(1, forever), deactivate: poison,
+			takes: 3 * time.Second, want: deactivated("canceled")},
+		{name: "a listener in a move", jobs: times(1, forever), takes: 3 * time.Second, want: deactivated("canceled"),
+			deactivate: func(t *testing.T, c *testkit.Cluster, p *printer, _ *actor.PID) { moveHall(t, c, p) }},
+		{name: "a short last job", jobs: times(1, 2*time.Second), deactivate: poison, takes: 2 * time.Second, want: deactivated("done")},
+		{name: "a long job with another in its batch", jobs: []time.Duration{time.Second, 9 * time.Second, 9 * time.Second},
+			takes: 17 * time.Second, want: []string{"started", "done", "stopping", "done", "done", "stopped"},
+			deactivate: func(_ *testing.T, c *testkit.Cluster, _ *printer, pid *actor.PID) {
+				testkit.Advance(2 * time.Second)
+				c.Node(0).System().Poison(pid)
+			}},
 		{name: "WithPoisonedChildren", props: []actor.PropsOption{actor.WithPoisonedChildren()}, jobs: times(1, 5*time.Minute),
 			deactivate: poison, takes: 5 * time.Minute, want: []string{"started", "done", "stopping", "stopped"}},
 		{name: "WithPoisonedChildren and a grandchild", props: []actor.PropsOption{actor.WithPoisonedChildren()}, depth: 2,
@@ -317,6 +329,72 @@ func TestChildren_TimeLimits(t *testing.T) {
 				}
 				testkit.Advance(3 * time.Second)
 				assert.Equal(t, row.want, p.noted())
+			})
+		})
+	}
+}
+
+// Listeners at several depths share one wait, and the descendants of a listener still finish their queues.
+func TestChildren_ThatListen(t *testing.T) {
+	p := new(printer)
+	p.run(t, func(t *testing.T, c *testkit.Cluster, pid *actor.PID) {
+		submit(c, pid, func(ctx actor.Context) {
+			ctx.Send(ctx.Spawn(printWorker(1)), p.job(time.Hour))
+			worker := ctx.Spawn(printWorker(1))
+			ctx.Send(worker, p.job(2*time.Second))
+			ctx.Send(worker, p.job(2*time.Second))
+			<-ctx.Done()
+		})
+		c.Node(0).System().Poison(pid)
+
+		_, err := cluster.Request[string](t.Context(), c.Node(0).Cluster, hall(), "next")
+		require.NoError(t, err)
+		assert.Equal(t, append(deactivated("done", "canceled", "done"), "started", "next"), p.noted())
+	})
+}
+
+func TestChildren_HandleWhatTheyUnstash(t *testing.T) {
+	for _, row := range []struct {
+		name   string
+		awaits time.Duration                       // how long each job waits for its continuation
+		before func(ctx actor.Context, number int) // runs when a job begins, if not nil
+		want   int                                 // finished jobs
+	}{
+		{name: "short jobs", awaits: time.Second, want: 5},
+		{name: "each job has its own time", awaits: 29 * time.Second, want: 5},
+		{name: "a stuck job", awaits: time.Hour},
+		{name: "a job panics", awaits: time.Second, want: 4, before: func(_ actor.Context, number int) {
+			if number == 3 {
+				panic("paper jam")
+			}
+		}},
+		{name: "a job is repeated forever", awaits: 7 * time.Second, want: 4, before: func(ctx actor.Context, _ int) { ctx.Stash() }},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			p := new(printer)
+			busy, begun := false, 0
+			job := printJob(func(ctx actor.Context) {
+				if busy {
+					ctx.Stash()
+					return
+				}
+				begun++
+				if row.before != nil {
+					row.before(ctx, begun)
+				}
+				busy = true
+				ctx.ReenterAfter(ctx.System().NewFuture(row.awaits), func(any, error) {
+					busy = false
+					p.note("done")
+					ctx.UnstashAll()
+				})
+			})
+
+			p.run(t, func(t *testing.T, c *testkit.Cluster, pid *actor.PID) {
+				submit(c, pid, times(5, job)...)
+				c.Node(0).System().Poison(pid)
+				testkit.Advance(150 * time.Second)
+				assert.Equal(t, deactivated(times(row.want, "done")...), p.noted())
 			})
 		})
 	}
