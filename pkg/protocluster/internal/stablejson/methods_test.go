@@ -113,6 +113,9 @@ func TestCheckType(t *testing.T) {
 		"Number json.Number": struct{ json.Number }{},
 		"field Celsius":      ambiguous{},
 		"field Degrees":      writeOnly{},
+		"field Kelvin":       shadowing{},
+		"test.severity has":  map[string][]*severity{},
+		"test.streamedKey":   map[streamedKey]int{},
 		"remove the option string, which had no effect": tagged(",string", intPointer(nil)),
 		"inherits an unmarshaler": struct {
 			defaulted
@@ -130,7 +133,28 @@ func TestCheckType(t *testing.T) {
 	for _, v := range []any{entry{}, date{}, defaulted{}, json.Number(""), json.RawMessage{}, big.Int{}, tagged("a,omitempty,omitzero,string", 0)} {
 		assert.NoError(t, stablejson.CheckType(reflect.TypeOf(v)))
 	}
+	for _, v := range []any{tagged("a,embedded,stringify,inline,format, omitempty", 0), map[severity]int{}} {
+		assert.NoError(t, stablejson.CheckType(reflect.TypeOf(v)))
+	}
 }
+
+// In a shadowing, earlier releases skip the embedded Kelvin, but encoding/json/v2 would read it under the name in its tag.
+type (
+	shadowing struct {
+		scale
+
+		Kelvin int
+	}
+	scale struct {
+		Kelvin int `json:"°K"`
+	}
+)
+
+func (shadowing) MarshalJSON() ([]byte, error) { return []byte("{}"), nil }
+
+type streamedKey int
+
+func (*streamedKey) UnmarshalJSONFrom(*jsontext.Decoder) error { return errNewer }
 
 // millis inherits the marshalers of time.Time, but only its pointer has MarshalJSON.
 type millis struct{ time.Time }
