@@ -125,6 +125,8 @@ func WithKinds(kinds map[string]*actor.Props) Option { return func(c *Config) { 
 //   - A type that implements binary or JSON marshaling controls its own encoding. Start
 //     refuses a struct that inherits the encoding of an embedded field, such as a
 //     [time.Time], and has other fields.
+//   - A [time.Time] in a zone from [time.LoadLocation] must be in a field, and the receiver
+//     must be able to load that zone. Any other time keeps only its offset.
 //
 // For megabytes of data, MarshalBinary or a protobuf message is much faster than a []byte
 // field.

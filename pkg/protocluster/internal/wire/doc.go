@@ -1,5 +1,5 @@
 // Package wire encodes and decodes the messages that package remote sends in the frames
-// of remote.proto. It does no I/O, starts no goroutines and does not block.
+// of remote.proto. It starts no goroutines, and does no I/O except to load a time zone once.
 //
 // [Types] converts messages to and from bytes and type names. A [Parcel] is an encoded
 // message, and a [Batch] collects parcels and interns their names. On the receiving node,
@@ -13,4 +13,5 @@
 // Start reading at types.go, followed by batch.go, reader.go and columns.go. Errors are
 // in failure.go, causes.go and lost.go. Go types are encoded in gotype.go, exact.go
 // preserves what JSON would lose, and check.go refuses the types that would still lose a field.
+// zone.go sends the zone of a time, and renamed.go keeps a stored message from losing a renamed field.
 package wire

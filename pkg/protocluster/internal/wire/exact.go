@@ -69,7 +69,7 @@ func (w *writer) value(v reflect.Value) error {
 	case sh.fault != nil:
 		return sh.fault
 	case sh.form != open:
-		return w.custom(sh.form, addressable(v).Addr().Interface())
+		return w.custom(sh, addressable(v))
 	}
 	switch v.Kind() {
 	case reflect.Bool:
@@ -104,13 +104,17 @@ func (w *writer) float(mark byte, f float64) {
 	w.buf = binary.LittleEndian.AppendUint64(append(w.buf, mark), math.Float64bits(f))
 }
 
-// custom appends the custom or protobuf encoding of the value that p points to.
-func (w *writer) custom(form form, p any) error {
-	marshal := stablejson.Marshal
-	if form == protobuf {
-		marshal = func(p any) ([]byte, error) { return proto.Marshal(p.(proto.Message)) }
+// custom appends the custom or protobuf encoding of v, which is addressable.
+func (w *writer) custom(sh *shape, v reflect.Value) (err error) {
+	var content []byte
+	switch t, isZoned := sh.time.zonedTime(v); {
+	case isZoned:
+		content, err = marshalZoned(t)
+	case sh.form == protobuf:
+		content, err = proto.Marshal(v.Addr().Interface().(proto.Message))
+	default:
+		content, err = stablejson.Marshal(v.Addr().Interface())
 	}
-	content, err := marshal(p)
 	w.buf = append(w.buf, markBytes)
 	w.text(string(content))
 	return err

@@ -20,6 +20,8 @@ type exactReader struct {
 	types *Types
 	p     []byte
 	depth int
+
+	changes *fieldChanges // nil unless it looks for a renamed field
 }
 
 func (r *exactReader) take(n uint64) ([]byte, error) {
@@ -178,10 +180,13 @@ func (r *exactReader) bytes(v reflect.Value) error {
 	if err != nil {
 		return err
 	}
-	switch form := r.types.shapes.of(v.Type()).form; {
-	case form == ownJSON:
-		return stablejson.Unmarshal(p, v.Addr().Interface())
-	case form == protobuf:
+	switch sh := r.types.shapes.of(v.Type()); {
+	case sh.form == ownJSON:
+		if err := stablejson.Unmarshal(p, v.Addr().Interface()); err != nil || sh.time == nil {
+			return err
+		}
+		return r.types.restoreZone(v.FieldByIndex(sh.time), p)
+	case sh.form == protobuf:
 		return proto.UnmarshalOptions{RecursionLimit: maxDepth}.Unmarshal(p, v.Addr().Interface().(proto.Message))
 	case v.Kind() == reflect.String:
 		v.SetString(string(p))
@@ -198,10 +203,15 @@ func (r *exactReader) bytes(v reflect.Value) error {
 
 func (r *exactReader) fields(v reflect.Value) error {
 	sh := r.types.shapes.of(v.Type())
+	var names []string // only for r.changes
 	for {
 		name, err := r.text()
 		if err != nil || len(name) == 0 {
+			r.changes.compareExact(v.Type(), sh, names)
 			return err
+		}
+		if r.changes != nil {
+			names = append(names, string(name))
 		}
 		size, err := r.take(4)
 		if err != nil {
@@ -217,7 +227,7 @@ func (r *exactReader) fields(v reflect.Value) error {
 			}
 			inside := reveal(v.Field(f.index))
 			inside.SetZero()
-			one := exactReader{r.types, content, r.depth}
+			one := exactReader{types: r.types, p: content, depth: r.depth, changes: r.changes}
 			if err := one.value(inside); err != nil {
 				return fmt.Errorf("field %s of %v: %w", f.name, v.Type(), err)
 			}
