@@ -178,11 +178,11 @@ func TestCheckSchema_UsesTheAuthorsSample(t *testing.T) {
 	}
 }
 
-func TestCheckSchema_CautionsAboutAnOmittedMap(t *testing.T) {
+func TestCheckSchema_AcceptsAnOmittedMap(t *testing.T) {
 	type omitting struct {
 		A map[string]int `json:",omitempty"`
 	}
 	failure := checkSchema(t, plain[omitting](), recordAll(t, plain[box[map[string]int]]()), "")
 	assert.Contains(t, failure, "The changes are compatible")
-	assert.Contains(t, failure, "nil map")
+	assert.NotContains(t, failure, "nil map")
 }

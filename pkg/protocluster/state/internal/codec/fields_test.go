@@ -1,6 +1,8 @@
 package codec_test
 
 import (
+	"encoding/json"
+	"fmt"
 	"math/big"
 	"net/netip"
 	"net/url"
@@ -92,4 +94,81 @@ func TestValue_RefusesOnlyAURLThatWouldLoseItsUser(t *testing.T) {
 	h.URL.User = url.User("ada")
 	_, _, err = c.StoredValue(h)
 	assert.ErrorContains(t, err, ".URL.User would load as a different value")
+}
+
+type (
+	// These hide their Hash from callers.
+	taggedUser struct {
+		Name string
+		Hash string `json:"-"`
+	}
+	marshaledUser struct{ Name, Hash string }
+	maskedUser    struct{ Name, Hash string }
+	decodedUser   struct{ User taggedUser }
+
+	// A meeting's methods store all of it.
+	meeting struct {
+		At   time.Time `json:"-"`
+		Zone *time.Location
+	}
+)
+
+func (u marshaledUser) MarshalJSON() ([]byte, error) {
+	return json.Marshal(struct{ Name string }{u.Name})
+}
+
+func (u maskedUser) MarshalJSON() ([]byte, error) {
+	return json.Marshal(struct{ Name, Hash string }{u.Name, "***"})
+}
+
+func (u *decodedUser) UnmarshalJSON(data []byte) error {
+	type fields decodedUser
+	return json.Unmarshal(data, (*fields)(u))
+}
+
+func (m meeting) MarshalText() ([]byte, error) {
+	return fmt.Appendf(nil, "%d %v", m.At.UnixNano(), m.Zone), nil
+}
+
+func (m *meeting) UnmarshalText(text []byte) error {
+	var nanoseconds int64
+	var zone string
+	_, err := fmt.Sscan(string(text), &nanoseconds, &zone)
+	*m = meeting{At: time.Unix(0, nanoseconds), Zone: time.FixedZone(zone, 0)}
+	return err
+}
+
+// wantHashNamed checks that v can't be saved, even if its encoding is the one that is already stored.
+func wantHashNamed[T any](t *testing.T, v T) {
+	t.Helper()
+	c := codecOf[T](t, nil)
+	_, _, err := c.StoredValue(&v)
+	require.ErrorContains(t, err, ".Hash would load as a different value")
+
+	data, err := c.Encode(&v)
+	require.NoError(t, err)
+	require.ErrorContains(t, c.VerifyUnchanged(&v, data), ".Hash would load as a different value")
+}
+
+func TestValue_RefusesAnExportedFieldThatIsHidden(t *testing.T) {
+	wantHashNamed(t, taggedUser{Hash: "5e88"})
+	wantHashNamed(t, marshaledUser{Hash: "5e88"})
+	wantHashNamed(t, maskedUser{Hash: "5e88"})
+	wantHashNamed(t, decodedUser{taggedUser{Hash: "5e88"}})
+	wantHashNamed(t, struct{ marshaledUser }{marshaledUser{Hash: "5e88"}})
+	wantHashNamed(t, map[string][]*taggedUser{"a": {{Hash: "5e88"}}})
+	wantHashNamed(t, struct {
+		Hash []int `json:"-"`
+	}{make([]int, 100)})
+}
+
+func TestValue_AcceptsAHiddenFieldThatLosesNothing(t *testing.T) {
+	type team struct {
+		Tagged    taggedUser
+		Marshaled marshaledUser
+		Next      meeting
+	}
+	v := &team{taggedUser{Name: "a"}, marshaledUser{Name: "b"}, meeting{At: time.Now(), Zone: time.UTC}}
+	_, _, err := codecOf[team](t, nil).StoredValue(v)
+	assert.NoError(t, err)
 }

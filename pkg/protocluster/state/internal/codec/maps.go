@@ -122,14 +122,16 @@ func (r mapValues) LoadsExactly() bool { return r.codec.loadsExactly }
 
 func (r mapValues) OnlyReordered(value any, data, earlier []byte) bool {
 	c := r.codec
-	if c.risk == lossless || len(data) != len(earlier) || c.UnorderedHash(data) != c.UnorderedHash(earlier) {
-		return false
-	}
+	sameBytes := c.risk != lossless && len(data) == len(earlier) && c.UnorderedHash(data) == c.UnorderedHash(earlier)
+	return sameBytes && r.SameData(value, earlier)
+}
+
+func (r mapValues) SameData(value any, earlier []byte) bool {
 	loaded := reflect.New(r.typ.Elem().Elem())
 	if stablejson.UnmarshalStrict(earlier, loaded.Interface()) != nil {
 		return false
 	}
-	_, differs := c.Compare(value, loaded.Interface())
+	_, differs := r.codec.Compare(value, loaded.Interface())
 	return !differs
 }
 

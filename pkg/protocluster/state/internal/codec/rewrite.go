@@ -12,10 +12,11 @@ import (
 // A rewriter makes the changes of Unalias to a value that has no cycle.
 //
 // What a reference leads to may belong to a sender's message or to a table that other goroutines read. So the rewriter
-// doesn't write through a reference, but replaces it with one to a changed copy, and so on up to the root.
+// doesn't write through a reference, but replaces it with one to a changed copy, and so on up to the root or to memory that is held.
 type rewriter struct {
 	priorityToKeep   map[memorySpan]int    // the result of overlappingSpans; raised to rootPriority once a reference has kept the span
 	rewrittenInPlace map[reflect.Type]bool // see typesBehindUnstoredFields
+	held             *Held                 // the memory that is changed in place
 	mustCopy         bool                  // it is inside a reference that could not keep its memory, so it copies everything
 }
 
@@ -85,6 +86,10 @@ func (r rewriter) rewriteTarget(p reflect.Value) (reflect.Value, bool) {
 	if !changed && !r.mustCopy {
 		return p, false
 	}
+	if !r.mustCopy && r.held.includes(p) {
+		p.Elem().Set(target)
+		return p, false
+	}
 	copied := reflect.New(p.Type().Elem())
 	copied.Elem().Set(target)
 	return copied.Convert(p.Type()), true
@@ -126,7 +131,7 @@ func (r rewriter) rewriteElements(v reflect.Value) (result reflect.Value, change
 		if inPlace {
 			r.setInPlace(v.Index(i), inElement)
 		} else if e, ok := r.rewritten(v.Index(i), inElement); ok {
-			if !changed {
+			if !changed && !r.held.includes(v) {
 				result, changed = copyOfList(v), true
 			}
 			result.Index(i).Set(e)
@@ -155,7 +160,7 @@ func (r rewriter) rewriteEntries(m reflect.Value) (result reflect.Value, changed
 	for each := m.MapRange(); each.Next(); {
 		value.SetIterValue(each)
 		if e, ok := r.rewritten(value, inElement); ok {
-			if !changed {
+			if !changed && !r.held.includes(m) {
 				result, changed = copyOfMap(m), true
 			}
 			result.SetMapIndex(each.Key(), e)
@@ -196,7 +201,7 @@ var typesBehindUnstoredFields = perType(func(t reflect.Type) map[reflect.Type]bo
 			search(step{s.Elem(), s.inIndex})
 		case kind == reflect.Struct && !isMessage(s.Type):
 			for f := range s.Fields() {
-				search(step{f.Type, s.inIndex || f.Tag.Get("json") == "-"})
+				search(step{f.Type, s.inIndex || isTaggedHidden(f)})
 			}
 		}
 	}

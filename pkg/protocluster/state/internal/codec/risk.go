@@ -46,8 +46,10 @@ func nestedRisk(t reflect.Type, seen map[reflect.Type]roundTripRisk) (r roundTri
 		return lossless
 	case hidesAllFields(t), embedsMarshaler(t) && t.NumField() > 1:
 		return dropsFields
+	case t.Kind() == reflect.Struct && hasOwnMarshaler(t) && len(storedFields(t)) > 0: // it may hide one of them
+		return dropsFields
 	case t.Kind() == reflect.Interface, hasCustomJSON(t):
-		return lossy
+		r = lossy
 	}
 	switch t.Kind() {
 	case reflect.Pointer:
@@ -56,12 +58,12 @@ func nestedRisk(t reflect.Type, seen map[reflect.Type]roundTripRisk) (r roundTri
 		}
 		return max(r, nestedRisk(t.Elem(), seen))
 	case reflect.Map:
-		return max(nestedRisk(t.Key(), seen), nestedRisk(t.Elem(), seen))
+		return max(r, nestedRisk(t.Key(), seen), nestedRisk(t.Elem(), seen))
 	case reflect.Slice, reflect.Array:
-		return nestedRisk(t.Elem(), seen)
+		return max(r, nestedRisk(t.Elem(), seen))
 	case reflect.Struct:
 		for _, f := range storedFields(t) {
-			if stablejson.IsShadowed(t, f) {
+			if isDropped(t, f) {
 				return dropsFields
 			}
 			if !f.IsExported() && f.Type.Kind() == reflect.Pointer {
@@ -109,12 +111,17 @@ func emptyLoadsAsNil(f reflect.StructField) bool {
 	return isCollection && strings.Contains(f.Tag.Get("json"), ",omitempty")
 }
 
-// storedFields returns the fields of a struct that are meant to be stored.
+// isDropped reports whether JSON leaves out some of f, one of the storedFields of t.
+func isDropped(t reflect.Type, f reflect.StructField) bool {
+	return isTaggedHidden(f) || stablejson.IsShadowed(t, f)
+}
+
+// storedFields returns the fields of a struct that must load as they were saved. That includes an exported one with the tag `json:"-"`.
 func storedFields(t reflect.Type) (fields []reflect.StructField) {
 	for f := range t.Fields() {
 		embedded := f.Anonymous && indirect(f.Type).Kind() == reflect.Struct && !hidesAllFields(indirect(f.Type))
-		visible := f.IsExported() || embedded
-		if visible && f.Tag.Get("json") != "-" && indirect(f.Type).PkgPath() != "sync" {
+		isLock := stablejson.HoldsNoData(f) && f.Type.Size() > 0
+		if (f.IsExported() || embedded && !isTaggedHidden(f)) && !isLock {
 			fields = append(fields, f)
 		}
 	}

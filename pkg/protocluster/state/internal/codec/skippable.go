@@ -22,12 +22,12 @@ const minSkippedLength = 16
 // skippableFields returns the indexes of the direct fields of t that are slices or maps, and always decode to identical values.
 func skippableFields(t reflect.Type) (indexes []int) {
 	isOrdinaryStruct := t.Kind() == reflect.Struct && !hasCustomJSON(t) && !implements[proto.Message](t)
-	if !isOrdinaryStruct || riskOf(t) == dropsFields {
+	if !isOrdinaryStruct {
 		return nil
 	}
 	for _, f := range storedFields(t) {
 		isCollection := f.Type.Kind() == reflect.Slice || f.Type.Kind() == reflect.Map
-		if isCollection && loadsExactly(f.Type) && fieldDecodesIdentically(f) {
+		if isCollection && !isDropped(t, f) && loadsExactly(f.Type) && fieldDecodesIdentically(f) {
 			indexes = append(indexes, f.Index[0])
 		}
 	}

@@ -18,7 +18,7 @@ type (
 		Day    dated
 		ByTime map[time.Time]int
 		ByDay  map[dated]int
-		Cache  time.Time `json:"-"`
+		cache  time.Time `json:"-"`
 	}
 )
 
@@ -45,7 +45,7 @@ func TestValue_RefusesTimesThatWouldLoadDifferently(t *testing.T) {
 		{"now", calendar{At: now}, ""},
 		{"UTC", calendar{At: zurich.UTC(), ByTime: map[time.Time]int{now.UTC(): 1, {}: 2}}, ""},
 		{"fixed offset", calendar{At: now.In(time.FixedZone("IST", 19800))}, ""},
-		{"not stored", calendar{Cache: zurich}, ""},
+		{"not stored", calendar{cache: zurich}, ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			_, _, err := codecOf[calendar](t, nil).StoredValue(&tt.value)

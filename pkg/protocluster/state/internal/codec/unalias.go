@@ -24,14 +24,19 @@ import (
 // lead to a part that v no longer has. It leaves alone a value that cannot be stored, which a journal allows.
 //
 // Of the values in each state.Map, it covers those that mapValues point to.
-func (c *Codec) Unalias(v any, mapValues ...*any) {
+func (c *Codec) Unalias(v any, mapValues ...*any) { unalias(v, Held{}, mapValues) }
+
+func unalias(v any, held Held, mapValues []*any) {
 	priorities, err := findAliases(v, mapValues...)
+	for span := range held.sharedBy {
+		delete(priorities, span)
+	}
 	if err != nil || len(priorities) == 0 {
 		return
 	}
 
 	root := reflect.ValueOf(v).Elem()
-	r := rewriter{priorityToKeep: priorities, rewrittenInPlace: typesBehindUnstoredFields(root.Type())}
+	r := rewriter{priorityToKeep: priorities, rewrittenInPlace: typesBehindUnstoredFields(root.Type()), held: new(held)}
 	for _, value := range mapValues {
 		r.setInPlace(reflect.ValueOf(value).Elem(), inElement)
 	}
@@ -53,10 +58,16 @@ func (c *Codec) CheckProtobufFields(v any) (aliasFree bool, err error) {
 
 // findAliases returns the result of overlappingSpans for the references of v, a *T, and of the values that mapValues point to.
 func findAliases(v any, mapValues ...*any) (priorities map[memorySpan]int, err error) {
+	err = withReferences(v, mapValues, func(references []reference) { priorities = overlappingSpans(references) })
+	return priorities, err
+}
+
+// withReferences calls use with those references, unless the type of v can have none. The slice is valid only during the call.
+func withReferences(v any, mapValues []*any, use func([]reference)) error {
 	root := reflect.ValueOf(v)
 	plan := walkPlanOf(root.Type().Elem())
 	if plan.nothingToVisit {
-		return priorities, nil
+		return nil
 	}
 
 	finder := aliasFinders.Get().(*aliasFinder)
@@ -65,14 +76,15 @@ func findAliases(v any, mapValues ...*any) (priorities map[memorySpan]int, err e
 	rootIsMessage := plan.unknownFieldsPath != nil
 	finder.unpacksAny = rootIsMessage || root.Elem().Kind() == reflect.Interface && holdsMessage(root.Elem())
 	if err := finder.walk(root.Elem(), plan, inRoot); err != nil {
-		return nil, err
+		return err
 	}
 	for _, value := range mapValues {
 		if err := finder.walk(reflect.ValueOf(value).Elem(), walkPlanOf(reflect.TypeFor[any]()), inElement); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return overlappingSpans(finder.references), nil
+	use(finder.references)
+	return nil
 }
 
 // holdsMessage reports whether the interface v holds a protobuf message, or a pointer to one.

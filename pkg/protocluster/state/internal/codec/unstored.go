@@ -58,7 +58,7 @@ func hasUnstoredField(t reflect.Type, seen map[reflect.Type]bool) bool {
 		return hasUnstoredField(t.Elem(), seen)
 	case reflect.Struct:
 		for f := range t.Fields() {
-			if f.Tag.Get("json") == "-" && !isMessage(t) || hasUnstoredField(f.Type, seen) {
+			if isTaggedHidden(f) && !isMessage(t) || hasUnstoredField(f.Type, seen) {
 				return true
 			}
 		}

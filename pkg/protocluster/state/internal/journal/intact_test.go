@@ -67,10 +67,10 @@ func TestEarlySnapshot_LosesNothingThatAReplayRestores(t *testing.T) {
 	t.Run("an unstored field", func(t *testing.T) {
 		type counted struct {
 			Last   string
-			Events int `json:"-"`
+			events int `json:"-"`
 		}
-		acrossActivations(t, func(c *counted, e *added) { c.Last, c.Events = e.SKU, c.Events+1 },
-			func(t *testing.T, c *counted) { assert.Equal(t, 3, c.Events) })
+		acrossActivations(t, func(c *counted, e *added) { c.Last, c.events = e.SKU, c.events+1 },
+			func(t *testing.T, c *counted) { assert.Equal(t, 3, c.events) })
 	})
 	t.Run("a pointer to a constant", func(t *testing.T) {
 		type account struct{ Plan *string }

@@ -107,6 +107,19 @@ func (d Difference) Empty() bool {
 	return !slices.ContainsFunc(d, func(f fieldDifference) bool { return f.replaced || len(f.edits) > 0 })
 }
 
+// ChangesData reports whether the maps have changed in more than which of the maps and slices in their values are nil.
+func (tr *Tracker) ChangesData(d Difference) bool {
+	for i, f := range tr.fields {
+		changesData := func(e edit) bool {
+			return e.data == nil || e.accepted == nil || !f.Values.SameData(e.value, e.accepted)
+		}
+		if d[i].replaced || slices.ContainsFunc(d[i].edits, changesData) {
+			return true
+		}
+	}
+	return false
+}
+
 // Size returns the approximate length of the JSON of all the maps.
 func (d Difference) Size() (n int) {
 	for _, f := range d {

@@ -45,6 +45,8 @@ type ValueRules interface {
 	LoadsExactly() bool
 	// OnlyReordered reports whether data, the JSON of value, means the same as earlier, although its bytes are in another order.
 	OnlyReordered(value any, data, earlier []byte) bool
+	// SameData reports whether value has the data of the JSON earlier. It takes a nil map or slice for an empty one.
+	SameData(value any, earlier []byte) bool
 }
 
 // Table returns the table that the field has in state.
@@ -71,7 +73,7 @@ func (f *Field) asLoaded(value any) any {
 	if f.Values.LoadsExactly() {
 		return value
 	}
-	if data, err := stablejson.MarshalStrict(value); err == nil {
+	if data, err := stablejson.MarshalWithEmptyMaps(value); err == nil {
 		if loaded, err := reloaded(value, data); err == nil {
 			return loaded
 		}

@@ -158,7 +158,7 @@ func (t *Table) openEntry(e *entry) {
 	}
 
 	if e.accepted == nil && e.value != nil {
-		e.accepted, _ = stablejson.MarshalStrict(e.value) // the end of the step encodes it again, and reports the error
+		e.accepted, _ = stablejson.MarshalWithEmptyMaps(e.value) // the end of the step encodes it again, and reports the error
 	}
 	e.isOpen = true
 	e.whenOpened.Add(&e.value)

@@ -138,7 +138,7 @@ func (f *Field) compare(e *entry) (data []byte, changed bool, err error) {
 	if e.value == nil {
 		return nil, e.accepted != nil, nil
 	}
-	if data, err = stablejson.MarshalStrict(e.value); err != nil {
+	if data, err = stablejson.MarshalWithEmptyMaps(e.value); err != nil {
 		return nil, false, fmt.Errorf("%s[%.100s]: %w", f.Path, e.key, err)
 	}
 	same := bytes.Equal(data, e.accepted) || f.Values.OnlyReordered(e.value, data, e.accepted)

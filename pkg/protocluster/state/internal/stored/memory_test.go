@@ -115,6 +115,78 @@ func TestState_KeepsThePointersOfAPendingContinuation(t *testing.T) {
 	}, statefixture.Scripted(nil, state.Durable(memory.New(), state.Type[agenda]{})))
 }
 
+// afterASecond registers then as a continuation.
+func afterASecond(ctx actor.Context, then func()) {
+	work := func(ctx context.Context) (bool, error) {
+		return true, statefixture.Work(context.WithoutCancel(ctx), time.Second)
+	}
+	actor.Reenter(ctx, work, func(bool, error) { then() })
+}
+
+func TestState_SeparatesReferencesWhenTheirOwnMessageEnds(t *testing.T) {
+	visit := func(ctx actor.Context) { state.Of[agenda](ctx).apply(&agendaEvent{Start: time.Now()}) }
+	statefixture.RunScript(t, func(s statefixture.Script) {
+		s.Do(func(ctx actor.Context) { afterASecond(ctx, func() {}) })
+		s.Do(visit)
+		s.Do(func(ctx actor.Context) { a := state.Of[agenda](ctx); assert.NotSame(s, a.Last, a.History[0]) })
+
+		s.Do(func(ctx actor.Context) {
+			visit(ctx)
+			afterASecond(ctx, func() { state.Of[agenda](ctx).Last.N++ })
+		})
+		testkit.Advance(time.Second / 2)
+		s.Do(func(ctx actor.Context) { state.Of[agenda](ctx).History[0].N++ })
+		s.Do(func(ctx actor.Context) { afterASecond(ctx, func() {}) })
+		testkit.Advance(time.Second * 3 / 4)
+		s.Do(func(ctx actor.Context) {
+			a := state.Of[agenda](ctx)
+			assert.Equal(s, 1, a.History[1].N, "the continuation's own references were still shared")
+			assert.NotSame(s, a.Last, a.History[1])
+		})
+		testkit.Advance(time.Second)
+	}, statefixture.Scripted(nil, state.Durable(memory.New(), state.Type[agenda]{})))
+}
+
+func TestState_SeparatingKeepsWhatAContinuationHolds(t *testing.T) {
+	type (
+		order struct {
+			Billing, Shipping *string
+			Paid              bool
+		}
+		shop struct {
+			Open  *order
+			List  []order
+			Names map[string]*string
+		}
+	)
+	statefixture.RunScript(t, func(s statefixture.Script) {
+		s.Do(func(ctx actor.Context) {
+			sh := state.Of[shop](ctx)
+			*sh = shop{Open: new(order), List: make([]order, 1), Names: map[string]*string{}}
+			open, listed, names := sh.Open, &sh.List[0], sh.Names
+			afterASecond(ctx, func() { open.Paid, listed.Paid, names["c"] = true, true, nil })
+		})
+		s.Do(func(ctx actor.Context) {
+			sh, home := state.Of[shop](ctx), new("home")
+			sh.Open.Billing, sh.Open.Shipping, sh.List[0].Billing = home, home, home
+			sh.Names["a"], sh.Names["b"] = home, home
+		})
+		s.Do(func(ctx actor.Context) {
+			sh := state.Of[shop](ctx)
+			assert.NotSame(s, sh.Open.Billing, sh.Open.Shipping)
+			assert.NotSame(s, sh.Open.Billing, sh.List[0].Billing)
+			assert.NotSame(s, sh.Names["a"], sh.Names["b"])
+		})
+		testkit.Advance(2 * time.Second)
+		s.Do(func(ctx actor.Context) {
+			sh := state.Of[shop](ctx)
+			assert.True(s, sh.Open.Paid)
+			assert.True(s, sh.List[0].Paid)
+			assert.Contains(s, sh.Names, "c")
+		})
+	}, statefixture.Scripted(nil, state.Durable(memory.New(), state.Type[shop]{})))
+}
+
 func TestReply_SharesNoMemoryWithTheState(t *testing.T) {
 	type cart struct{ Items map[string]int }
 	type view struct{ items map[string]int }

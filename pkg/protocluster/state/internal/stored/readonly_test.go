@@ -1,7 +1,6 @@
 package stored_test
 
 import (
-	"encoding/json"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -24,16 +23,17 @@ import (
 type slowState struct {
 	N       int
 	Padding string
-	encoded *atomic.Int32
+	Probe   probe
 }
 
-func (c slowState) MarshalJSON() ([]byte, error) {
-	if c.encoded != nil {
-		c.encoded.Add(1)
+type probe struct{ encoded *atomic.Int32 }
+
+func (p probe) MarshalJSON() ([]byte, error) {
+	if p.encoded != nil {
+		p.encoded.Add(1)
 		<-time.After(10 * time.Millisecond)
 	}
-	type fields slowState
-	return json.Marshal(fields(c))
+	return []byte("{}"), nil
 }
 
 // withReadOnlyGet gives a kind a service whose method Get is marked NO_SIDE_EFFECTS.
@@ -134,7 +134,7 @@ func runSlow(t *testing.T, size int, f func(s statefixture.Script, checks func()
 		f(s, func() int32 {
 			var encoded atomic.Int32
 			for range 10 {
-				require.NoError(s, s.Try(func(ctx actor.Context) { state.Of[slowState](ctx).encoded = &encoded }, asGet))
+				require.NoError(s, s.Try(func(ctx actor.Context) { state.Of[slowState](ctx).Probe.encoded = &encoded }, asGet))
 			}
 			return encoded.Load()
 		})

@@ -54,7 +54,7 @@ func TestKeep_UnknownFields(t *testing.T) {
 		{name: "a read", first: func(ctx actor.Context) { state.ReadOnly(ctx) }, want: kept},
 		{name: "a failed reset", first: fail(reset), fails: true, want: kept},
 		{name: "a failed erasure", first: fail(erase), fails: true, want: kept},
-		{name: "a reset", first: reset, want: removed},
+		{name: "a reset", first: reset, fails: true, want: kept},
 		{name: "a replaced struct", first: replace, fails: true, want: kept},
 		{name: "a failed replacement", first: fail(replace), fails: true, want: kept},
 		{name: "an erasure", first: erase, want: removed},
