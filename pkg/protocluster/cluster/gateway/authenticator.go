@@ -19,6 +19,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
 // WithAuthenticator identifies each caller. The gateway calls authenticate with the headers or
@@ -28,7 +29,7 @@ import (
 // anonymous.
 //
 // An error rejects the call. Its code is Unauthenticated unless it has a gRPC status. The caller sees the message of
-// that status, or the text of an error from [errors.New]. Any other error, such as one that wraps another, is only logged.
+// that status as it would a grain's, or the text of an error from [errors.New]. Any other error, such as one that wraps another, is only logged.
 //
 // A timeout, a network error, an outage of the database, or a failed query or call to a grain means that the credentials could
 // not be checked. The caller gets the code Unavailable, so that it retries. Return that code yourself for other such errors. A
@@ -88,11 +89,17 @@ func (g *gateway) denial(ctx context.Context, code codes.Code, err error) error 
 	if unchecked(err) {
 		return g.conceal(ctx, codes.Unavailable, "the credentials could not be checked; retry the call", err)
 	}
-	if own := ownStatus(err); own != nil {
-		return own.Err()
-	}
 	if reflect.TypeOf(err) == reflect.TypeOf(errors.New("")) { // it was written for the caller, and wraps nothing
-		return status.Error(code, err.Error())
+		return screenedf(code, "%v", err)
+	}
+
+	reply := &actor.ReplyError{Err: err}
+	if own := ownStatus(reply); own != nil {
+		return screenedError{own}
+	}
+	authenticating := code == codes.Unauthenticated // another service's Unauthenticated is then about the caller's credentials
+	if isServerFailure(wire.OriginalStatus(err).Code()) || wrapsUnauthenticated(reply) && !authenticating {
+		return g.conceal(ctx, codeOf(reply), "the credentials could not be checked", err)
 	}
 	return g.conceal(ctx, code, "the credentials were not accepted", err)
 }

@@ -52,6 +52,7 @@ func TestOwnStatus_ExcludesTheErrorsOfAGRPCClient(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, err := range []error{
 			clientError(t, http.StatusOK), clientError(t, http.StatusForbidden), clientError(t, http.StatusInternalServerError),
+			clientError(t, http.StatusUnauthorized), clientError(t, http.StatusNotFound), clientError(t, http.StatusTooManyRequests),
 			clientError(t, http.StatusOK, grpc.WithPerRPCCredentials(failingCredentials{})), clientError(t, http.StatusOK, unreachable),
 		} {
 			require.ErrorContains(t, err, "SECRET")
@@ -59,6 +60,6 @@ func TestOwnStatus_ExcludesTheErrorsOfAGRPCClient(t *testing.T) {
 		}
 	})
 
-	assert.NotNil(t, ownStatus(status.Error(codes.Unavailable, "no transport: all couriers are busy")))
+	assert.NotNil(t, ownStatus(status.Error(codes.ResourceExhausted, "no transport: all couriers are busy")))
 	assert.NotNil(t, ownStatus(status.Error(codes.InvalidArgument, "transport: must be air, sea or road")))
 }

@@ -197,7 +197,7 @@ func (s *serverStream) sendError(err error) error {
 	case err == nil:
 		return nil
 	case s.ctx.Err() != nil:
-		return status.FromContextError(s.ctx.Err()).Err()
+		return screenedError{status.FromContextError(s.ctx.Err())}
 	case connect.CodeOf(err) == connect.CodeInternal: // the message could not be encoded, which is worth logging
 		return fmt.Errorf("%w: %w", remote.ErrReplyLost, err)
 	}

@@ -27,7 +27,8 @@
 // The gateway retries calls and ends streams in the same way as a generated client, unless
 // the metadata "grain-resume: true" asks it to reopen an interrupted stream. A status error
 // returned by a grain, a route or an interceptor reaches the caller with its code and message, but without the text
-// of any error that wraps it. Other failures have these codes:
+// of any error that wraps it. The codes Unavailable, Internal, Unknown, DataLoss and DeadlineExceeded always get a neutral
+// message, and a wrapped Unauthenticated becomes Internal. Other failures have these codes:
 //
 //   - InvalidArgument: the identity is missing or invalid, or the idempotency key is
 //     missing, invalid or belongs to a different request.

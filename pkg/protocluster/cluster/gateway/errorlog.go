@@ -10,7 +10,6 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
 )
@@ -59,7 +58,7 @@ func (g *gateway) conceal(ctx context.Context, code codes.Code, summary string, 
 		g.node.System().Logger().Log(ctx, level, "gateway: "+summary,
 			"error_id", id, "method", method, "code", code.String(), "error", cause)
 	}
-	return status.Errorf(code, "gateway: %s (error ID %s)", summary, id)
+	return screenedf(code, "gateway: %s (error ID %s)", summary, id)
 }
 
 // hungUp reports whether the caller has gone away before its deadline. A gRPC client also cancels a call that has timed out.

@@ -96,6 +96,17 @@ func failAs(ctx context.Context, how string) error {
 		return fmt.Errorf("%s: %w", secret, declined)
 	case "status and cause":
 		return fmt.Errorf("%w: %w", declined, errOutage)
+	case "failed name lookup":
+		return status.Error(codes.Unavailable, "dns: A record lookup error: "+secret)
+	case "Internal", "Unknown", "DataLoss", "DeadlineExceeded":
+		code := map[string]codes.Code{
+			"Internal": codes.Internal, "Unknown": codes.Unknown, "DataLoss": codes.DataLoss, "DeadlineExceeded": codes.DeadlineExceeded,
+		}[how]
+		return status.Error(code, secret)
+	case "not signed in":
+		return status.Error(codes.Unauthenticated, "declined")
+	case "key is refused":
+		return fmt.Errorf("ask the bank: %w", status.Error(codes.Unauthenticated, secret))
 	case "wrapped sentinel":
 		return fmt.Errorf("%s: %w", secret, state.ErrInvalidPaging)
 	case "bad statement":
@@ -114,6 +125,13 @@ var failures = []struct{ how, code, message string }{
 	{"wrapped status", "failed_precondition", "declined"},
 	{"status and cause", "failed_precondition", "declined"},
 	{"wrapped sentinel", "invalid_argument", "gateway: invalid paging"},
+	{"failed name lookup", "unavailable", ""},
+	{"Internal", "internal", ""},
+	{"Unknown", "unknown", ""},
+	{"DataLoss", "data_loss", ""},
+	{"DeadlineExceeded", "deadline_exceeded", ""},
+	{"not signed in", "unauthenticated", "declined"},
+	{"key is refused", "internal", ""},
 	{"bad statement", "unknown", ""},
 	{"database is down", "unavailable", ""},
 	{"query", "unavailable", ""},
@@ -307,7 +325,7 @@ func TestCaller_SeesOnlyItsOwnMessages(t *testing.T) {
 			if row.message == "declined" {
 				own = row.message
 			}
-			checkFailure(t, call, log, "OnStart:"+row.how, "failed_precondition|unavailable", own)
+			checkFailure(t, call, log, "OnStart:"+row.how, "failed_precondition|unavailable|"+row.code, own)
 			if row.how != "plain" { // that is how they deny a call
 				checkFailure(t, call, log, "authenticator:"+row.how, "unauthenticated|"+row.code, own)
 				checkFailure(t, call, log, "authorizer:"+row.how, "permission_denied|"+row.code, own)

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -14,13 +15,25 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/grpcstatus"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
-// A caller sees the message of a status that the application has created, or a message from this file. It never sees the text of
+// A caller sees the message of a status that the application has meant for it, or a message of the gateway's. It never sees the text of
 // an error, which can contain anything.
+
+// A screenedError is a status error that is fit for the caller. It stays as it is on its way out through interceptors and routes.
+type screenedError struct{ status *status.Status }
+
+func screenedf(code codes.Code, format string, args ...any) error {
+	return screenedError{status.Newf(code, format, args...)}
+}
+
+func (e screenedError) Error() string              { return e.status.Err().Error() }
+func (e screenedError) GRPCStatus() *status.Status { return e.status }
+func (e screenedError) Unwrap() error              { return e.status.Err() }
 
 // explanations lists the library's errors that a caller can act on. They are not logged. A row applies only to a call that fails
 // with its code, because with another code the error is about a call that the grain has made.
@@ -49,15 +62,15 @@ const interruptedMessage = "the stream was interrupted; call the method again to
 // statusOf converts the error of a cluster call to the status error that the caller receives.
 func (g *gateway) statusOf(ctx context.Context, err error) error {
 	if own := ownStatus(err); own != nil {
-		return own.Err()
+		return screenedError{own}
 	}
 
 	code := codeOf(err)
 	if message := explain(err, code); message != "" {
-		return status.Error(code, "gateway: "+message)
+		return screenedf(code, "gateway: %s", message)
 	}
 	summary := g.summarize(ctx, err)
-	if code == codes.DeadlineExceeded && stillWaiting(err) && g.hasDefaultTimeout(ctx) {
+	if code == codes.DeadlineExceeded && g.stillWaiting(err) && g.hasDefaultTimeout(ctx) {
 		summary += timeoutAdvice
 	}
 	return g.conceal(ctx, code, summary, err)
@@ -66,11 +79,12 @@ func (g *gateway) statusOf(ctx context.Context, err error) error {
 const timeoutAdvice = "; it had no deadline, so the default timeout applied; for more time, set a deadline " +
 	"(over HTTP, with the header Connect-Timeout-Ms), or raise the default with cluster.WithRequestTimeout"
 
-// stillWaiting reports whether a call that has timed out was waiting for its grain. Otherwise, the timeout is one that the grain, an
-// interceptor or the store has reported.
-func stillWaiting(err error) bool {
+// stillWaiting reports whether a call that has timed out was waiting for its grain. Otherwise, no member could serve it, or the
+// timeout is one that the grain, an interceptor or the store has reported.
+func (g *gateway) stillWaiting(err error) bool {
 	_, replied := errors.AsType[*actor.ReplyError](err)
-	return !replied && startFailure(err) == nil && !wire.StoreFailed(err)
+	_, noHost := errors.AsType[*cluster.NoHostError](err)
+	return !replied && !noHost && startFailure(err) == nil && !wire.StoreFailed(err) && g.node.Ready() == nil
 }
 
 // hasDefaultTimeout reports whether ctx belongs to a call of a method whose caller has set no deadline.
@@ -81,21 +95,39 @@ func (g *gateway) hasDefaultTimeout(ctx context.Context) bool {
 }
 
 // ownStatus returns the status with which the application has failed a call, without the text of any error that wraps it. It
-// returns nil if there is none.
+// returns nil if there is none, or if the caller must not see it.
 func ownStatus(err error) *status.Status {
-	if cause := startFailure(err); cause != nil {
-		err = cause
-	} else if lost(err) || interrupted(err) { // connections fail with statuses too
+	cause := cmp.Or(startFailure(err), err)
+	if startFailure(err) == nil && (lost(err) || interrupted(err)) { // connections fail with statuses too
 		return nil
 	}
 
-	s := wire.OriginalStatus(err)
+	s := wire.OriginalStatus(cause)
 	// So can a store, or a call that the grain has made. The library's error then quotes the message.
-	foreign := libraryFailed(err) && strings.Contains(err.Error(), s.Message())
-	if s.Code() == codes.OK || foreign || panicked(err) || fromTransport(s) {
+	foreign := libraryFailed(cause) && strings.Contains(cause.Error(), s.Message())
+	if s.Code() == codes.OK || foreign || panicked(cause) {
+		return nil
+	}
+	if e, ok := errors.AsType[screenedError](cause); ok {
+		return e.status
+	}
+	if isServerFailure(s.Code()) || fromTransport(s) || wrapsUnauthenticated(err) {
 		return nil
 	}
 	return s
+}
+
+// isServerFailure reports whether code describes the servers rather than the request. A gRPC client creates most of its own
+// errors with these codes, and their messages name internal addresses.
+func isServerFailure(code codes.Code) bool {
+	return slices.Contains([]codes.Code{codes.Unavailable, codes.Internal, codes.Unknown, codes.DataLoss, codes.DeadlineExceeded}, code)
+}
+
+// wrapsUnauthenticated reports whether the application has wrapped a status with that code. The status is then about the
+// application's credentials for another service, and not about the caller's.
+func wrapsUnauthenticated(err error) bool {
+	s, _ := grpcstatus.Of(err) // its message includes the text of the wrapping errors
+	return s.Code() == codes.Unauthenticated && s.Message() != wire.OriginalStatus(cmp.Or(startFailure(err), err)).Message()
 }
 
 // fromTransport reports whether a gRPC client has created s itself, because it got no answer from a gRPC server. Such a status has the
@@ -103,20 +135,15 @@ func ownStatus(err error) *status.Status {
 func fromTransport(s *status.Status) bool {
 	// See https://grpc.io/docs/guides/status-codes.
 	onlyFromApplications := []codes.Code{
-		codes.InvalidArgument, codes.NotFound, codes.AlreadyExists, codes.FailedPrecondition,
-		codes.Aborted, codes.OutOfRange, codes.DataLoss,
+		codes.InvalidArgument, codes.NotFound, codes.AlreadyExists, codes.FailedPrecondition, codes.Aborted, codes.OutOfRange,
 	}
 	if slices.Contains(onlyFromApplications, s.Code()) {
 		return false
 	}
 
-	phrases := []string{
-		"connection error: ", "name resolver error", "resolver error: ", "balancer error: ", "error reading from server",
-		"closing transport due to", "unexpected HTTP status code received", "malformed header: ", "failed to validate authority",
-		"with illegal status: ",
-	}
-	mentions := func(phrase string) bool { return strings.Contains(s.Message(), phrase) }
-	return strings.HasPrefix(s.Message(), "transport: ") || slices.ContainsFunc(phrases, mentions)
+	text := s.Message()
+	return strings.HasPrefix(text, "transport: ") || strings.Contains(text, "balancer error: ") ||
+		strings.Contains(text, "unexpected HTTP status code received")
 }
 
 // explain returns the message for a failure that needs no entry in the log, or "".

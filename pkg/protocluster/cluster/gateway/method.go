@@ -213,7 +213,7 @@ func (m *method) requestAgain(ctx context.Context, kept []byte) (proto.Message, 
 		request := m.request.New().Interface()
 		return request, proto.Unmarshal(kept, request)
 	case <-ctx.Done():
-		return nil, status.FromContextError(ctx.Err()).Err()
+		return nil, screenedError{status.FromContextError(ctx.Err())}
 	}
 }
 
@@ -231,7 +231,7 @@ func resumable(err error) bool {
 // misdecode.
 func (m *method) check(reply proto.Message) error {
 	if got, want := reply.ProtoReflect().Descriptor().FullName(), m.reply.Descriptor().FullName(); got != want {
-		return status.Errorf(codes.Internal, "gateway: kind %q replied to %s with %s, want %s; its member has a "+
+		return screenedf(codes.Internal, "gateway: kind %q replied to %s with %s, want %s; its member has a "+
 			"different version of the service", m.kind, m.path, got, want)
 	}
 	return nil

@@ -53,6 +53,14 @@ func TestPassedOn_TimeoutGetsNoAdvice(t *testing.T) {
 	}, testkit.WithKinds(kind))
 }
 
+func TestTimeout_WithoutAHostGetsNoAdvice(t *testing.T) {
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		s := addThroughGateway(t, c, "1")
+		assert.Equal(t, codes.DeadlineExceeded, s.Code())
+		assert.NotContains(t, s.Message(), gateway.TimeoutAdvice)
+	})
+}
+
 // Counter n calls counter n-1, and counter 1 calls a method that doesn't exist.
 func TestPassedOn_NoMethodIsAnOrdinaryError(t *testing.T) {
 	var node *cluster.Cluster

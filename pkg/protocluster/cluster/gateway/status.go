@@ -21,6 +21,9 @@ func codeOf(err error) codes.Code {
 	if errors.Is(err, actor.ErrUnknownOutcome) && !interrupted(err) { // whatever the last attempt failed with
 		return status.FromContextError(err).Code()
 	}
+	if wrapsUnauthenticated(err) {
+		return codes.Internal
+	}
 	if s, ok := grpcstatus.Of(err); ok && !panicked(err) {
 		return s.Code()
 	}
