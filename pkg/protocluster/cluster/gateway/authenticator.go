@@ -29,7 +29,8 @@ import (
 // anonymous.
 //
 // An error rejects the call. Its code is Unauthenticated unless it has a gRPC status. The caller sees the message of
-// that status as it would a grain's, or the text of an error from [errors.New]. Any other error, such as one that wraps another, is only logged.
+// that status as it would a grain's, or the text of an error from [errors.New]. Any other error, such as one that wraps
+// another, is only logged.
 //
 // A timeout, a network error, an outage of the database, or a failed query or call to a grain means that the credentials could
 // not be checked. The caller gets the code Unavailable, so that it retries. Return that code yourself for other such errors. A
