@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"crypto/tls"
+	"encoding/pem"
 	"io"
 	"net"
 	"net/http"
@@ -207,4 +208,36 @@ func TestRun_APIAuthorizesLikeGateway(t *testing.T) {
 	assert.Equal(t, "200 OK", post(secure, "ada"))
 	assert.Equal(t, "403 Forbidden", post(secure, "bob"))
 	assert.Equal(t, "no response", post(&tls.Config{RootCAs: secure.RootCAs}, "ada"))
+}
+
+// Without -gateway-ca, a loopback -api trusts the cluster's CAs, which can change.
+func TestRun_APIFollowsTheClustersCA(t *testing.T) {
+	ca, next, at := newAuthority(t), newAuthority(t), free(t, 3)
+	ca.issue("127.0.0.1", time.Hour)
+	next.issue("127.0.0.1", time.Hour)
+	startMember(t, append(ca.flags(), "-bind", at[0], "-api", at[1], "-address", at[2])...)
+	ready := func() bool { return probeMember(t.Context(), t, at[2], ca.flags()...) == nil }
+	require.Eventually(t, ready, time.Minute, 10*time.Millisecond)
+	get := func(caller *authority) (protocol string) {
+		files := certificates.Files{Certificate: caller.file("cert.pem"), Key: caller.file("key.pem"), Authorities: ca.file("ca.pem")}
+		secure, err := files.Load()
+		require.NoError(t, err)
+		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+at[1]+"/grain.js", nil)
+		require.NoError(t, err)
+		response, err := (&http.Transport{TLSClientConfig: secure, DisableKeepAlives: true, ForceAttemptHTTP2: true}).RoundTrip(request)
+		if err != nil {
+			return ""
+		}
+		defer response.Body.Close()
+		return response.Proto
+	}
+	require.Eventually(t, func() bool { return get(ca) == "HTTP/2.0" }, time.Minute, 10*time.Millisecond)
+	assert.Empty(t, get(next))
+
+	var both []byte
+	for _, a := range []*authority{ca, next} {
+		both = append(both, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: a.cert.Raw})...)
+	}
+	require.NoError(t, os.WriteFile(ca.file("ca.pem"), both, 0o600))
+	assert.Equal(t, "HTTP/2.0", get(next))
 }

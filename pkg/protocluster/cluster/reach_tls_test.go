@@ -61,6 +61,7 @@ func secured(t testing.TB, valid func(node int) time.Duration) testkit.ClusterOp
 		d := *c
 		d.Remote = c.Remote.With(remote.WithTLS(&tls.Config{
 			Certificates: []tls.Certificate{{Certificate: [][]byte{raw}, PrivateKey: key}}, RootCAs: trusted, ServerName: "node.example",
+			Time: func() time.Time { return time.Now().Add(min(2*valid(node), 0)) }, // otherwise a node with an expired one wouldn't start
 		}))
 		return &d
 	})

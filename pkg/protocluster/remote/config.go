@@ -34,6 +34,8 @@ type Config struct {
 	//
 	// The certificate of a listening node must be valid for both server and client
 	// authentication, and for the host in its address or for ServerName, if that is set.
+	// A client's needs only client authentication. [Remote.Start] checks the node's own
+	// certificate as its peers would, against the same CAs.
 	// GetCertificate can supply renewed certificates, and is used in both directions
 	// unless GetClientCertificate is set. Package certificates builds such a
 	// configuration from files.

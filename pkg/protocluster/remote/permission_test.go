@@ -53,7 +53,7 @@ func TestTLS_ClientOnlyCertificateCannotClaimAddress(t *testing.T) {
 		b := start(t, on(n, "b", remote.WithTLS(ca.tls("b", time.Hour))))
 		b.echo(t, "echo")
 
-		_, err := start(t, on(n, "a", remote.WithTLS(ca.clientOnly("a")))).ask(t, b.at("echo"), 1, time.Second)
+		_, err := start(t, on(n, "a", remote.WithTLS(unchecked(ca.clientOnly("a"))))).ask(t, b.at("echo"), 1, time.Second)
 		assert.ErrorContains(t, err, "both server and client authentication")
 		client := start(t, on(n, "a", remote.WithTLS(ca.clientOnly("a")), asClient))
 		_, err = client.ask(t, b.at("echo"), 1, time.Second)

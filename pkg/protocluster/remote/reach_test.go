@@ -109,7 +109,7 @@ func TestReach_LogsCause(t *testing.T) {
 				config := func(host string, shown func(*authority) *tls.Config) *remote.Config {
 					c := remote.Configure(host, 4000, remote.WithNetwork(n.Host(host)))
 					if shown != nil {
-						c.TLS = shown(ca)
+						c.TLS = unchecked(shown(ca))
 					}
 					return c
 				}

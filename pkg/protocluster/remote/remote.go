@@ -3,6 +3,7 @@ package remote
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"sync"
 	"time"
@@ -64,6 +65,9 @@ func New(system *actor.System, config *Config) *Remote {
 func (r *Remote) Start(ctx context.Context) error {
 	errs := r.config.Validate()
 	address, listener, err := r.listen(ctx)
+	if errs == nil && err == nil {
+		err = r.checkCertificate(address)
+	}
 	r.mu.Lock()
 	if r.phase != fresh {
 		err = errors.New("remote: already started; create a new Remote for each start")
@@ -103,6 +107,15 @@ func (r *Remote) listen(ctx context.Context) (address string, l net.Listener, er
 	}
 	_, port, err := net.SplitHostPort(l.Addr().String())
 	return net.JoinHostPort(c.Host, port), l, err
+}
+
+// checkCertificate returns an error if other nodes would not accept this node at address.
+func (r *Remote) checkCertificate(address string) error {
+	host, _, _ := net.SplitHostPort(address) // a client's address has none
+	if err := r.endpoint.CheckOwnCertificate(host); err != nil {
+		return fmt.Errorf("remote: %w", err)
+	}
+	return nil
 }
 
 // Address returns the address at which other nodes reach this one. A client's address is

@@ -72,6 +72,20 @@ func (a *authority) tls(host string, valid time.Duration) *tls.Config {
 	return &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{cert.Raw}, PrivateKey: key}}, RootCAs: a.pool}
 }
 
+// unchecked makes c show its certificate only in a handshake, so that a node starts with it although its peers will reject it.
+func unchecked(c *tls.Config) *tls.Config {
+	if c == nil || len(c.Certificates) == 0 {
+		return c
+	}
+	c.GetClientCertificate = func(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
+		if request.Version == 0 {
+			return nil, errors.New("not a handshake")
+		}
+		return &c.Certificates[0], nil
+	}
+	return c
+}
+
 // A peer that cannot authenticate is rejected, and its caller gets the reason.
 func TestMutualTLS(t *testing.T) {
 	for _, row := range []struct {
@@ -110,6 +124,9 @@ func TestMutualTLS(t *testing.T) {
 					config.Client = true
 				}
 				config.TLS = row.tls(ca, other)
+				if row.want != nil {
+					config.TLS = unchecked(config.TLS)
+				}
 				a := start(t, config)
 				got, err := a.ask(t, b.at("echo"), 1, 3*time.Second)
 				if row.want == nil {

@@ -23,6 +23,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/renewal"
 )
 
 // gracePeriod is how long a leaving member waits for its callers' calls.
@@ -146,6 +147,14 @@ func (c *gatewayConfig) forCallers(node *tls.Config) (*tls.Config, error) {
 		var err error
 		if secure.ClientCAs, err = textfile.CertPool(c.authorities); err != nil {
 			return nil, fmt.Errorf("member: -gateway-ca: %w", err)
+		}
+	} else if files := renewal.FilesOf(node); files != nil {
+		base := secure.Clone()
+		base.NextProtos = []string{"h2", "http/1.1"} // a server adds them only to its own configuration
+		secure.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
+			current := base.Clone()
+			current.ClientCAs = files.Authorities()
+			return current, nil
 		}
 	}
 	return secure, nil

@@ -24,7 +24,8 @@ func (c *tlsConfig) flags(flags *flag.FlagSet) {
 	flags.StringVar(&c.cert, "tls-cert", "", "PEM `file` with this node's certificate and its intermediates, reloaded "+
 		"when it changes; enables mutual TLS between nodes")
 	flags.StringVar(&c.key, "tls-key", "", "PEM `file` with the private key for -tls-cert")
-	flags.StringVar(&c.authorities, "tls-ca", "", "PEM `file` of the CAs that issue certificates to the cluster's nodes")
+	flags.StringVar(&c.authorities, "tls-ca", "", "PEM `file` of the CAs that issue certificates to the cluster's nodes, "+
+		"reloaded when it changes")
 	flags.StringVar(&c.serverName, "tls-server-name", "", "`name` shared by the certificates of all members (default: "+
 		"each certificate must match its member's host)")
 }

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/renewal"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/seatpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/family"
 )
@@ -76,7 +77,7 @@ func (c *Config) notify(child *family.Child, pid int, reason string) {
 func (c *Config) notifyOne(ctx context.Context, address, secret string) (members uint32, err error) {
 	secure := insecure.NewCredentials()
 	if c.TLS != nil {
-		config := c.TLS.Clone()
+		config := renewal.Follow(c.TLS)()
 		config.MinVersion = max(config.MinVersion, tls.VersionTLS13)
 		secure = credentials.NewTLS(config)
 	}

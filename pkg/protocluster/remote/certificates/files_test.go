@@ -31,6 +31,7 @@ type authority struct {
 	t    testing.TB
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
+	edit func(*x509.Certificate) // changes a certificate before it is signed; may be nil
 }
 
 func newAuthority(t testing.TB) *authority {
@@ -46,6 +47,9 @@ func (a *authority) sign(template *x509.Certificate, valid time.Duration) (*x509
 	require.NoError(a.t, err)
 	template.SerialNumber = big.NewInt(1)
 	template.NotBefore, template.NotAfter = time.Now().Add(-time.Hour), time.Now().Add(valid)
+	if a.edit != nil {
+		a.edit(template)
+	}
 	parent, signer := a.cert, a.key
 	if parent == nil {
 		parent, signer = template, key

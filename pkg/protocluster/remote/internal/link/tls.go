@@ -1,6 +1,7 @@
 package link
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
 	"io"
@@ -9,6 +10,8 @@ import (
 
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/renewal"
 )
 
 // alertTime is how long a rejected peer has to read the TLS alert.
@@ -20,12 +23,26 @@ func serverTLS(c *tls.Config, n *notices) credentials.TransportCredentials {
 	if c == nil {
 		return plaintext{insecure.NewCredentials(), n}
 	}
-	c = c.Clone()
+	return alertingCreds{renewingCreds{credentials.NewTLS(c), renewal.Follow(c)}, n}
+}
+
+// renewingCreds is credentials that use the current configuration for each handshake.
+type renewingCreds struct {
+	credentials.TransportCredentials
+	current func() *tls.Config // returns a copy
+}
+
+func (r renewingCreds) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	c := r.current()
 	c.MinVersion, c.ClientAuth = max(c.MinVersion, tls.VersionTLS13), tls.RequireAndVerifyClientCert
 	if c.ClientCAs == nil {
 		c.ClientCAs = c.RootCAs
 	}
-	return alertingCreds{credentials.NewTLS(c), n}
+	return credentials.NewTLS(c).ServerHandshake(conn)
+}
+
+func (r renewingCreds) ClientHandshake(ctx context.Context, authority string, conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	return credentials.NewTLS(r.current()).ClientHandshake(ctx, authority, conn)
 }
 
 // alertingCreds is credentials that let a rejected peer read the TLS alert. Closing the
@@ -77,5 +94,5 @@ func clientTLS(c *tls.Config) credentials.TransportCredentials {
 			return cert, err
 		}
 	}
-	return credentials.NewTLS(c)
+	return renewingCreds{credentials.NewTLS(c), renewal.Follow(c)}
 }

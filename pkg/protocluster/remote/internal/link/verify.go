@@ -11,6 +11,8 @@ import (
 
 	"google.golang.org/grpc/credentials"
 	grpcpeer "google.golang.org/grpc/peer"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/renewal"
 )
 
 // Verify checks that the caller of the gRPC call in ctx presented a certificate that this
@@ -43,9 +45,9 @@ func (e *Endpoint) Verify(ctx context.Context, host string) error {
 }
 
 // verifyServer checks that the peer's certificate is valid for server authentication. It
-// ignores expiry, which the handshake checked, so that open connections keep working.
+// ignores expiry and the removal of a CA since the handshake, so that open connections keep working.
 func verifyServer(c *tls.Config, state tls.ConnectionState) error {
-	opts := x509.VerifyOptions{Roots: c.RootCAs, Intermediates: x509.NewCertPool(), CurrentTime: time.Now()}
+	opts := x509.VerifyOptions{Roots: serverAuthorities(c, state), Intermediates: x509.NewCertPool(), CurrentTime: time.Now()}
 	if c.Time != nil {
 		opts.CurrentTime = c.Time()
 	}
@@ -61,6 +63,23 @@ func verifyServer(c *tls.Config, state tls.ConnectionState) error {
 	}
 	_, err := state.PeerCertificates[0].Verify(opts)
 	return err
+}
+
+// serverAuthorities returns the CAs that may have issued a server's certificate to the peer of an accepted connection.
+func serverAuthorities(c *tls.Config, state tls.ConnectionState) *x509.CertPool {
+	files := renewal.FilesOf(c)
+	switch {
+	case files == nil:
+		return c.RootCAs
+	case c.ClientCAs != nil:
+		return files.Authorities()
+	}
+
+	roots := x509.NewCertPool() // the handshake has found them among the RootCAs of its time
+	for _, chain := range state.VerifiedChains {
+		roots.AddCert(chain[len(chain)-1])
+	}
+	return roots
 }
 
 // AcceptsClientCertificates reports whether a listening node configured with c accepts a
