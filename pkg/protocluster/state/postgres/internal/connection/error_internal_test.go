@@ -53,6 +53,14 @@ func TestClassify(t *testing.T) {
 	if got := verdict(Classify(wraparound)); got != "outage" {
 		t.Errorf("running out of transaction IDs is %s, want outage", got)
 	}
+	for file, want := range map[string]string{
+		"jsonfuncs.c": "refused", "jsonb.c": "refused", "timestamp.c": "refused", "pl_exec.c": "refused",
+		"guc.c": "outage", "guc_funcs.c": "outage",
+	} {
+		if got := verdict(Classify(&pgconn.PgError{Severity: "ERROR", Code: "22023", File: file})); got != want {
+			t.Errorf("an invalid parameter in %s is %s, want %s", file, got, want)
+		}
+	}
 	if got := verdict(Classify(io.ErrUnexpectedEOF)); got != "unknown" {
 		t.Errorf("a broken connection is %s, want unknown", got)
 	}
