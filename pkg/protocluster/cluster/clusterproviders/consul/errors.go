@@ -64,6 +64,9 @@ func (s *store) failed(doing string, needs rule, err error) error {
 		return fmt.Errorf("consul: %s at %s: %w", doing, s.address, cluster.ErrConflict)
 	case unanswered:
 		return fmt.Errorf("consul: %s: no answer from %s%s: %w", doing, s.address, hint(err), lost.Err)
+	case s.strictNames.Load() && strings.Contains(err.Error(), invalidName): // even in a transaction, so no retry can help
+		return fmt.Errorf("consul: %s: the agent at %s rejects the key name; give the cluster and its prefix names that have only "+
+			"ASCII letters, digits, hyphens and underscores (%w): %w", doing, s.address, cluster.ErrDenied, err)
 	case !answered && isDecodeError(err):
 		return fmt.Errorf("consul: %s at %s: %w: %w", doing, s.address, errUnexpectedResponse, err)
 	case !answered:

@@ -16,11 +16,14 @@ import (
 // renaming the keys, so members of all versions share the same data.
 const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789,_./-?&="
 
+// invalidName is part of Consul's error for a key with other characters.
+const invalidName = "invalid key name"
+
 // refusesName reports whether err means that Consul rejected a key name.
 func refusesName(err error) bool {
 	status, ok := errors.AsType[api.StatusError](err)
 	return ok && (status.Code == http.StatusInternalServerError || status.Code == http.StatusBadRequest) &&
-		strings.Contains(status.Body, "invalid key name")
+		strings.Contains(status.Body, invalidName)
 }
 
 // safePrefix returns the longest prefix of key that every Consul version accepts in a

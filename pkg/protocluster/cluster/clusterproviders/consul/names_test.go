@@ -13,6 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul/consultest"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/internal/storetest"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -98,6 +99,32 @@ func TestPermissionError_NamesThatConsulRefuses(t *testing.T) {
 		b.Permit("", "key:write", "session:write", "service:write")
 		if r, err := store.Read(b.within(time.Second)); err != nil || r.Version != version {
 			t.Errorf("Read with permission = %+v, %v, want the existing record", r, err)
+		}
+	})
+}
+
+// Consul 2 rejects the name in transactions too. The error is one that ends a Join.
+func TestStore_NamesThatConsul2Refuses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network, fake := testkit.NewNetwork(), consultest.NewServer()
+		fake.RefuseNames()
+		serveWith(t, network, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/v1/txn" {
+				http.Error(w, "Invalid key in transaction: invalid key name", http.StatusBadRequest)
+				return
+			}
+			fake.ServeHTTP(w, r)
+		}))
+		node := storetest.Node{Name: "my shop", Over: network.Host("node"), Log: new(storetest.Journal)}
+		store := open(t, node, consul.WithAddress("consul:8500"))
+		defer store.Close(t.Context())
+
+		_, err := store.Read(t.Context())
+		if err == nil {
+			_, err = store.Write(t.Context(), []byte("one"), 0)
+		}
+		if !errors.Is(err, cluster.ErrDenied) || !strings.Contains(err.Error(), "give the cluster and its prefix names") {
+			t.Errorf("the first view fails with %v, want ErrDenied and advice to change the name", err)
 		}
 	})
 }
