@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -61,9 +60,7 @@ func (g *generator) leftovers(places []string) ([]string, error) {
 		for _, l := range stale {
 			names = append(names, l.files...)
 		}
-		i := slices.IndexFunc(stale, func(l *leftover) bool {
-			return !g.writesTo(l.dir) && t.imports(l.dir, names) && !g.moves(l)
-		})
+		i := slices.IndexFunc(stale, func(l *leftover) bool { return !g.writesTo(l.dir) && t.imports(l.dir, names) })
 		if i < 0 {
 			slices.Sort(names)
 			return names, nil
@@ -156,24 +153,6 @@ func (g *generator) replaces(l *leftover) bool {
 		}
 		for _, r := range registrations(name, code) {
 			if r.descriptor.GetName() == l.source {
-				return true
-			}
-			current = append(current, r.declarations()...)
-		}
-	}
-	return l.declaresOnly(current)
-}
-
-// moves reports whether the .proto file of l has moved to another Go package, so that no program could contain both the old code
-// and the new. It recognizes a file that has kept all of its declarations, or its base name and some of them.
-func (g *generator) moves(l *leftover) bool {
-	var current []string
-	for name, code := range g.output {
-		for _, r := range registrations(name, code) {
-			if !slices.ContainsFunc(l.registrations, r.displaces) {
-				continue
-			}
-			if path.Base(r.descriptor.GetName()) == path.Base(l.source) {
 				return true
 			}
 			current = append(current, r.declarations()...)

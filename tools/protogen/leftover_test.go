@@ -51,7 +51,7 @@ func TestRun_RemovesNothingOutsideTheModule(t *testing.T) {
 	assert.FileExists(t, "../gen/other.pb.go")
 }
 
-func TestRun_RemovesTheImportedCodeOfAMovedFile(t *testing.T) {
+func TestRun_KeepsTheCodeOfAMovedFileWhileItIsImported(t *testing.T) {
 	project(t, files{
 		"p/a/edited.proto":  schema("p/a", "x", "message X {} message Dropped {}"),
 		"p/a/renamed.proto": schema("p/a", "x", "message Y {}"),
@@ -62,6 +62,11 @@ func TestRun_RemovesTheImportedCodeOfAMovedFile(t *testing.T) {
 	require.NoError(t, os.Remove("p/a/renamed.proto"))
 	write(t, files{"p/b/edited.proto": schema("p/b", "x", "message X {}"), "p/b/y.proto": schema("p/b", "x", "message Y {}")})
 
+	require.ErrorContains(t, generate(t, generator{}, "p"), "is out of date, delete it and generate again")
+	assert.FileExists(t, "p/a/edited.pb.go")
+	assert.FileExists(t, "p/a/renamed.pb.go")
+
+	write(t, files{"main.go": program("example.com/shop/p/b")})
 	assert.Empty(t, warnings(t, generator{}, "p"))
 	assert.NoFileExists(t, "p/a/edited.pb.go")
 	assert.NoFileExists(t, "p/a/renamed.pb.go")
@@ -83,6 +88,17 @@ func TestRun_KeepsImportedCodeIfModuleIsForgotten(t *testing.T) {
 	require.NoError(t, generate(t, generator{module: "example.com/shop"}, "p"))
 	assert.NotEmpty(t, warnings(t, generator{}, "p"))
 	assert.FileExists(t, "p/xpb/x.pb.go")
+}
+
+// Buf's managed mode has registered a go_package that the .proto file doesn't have.
+func TestRun_KeepsImportedCodeThatNamesAnotherPackage(t *testing.T) {
+	project(t, files{"p/x.proto": schema("wrong", "x", "message X {}"), "main.go": program("example.com/shop/p/gen")})
+	require.NoError(t, generate(t, generator{module: "example.com/shop"}, "p"))
+	require.NoError(t, os.Rename("wrong", "p/gen"))
+	write(t, files{"p/x.proto": schema("p/gen", "x", "message X {}")})
+
+	require.ErrorContains(t, generate(t, generator{}, "p"), "both register")
+	assert.FileExists(t, "p/gen/x.pb.go")
 }
 
 func TestRun_RefusesToMoveCodeOutOfASubdirectory(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -27,7 +28,8 @@ func TestProtos_IgnoresEditorFiles(t *testing.T) {
 // Windows PowerShell writes files in UTF-16.
 func TestRun_ReadsUTF16(t *testing.T) {
 	t.Chdir(t.TempDir())
-	write(t, files{"pb/a.proto": "\xff\xfe/\x00/\x00"})
+	letters := strings.Split(schema("pb", "pb", ""), "")
+	write(t, files{"pb/a.proto": "\xff\xfe" + strings.Join(letters, "\x00") + "\x00"})
 	if err := (&generator{roots: []string{"pb"}}).run(t.Context()); err != nil {
 		t.Fatal(err)
 	}

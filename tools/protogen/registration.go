@@ -126,13 +126,6 @@ func (r registration) conflict(other registration) (what, fix string) {
 	return "", ""
 }
 
-// displaces reports whether r has one of the declarations of old, but another go_package.
-func (r registration) displaces(old registration) bool {
-	ours := r.declarations()
-	overlaps := slices.ContainsFunc(old.declarations(), func(name string) bool { return slices.Contains(ours, name) })
-	return overlaps && r.descriptor.GetOptions().GetGoPackage() != old.descriptor.GetOptions().GetGoPackage()
-}
-
 // update makes the packages' registrations what they will be once the output has been written and
 // the leftovers removed, and returns them all.
 func (m *module) update(output map[string]string, leftovers []string) []entry {
