@@ -15,7 +15,7 @@ type Calendar struct{ Cron, Zone string }
 
 // Check returns an error that names the fix if c is invalid, or has no time after now.
 func (c Calendar) Check(now time.Time) error {
-	if _, err := expandRanges(c.Cron, field.expand); err != nil {
+	if _, err := expandRanges(c.Cron, field.checkBounds); err != nil {
 		return invalidCron(c.Cron, err)
 	}
 	t, err := c.parse()

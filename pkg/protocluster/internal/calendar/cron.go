@@ -12,7 +12,7 @@ import (
 
 const (
 	// syntax is that of a crontab, with the extensions for the last or nth day of a month.
-	syntax = cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow | cron.DowOrDom | cron.Descriptor | cron.Extended
+	syntax = cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow | cron.DowOrDom | cron.Descriptor | cron.Extended | cron.LenientSteps
 	// searchYears is how far ahead to look for a match. It is enough even for the fifth Monday of February.
 	searchYears = 40
 )
@@ -23,7 +23,7 @@ func parseCron(expression string) (cron.Schedule, error) {
 		return nil, fmt.Errorf("the cron expression %.100q holds a zone or an interval; "+
 			"put the zone in Calendar.Zone, or schedule the call with an interval", expression)
 	}
-	expanded, err := expandRanges(expression, field.expand)
+	expanded, err := expandRanges(expression, field.checkBounds)
 	if err != nil { // see Calendar.CheckStored
 		expanded, _ = expandRanges(expression, field.expandStored) // which never fails
 	}
@@ -49,18 +49,17 @@ func matchesEveryHour(times cron.Schedule) bool {
 type field struct {
 	name        string
 	first, last int
-	period      int    // the number of distinct values; Sunday is both 0 and 7
 	names       string // of the values, from the first on
 }
 
 // expandRanges replaces each item of expression with the list that expand returns for it, which may be empty.
 func expandRanges(expression string, expand func(f field, item string) (string, error)) (string, error) {
 	fields := [...]field{
-		{"minute", 0, 59, 60, ""},
-		{"hour", 0, 23, 24, ""},
-		{"day", 1, 31, 31, ""},
-		{"month", 1, 12, 12, "jan feb mar apr may jun jul aug sep oct nov dec"},
-		{"weekday", 0, 7, 7, "sun mon tue wed thu fri sat"},
+		{"minute", 0, 59, ""},
+		{"hour", 0, 23, ""},
+		{"day", 1, 31, ""},
+		{"month", 1, 12, "jan feb mar apr may jun jul aug sep oct nov dec"},
+		{"weekday", 0, 7, "sun mon tue wed thu fri sat"},
 	}
 	lists := strings.Fields(expression)
 	for i, list := range lists[:min(len(lists), len(fields))] {
@@ -76,10 +75,9 @@ func expandRanges(expression string, expand func(f field, item string) (string, 
 	return strings.Join(lists, " "), nil
 }
 
-// expand checks the bounds of a range, and replaces one that has a step with a list of its values. The cron library rejects a step
-// that is as long as its range, and counts Sunday twice. Anything other than a range is left for the library to parse.
-func (f field) expand(item string) (string, error) {
-	span, stepText, _ := strings.Cut(item, "/")
+// checkBounds returns item unchanged, or an error if it is a range whose ends are outside the field.
+func (f field) checkBounds(item string) (string, error) {
+	span, _, _ := strings.Cut(item, "/")
 	from, to, ok := f.parseRange(span)
 	if !ok {
 		return item, nil
@@ -89,18 +87,7 @@ func (f field) expand(item string) (string, error) {
 			return "", fmt.Errorf("the %s %d is not between %d and %d", f.name, n, f.first, f.last)
 		}
 	}
-	step, invalid := strconv.Atoi(stepText)
-	if hasStep := invalid == nil && step > 1; !hasStep {
-		return item, nil
-	}
-	if to < from {
-		to += f.period
-	}
-	var values []string
-	for i := range (to-from)/step + 1 {
-		values = append(values, strconv.Itoa(f.first+(from+i*step-f.first)%f.period))
-	}
-	return strings.Join(values, ","), nil
+	return item, nil
 }
 
 // expandStored replaces a range that wraps around and is out of bounds, such as the hours 24-6, with the values that it had in the
