@@ -2,6 +2,7 @@ package testkit_test
 
 import (
 	"encoding/json"
+	"encoding/json/jsontext"
 	"os"
 	"regexp"
 	"strings"
@@ -113,7 +114,12 @@ func TestCheckSchema_CompletesTheFileOfAnEarlierRelease(t *testing.T) {
 func TestCheckSchema_ReadsWhatAnEditorSaves(t *testing.T) {
 	for name, save := range map[string]func(string) string{
 		"byte-order mark": func(s string) string { return "\ufeff" + s },
-		"UTF-16":          func(s string) string { return "\xff\xfe" + strings.Join(strings.Split(s, ""), "\x00") + "\x00" },
+		"sorted keys": func(s string) string {
+			v := jsontext.Value(s)
+			require.NoError(t, v.Format(jsontext.ReorderRawObjects(true), jsontext.Multiline(true)))
+			return string(v)
+		},
+		"UTF-16": func(s string) string { return "\xff\xfe" + strings.Join(strings.Split(s, ""), "\x00") + "\x00" },
 	} {
 		file := recordAll(t, plain[roomV1]())
 		editFile(t, file, save)
