@@ -25,6 +25,8 @@ spec:
         prometheus.io/port: "9090"
     spec:
       serviceAccountName: member
+      # Otherwise a Service named member-api would define variables such as MEMBER_API_PORT.
+      enableServiceLinks: false
       # On SIGTERM, a member may keep serving for MEMBER_SHUTDOWN_DELAY (5s), wait 5s for calls
       # in flight, and hand off its actors for MEMBER_DRAIN (30s). Draining members still vote on
       # leases, so killing most of them at once pauses strict kinds for 82 seconds.

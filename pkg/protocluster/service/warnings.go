@@ -94,8 +94,11 @@ func (c *config) checkVariables() error {
 	return errors.Join(errs...)
 }
 
-// checkNames returns an error for each name whose stray text would silently select another cluster. The store must be open, because
-// a cluster that it already knows under such a name is accepted.
+// trailingComment matches the start of a comment, but not the sign in a name such as "worker #1".
+var trailingComment = regexp.MustCompile(`[#;]\s`)
+
+// checkNames returns an error for each name whose stray text would silently select another cluster, and for a comment in the
+// member's own name. The store must be open, because a cluster that it already knows under such a name is accepted.
 func (c *config) checkNames(ctx context.Context) error {
 	var errs []error
 	for _, name := range []string{"cluster", "consul-prefix", "etcd-prefix", "kubernetes-namespace"} {
@@ -103,6 +106,9 @@ func (c *config) checkNames(ctx context.Context) error {
 		if err := strayText(value); err != nil && (name != "cluster" || !c.hasStoredView(ctx)) {
 			errs = append(errs, fmt.Errorf("member: -%s %q: %w", name, value, err))
 		}
+	}
+	if comment := trailingComment.FindString(c.name); comment != "" { // a display name may have quotes
+		errs = append(errs, fmt.Errorf("member: -name %q: %w", c.name, strayText(strings.TrimSpace(comment))))
 	}
 	return errors.Join(errs...)
 }

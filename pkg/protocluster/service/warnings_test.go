@@ -88,6 +88,7 @@ func TestRun_RefusesStrayText(t *testing.T) {
 		{"\ufeffMEMBER_STORE=shop.db", "MEMBER_STORE has a byte-order mark", nil},
 		{`MEMBER_CLUSTER='bank'`, `-cluster "'bank'": the value contains '\'', which is a quote`, []string{"-store="}},
 		{"MEMBER_CLUSTER=bank\t#production", "comment", []string{"-store="}},
+		{"MEMBER_NAME=m1 # the first", `-name "m1 # the first": the value contains '#'`, []string{"-store="}},
 		{`MEMBER_CONSUL_PREFIX="bank"`, "-consul-prefix", []string{"-store="}},
 		{`MEMBER_ETCD_PREFIX=bank # production`, "-etcd-prefix", []string{"-store="}},
 		{`MEMBER_KUBERNETES_NAMESPACE=bank `, "-kubernetes-namespace", []string{"-store="}},
