@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
@@ -26,18 +25,15 @@ const (
 )
 
 // StatusIn returns what store has of the subscription of id to a topic.
-func StatusIn(ctx context.Context, store driver.Store, topic Mark, id cluster.Identity) (status Status, _ error) {
-	err := call(ctx, func(ctx context.Context) error {
-		r, err := store.Load(ctx, topic.subscribers().record(nameOf(id)), actor.Token{})
-		switch {
-		case r.State.JSON != nil:
-			status = active
-		case r.Version > 0:
-			status = ended
-		}
-		return err
-	})
-	return status, err
+func StatusIn(ctx context.Context, store driver.Store, topic Mark, id cluster.Identity) (Status, error) {
+	switch r, err := topic.subscribers().load(ctx, store, nameOf(id)); {
+	case r.State.JSON != nil:
+		return active, err
+	case r.Version > 0:
+		return ended, err
+	default:
+		return unknown, err
+	}
 }
 
 var errNoAnswer = errors.New("pubsub: a member that hosts topics did not answer")

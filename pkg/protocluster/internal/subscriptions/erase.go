@@ -2,8 +2,10 @@ package subscriptions
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -16,23 +18,78 @@ import (
 // MaxNotice is how long an erasure waits for a member that it doesn't depend on.
 const MaxNotice = time.Second
 
-// Erase ends the subscriptions of id, except those to the topics in keep. If node is nil, it ends only those in store, and
-// a registry finds out when it next reads that. Unless it finds a subscription, only store can make it fail.
+// Erase calls commit, which stores the erasure c, and then ends the subscriptions of c.ID, except those to the topics in keep. If
+// commit fails, they remain. If node is nil, Erase ends only those in store, and a registry finds out when it next reads that.
 //
-// Publications can still arrive afterward. The subscriber drops them, with [HasEnded].
-func Erase(ctx context.Context, node *cluster.Cluster, store driver.Store, id cluster.Identity, keep []string) error {
-	topics := make(map[string]bool)
-	if err := topicsOf(id).each(ctx, store, func(topic string) { topics[topic] = true }); err != nil {
+// A store can't do both in one transaction. Erase therefore first notes c.Writer in each subscription, so that [Resume] can end
+// them if it is interrupted after commit. Publications can still arrive afterward. The subscriber drops them, with [HasEnded].
+func Erase(ctx context.Context, node *cluster.Cluster, store driver.Store, c *driver.Change, keep []string, commit func() error) error {
+	topics, err := topicsOf(c.ID).names(ctx, store)
+	if err == nil {
+		elsewhere, _ := askForTopics(ctx, node, otherHosts(node, c.ID.Kind), c.ID)
+		topics = slices.Sorted(slices.Values(append(topics, elsewhere...)))
+		topics = slices.DeleteFunc(slices.Compact(topics), func(topic string) bool { return slices.Contains(keep, topic) })
+		err = forEach(topics, func(topic string) error { return topicsOf(c.ID).write(ctx, store, topic, erasing, c.Writer) })
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %w", actor.ErrNotDelivered, err)
+	}
+
+	if err := commit(); err != nil {
 		return err
 	}
+	if err := end(ctx, node, store, c.ID, topics); err != nil {
+		return fmt.Errorf("end the subscriptions of the erased identity: %v", err) //nolint:errorlint // err may claim that nothing changed
+	}
+	return nil
+}
+
+// Resume ends the subscriptions that Erase has left of an erased identity, whose record has the given Writer.
+func Resume(ctx context.Context, node *cluster.Cluster, store driver.Store, id cluster.Identity, writer uint64) error {
+	topics, err := topicsOf(id).names(ctx, store)
+	if err != nil {
+		return err
+	}
+
+	var left []string
+	for _, topic := range topics {
+		r, err := topicsOf(id).load(ctx, store, topic)
+		if err != nil {
+			return err
+		}
+		if r.State.Type == erasing && r.Writer == writer {
+			left = append(left, topic)
+		}
+	}
+	return end(ctx, node, store, id, left)
+}
+
+// DropKind ends the subscriptions that store has for the identities of a kind, unless dryRun is set. It returns their number.
+// A registry finds out when it next reads store.
+func DropKind(ctx context.Context, store driver.Store, kind string, dryRun bool) (n int, _ error) {
+	ids := make(map[cluster.Identity]bool)
+	err := allSubscribers.each(ctx, store, func(name string) {
+		if identity, ok := strings.CutPrefix(name, kind+"/"); ok {
+			ids[cluster.Identity{Kind: kind, Identity: identity}] = true
+			n++
+		}
+	})
+	if err != nil || dryRun {
+		return n, err
+	}
+
+	return n, forEach(slices.Collect(maps.Keys(ids)), func(id cluster.Identity) error {
+		topics, err := topicsOf(id).names(ctx, store)
+		if err != nil {
+			return err
+		}
+		return end(ctx, nil, store, id, topics)
+	})
+}
+
+// end ends the subscriptions of id to topics in store, and tells their registries unless node is nil.
+func end(ctx context.Context, node *cluster.Cluster, store driver.Store, id cluster.Identity, topics []string) error {
 	others := otherHosts(node, id.Kind)
-	elsewhere, _ := askForTopics(ctx, node, others, id)
-	for _, topic := range elsewhere {
-		topics[topic] = true
-	}
-	for _, topic := range keep {
-		delete(topics, topic)
-	}
 
 	// A registry that has the store only needs to hear of the change, so the erasures of many subscribers share their commits.
 	notice := &clusterpb.Subscriptions{Control: &clusterpb.Subscriptions_Change{
@@ -41,7 +98,7 @@ func Erase(ctx context.Context, node *cluster.Cluster, store driver.Store, id cl
 		_, err := node.RequestFuture(cluster.Identity{Kind: RegistryKind, Identity: topic}, notice, timeout).Wait(ctx)
 		return err
 	}
-	return forEach(slices.Collect(maps.Keys(topics)), func(topic string) error {
+	return forEach(topics, func(topic string) error {
 		hasRegistry := node != nil && len(node.View().Hosts(RegistryKind)) > 0
 		if hasRegistry && len(others) > 0 { // it may not read store, which has to lead the next attempt to it
 			if err := tell(topic, 0); err != nil {

@@ -36,9 +36,19 @@ const (
 // Both are escaped.
 type list string
 
+// allSubscribers has the subscribers of all topics, once for each subscription. It can only be read.
+const allSubscribers list = "topic/"
+
+// The values of driver.Value.Type in a record. They are part of the stored format.
+const (
+	absent  = 0
+	present = 1
+	erasing = 2 // like present, unless the subscriber's own record has the same Writer; see Erase
+)
+
 func subscribersOf(topic string) list { return MarkOf(topic).subscribers() }
 
-func (m Mark) subscribers() list { return list("topic/" + m + "/") }
+func (m Mark) subscribers() list { return allSubscribers + list(m+"/") }
 
 func topicsOf(id cluster.Identity) list { return list("subscriber/" + hash(nameOf(id)) + "/") }
 
@@ -72,27 +82,48 @@ func (l list) record(name string) cluster.Identity {
 	return cluster.Identity{Kind: RecordKind, Identity: string(l) + escaped}
 }
 
-// set adds name to l, or removes it if present is false.
-func (l list) set(ctx context.Context, store driver.Store, name string, present bool) error {
-	id := l.record(name)
-	var value driver.Value
-	if present {
-		value = driver.Value{Type: 1, JSON: []byte(`"` + url.QueryEscape(name) + `"`)}
+func (l list) load(ctx context.Context, store driver.Store, name string) (r driver.Record, _ error) {
+	err := call(ctx, func(ctx context.Context) (err error) {
+		r, err = store.Load(ctx, l.record(name), actor.Token{})
+		return err
+	})
+	return r, err
+}
+
+// set adds name to l, or removes it if on is false.
+func (l list) set(ctx context.Context, store driver.Store, name string, on bool) error {
+	to := absent
+	if on {
+		to = present
+	}
+	return l.write(ctx, store, name, to, rand.Uint64N(1<<63))
+}
+
+// write gives the record for name the type to, and the given Writer if that changes it.
+func (l list) write(ctx context.Context, store driver.Store, name string, to int, writer uint64) error {
+	id, value := l.record(name), driver.Value{Type: to}
+	if to != absent {
+		value.JSON = []byte(`"` + url.QueryEscape(name) + `"`)
 	}
 
 	return call(ctx, func(ctx context.Context) error {
 		for {
 			r, err := store.Load(ctx, id, actor.Token{})
-			if err != nil || (r.State.JSON != nil) == present {
+			if err != nil || r.State.Type == to && (to != erasing || r.Writer == writer) {
 				return err
 			}
-			c := &driver.Change{ID: id, Writer: rand.Uint64N(1 << 63), From: r.Version, Version: r.Version + 1, State: value}
+			c := &driver.Change{ID: id, Writer: writer, From: r.Version, Version: r.Version + 1, State: value}
 			err = store.Save(ctx, c)
 			if !errors.Is(err, driver.ErrStale) || ctx.Err() != nil {
 				return err
 			}
 		}
 	})
+}
+
+func (l list) names(ctx context.Context, store driver.Store) (all []string, _ error) {
+	err := l.each(ctx, store, func(name string) { all = append(all, name) })
+	return all, err
 }
 
 // each calls f with the names in l.

@@ -12,6 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/subscriptions"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/index"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/journal"
@@ -68,6 +69,16 @@ func (sv *saver) read(ctx context.Context, token actor.Token) (stored driver.Rec
 		return err
 	})
 	return stored, err
+}
+
+// finishErasure ends the subscriptions that an interrupted erasure has left, if stored is the record of an erased grain.
+func (sv *saver) finishErasure(ctx context.Context, stored driver.Record) error {
+	if stored.State.Type != subscriber.ErasedType {
+		return nil
+	}
+	return sv.client.Read(ctx, func(ctx context.Context) error {
+		return subscriptions.Resume(ctx, sv.client.Node(), sv.client.Store, sv.client.ID(), stored.Writer)
+	})
 }
 
 // resumeFrom makes the next save follow stored, from which the history and the index have been loaded.
@@ -149,12 +160,11 @@ func (sv *saver) write(ctx context.Context, tx transaction, pacing storecall.Pac
 	outbox.BeforeSave(sv.client.Store, c)
 
 	attempt := func(ctx context.Context) error {
+		write := func() error { return sv.writeOrRestorePruned(ctx, c, tx.erase) }
 		if tx.erase {
-			if err := sv.unsubscribe(ctx, tx.keptTopics); err != nil {
-				return err
-			}
+			return subscriptions.Erase(ctx, sv.client.Node(), sv.client.Store, c, tx.keptTopics, write)
 		}
-		return sv.writeOrRestorePruned(ctx, c, tx.erase)
+		return write()
 	}
 	began := time.Now()
 	var err error
