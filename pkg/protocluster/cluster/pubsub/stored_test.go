@@ -43,7 +43,7 @@ func TestTopic_DoesNotNeedTheStoreToMove(t *testing.T) {
 	store, r := memory.New(), newReaders(nil)
 	testkit.Run(t, 2, func(t *testing.T, c *testkit.Cluster) {
 		r.change(t, c.Node(0), pubsub.SubscribeIdentity, "ada")
-		testkit.Advance(80 * time.Second) // the topics stop
+		testkit.Advance(40 * time.Second) // the topics stop, but not yet their registries
 		store.Down(nil)
 		r.expect(t, c.Node(0), "ada")
 		c.Leave(1)
