@@ -72,7 +72,7 @@ func (c Context) ReenterAfter(f *Future, then func(value any, err error)) {
 	if wrap := c.cell.props.reentry; wrap != nil {
 		then = wrap(c, then)
 	}
-	k := &continuation{then: then, sender: c.sender, meta: c.meta, number: c.number, incarnation: c.cell.incarnation}
+	k := &continuation{then: then, sender: c.sender, meta: c.meta, number: c.number, incarnation: c.cell.incarnation.Load()}
 	_, k.ofTick = c.Message().(*grains.Tick)
 	c.cell.pending.Store(c.cell.ensureExtras().pending.add(k))
 	f.onDone(func(value any, err error) {
@@ -98,7 +98,7 @@ func (c *cell) reenter(k *continuation) {
 			k.meta.releaseCallers()
 		}
 	}
-	if k.incarnation != c.incarnation {
+	if k.incarnation != c.incarnation.Load() {
 		return
 	}
 	c.setPending(c.extras.pending.remove(k))

@@ -31,7 +31,7 @@ type System struct {
 	events     EventStream
 	overflow   overflowLog
 	guardian   *Strategy
-	failures   atomic.Uint64 // total number of actor failures
+	sequence   atomic.Uint64 // numbers the starts and failures of actors
 	workers    *dispatch.Pool
 	registry   *names.Registry[*PID]
 	scheduler  Scheduler

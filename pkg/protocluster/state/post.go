@@ -31,7 +31,8 @@ func After(d time.Duration) PostOption { return func(p *grains.Post) { p.Delay =
 //
 // The receiver must keep its state in the same database. The message must be of a type that can be
 // sent to another node, and at most 1 MiB when encoded. If it cannot be posted, the caller receives
-// an error regardless of the handler's reply.
+// an error regardless of the handler's reply. Post panics if ctx is not derived from a handler's context,
+// and so do [Remind], [Forget], [Raise] and [Erase].
 //
 // To call a typed grain, use the Post methods of its generated client instead.
 func Post(ctx context.Context, to cluster.Identity, message any, opts ...PostOption) {
@@ -47,9 +48,9 @@ func Post(ctx context.Context, to cluster.Identity, message any, opts ...PostOpt
 // MessageID returns an ID for the call that is being handled. It stays the same when the call is retried, and differs between
 // calls, so it can serve as an idempotency key for an external system.
 //
-// A posted message or scheduled call has its own ID. That of a direct call is derived from its idempotency key, the key's
-// principal, the identity and the request, so it also covers a caller's repeats. MessageID returns "" for any other message,
-// including a direct call without a key. With [Durable], that is only a one-way message, or a call that is marked idempotent.
+// A posted message, scheduled call or [Reminder] has its own ID. That of a direct call is derived from its idempotency key, the key's
+// principal, the identity and the request, so it also covers a caller's repeats. Any other message gets a random ID each time that it
+// is delivered. With [Durable], that is only a one-way message, or a call that is marked idempotent.
 //
-// In a filter, only a posted message or scheduled call has an ID.
-func MessageID(ctx context.Context) string { return dedupe.MessageID(ctx) }
+// The ID is never empty in a handler. In a filter, only a posted message or scheduled call has one.
+func MessageID(ctx context.Context) string { return dedupe.MessageID(ctx, reminderID) }

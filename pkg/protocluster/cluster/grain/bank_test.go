@@ -392,6 +392,8 @@ func TestMessageID_CannotBeSetByAHeader(t *testing.T) {
 			_, err := bankpb.NewAccountGrainClient(node.Cluster, "ada").Credit(t.Context(), &bankpb.Money{Cents: 1}, forged, cluster.Idempotent())
 			require.NoError(t, err)
 		}
-		assert.Equal(t, []string{"|", "|"}, banktest.SavingsOf(t, store, "ada").Steps)
+		steps := banktest.SavingsOf(t, store, "ada").Steps
+		assert.Len(t, steps, 2)
+		assert.NotContains(t, steps, "|forged")
 	}, testkit.WithKinds(banktest.Accounts(banktest.Account{})(store)...))
 }

@@ -61,3 +61,45 @@ func TestMessageID_OfADirectCall(t *testing.T) {
 		assert.False(t, seen[id("ada", "1", key("pay-7"))], "another request has the same ID")
 	}, testkit.WithKinds(kind), filters)
 }
+
+func TestMessageID_OfAMessageWithoutAKey(t *testing.T) {
+	ids := make(chan string, 100)
+	props := actor.PropsFromFunc(func(ctx actor.Context) {
+		if _, ok := ctx.Message().(string); !ok {
+			return
+		}
+		id := state.MessageID(ctx)
+		ids <- id
+		actor.Reenter(ctx, func(ctx context.Context) (string, error) { return state.MessageID(ctx), nil }, func(inWork string, _ error) {
+			assert.Equal(t, id, inWork)
+			assert.Equal(t, id, state.MessageID(ctx))
+			ctx.Respond("ok")
+		})
+	})
+	kinds := []cluster.Kind{cluster.NewKind("shop", props, state.Durable(memory.New(), state.Type[seats]{})), cluster.NewKind("till", props)}
+	filters := testkit.WithConfig(func(_ int, c *cluster.Config) *cluster.Config {
+		return c.With(cluster.WithIncomingFilters(func(next cluster.CallFunc) cluster.CallFunc {
+			return func(ctx context.Context, call *cluster.Call) (any, error) {
+				assert.Empty(t, state.MessageID(ctx), "a filter would take the call for a posted one")
+				return next(ctx, call)
+			}
+		}))
+	})
+
+	for range 2 { // the same messages, to new activations
+		testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+			for _, kind := range kinds {
+				require.NoError(t, cluster.Send(t.Context(), c.Node(0).Cluster, kind.ID("1"), "buy"))
+				_, err := cluster.Request[any](t.Context(), c.Node(0).Cluster, kind.ID("1"), "buy", cluster.Idempotent())
+				require.NoError(t, err)
+			}
+		}, testkit.WithKinds(kinds...), filters)
+	}
+	seen := map[string]bool{}
+	for len(ids) > 0 {
+		seen[<-ids] = true
+	}
+	assert.Len(t, seen, 8)
+	assert.NotContains(t, seen, "")
+	assert.Empty(t, state.MessageID(t.Context()))
+}
