@@ -128,10 +128,15 @@ func (c Call) Scheduled() bool { return c.row.Scheduled() }
 func (c Call) HasSaved() bool { return c.row.IsPlaceholder() }
 
 // Scheduled reports whether a schedule has posted the call.
-func (r Row) Scheduled() bool { return r.Delayed && r.ToSelf && MayBeScheduled(r.ID) }
+func (r Row) Scheduled() bool {
+	return r.Delayed && r.ToSelf && MayBeScheduled(r.ID) && strings.TrimPrefix(r.Type, PlaceholderPrefix) != ReminderType
+}
 
-// MayBeScheduled is like Row.Scheduled if only the ID is known. A schedule uses the ID of its reminder's occurrence, and no
-// other ID has a hyphen.
+// ReminderType is the Type of a call that stands for a reminder. No message has it, so an earlier release keeps such a call parked.
+const ReminderType = "due reminder"
+
+// MayBeScheduled is like Row.Scheduled if only the ID is known. A schedule uses the ID of its reminder's occurrence, and only
+// such an ID has a hyphen.
 func MayBeScheduled(id string) bool { return strings.Contains(id, "-") }
 
 // PlaceholderPrefix begins the Type of the row that replaces a call once an attempt has saved some of its changes.

@@ -75,6 +75,7 @@ func (o *observer) next(s commit.Step, resumes bool, result save) (violated stri
 	reports := !slices.Contains([]commit.Outcome{commit.Wait, commit.LogLoss, commit.SendForward, commit.Requeue}, outcome)
 	rejected := outcome == commit.Send && s.Answer == commit.Rejection
 	o.answered, o.over = o.answered || reports, result != saved || s.End == commit.Panicked || reports && arrival.IsPostedOrReminder()
+	runsOnce := arrival == commit.Posted || arrival == commit.Reminder && !o.policy.Manual
 	looksOwn := slices.Contains([]commit.Answer{commit.Reply, commit.Error, commit.Final, commit.MaskedTransient}, s.Answer)
 	switch {
 	case arrival == commit.CallerKey && outcome == commit.Send && looksOwn && plan.Store != commit.KeyAndAnswer:
@@ -106,14 +107,14 @@ func (o *observer) next(s commit.Step, resumes bool, result save) (violated stri
 		return "the caller of an interrupted request is told to retry"
 	case changes && o.failed && !o.policy.Manual:
 		return "a failed message changes nothing more"
-	case arrival == commit.Posted && plan.Outcome == commit.Retry && o.changed:
-		return "a posted message is retried only if it has changed nothing"
-	case (plan.Store == commit.Consumed) != (arrival == commit.Posted && (plan.Outcome == commit.Done || plan.Outcome == commit.Drop)):
-		return "a posted message is deleted exactly when it is done"
+	case runsOnce && plan.Outcome == commit.Retry && o.changed:
+		return "a posted message or reminder is retried only if it has changed nothing"
+	case (plan.Store == commit.Consumed) != (runsOnce && (plan.Outcome == commit.Done || plan.Outcome == commit.Drop)):
+		return "a posted message or reminder is deleted exactly when it is done"
 	case plan.Outcome == commit.Done && (s.HasContinuations || o.failed || o.stashed || s.End != commit.Returned):
 		return "a message is done only when all its steps have succeeded"
-	case arrival == commit.Posted && changes && plan.Store != commit.Consumed && plan.Store != commit.Begun:
-		return "each change of a posted message is saved with its deletion or its mark"
+	case runsOnce && changes && plan.Store != commit.Consumed && plan.Store != commit.Begun:
+		return "each change of a posted message or reminder is saved with its deletion or its mark"
 	case result != saved &&
 		slices.Contains([]commit.Outcome{commit.Send, commit.SendAsError, commit.SendForward, commit.Done, commit.Drop}, outcome):
 		return "nothing is acknowledged unless it is saved"

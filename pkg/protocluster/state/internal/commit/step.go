@@ -67,8 +67,8 @@ const (
 	KeyAndAnswer           // the key and the answer
 	KeyAndRejection        // the key and a rejection: a repeat runs the handler again, and its calls get new keys
 	KeyDeleted             // the deletion of the key: a repeat runs the handler again, and its calls get the same keys
-	Begun                  // a placeholder for a posted message that has changed the state, so that it does not run again
-	Consumed               // the deletion of the posted message
+	Begun                  // a placeholder for a posted message or reminder that has changed the state, so that it does not run again
+	Consumed               // the deletion of the posted message, or of the placeholder if there is one
 )
 
 // An Outcome is what the sender of a message observes.

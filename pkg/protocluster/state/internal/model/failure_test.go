@@ -81,7 +81,7 @@ func (m *model) abandon(s *subject) {
 
 // hasReminder reports whether s is a reminder that no save has completed.
 func (m *model) hasReminder(s *subject) bool {
-	return s.arrival == reminder && !m.stored.deleted[s.index]
+	return s.arrival == reminder && !m.stored.deleted[s.index] && !m.stored.begun[s.index]
 }
 
 // crash kills the member.

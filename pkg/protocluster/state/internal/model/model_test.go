@@ -33,7 +33,7 @@ type data struct {
 	state, events, posts string
 
 	keys    [maxMessages]answer // keyOnly, or a stored answer
-	begun   [maxMessages]bool   // a posted message has saved changes before its last step
+	begun   [maxMessages]bool   // a posted message or reminder has saved changes before its last step
 	deleted [maxMessages]bool   // a posted message is done, or a reminder that has made changes
 }
 
@@ -127,7 +127,8 @@ func (m *model) play() outcome {
 		for _, c := range s.callers {
 			answers = append(answers, c.told)
 		}
-		s.told, s.left = joinAnswers(s.arrival, answers), s.arrival.isPosted() && !m.stored.deleted[s.index]
+		inOutbox := s.arrival.isPosted() || m.stored.begun[s.index]
+		s.told, s.left = joinAnswers(s.arrival, answers), inOutbox && !m.stored.deleted[s.index]
 		if s.left && m.isParked(s) {
 			s.parked, s.attempts = true, 0
 		}

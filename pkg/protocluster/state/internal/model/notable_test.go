@@ -29,6 +29,12 @@ var notable = []string{
 	"keep crash posted:mark,late,mark,reply",
 	"keep healthy posted:late,mark,fail",
 	"keep crash posted:late,mark,reply",
+	// So does a reminder, or it is forwarded after a change.
+	"keep healthy reminder:mark,save,mark,fail",
+	"keep healthy reminder:mark,late,mark,reply",
+	"keep crash reminder:mark,late,mark,reply",
+	"keep down@2 reminder:mark,forward",
+	"keep healthy reminder:mark,bounce",
 	// The member crashes after a reminder's changes are saved, and before the scheduler has completed it.
 	"keep crash reminder:mark,reply",
 	// A request waits for the confirmation of a one-way message.

@@ -22,6 +22,7 @@ var mutations = []mutation{
 	{"an unconfirmed save counts as not written", "internal/stored/reply.go", "failure := commit.MaybeWritten", "failure := commit.NotWritten"},
 	{"a discarded step answers another caller", "internal/stored/finish.go", "revealsUndone || o.revealsUndone", "false"},
 	{"a reminder is completed after its changes", "internal/stored/finish.go", "sf.completeReminder(plan, &e.changes)", ""},
+	{"a reminder that has saved changes runs again", machine, " || m.arrival == Reminder && !m.policy.Manual", ""},
 	{"every call is safe to repeat", "internal/dedupe/nested.go", "n.unsafeToRepeat = true", ""},
 	{"a derived key ignores the identity", "internal/dedupe/request.go", "r.nested.id = id", ""},
 	{"a posted message overtakes an unfinished one", "internal/outbox/inbox.go", "in.findAndMarkBlocker(&p.Message) == nil", "true"},

@@ -111,7 +111,8 @@ func (m *model) change(s *subject, n int, end word) (after data) {
 		return after
 	}
 	m.visible, r.kept = after, r.kept || changed
-	if s.arrival.isPosted() && changed && n < len(s.steps)-1 {
+	continues := n < len(s.steps)-1
+	if changed && (s.arrival.isPosted() && continues || s.arrival == reminder && (continues || end.in(forward, bounce))) {
 		m.visible.begun[s.index] = true
 	}
 	return after
@@ -184,7 +185,7 @@ func (m *model) isHarmless(s *subject) bool { return m.pure || s.has(readOnly) &
 // finish ends the run of s, whose steps have all been saved.
 func (m *model) finish(s *subject) {
 	if failure := s.run.failure; failure != "" && failure != final {
-		s.due = s.arrival == reminder
+		s.due = s.arrival == reminder && !m.visible.begun[s.index]
 		if s.arrival.isPosted() {
 			s.attempts++
 		}
@@ -210,6 +211,9 @@ func (m *model) answerLate(s *subject) {
 	r.answer = m.lateAnswerOf(s)
 	if r.awaits == bounce {
 		r.failure = bounce
+	}
+	if s.arrival == reminder && r.kept && r.failure == "" {
+		m.visible.deleted[s.index] = true
 	}
 	if r.awaits.in(forward, goroutine) && m.stored.keys[s.index] == keyOnly {
 		m.tell(s, r.answer) // without waiting for the save

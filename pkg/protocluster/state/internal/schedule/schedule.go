@@ -133,11 +133,11 @@ func (s State) Set(r Rule, now time.Time) (next State, callAt time.Time) {
 }
 
 // SetOnStart is like Set for a grain that is starting. Its next time may be what has activated it, and would never get a
-// call if every start replaced it. Even a single call that is due is therefore made first. The zero time continues a schedule
-// with the same interval, which would otherwise make a call at every start.
+// call if every start replaced it. Even a single call that is due is therefore made first. A schedule with the same interval
+// continues, because a first time that comes from the clock would otherwise make a call at every start, or never.
 func (s State) SetOnStart(r Rule, now time.Time) (next State, callAt time.Time) {
 	s, callAt = s.Tick(now)
-	if continues := r.First.IsZero() && r.Every > 0 && r.Every == s.Remaining.Every && !s.Remaining.First.IsZero(); continues {
+	if continues := r.Every > 0 && r.Every == s.Remaining.Every && !s.Remaining.First.IsZero(); continues {
 		return s, callAt
 	}
 	return s.replace(r, now, !callAt.IsZero()), callAt

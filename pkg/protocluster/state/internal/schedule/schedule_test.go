@@ -74,6 +74,8 @@ func (w *world) set(r rule, onStart bool) error {
 	switch waiting := len(w.owed) > 0 && w.owed[0] <= w.now; {
 	case samePace && r.Every == 0: // the same calendar
 		return err
+	case samePace && onStart && len(w.owed) > 0: // a start continues the same interval
+		return err
 	case !call.IsZero():
 		from = w.now + 1
 	case !w.known && r.Every > 0:

@@ -180,7 +180,8 @@ func (sf *stepFinisher) applyPlan(e *batchEntry, plan commit.Plan) error {
 		e.indexKeys = sf.indexKeys
 	}
 	e.replies = replies // this overwrites nothing, because a draft never contains replies
-	placeholder := e.recordPosted(s.posted, plan.Store)
+	posted := sf.attempt(plan)
+	placeholder := e.recordPosted(posted, plan.Store)
 	sf.schedules.finishCall(s, plan, &e.changes)
 	e.sortScheduledCalls()
 	sf.completeReminder(plan, &e.changes)
@@ -194,7 +195,10 @@ func (sf *stepFinisher) applyPlan(e *batchEntry, plan commit.Plan) error {
 	if savesState {
 		w.accept(sf.encoded, e.indexKeys, version)
 	}
-	s.posted.SetPlaceholder(placeholder)
+	posted.SetPlaceholder(placeholder)
+	if posted != s.posted {
+		sf.replier.continueAsPosted(s.request, posted)
+	}
 	return nil
 }
 
@@ -273,7 +277,7 @@ func (sf *stepFinisher) addResults(e *batchEntry, plan commit.Plan) {
 		case isOwnResult, revealsUndone: // nothing more is sent
 		case sf.facts.End == commit.CalledSave, o.sendFunc == nil: // the step keeps it for its next part, or it has no recipient
 		case s.arrival != commit.Reminder || o.forwards():
-			if s.posted != nil {
+			if s.arrival == commit.Posted {
 				o.Sender = nil // no caller waits for a posted message, so the rejection of a forwarded copy would go unnoticed
 			}
 			e.results = append(e.results, result{output: o})
@@ -297,6 +301,7 @@ func (sf *stepFinisher) notifyParts(e *batchEntry, plan commit.Plan) {
 		sf.inbox.Advance(s.posted, plan.Outcome, s.stashed)
 	}
 
+	sf.replier.limitForwardedReminder(s.request)
 	sf.endSlowCallIfDone()
 	if len(e.reminders.All) > 0 {
 		sf.inbox.Withdraw(e.consumedPosts, s.posted)
