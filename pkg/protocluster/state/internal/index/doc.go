@@ -8,12 +8,12 @@
 //     the store's constraint decides between simultaneous ones. (driver.Change.Claimed is unrelated: it concerns the fencing token.)
 //   - An indexer (indexer.go) runs on each host. It builds a new index from the identities that are already stored. It also
 //     catches up with stale identities: those that a member without the index has saved, as in a rolling update.
-//   - A repairer (repair.go) runs beside it. It rewrites all entries if the keys may have changed: when the executable is
-//     another one (build.go), when the sample at its start finds a wrong entry (sample.go), and when a member has left that may
-//     have saved other keys. The hosts share what they know in a stored record (package agreement).
+//   - A repairer (repair.go) runs beside it. It rewrites all entries whenever a host has joined or left, since that may have had
+//     other keys. If a host's sample finds a wrong entry (sample.go), the index is also blocked until the repair has ended
+//     (block.go). The hosts share what they know in a stored record (package agreement).
 //   - A query (query.go) reads entries together with their states, and checks that they match.
 //
-// Invariant: a query never silently misses an identity, except between a change of the keys and the end of its repair. While the
-// index is being built or has a stale identity, the query fails with ErrIndexNotReady. An identity whose state cannot be
-// decoded stays stale, so unreadable.go works around it. A query names the unreadable identities that may belong on its page.
+// Invariant: a query never silently misses an identity, except while a change of the keys that no sample has found is being repaired.
+// While the index is being built, is blocked or has a stale identity, the query fails with ErrIndexNotReady. An identity whose state
+// cannot be decoded stays stale, so unreadable.go works around it. A query names those that may belong on its page.
 package index

@@ -14,18 +14,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
-// This file rewrites an index's entries after the code that computes their keys may have changed. A build is the fingerprint of an
-// executable, a host is a member that hosts the index's kind, and a scan is one pass over all identities. Each host also checks a
-// sample of the entries when it starts.
+// This file rewrites an index's entries after the code that computes their keys may have changed. A host is a member that hosts
+// the index's kind, and a scan is one pass over all identities. Each host also checks a sample of the entries when it starts.
 
 const (
 	// checkHostsEvery is how often each host compares the record with its view.
 	checkHostsEvery = 5 * time.Second
 	// stableTime is how long the record must be unchanged before a scan. It outlasts the saves of a host that has left.
 	stableTime = 10 * time.Second
-	// mixedStableTime replaces it while the hosts have different builds. A rolling update would only make the
-	// scan start over, but some clusters stay mixed, such as one with two processor architectures.
-	mixedStableTime = 10 * time.Minute
 )
 
 // A repairer rewrites the entries of an index whose keys may have changed. Every host runs one. They agree through the index's
@@ -34,14 +30,12 @@ type repairer struct {
 	indexer
 
 	node     *cluster.Cluster
-	build    string
 	failures logs.Throttle
 
-	sampled      bool
-	sampleFailed bool      // the sample has found a wrong entry, which the record doesn't show yet
-	seenVersion  uint64    // the version of the record
-	changedAt    time.Time // when this member saw it change, other than by its own scan
-	position     indexPosition
+	sampled     bool
+	seenVersion uint64    // the version of the record
+	changedAt   time.Time // when this member saw it change, other than by its own scan
+	position    indexPosition
 }
 
 // run repairs the index whenever that is due, until ctx is done.
@@ -80,33 +74,41 @@ func (rp *repairer) step(ctx context.Context) (more bool, _ error) {
 		return false, nil
 	}
 
-	if r.UpdateHosts(ids, agreement.Host{ID: self, Build: rp.build}) || rp.sampleFailed {
-		if rp.sampleFailed {
-			r.MarkHostsSuspect()
-		}
+	if r.UpdateHosts(ids, self) {
 		if err := r.Save(ctx, rp.store, rp.id); err != nil {
 			return false, err
 		}
-		rp.sampleFailed = false
 	}
 	if r.Version != rp.seenVersion {
 		rp.seenVersion = r.Version
 		rp.changedAt = time.Now()
 	}
 
-	if !rp.sampled {
-		correct, err := rp.checkSample(ctx)
-		if errors.Is(err, driver.ErrIndexNotReady) { // it is still being built
-			return false, nil
-		}
-		rp.sampled = err == nil
-		rp.sampleFailed = rp.sampled && !correct
-		return rp.sampleFailed, err
-	}
-	if r.Done || r.ScannerID() != self || !rp.recordIsStable(&r) {
+	switch {
+	case !rp.sampled, r.Done && r.IsSuspect(self):
+		return false, rp.sample(ctx, &r, self)
+	case r.Done, r.ScannerID() != self, time.Since(rp.changedAt) < stableTime:
 		return false, nil
 	}
 	return rp.scan(ctx, &r)
+}
+
+// sample checks a sample. If that follows a scan and is correct, this member has the scanner's keys, and is no longer suspect.
+func (rp *repairer) sample(ctx context.Context, r *agreement.Record, self string) error {
+	correct, err := rp.blockIfSampleIsWrong(ctx)
+	if errors.Is(err, driver.ErrIndexNotReady) { // it is still being built
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	rp.sampled = true
+	if correct && r.Done && r.IsSuspect(self) {
+		r.ClearSuspect(self)
+		return r.Save(ctx, rp.store, rp.id)
+	}
+	return nil
 }
 
 // hosts returns the IDs of this member and of all members that can save the kind, which includes those that are leaving. The
@@ -122,13 +124,6 @@ func (rp *repairer) hosts() (self string, all []string) {
 		return "", nil
 	}
 	return me.ID, all
-}
-
-func (rp *repairer) recordIsStable(r *agreement.Record) bool {
-	if r.HasMixedBuilds() {
-		return time.Since(rp.changedAt) >= mixedStableTime
-	}
-	return time.Since(rp.changedAt) >= stableTime
 }
 
 // scan rewrites the entries of the next batch of identities, and records that in r. The store skips an identity that changes

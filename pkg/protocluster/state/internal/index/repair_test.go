@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"log/slog"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -14,9 +13,6 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
-	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/statefixture"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
@@ -26,14 +22,6 @@ const scanned = "state: an index is up to date with this build"
 func (d directory) withKeys(f func(email string) string) directory {
 	d.Keys = func(p *Profile) []string { return strings.Fields(f(p.Email)) }
 	return d
-}
-
-// forgetBuild makes the entries look like those of another executable.
-func (d directory) forgetBuild(t *testing.T) {
-	id := cluster.Identity{Kind: storecall.IndexRecordKind, Identity: "user/email"}
-	r := statefixture.Record(t, d.store, id)
-	r.State.JSON = regexp.MustCompile(`"build":"`).ReplaceAll(r.State.JSON, []byte(`${0}other`))
-	require.NoError(t, d.store.Save(t.Context(), &driver.Change{ID: id, From: r.Version, Version: r.Version + 1, State: r.State}))
 }
 
 func logTo(log *bytes.Buffer) testkit.ClusterOption {
@@ -87,20 +75,87 @@ func TestRepair_QueryOfAnOutdatedEntryIsNotReady(t *testing.T) {
 	assert.ErrorContains(t, err, "an entry does not match its state")
 }
 
-func TestRepair_ScansEverythingOnlyForANewBuild(t *testing.T) {
-	d := newDirectory(nil, false)
-	for i := range 600 {
+// The executable is the same, and the sample agrees.
+func TestRepair_ScansAfterARestartWhileQueriesAndSavesContinue(t *testing.T) {
+	d := newDirectory(nil, true)
+	for i := range 260 {
 		d.put(t, fmt.Sprintf("%03d", i), 1, fmt.Sprintf(`{"Email":"e%03d"}`, i))
 	}
 	d.runFor(t, 1)
 
-	d = d.withKeys(strings.NewReplacer("e599", "last").Replace) // beyond the sample
-	assert.NotContains(t, d.runFor(t, 2), scanned)
-	assert.Empty(t, d.holders(t, "last"))
+	d = d.withKeys(strings.NewReplacer("e259", "last").Replace)
+	runUsers(t, 2, d.indexed(), func(t *testing.T, c *testkit.Cluster) {
+		for i := range 15 {
+			assert.Equal(t, []string{"000"}, d.holders(t, "e000"))
+			require.NoError(t, editUser(t, c.Node(0), "new", Edit{Email: fmt.Sprint("f", i)}))
+			testkit.Advance(2 * time.Second)
+		}
+	})
+	assert.Equal(t, []string{"259"}, d.holders(t, "last"))
+}
 
-	d.forgetBuild(t)
-	assert.Contains(t, d.runFor(t, 2), scanned)
-	assert.Equal(t, []string{"599"}, d.holders(t, "last"))
+// wantBlocked checks that d neither answers a query nor accepts a key.
+func (d directory) wantBlocked(t *testing.T, node *testkit.Node) {
+	t.Helper()
+	_, err := d.Find(t.Context(), d.store, "nobody", state.Paging{})
+	require.ErrorIs(t, err, state.ErrIndexNotReady)
+	require.ErrorIs(t, editUser(t, node, "eve", Edit{Email: "E"}), state.ErrIndexNotReady)
+}
+
+func TestRepair_AWrongSampleBlocksTheIndexFromTheStart(t *testing.T) {
+	for _, format := range []state.Format[Profile]{nil, profileJournal} {
+		d := newDirectory(format, true)
+		runUsers(t, 1, d.indexed(), func(t *testing.T, c *testkit.Cluster) {
+			require.NoError(t, editUser(t, c.Node(0), "ada", Edit{Email: "A"}))
+		})
+
+		d = d.withKeys(strings.ToLower)
+		runUsers(t, 2, d.indexed(), func(t *testing.T, c *testkit.Cluster) {
+			d.wantBlocked(t, c.Node(0))
+			testkit.Advance(5 * time.Second)
+			d.wantBlocked(t, c.Node(1))
+
+			testkit.Advance(30 * time.Second)
+			assert.Equal(t, []string{"ada"}, d.holders(t, "a"))
+			require.ErrorIs(t, editUser(t, c.Node(0), "bob", Edit{Email: "a"}), state.ErrDuplicate)
+			require.NoError(t, editUser(t, c.Node(0), "eve", Edit{Email: "E"}))
+		})
+		page, err := state.List(t.Context(), d.store, "user", format, state.Paging{})
+		require.NoError(t, err)
+		assert.Len(t, page.Items, 2, "the block has left an identity behind")
+	}
+}
+
+func TestRepair_TheBlockLastsUntilAllMembersAgree(t *testing.T) {
+	for leaves, key := range []string{"a", "A"} { // an update, and a rollback
+		old := newDirectory(nil, true)
+		releases := []directory{old, old.withKeys(strings.ToLower)}
+		old.put(t, "ada", 1, `{"Email":"A"}`)
+		testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
+			c.Add(cluster.WithKinds(releases[0].indexed()))
+			testkit.Advance(20 * time.Second)
+			c.Add(cluster.WithKinds(releases[1].indexed()))
+			for range 25 {
+				old.wantBlocked(t, c.Node(0))
+				testkit.Advance(2 * time.Second)
+			}
+
+			c.Leave(leaves)
+			testkit.Advance(35 * time.Second)
+			assert.Equal(t, []string{"ada"}, releases[1-leaves].holders(t, key))
+		}, withEdits())
+	}
+}
+
+// A member without the index has changed more identities than Join brings up to date.
+func TestRepair_StaleIdentitiesDoNotBlockTheIndex(t *testing.T) {
+	d := newDirectory(nil, true)
+	for _, domain := range []string{"old", "new"} {
+		for i := range 260 { // the last ones have the first keys, so they are in the sample
+			d.put(t, fmt.Sprintf("%03d", i), 1, fmt.Sprintf(`{"Email":"%03d@%s"}`, 260-i, domain))
+		}
+		assert.NotContains(t, d.runFor(t, 1), "doesn't match")
+	}
 }
 
 func TestRepair_CoversTheSavesOfMembersThatLeave(t *testing.T) {

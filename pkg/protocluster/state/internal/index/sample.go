@@ -1,6 +1,7 @@
 package index
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -12,7 +13,7 @@ import (
 )
 
 // This file spot-checks an index when a member starts, by comparing a few stored entries with the keys that this program computes. A
-// difference makes repair.go rewrite all entries.
+// difference blocks the index until repair.go has rewritten all entries.
 
 const (
 	// A sample has the first sampleSize entries, and the first sampleSize identities.
@@ -21,10 +22,20 @@ const (
 	sampleKeys = 4
 )
 
+// blockIfSampleIsWrong checks a sample, and blocks the index unless that is correct.
+func (in indexer) blockIfSampleIsWrong(ctx context.Context) (correct bool, _ error) {
+	correct, err := in.checkSample(ctx)
+	if err == nil && !correct {
+		err = in.block(ctx)
+	}
+	return correct, err
+}
+
 // checkSample reports whether some entries are right, and whether some identities have theirs. It ignores the identities that are
-// unreadable or change meanwhile. It returns ErrIndexNotReady until the index is built.
+// unreadable, stale or change meanwhile. It returns ErrIndexNotReady until the index is built, and while many identities are stale.
 func (in indexer) checkSample(ctx context.Context) (correct bool, _ error) {
-	entries, err := in.store.Entries(ctx, driver.IndexQuery{IndexID: in.id, End: indexkey.End, Limit: sampleSize, AllowStale: true})
+	firstEntries := driver.IndexQuery{IndexID: in.id, End: indexkey.End, Limit: sampleSize, AllowStale: true}
+	entries, err := in.store.Entries(ctx, firstEntries)
 	if err != nil {
 		return false, err
 	}
@@ -41,12 +52,19 @@ func (in indexer) checkSample(ctx context.Context) (correct bool, _ error) {
 		return false, err
 	}
 
+	// A version that is not stale now has its entries, so compare only with those that are read afterward.
+	stale, err := in.store.Stale(ctx, in.id, "", maxBatchIdentities)
+	if err != nil || len(stale) == maxBatchIdentities {
+		return false, cmp.Or(err, driver.ErrIndexNotReady)
+	}
+	batch = slices.DeleteFunc(batch, func(r driver.Reindexed) bool { return r.Failed || slices.Contains(stale, r.Identity) })
+	if entries, err = in.store.Entries(ctx, firstEntries); err != nil {
+		return false, err
+	}
+
 	wrong := make([]bool, len(batch))
 	err = storecall.ReadEach(len(batch), func(i int) (err error) {
 		r := batch[i]
-		if r.Failed {
-			return nil
-		}
 		wrong[i] = slices.ContainsFunc(entries, func(e driver.IndexEntry) bool {
 			return e.Identity == r.Identity && e.Record.Version == r.Version && !slices.Contains(r.Keys, e.Key)
 		})
@@ -58,7 +76,8 @@ func (in indexer) checkSample(ctx context.Context) (correct bool, _ error) {
 	return !slices.Contains(wrong, true), err
 }
 
-// lacksEntry reports whether one of the first keys of r has no entry, although r is still the stored version.
+// lacksEntry reports whether one of the first keys of r has no entry, although r is still the stored version. It
+// excuses the zero state, to which v0.17.0 gave no keys, so that an upgrade blocks no index.
 func (in indexer) lacksEntry(ctx context.Context, r driver.Reindexed) (bool, error) {
 	for _, key := range r.Keys[:min(len(r.Keys), sampleKeys)] {
 		// No identity contains NUL, so none lies between r.Identity and this position.
@@ -69,8 +88,13 @@ func (in indexer) lacksEntry(ctx context.Context, r driver.Reindexed) (bool, err
 			return false, err
 		}
 		if len(found) == 0 || found[0].Identity != r.Identity {
-			now, err := in.store.Load(ctx, cluster.Identity{Kind: in.id.Kind, Identity: r.Identity}, actor.Token{})
-			return now.Version == r.Version, err
+			id := cluster.Identity{Kind: in.id.Kind, Identity: r.Identity}
+			now, err := in.store.Load(ctx, id, actor.Token{})
+			if err != nil || now.Version != r.Version {
+				return false, err
+			}
+			value, err := in.format.Read(ctx, in.store, id, &now)
+			return err == nil && !in.format.Codec().IsZero(value), err
 		}
 	}
 	return false, nil

@@ -16,11 +16,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// This file covers the record of the build that an index comes from, which releases have stored since v0.17.0.
+// This file covers the record of an index's hosts and scan, which releases have stored since v0.17.0.
 
 // An indexRecord is the stored record of an index whose entries are up to date.
 type indexRecord struct {
-	Build string `json:"build"`
+	Build string `json:"build"` // only v0.17.0 writes it, and scans the index unless it is its own
 	Done  bool   `json:"done"`
 	Hosts []struct {
 		ID    string `json:"id"`
@@ -53,10 +53,9 @@ func wantFinishedScan(t *testing.T, store state.Store) uint64 {
 	var r indexRecord
 	require.NoError(t, json.Unmarshal(row.State.JSON, &r, json.RejectUnknownMembers(true)))
 	assert.True(t, r.Done)
-	assert.NotEmpty(t, r.Build)
 	require.Len(t, r.Hosts, 1)
 	assert.NotEmpty(t, r.Hosts[0].ID)
-	assert.Equal(t, r.Build, r.Hosts[0].Build)
+	assert.NotEmpty(t, r.Hosts[0].Build, "v0.17.0 would take the host for one without the index")
 	return row.Version
 }
 

@@ -174,10 +174,13 @@ func (sf *stepFinisher) applyPlan(e *batchEntry, plan commit.Plan) error {
 		return sf.unstorableErr
 	case savesState:
 		e.changes, err = w.changesToSave(sf.encoded)
+		if err == nil {
+			err = sf.addIndexKeys(&e.changes)
+		}
 		if err != nil {
+			e.changes = changes{}
 			return err
 		}
-		e.indexKeys = sf.indexKeys
 	}
 	e.replies = replies // this overwrites nothing, because a draft never contains replies
 	posted := sf.attempt(plan)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/codec"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/index"
 )
 
@@ -29,7 +30,8 @@ func (sf *stepFinisher) computeIndexKeys() {
 		return
 	}
 
-	sf.indexKeys, sf.unstorableErr = w.index.KeysWithClaims(w.value, sf.encoded.data)
+	exists := !w.draft.erase || len(w.draft.events) > 0
+	sf.indexKeys, sf.unstorableErr = w.index.KeysWithClaims(w.value, sf.encoded.data, exists)
 	if !index.HasClaims(sf.indexKeys) {
 		return
 	}
@@ -39,6 +41,17 @@ func (sf *stepFinisher) computeIndexKeys() {
 		return
 	}
 	sf.unstorableErr, sf.uniqueCheckErr = w.index.CheckClaims(s.readContext(s.ctx), &sf.client, sf.indexKeys)
+}
+
+// addIndexKeys adds the step's index keys to c. A zero state is usually deleted, which deletes its entries too, so
+// one that has keys is stored instead.
+func (sf *stepFinisher) addIndexKeys(c *changes) (err error) {
+	c.indexKeys = sf.indexKeys
+	deletesState := c.hasState && c.state.JSON == nil
+	if deletesState && slices.ContainsFunc(c.indexKeys, func(k driver.IndexKeys) bool { return len(k.Keys) > 0 }) {
+		c.state, err = codec.AsValue(sf.workingCopy.codec.StoredValue(sf.workingCopy.value))
+	}
+	return err
 }
 
 // saveIfAddsUniqueKey saves e at once if it claims a key in a unique index, and returns an error if another identity has just taken

@@ -1,7 +1,7 @@
 // Package agreement has the stored record through which the members agree on repairing an index.
 //
-// A build is the fingerprint of an executable, and different builds may compute different keys. A scan rewrites all entries, and one
-// host, the scanner, runs it. A sample is the spot check of the entries that each Host makes when it starts.
+// Hosts may compute different keys, because their code or settings differ. A scan rewrites all entries, and one host, the scanner,
+// runs it. A sample is the spot check of the entries that each Host makes when it starts.
 package agreement
 
 import (
@@ -16,11 +16,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
-// A Record says which code the entries of an index come from, and which members write them.
+// A Record says which members write the entries of an index, and how far its scan has come.
 //
-// Invariant: if Done is set, a member of Build has rewritten every entry since the last host left that may have had other keys.
+// Invariant: if Done is set, the scanner has rewritten every entry since the hosts last changed.
 type Record struct {
-	Build       string `json:"build"`
 	LastScanned string `json:"scanned,omitempty"` // the last identity of an unfinished scan
 	Done        bool   `json:"done,omitempty"`
 	Hosts       []Host `json:"hosts"` // in the order in which they registered
@@ -31,9 +30,9 @@ type Record struct {
 // A Host is a member that hosts the index's kind.
 type Host struct {
 	ID string `json:"id"`
-	// Build is empty until the member registers. One without the index never does.
-	Build string `json:"build,omitempty"`
-	// Suspect is set if it was there when a sample found a wrong entry, so that its keys may differ from those of others with its build.
+	// Registered is empty until the member registers. One without the index never does. Release v0.17.0 stores a checksum here.
+	Registered string `json:"build,omitempty"`
+	// Suspect is set if it was there when a sample found a wrong entry, until its own sample agrees with a finished scan.
 	Suspect bool `json:"suspect,omitempty"`
 }
 
@@ -65,41 +64,44 @@ func (r *Record) Save(ctx context.Context, store driver.Store, id driver.IndexID
 	return err
 }
 
-// UpdateHosts makes the hosts those with the given IDs, which include self, and reports whether r has changed. It starts the scan
-// over if a host has left that may have had other keys, or if self is to scan and has another build.
-func (r *Record) UpdateHosts(ids []string, self Host) (changed bool) {
+// UpdateHosts makes the hosts those with the given IDs, which include self, and reports whether r has changed. If so, it starts the
+// scan over, because a host that has joined or left may have other keys.
+func (r *Record) UpdateHosts(ids []string, self string) (changed bool) {
 	before := slices.Clone(r.Hosts)
 	r.Hosts = slices.DeleteFunc(r.Hosts, func(h Host) bool { return !slices.Contains(ids, h.ID) })
-	for _, h := range before {
-		if left := !slices.Contains(ids, h.ID); left && (h.Suspect || h.Build != r.Build) {
-			r.restartScan()
-		}
-	}
-
 	for _, id := range ids {
 		if r.hostIndex(id) < 0 {
 			r.Hosts = append(r.Hosts, Host{ID: id})
 		}
 	}
-	if i := r.hostIndex(self.ID); r.Hosts[i].Build == "" { // self registers, which moves it to the end
-		self.Suspect = r.Hosts[i].Suspect
-		r.Hosts = append(slices.Delete(r.Hosts, i, i+1), self)
+	if i := r.hostIndex(self); r.Hosts[i].Registered == "" { // self registers, which moves it to the end
+		r.Hosts = append(slices.Delete(r.Hosts, i, i+1), Host{ID: self, Registered: "yes"})
 	}
 
-	if r.ScannerID() == self.ID && r.Build != self.Build {
-		r.Build = self.Build
-		r.restartScan()
-		return true
-	}
-	return !slices.Equal(before, r.Hosts)
-}
-
-// MarkHostsSuspect records that a sample has found a wrong entry. Any of the current hosts may be the one with the other keys.
-func (r *Record) MarkHostsSuspect() {
-	for i := range r.Hosts {
-		r.Hosts[i].Suspect = len(r.Hosts) > 1
+	if slices.Equal(before, r.Hosts) {
+		return false
 	}
 	r.restartScan()
+	return true
+}
+
+// MarkHostsSuspect records that a sample has found a wrong entry. Any registered host may be the one with the other keys.
+func (r *Record) MarkHostsSuspect() {
+	for i, h := range r.Hosts {
+		r.Hosts[i].Suspect = h.Registered != ""
+	}
+	r.restartScan()
+}
+
+// IsSuspect reports whether the host with the given ID, which must be one of r.Hosts, is suspect.
+func (r *Record) IsSuspect(id string) bool { return r.Hosts[r.hostIndex(id)].Suspect }
+
+// ClearSuspect records that the sample of the host with the given ID agrees with the finished scan.
+func (r *Record) ClearSuspect(id string) { r.Hosts[r.hostIndex(id)].Suspect = false }
+
+// Repaired reports whether the scan is done, and every host agrees with it.
+func (r *Record) Repaired() bool {
+	return r.Done && !slices.ContainsFunc(r.Hosts, func(h Host) bool { return h.Suspect })
 }
 
 func (r *Record) restartScan() { r.LastScanned, r.Done = "", false }
@@ -111,14 +113,9 @@ func (r *Record) hostIndex(id string) int {
 // ScannerID returns the ID of the host that has registered last. In an upgrade and in a rollback, it runs the code that will stay.
 func (r *Record) ScannerID() string {
 	for _, h := range slices.Backward(r.Hosts) {
-		if h.Build != "" {
+		if h.Registered != "" {
 			return h.ID
 		}
 	}
 	return ""
-}
-
-// HasMixedBuilds reports whether a host has another build than the scanner.
-func (r *Record) HasMixedBuilds() bool {
-	return slices.ContainsFunc(r.Hosts, func(h Host) bool { return h.Build != r.Build })
 }

@@ -1,52 +1,64 @@
 package agreement
 
 import (
+	"encoding/json"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
-func TestRecord_ScansAgainWhenOtherCodeHasSaved(t *testing.T) {
-	a, b := Host{ID: "a", Build: "new"}, Host{ID: "b", Build: "new"}
-	old, unregistered, suspect := Host{ID: "b", Build: "old"}, Host{ID: "b"}, Host{ID: "b", Build: "new", Suspect: true}
+func TestRecord_ScansAgainWhenTheHostsChange(t *testing.T) {
+	a, b := Host{ID: "a", Registered: "yes"}, Host{ID: "b", Registered: "yes"}
 	rows := []struct {
 		name  string
-		build string // of the finished scan
 		hosts []Host
 		view  []string
 		scans bool
 	}{
-		{"nothing changes", "new", []Host{a, b}, []string{"a", "b"}, false},
-		{"the same build restarts", "new", []Host{b}, []string{"a"}, false},
-		{"the same build joins", "new", []Host{b}, []string{"a", "b"}, false},
-		{"it registers after another host has listed it", "new", []Host{{ID: "a"}, b}, []string{"a", "b"}, false},
-		{"a new build starts", "old", []Host{old}, []string{"a"}, true},
-		{"a new build joins", "old", []Host{old}, []string{"a", "b"}, true},
-		{"the last old member leaves", "new", []Host{old, a}, []string{"a"}, true},
-		{"a member without the index leaves", "new", []Host{a, unregistered}, []string{"a"}, true},
-		{"a suspect leaves", "new", []Host{suspect, a}, []string{"a"}, true},
-		{"a canary is rolled back", "old", []Host{a, old}, []string{"a"}, true},
-		{"a canary stays", "old", []Host{a, old}, []string{"a", "b"}, false},
+		{"nothing changes", []Host{a, b}, []string{"a", "b"}, false},
+		{"a host never registers", []Host{a, {ID: "b"}}, []string{"a", "b"}, false},
+		{"a host restarts", []Host{b}, []string{"a"}, true},
+		{"a host joins", []Host{b}, []string{"a", "b"}, true},
+		{"it registers after another host has listed it", []Host{{ID: "a"}, b}, []string{"a", "b"}, true},
+		{"an earlier host leaves", []Host{b, a}, []string{"a"}, true},
+		{"a later host leaves", []Host{a, b}, []string{"a"}, true},
+		{"a host leaves before it has registered", []Host{a, {ID: "b"}}, []string{"a"}, true},
 	}
 	for _, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
-			r := Record{Build: row.build, Done: true, Hosts: row.hosts}
-			changed := r.UpdateHosts(row.view, a)
+			r := Record{Done: true, Hosts: row.hosts}
+			assert.Equal(t, row.scans, r.UpdateHosts(row.view, "a"))
 			assert.Equal(t, row.scans, !r.Done)
 			if row.scans {
-				assert.True(t, changed)
-				assert.Equal(t, a.ID, r.ScannerID())
-				assert.Equal(t, a.Build, r.Build)
+				assert.Equal(t, "a", r.ScannerID())
 			}
-			assert.False(t, r.UpdateHosts(row.view, a), "a second call has changed the record")
+			assert.False(t, r.UpdateHosts(row.view, "a"), "a second call has changed the record")
 		})
 	}
 }
 
-func TestRecord_IsMixedWithAHostThatDoesNotRegister(t *testing.T) {
+func TestRecord_IsRepairedOnceEveryRegisteredHostAgrees(t *testing.T) {
 	var r Record
-	r.UpdateHosts([]string{"a", "b"}, Host{ID: "a", Build: "new"})
-	assert.True(t, r.HasMixedBuilds())
-	r.UpdateHosts([]string{"a", "b"}, Host{ID: "b", Build: "new"})
-	assert.False(t, r.HasMixedBuilds())
+	view := []string{"a", "b", "without the index"}
+	r.UpdateHosts(view, "a")
+	r.UpdateHosts(view, "b")
+	r.MarkHostsSuspect()
+	r.Done = true
+	r.ClearSuspect("b")
+	assert.False(t, r.Repaired())
+	r.ClearSuspect("a")
+	assert.True(t, r.Repaired())
+	r.MarkHostsSuspect()
+	assert.False(t, r.Done)
+}
+
+// Otherwise the members of two releases would keep rewriting the record.
+func TestRecord_KeepsTheHostsOfAnEarlierRelease(t *testing.T) {
+	var r Record
+	require.NoError(t, json.Unmarshal([]byte(`{"build":"1fb69f35-554","hosts":[{"id":"old","build":"1fb69f35-554"}]}`), &r))
+	r.UpdateHosts([]string{"old", "new"}, "new")
+	data, err := json.Marshal(r)
+	require.NoError(t, err)
+	assert.JSONEq(t, `{"hosts":[{"id":"old","build":"1fb69f35-554"},{"id":"new","build":"yes"}]}`, string(data))
 }
