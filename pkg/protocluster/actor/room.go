@@ -2,6 +2,7 @@ package actor
 
 import (
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/admission"
@@ -9,67 +10,117 @@ import (
 )
 
 // This file counts the one-way messages in the mailbox of a virtual actor toward the [grains.Room] of its kind, and rejects those
-// that don't fit. Counting costs an allocation, so an actor that is making progress has three kinds of messages that don't count:
+// that don't fit. Counting costs an allocation, so an actor that is making progress counts neither a message that finds it idle, nor
+// the first grains.Unweighed unless they are heavy. It also counts small messages in runs, of which the first pays for all.
 //
-//   - one that finds the actor idle, and so doesn't wait;
-//   - the first grains.Unweighed, unless they are heavy;
-//   - those below minWeight, which the mailbox limit bounds.
-//
-// While the actor is starting or stalled, every message counts.
+// While the actor is starting or stalled, every message counts for itself.
 
 const (
-	minWeight   = 64
 	heavyWeight = 1 << 10
 	granule     = 4 << 10
+	smallRun    = granule / grains.MessageCost
 
 	// stallRetry is how long the caller of a stalled actor should wait before it retries.
 	stallRetry = 2 * time.Second
 )
 
-// sizeUnknown stands for the size of a message that has not been measured.
-const sizeUnknown = -1
+// weightUnknown stands for the weight of a message that has not been measured.
+const weightUnknown = 0
 
-// unweighed returns the queue length up to which a one-way message is accepted without being counted, and its size.
-func (c *cell) unweighed(message any) (length, size int) {
-	length = c.checkFrom.unchecked(nil)
-	if length == 0 || c.work.Load() == idle {
-		return length, sizeUnknown
-	}
-
-	switch size = c.props.shedding.Size(message); {
-	case size < minWeight:
-		return defaultMailboxLimit, size
-	case size >= heavyWeight:
-		return 0, size
-	}
-	return length, size
+// weightOf returns the bytes that a one-way message counts, wherever it waits for a virtual actor.
+func weightOf(policy *grains.Shedding, message any) int64 {
+	return int64(max(policy.Size(message), grains.MessageCost))
 }
 
-// weigh counts the one-way message e, which has the given size, and returns the item to queue. It returns an error if e doesn't fit.
-func (c *cell) weigh(e Envelope, size int) (item any, err error) {
-	policy, forwarded := c.props.shedding, e.forwarded()
-	if size == sizeUnknown {
-		size = policy.Size(e.Message)
+// unweighed returns the queue length up to which a one-way message is accepted without being counted, and its weight.
+func (c *cell) unweighed(message any) (length int, weight int64) {
+	length = c.checkFrom.unchecked(nil)
+	if length == 0 || c.work.Load() == idle {
+		return length, weightUnknown
 	}
-	if forwarded || c.checkFrom.has(stalled|starting) {
-		size = max(size, grains.MessageCost)
+
+	switch weight = weightOf(c.props.shedding, message); {
+	case weight == grains.MessageCost && c.takePrepaid():
+		return defaultMailboxLimit, weight
+	case weight >= heavyWeight:
+		return 0, weight
 	}
-	if size < minWeight {
-		return e.Message, nil
+	return length, weight
+}
+
+// takePrepaid reports whether an earlier small message has paid for one more.
+func (c *cell) takePrepaid() bool {
+	m := c.meter.Load()
+	return m != nil && m.prepaid.Load() > 0 && m.prepaid.Add(-1) >= 0
+}
+
+// weigh counts the one-way message e, and returns the item to queue. It returns an error if e doesn't fit.
+func (c *cell) weigh(e Envelope, weight int64, access grains.Access) (item any, err error) {
+	if err := noRoom(c.props.shedding, c.claim(access)); err != nil {
+		return nil, err
 	}
 
 	m := c.ensureMeter()
-	claim := grains.Claim{Size: int64(size), Held: m.bytes.Load(), Forwarded: forwarded}
+	if weight == weightUnknown {
+		weight = weightOf(c.props.shedding, e.Message)
+	} else if weight == grains.MessageCost && access == grains.Ordinary {
+		weight *= smallRun
+		m.prepaid.Store(smallRun - 1)
+	}
+	m.count(weight)
+	return &sizedMessage{message: e.Message, size: weight}, nil
+}
+
+// claim returns a claim on the bytes of a virtual actor.
+func (c *cell) claim(access grains.Access) grains.Claim {
+	claim := grains.Claim{Access: access}
+	if m := c.meter.Load(); m != nil {
+		claim.Held = m.bytes.Load()
+	}
 	if c.checkFrom.has(starting) {
 		parked, _ := c.props.Value(grains.ParkedBytes{}).(int64)
 		claim.Held += parked
 	}
-	if err := noRoom(policy, claim); err != nil {
-		return nil, err
+	return claim
+}
+
+// CheckRoom returns an error if the virtual actor with the given ID has no room for a one-way message. It also reports whether that
+// actor exists.
+func (i internals) CheckRoom(id string, access grains.Access) (found bool, err error) {
+	c := cellOf(i.s.registry.Get(id))
+	if c == nil {
+		return false, nil
 	}
 
-	m.count(claim.Size)
-	return &sizedMessage{message: e.Message, size: claim.Size}, nil
+	claim := c.claim(access)
+	if c.limit > 0 {
+		claim.Queued, claim.MailboxLimit = int(c.waiting.Load()), int(c.limit)
+	} else {
+		claim.Queued, claim.MailboxLimit = c.user.Len(), defaultMailboxLimit
+	}
+	return true, noRoom(c.props.shedding, claim)
+}
+
+// Reserve counts message as if it waited for the virtual actor with the given ID, if that exists, until cancel is called.
+func (i internals) Reserve(id string, message any) (cancel func()) {
+	c := cellOf(i.s.registry.Get(id))
+	if c == nil {
+		return func() {}
+	}
+
+	m, weight := c.ensureMeter(), weightOf(c.props.shedding, message)
+	m.count(weight)
+	c.waiting.Add(1)
+	return func() {
+		m.count(-weight)
+		c.waiting.Add(-1)
+	}
+}
+
+// postPromised is like post for a one-way message to a virtual actor, to which no limit applies.
+func (c *cell) postPromised(e Envelope) error {
+	c.waiting.Add(1)
+	return c.postScreened(e, weightUnknown, math.MaxInt, grains.Promised)
 }
 
 // count adds bytes to those of the actor and of its kind. All actors of the kind contend for its counter, so that one gets only
@@ -96,6 +147,8 @@ func (c *cell) release(item any) any {
 func noRoom(policy *grains.Shedding, c grains.Claim) error {
 	var reason error
 	switch room := policy.Room; {
+	case c.ExceedsMailbox():
+		return &RejectedError{Reason: ErrMailboxFull}
 	case room.Exceeds(c):
 		reason = fmt.Errorf("%w: queued one-way messages exceed %d bytes; send fewer, or raise cluster.WithMaxQueuedBytes",
 			ErrOverloaded, room.MaxBytes)
@@ -120,14 +173,10 @@ func (e Envelope) forwarded() bool {
 func (c *cell) stall(bytes int) (end func()) {
 	m := c.ensureMeter()
 	own := int64(bytes + grains.WaitCost)
-	queued := int64(c.user.Len()+int(c.batched.Load())) * grains.MessageCost // the light ones don't count yet
-
 	m.policy.Room.Add(own)
-	m.count(queued)
 	m.addStalls(1)
 	return func() {
 		m.addStalls(-1)
-		m.count(-queued)
 		m.policy.Room.Add(-own)
 	}
 }

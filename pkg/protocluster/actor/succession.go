@@ -32,7 +32,7 @@ func backlogBytes(policy *grains.Shedding, e Envelope) int64 {
 	case policy == nil:
 		return grains.MessageCost
 	}
-	return int64(max(policy.Size(e.Message), grains.MessageCost))
+	return weightOf(policy, e.Message)
 }
 
 // inherit puts b ahead of the mailbox of a virtual actor that is starting. Its messages have been accepted, so no limit applies.
@@ -112,11 +112,7 @@ func (c *cell) drainBatch(rest *backlog) {
 		sized, _ := item.(*sizedMessage)
 		e, ok := c.unhandled(c.release(item), with)
 		sentByFailedStart := sized != nil && sized.fromStart && !c.madeProgress()
-		switch {
-		case !ok, sentByFailedStart: // dropped
-		case sized != nil && sized.size > 0:
-			rest.Push(e, max(sized.size, grains.MessageCost))
-		default:
+		if ok && !sentByFailedStart {
 			rest.Push(e, backlogBytes(c.props.shedding, e))
 		}
 	}

@@ -32,6 +32,7 @@ type Call struct {
 
 	carrier any  // delivered in place of Message if not nil; see node.unwrap
 	noWait  bool // a one-way call fails instead of waiting
+	resumed bool // it has already waited for a save; see internals.Resume
 
 	keep *func(ctx context.Context, ready *Call) error // takes the call in place of its delivery; see internals.Prepare
 }

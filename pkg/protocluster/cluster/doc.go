@@ -10,7 +10,7 @@
 //
 //   - To call a typed grain, use its generated client.
 //   - To ask any other virtual actor, use [Request].
-//   - To send a message that only a crash can lose, use [Send].
+//   - To send a message at most once, without waiting for it to be handled, use [Send].
 //   - To send one that must arrive, post it from a handler: use the generated client's Post methods, or
 //     state.Post.
 //   - To wait for a reply without blocking a handler, make the call inside grain.Await, or in a raw

@@ -36,6 +36,13 @@ func (d *delivery) send(ctx context.Context) error {
 		return err
 	}
 
+	if d.steps == nil && d.call.waitsForSave() { // a goroutine of a grain must not overtake what its handlers have sent
+		if err := d.releaseSends(ctx); err != nil {
+			return d.fail(ctx, nil, err)
+		}
+	}
+	defer d.endWait()
+
 	e := d.call.oneWayEnvelope()
 	for {
 		pid, err := d.sendAtOnce(ctx, e)
@@ -64,15 +71,18 @@ func (d *delivery) sendAtOnce(ctx context.Context, e actor.Envelope) (*actor.PID
 	n, id := d.node, d.id.internal()
 	pid, located := n.directory.Destination(ctx, id)
 	local, unknown := pid.Address == n.system.Address(), pid.Address == ""
+	needsStart := !located && (local && n.table.NeedsStart(id) || n.sends.NeedsStart(id.Kind))
 	switch {
 	case !located && wire.IsStop(e.Message): // it would miss an activation that is about to start
+		return nil, errNeedsLookup
+	case needsStart && !d.call.noWait:
 		return nil, errNeedsLookup
 	case unknown && (!d.call.noWait || len(n.cluster.View().Hosts(id.Kind)) == 0): // there is no host, or no Router
 		return nil, errNeedsLookup
 	case local && !located && !d.call.noWait && n.lacksLease(id.Kind): // as in a new cluster, which may be about to shut down again
 		return nil, errNeedsLookup
-	case local && !n.sends.Holds(id) && (located || n.owners.Takes(id, false)):
-		return pid, d.sendLocally(pid, located, e)
+	case local && !needsStart && n.queuesLocally(id, located):
+		return pid, d.sendLocally(ctx, pid, located, e)
 	case local && !located && !d.call.noWait && n.table.AboutToLeave(): // it may be too late to start the grain
 		return nil, errNeedsLookup
 	}
@@ -96,11 +106,14 @@ func (d *delivery) sendAfterLookup(ctx context.Context, e actor.Envelope) (*acto
 	if err := d.node.sends.Await(ctx, d.until, d.id.internal()); err != nil {
 		return pid, err
 	}
-	return pid, d.sendLocally(pid, true, e)
+	return pid, d.sendLocally(ctx, pid, true, e)
 }
 
 // hold passes e to the node's sender.
 func (d *delivery) hold(ctx context.Context, to *actor.PID, e actor.Envelope) error {
+	if d.steps != nil {
+		return d.holdRemote(ctx, to, e)
+	}
 	until := d.until
 	if d.call.noWait {
 		until = d.node.began // any time in the past
@@ -108,17 +121,66 @@ func (d *delivery) hold(ctx context.Context, to *actor.PID, e actor.Envelope) er
 	return d.node.sends.Send(ctx, until, d.id.internal(), to, e)
 }
 
+// queuesLocally reports whether a message for id, whose destination is this member, can bypass the node's sender. The argument located
+// reports whether id is known to be active.
+func (n *node) queuesLocally(id activation.Identity, located bool) bool {
+	return !n.sends.Holds(id) && (located || n.owners.Takes(id, false))
+}
+
 // sendLocally queues e on this member. The argument located reports whether pid belongs to an activation.
-func (d *delivery) sendLocally(pid *actor.PID, located bool, e actor.Envelope) (err error) {
+func (d *delivery) sendLocally(ctx context.Context, pid *actor.PID, located bool, e actor.Envelope) (err error) {
 	if raw, ok := e.Message.(*wire.Raw); ok { // no other node will decode it
 		if e.Message, err = d.node.remote.Types().Decode(raw.Type, raw.Payload); err != nil {
 			return err
 		}
 	}
-	if located {
-		return d.node.system.Internal(bridge.Key{}).TrySendEnvelope(pid, e)
+
+	switch {
+	case d.steps != nil:
+		return d.holdLocal(ctx, pid, e)
+	case located:
+		err = d.node.system.Internal(bridge.Key{}).TrySendEnvelope(pid, e)
+	default:
+		err = d.node.table.Parking.Accept(pid.ID, e)
 	}
-	return d.node.table.Parking.Accept(pid.ID, e)
+	if err == nil || !errors.Is(err, actor.ErrMailboxFull) || d.call.noWait {
+		return err
+	}
+
+	if err := d.useReserve(ctx, err); err != nil {
+		return err
+	}
+	return d.node.table.Parking.AcceptPromised(pid.ID, e)
+}
+
+// useReserve returns nil if the sender is in a cycle, and its receiver on this member has room in its reserve. Otherwise it returns the
+// attempt's error, which is usually full.
+func (d *delivery) useReserve(ctx context.Context, full error) error {
+	from, to := activation.Of(ctx), d.id.internal()
+	if from == nil {
+		return full
+	}
+	if from.InCycle() && d.node.table.UseReserve(to) == nil {
+		return nil
+	}
+
+	d.waiting = from
+	wasInCycle := from.InCycle()
+	ctx, cancel := timers.Bound(ctx, d.until)
+	defer cancel()
+	if err := d.node.sends.NoteWait(ctx, from, to); err != nil {
+		return err
+	}
+	if !wasInCycle && from.InCycle() {
+		return d.useReserve(ctx, full)
+	}
+	return full
+}
+
+func (d *delivery) endWait() {
+	if d.waiting != nil {
+		d.node.sends.EndWait(d.waiting)
+	}
 }
 
 // lacksLease reports whether this member needs a lease to run kind, and has none.
@@ -139,7 +201,9 @@ func (n *node) newSender(ctx context.Context) *oneway.Sender {
 			_, _, err := n.directory.Locate(ctx, time.Now().Add(n.config.requestTimeout()), id, false, nil)
 			return err
 		},
-		Uncache: func(id activation.Identity) { n.uncache(inspect.Identity(id)) },
+		Uncache:    func(id activation.Identity) { n.uncache(inspect.Identity(id)) },
+		IsOwnFault: func(err error) bool { return n.table.IsOwnFault(err) },
+		CheckRoom:  func(id activation.Identity, access grains.Access) error { return n.table.Parking.CheckRoom(id, access) },
 	})
 }
 

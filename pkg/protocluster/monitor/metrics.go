@@ -94,7 +94,7 @@ func memberMetrics() []metric {
 		{name: "activations_displaced_total", help: "Activations stopped because their identity moved to another member.", counter: true,
 			values: func(now *scrapeState) map[string]float64 { return one(now.stats.Displaced) }},
 		{name: "sends_unknown_total", counter: true,
-			help:   "One-way messages that this node gave up because their host never confirmed them.",
+			help:   "One-way messages that this node gave up because their host or their handler's save was never confirmed.",
 			values: func(now *scrapeState) map[string]float64 { return one(now.stats.UnknownSends) }},
 		{name: "calls_interrupted_total", counter: true,
 			help:   "Posted and scheduled calls that a move interrupted in grain.Await. A leaving member passes its count to another.",

@@ -58,6 +58,13 @@ func (i internals) Disconnect(address, systemID string, reason error) {
 	i.r.endpoint.Disconnect(address, systemID, reason)
 }
 
+// Reset ends the connection to the node at address, which fails the requests in flight. The next message opens a new one.
+func (i internals) Reset(address string, reason error) {
+	if l, err := i.r.endpoint.Link(address, false); err == nil {
+		l.Reset(reason)
+	}
+}
+
 // Pack encodes a one-way message for a batch that is sent inside another message. The address of to may be empty.
 func (i internals) Pack(to *actor.PID, e actor.Envelope) (*wire.Parcel, error) {
 	return i.r.pack(to, e)

@@ -15,7 +15,7 @@ import (
 type Counters struct {
 	Retries, Hits, Misses, Activations, Displaced atomic.Uint64
 
-	UnknownSends atomic.Uint64 // one-way messages that were given up, because their hosts may have taken them
+	UnknownSends atomic.Uint64 // one-way messages given up because their host or their handler's save was never confirmed
 
 	Calls KindCalls // requests; each one on the fast path also counts as a cache hit
 }

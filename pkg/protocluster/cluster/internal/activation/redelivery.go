@@ -145,8 +145,7 @@ func (p *Parking) hopeless(id Identity, err error, waited time.Duration) bool {
 
 // pauseLimit returns the longest pause after err.
 func (p *Parking) pauseLimit(err error) time.Duration {
-	ownFault := p.Errors.IsFailed(err) && !p.StoreFailed(err) && !errors.Is(err, actor.ErrOverloaded)
-	if ownFault && !p.leaving() {
+	if p.IsOwnFault(err) && !p.leaving() {
 		return maxStartPause
 	}
 	return maxPause

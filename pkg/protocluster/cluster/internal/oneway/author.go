@@ -32,9 +32,8 @@ type span struct {
 	end    uint64 // the window's mark after its last message
 }
 
-// authorOf returns the grain whose move should wait for e, which is sent to k with ctx, or nil if there is none.
-func authorOf(ctx context.Context, k key, e actor.Envelope) *identity {
-	a := activation.Of(ctx)
+// authorOf returns the grain whose move should wait for e, which a sends to k, or nil if there is none. The argument a may be nil.
+func authorOf(a *activation.Activation, k key, e actor.Envelope) *identity {
 	if a == nil || k.forwarded || a.ID == k.id { // a message to itself could be confirmed only after the move
 		return nil
 	}

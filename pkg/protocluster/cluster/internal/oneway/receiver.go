@@ -35,10 +35,9 @@ type Receiver struct {
 	System *actor.System
 	Remote *remote.Remote
 	Roster *roster.Roster
-	// Takes reports whether this member should queue a message for id. It does not block.
+	Table  *activation.Table
+	// Takes reports whether id belongs on this member, so that it should queue a message for it. It does not block.
 	Takes func(id identity, forwarded bool) bool
-	// Accept is [activation.Parking.Accept].
-	Accept func(grain string, e actor.Envelope) error
 
 	retired atomic.Bool // it takes no more messages, and opens no sessions; set with mu held
 
@@ -134,7 +133,7 @@ func (r *Receiver) answer(from string, sends *clusterpb.Sends, reader *wire.Read
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	in := intake{Receiver: r, from: from}
+	in := intake{Receiver: r, from: from, pushed: sends.GetPushed()}
 	verdict, ok := s.Receive(window.Header{Number: sends.GetNumber(), Floor: sends.GetFloor()}, arrivals, in.take)
 	if !ok {
 		return &clusterpb.SendsReply{Outcome: clusterpb.SendsReply_OUT_OF_ORDER}
@@ -146,7 +145,9 @@ func (r *Receiver) answer(from string, sends *clusterpb.Sends, reader *wire.Read
 type intake struct {
 	*Receiver
 	from     string
-	admitted string // the target of the previous message, if Takes has allowed it
+	pushed   []string // the targets whose reserves it may use
+	admitted string   // the target of the previous message, if Takes has allowed it
+	id       identity // of that target
 }
 
 // take queues a message. It returns nil, one of the window's refusals, or a permanent error.
@@ -178,15 +179,19 @@ func (in *intake) queue(a arrival) error {
 		if !ok {
 			return wire.Fault(wire.ErrMalformed, "%.100q is not the ID of a virtual actor", a.To)
 		}
-		if !in.Takes(id, forwarded) {
+		if !in.Takes(id, forwarded) || !forwarded && in.Table.NeedsStart(id) { // the sender then looks it up, which starts it
 			return window.ErrElsewhere
 		}
-		in.admitted = a.To
+		in.admitted, in.id = a.To, id
 	}
 
 	a.To = grain
 	if wire.IsStop(a.Envelope.Message) {
 		return in.Remote.Internal(bridge.Key{}).Receive(in.from, a.Message)
 	}
-	return in.Accept(a.To, a.Envelope)
+	err := in.Table.Parking.Accept(grain, a.Envelope)
+	if errors.Is(err, actor.ErrMailboxFull) && slices.Contains(in.pushed, grain) && in.Table.UseReserve(in.id) == nil {
+		return in.Table.Parking.AcceptPromised(grain, a.Envelope)
+	}
+	return err
 }

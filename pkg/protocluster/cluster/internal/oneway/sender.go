@@ -15,6 +15,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/window"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
@@ -24,17 +25,15 @@ import (
 
 // The limits of the window, in bytes.
 const (
-	maxQueue    = 4 << 20
-	maxPool     = 64 << 20
-	maxFlight   = 4 << 20 // a quarter of the transport's default queue, which leaves room for requests
-	maxBatch    = wire.BatchBytes - wire.NestingOverhead
-	queueCost   = 4 << 10 // a stray has a goroutine
-	messageCost = 128     // besides the size of its parcel
+	maxQueue   = 4 << 20
+	maxPool    = 64 << 20
+	maxFlight  = 4 << 20 // a quarter of the transport's default queue, which leaves room for requests
+	maxBatch   = wire.BatchBytes - wire.NestingOverhead
+	queueCost  = 4 << 10 // a stray has a goroutine
+	maxFailing = maxPool / 4
 )
 
 var (
-	errNoRoom = &actor.RejectedError{Reason: fmt.Errorf("%w: its host has yet to take the earlier one-way messages; send fewer",
-		actor.ErrOverloaded)}
 	errUnconfirmed = fmt.Errorf("cluster: the host has yet to take this node's earlier one-way messages: %w", actor.ErrNotDelivered)
 	errStopped     = fmt.Errorf("%w: %w", actor.ErrNotDelivered, roster.ErrClosed)
 )
@@ -51,9 +50,6 @@ type key struct {
 	forwarded bool
 }
 
-// pool returns the key on which senders wait for room in the pools of k's kind.
-func (k key) pool() key { return key{id: identity{Kind: k.id.Kind}} }
-
 // Config is what a [Sender] needs from its node.
 type Config struct {
 	System   *actor.System
@@ -67,6 +63,10 @@ type Config struct {
 	LookUp func(ctx context.Context, id identity) error
 	// Uncache makes Route forget where id was found.
 	Uncache func(id identity)
+	// IsOwnFault is [activation.Config.IsOwnFault].
+	IsOwnFault func(err error) bool
+	// CheckRoom is [activation.Parking.CheckRoom].
+	CheckRoom func(id identity, access grains.Access) error
 }
 
 // A Sender holds a node's one-way messages until their hosts have confirmed them. It is safe for concurrent use.
@@ -74,6 +74,8 @@ type Sender struct {
 	Config
 	tasks  *background.Tasks
 	filter filter
+
+	anyFailing atomic.Bool // a queue has been marked as failing
 
 	closing              atomic.Bool  // the node is shutting down, so it waits for no host to appear
 	undelivered, unknown atomic.Int64 // the messages that were given up since then
@@ -84,7 +86,8 @@ type Sender struct {
 	window   *window.Sender[key, *wire.Parcel]
 	authors  authors
 	channels map[string]*channel   // by address; there is one for each host that the window has messages for
-	waiters  map[key]chan struct{} // each is closed when its queue or pool shrinks; that of the zero key, when the window is empty
+	watchers map[key]chan struct{} // each is closed when its queue shrinks; that of the zero key, when the window is empty
+	cycles   cycles
 	stopped  bool
 }
 
@@ -93,66 +96,8 @@ func NewSender(ctx context.Context, config Config) *Sender {
 	limits := window.Limits{Queue: maxQueue, Pool: maxPool, QueueCost: queueCost, Batch: maxBatch, Flight: maxFlight}
 	return &Sender{Config: config, tasks: background.NewTasks(ctx), filter: filter{seed: maphash.MakeSeed()},
 		authors: authors{byID: make(map[identity]*author), spans: make(map[key][]span)},
-		window:  window.NewSender[key, *wire.Parcel](limits), channels: make(map[string]*channel), waiters: make(map[key]chan struct{})}
-}
-
-// Send accepts e for id, which is probably at to. The address of to may be empty. If there is no room, Send waits until
-// ctx is done or until passes, unless that is zero, and then returns an error that matches [actor.ErrOverloaded].
-// If ctx belongs to a grain, that grain is the author of e; see [Sender.AwaitAuthor].
-func (s *Sender) Send(ctx context.Context, until time.Time, id identity, to *actor.PID, e actor.Envelope) error {
-	return s.send(ctx, until, key{id: id}, to, e)
-}
-
-// Forward implements [activation.Forwarder].
-func (s *Sender) Forward(ctx context.Context, id identity, to *actor.PID, e actor.Envelope) error {
-	return s.send(ctx, time.Time{}, key{id, true}, to, e)
-}
-
-func (s *Sender) send(ctx context.Context, until time.Time, k key, to *actor.PID, e actor.Envelope) error {
-	p, err := s.Remote.Internal(bridge.Key{}).Pack(to, e)
-	if err != nil {
-		return err
-	}
-	from := authorOf(ctx, k, e)
-	for {
-		room, err := s.add(from, k, to.Address, p)
-		if room == nil {
-			return err
-		}
-		if s.wait(ctx, until, room) != nil {
-			return errNoRoom
-		}
-	}
-}
-
-// add adds p to the window. Its author may be nil. If there is no room, add returns a channel that is closed when there may be.
-func (s *Sender) add(from *identity, k key, address string, p *wire.Parcel) (room <-chan struct{}, err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.stopped {
-		return nil, errStopped
-	}
-
-	result, host := s.window.Add(k, window.Destination{Kind: k.id.Kind, Host: address, Forwarded: k.forwarded}, p, p.Size()+messageCost)
-	switch result {
-	case window.QueueFull:
-		return s.waiter(k), nil
-	case window.PoolFull:
-		return s.waiter(k.pool()), nil
-	case window.Opened:
-		s.filter.add(k.id, 1)
-		if host == "" {
-			s.adopt(window.Stray[key]{Grain: k, Refusal: window.ErrElsewhere})
-		}
-	case window.Appended:
-	}
-	if from != nil {
-		s.authors.add(*from, k, s.window.Mark())
-	}
-	if host != "" {
-		s.wakeChannel(host)
-	}
-	return nil, nil
+		window:  window.NewSender[key, *wire.Parcel](limits), channels: make(map[string]*channel), watchers: make(map[key]chan struct{}),
+		cycles: cycles{waits: make(map[identity]identity), overflows: make(map[identity]bool)}}
 }
 
 // Holds reports whether any of this node's own messages for id is unconfirmed. It usually takes no lock if none is.
@@ -206,7 +151,7 @@ func (s *Sender) await(ctx context.Context, until time.Time, k key) error {
 	return s.waitWhile(ctx, until, k, func() bool { return s.window.Holds(k, mark) })
 }
 
-// waitWhile waits until blocked, which it calls with s.mu held, returns false. It checks whenever the waiters of k are woken.
+// waitWhile waits until blocked, which it calls with s.mu held, returns false. It checks whenever the watchers of k are woken.
 func (s *Sender) waitWhile(ctx context.Context, until time.Time, k key, blocked func() bool) error {
 	for {
 		s.mu.Lock()
@@ -214,7 +159,7 @@ func (s *Sender) waitWhile(ctx context.Context, until time.Time, k key, blocked 
 			s.mu.Unlock()
 			return nil
 		}
-		changed := s.waiter(k)
+		changed := s.watch(k)
 		s.mu.Unlock()
 
 		if err := s.wait(ctx, until, changed); err != nil {
@@ -239,18 +184,18 @@ func (s *Sender) wait(ctx context.Context, until time.Time, c <-chan struct{}) e
 	}
 }
 
-// waiter returns the channel that wake closes for k. Both require s.mu to be held.
-func (s *Sender) waiter(k key) <-chan struct{} {
-	if s.waiters[k] == nil {
-		s.waiters[k] = make(chan struct{})
+// watch returns the channel that wake closes for k. Both require s.mu to be held.
+func (s *Sender) watch(k key) <-chan struct{} {
+	if s.watchers[k] == nil {
+		s.watchers[k] = make(chan struct{})
 	}
-	return s.waiters[k]
+	return s.watchers[k]
 }
 
 func (s *Sender) wake(k key) {
-	if c := s.waiters[k]; c != nil {
+	if c := s.watchers[k]; c != nil {
 		close(c)
-		delete(s.waiters, k)
+		delete(s.watchers, k)
 	}
 }
 
@@ -268,8 +213,8 @@ func (s *Sender) update(address string, change func() report) {
 	for _, k := range r.Advanced {
 		s.authors.trim(k, s.window.Holds)
 		s.wake(k)
-		s.wake(k.pool())
 	}
+	s.window.Wake()
 	if s.window.Len() == 0 {
 		s.wake(key{})
 	}

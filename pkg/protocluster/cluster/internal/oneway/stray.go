@@ -19,6 +19,7 @@ import (
 const (
 	minPause, maxPause = 5 * time.Millisecond, 250 * time.Millisecond
 	maxFullPause       = time.Second // a whole kind can be full for long
+	maxFailingPause    = time.Minute // a start may be costly or have side effects
 
 	warnAfter    = 25 // failures in a row, which take a few seconds
 	warnInterval = 10 * time.Second
@@ -60,7 +61,7 @@ func (s *Sender) findHost(ctx context.Context, stray window.Stray[key]) (string,
 			return "", fmt.Errorf("cluster: this node is leaving, and no other member hosts kind %q: %w", k.id.Kind, actor.ErrNotDelivered)
 		}
 		if needsLookup {
-			if err := s.lookUp(ctx, k.id, failures); err != nil {
+			if err := s.lookUp(ctx, k, failures); err != nil {
 				return "", err
 			}
 		}
@@ -72,18 +73,39 @@ func (s *Sender) findHost(ctx context.Context, stray window.Stray[key]) (string,
 	return "", errStopped
 }
 
-// lookUp waits for id to become active, which is what ends a move. It returns only a permanent error, because the owner
-// takes the messages for a grain that is failing to start.
-func (s *Sender) lookUp(ctx context.Context, id identity, failures int) error {
-	err := s.LookUp(ctx, id)
+// lookUp waits for the grain of k to become active, which is what ends a move. It returns only a permanent error, because the owner
+// takes the messages for a grain that is failing to start, as long as it has room for such grains.
+func (s *Sender) lookUp(ctx context.Context, k key, failures int) error {
+	err := s.LookUp(ctx, k.id)
 	if err == nil || errors.Is(err, actor.ErrPermanent) {
 		return err
 	}
-	if failures >= warnAfter && s.warnedHeld.Allow(warnInterval) {
+
+	ownFault := s.IsOwnFault(err)
+	if (failures >= warnAfter || ownFault) && s.warnedHeld.Allow(warnInterval) {
 		s.System.Logger().Warn("cluster: one-way messages are waiting on this node, because no member takes them yet",
-			"identity", id.Text(), "cause", err)
+			"identity", k.id.Text(), "cause", err)
+	}
+	if ownFault {
+		s.anyFailing.Store(true)
+		s.update("", func() report {
+			s.window.MarkFailing(k)
+			return report{}
+		})
+		pause(ctx, failures, maxFailingPause)
 	}
 	return nil
+}
+
+// NeedsStart reports whether a grain of the given kind must start before this node accepts a message for it. That is so while the
+// messages for grains whose starts have failed use up their part of the window.
+func (s *Sender) NeedsStart(kind string) bool {
+	if !s.anyFailing.Load() {
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.window.Failing(kind) >= maxFailing
 }
 
 // mayBeHosted reports whether a member hosts kind, or is about to.

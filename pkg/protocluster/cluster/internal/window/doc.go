@@ -20,13 +20,15 @@
 //
 // # Memory
 //
-// The sender refuses messages beyond its [Limits]. A session remembers at most [MaxBatches] verdicts, and nothing about a grain
+// A message beyond the sender's [Limits] waits outside it, as a [Waiter]. A session remembers at most [MaxBatches] verdicts, and nothing about a grain
 // that it hasn't refused in one of them.
 //
 // # Files
 //
-//   - sender.go has the queues and their limits.
+//   - sender.go has the queues.
+//   - room.go has their limits, and the senders that wait for room.
 //   - line.go makes the batches for one host, and applies their verdicts.
 //   - session.go is the host's side.
 //   - explore_test.go and world_test.go enumerate short histories with losses, resets, moves, leaves and restarts.
+//   - room_test.go enumerates the orders in which senders wait, give up, reserve and get room.
 package window

@@ -10,11 +10,21 @@ import (
 	"github.com/protocluster/workshop/internal/soak"
 )
 
+// A model is a world whose histories explore can enumerate.
+type model interface {
+	fmt.Stringer
+	steps() []step
+	take(s step)
+	check()
+	finish()
+	fault() string // the first rule that has been broken, if any
+}
+
 // explore visits every state that start can reach, and checks that the sender can finish from each. A world can't be
 // copied, so it replays the choices that lead to a state.
-func explore(t *testing.T, start func() *world) {
+func explore(t *testing.T, start func() model) {
 	t.Helper()
-	replay := func(choices []byte) (w *world, history []string) {
+	replay := func(choices []byte) (w model, history []string) {
 		w = start()
 		for _, choice := range choices {
 			s := w.steps()[choice]
@@ -36,8 +46,8 @@ func explore(t *testing.T, start func() *world) {
 			}
 			w.finish()
 		}
-		if w.problem != "" {
-			t.Fatalf("%s, after: %s", w.problem, strings.Join(history, ", "))
+		if w.fault() != "" {
+			t.Fatalf("%s, after: %s", w.fault(), strings.Join(history, ", "))
 		}
 	}
 	t.Logf("%d states", len(seen))
@@ -57,7 +67,7 @@ func TestExplore(t *testing.T) {
 	}
 	for _, s := range sizes {
 		t.Run(fmt.Sprintf("%s with %d faults", s.script, s.faults), func(t *testing.T) {
-			explore(t, func() *world { return newWorld(s.script, s.faults, s.spoiled) })
+			explore(t, func() model { return newWorld(s.script, s.faults, s.spoiled) })
 		})
 	}
 }

@@ -31,6 +31,7 @@ type Batch[K comparable, M any] struct {
 type run[K comparable, M any] struct {
 	queue   *queue[K, M]
 	entries []entry[M]
+	pushed  bool // its entries may use the grain's reserve
 }
 
 type stage uint8
@@ -54,6 +55,17 @@ func (b *Batch[K, M]) All() iter.Seq2[K, M] {
 	}
 }
 
+// Pushed yields the grains whose messages in b may use their reserves, each with one of those messages.
+func (b *Batch[K, M]) Pushed() iter.Seq2[K, M] {
+	return func(yield func(K, M) bool) {
+		for _, r := range b.runs {
+			if r.pushed && !yield(r.queue.grain, r.entries[0].message) {
+				return
+			}
+		}
+	}
+}
+
 func (s *Sender[K, M]) lineTo(host string) *line[K, M] {
 	l := s.lines[host]
 	if l == nil {
@@ -71,13 +83,18 @@ func (l *line[K, M]) list(q *queue[K, M]) {
 
 // sendable returns the entries of q that may join a batch of l.
 func (l *line[K, M]) sendable(q *queue[K, M]) []entry[M] {
-	switch {
-	case q.line != l, q.refusal != nil:
+	if q.line != l || q.refusal != nil {
 		return nil
-	case q.credit > 0:
-		return q.entries[q.inFlight:min(q.credit, len(q.entries))]
 	}
-	return q.entries[q.inFlight:]
+
+	end := len(q.entries)
+	if q.credit > 0 {
+		end = min(end, q.credit)
+	}
+	if q.pushed > 0 { // a batch says so for all of a grain's messages or for none
+		end = min(end, q.pushed)
+	}
+	return q.entries[q.inFlight:max(end, q.inFlight)]
 }
 
 // Next begins an attempt to send a batch to host, and returns that batch, or nil if there is none to send. Each attempt
@@ -123,7 +140,7 @@ func (l *line[K, M]) fill(b *Batch[K, M], limit int) {
 			q.listed = nil
 		}
 		if n > 0 {
-			b.runs = append(b.runs, run[K, M]{q, entries[:n]})
+			b.runs = append(b.runs, run[K, M]{q, entries[:n], q.pushed > 0})
 			q.inFlight += n
 		}
 		if n < len(entries) {
@@ -186,6 +203,7 @@ func (s *Sender[K, M]) advance(q *queue[K, M], n int, refusal error, report *Rep
 		q.refusals = 0
 	}
 
+	s.noteRoom(q)
 	q.refusal, q.full = refusal, errors.Is(refusal, ErrFull)
 	if q.full {
 		q.credit = 1

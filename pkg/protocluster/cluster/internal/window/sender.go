@@ -1,6 +1,7 @@
 package window
 
 import (
+	"container/list"
 	"iter"
 	"maps"
 )
@@ -14,34 +15,15 @@ type Limits struct {
 	Flight    int // no batch is made while those for its host add up to this size
 }
 
-// share returns the size below which a queue may grow in a pool of the given size. In the pool's third quarter, that is a small part of
-// what is left there, so grains that are full leave room for those that keep up. The last quarter is for the first messages of queues.
-func (l Limits) share(pool int) int {
-	const parts = 64
-	if pool < l.Pool/2 {
-		return l.Queue
-	}
-	return (l.Pool*3/4 - pool) / parts
-}
-
-// A Destination says where a new queue begins. The queues with equal destinations form a pool, which they stay in. A kind
+// A Destination says where a new queue begins. The queues with equal destinations form a pool, which they stay in unless they are failing. A kind
 // that is stalled or a host that is unreachable therefore can't use up the room of others.
 type Destination struct {
 	Kind      string
 	Forwarded bool   // the messages were left behind by a move, for which the others may be waiting
 	Host      string // empty if it is unknown, which makes the queue a stray
+
+	failing bool // see Sender.MarkFailing
 }
-
-// An Admission is the result of [Sender.Add].
-type Admission uint8
-
-// The admissions. Only the first two add the message.
-const (
-	Opened   Admission = iota // it is the first message of a new queue
-	Appended                  // it follows others, whose host it shares
-	QueueFull
-	PoolFull
-)
 
 // A Sender holds messages of type M for grains of type K, until their hosts have taken them.
 type Sender[K comparable, M any] struct {
@@ -50,6 +32,10 @@ type Sender[K comparable, M any] struct {
 	lines  map[string]*line[K, M] // by host
 	pools  map[Destination]*pool  // none is empty
 	serial uint64                 // of the latest message
+
+	reserved map[K]int               // the sizes of the reservations for each grain; none is zero
+	waiting  map[place[K]]*list.List // of *Waiter[K]; none is empty
+	changed  []place[K]              // those that have waiters, and may have got room since the last Wake
 }
 
 type pool struct {
@@ -73,6 +59,9 @@ type queue[K comparable, M any] struct {
 	// credit limits inFlight once the grain has been full, and is zero until then. It starts at one and grows by the messages
 	// that are taken, like TCP's slow start, so the host refuses hardly more than it takes.
 	credit int
+	// pushed is the number of entries that may use the grain's reserve. Each message that is added with [InReserve] gives that right to the
+	// first entry without it, so the messages keep their order. It is at most len(entries).
+	pushed int
 }
 
 type entry[M any] struct {
@@ -106,45 +95,35 @@ type Rejection[M any] struct {
 // NewSender returns a sender that holds nothing.
 func NewSender[K comparable, M any](limits Limits) *Sender[K, M] {
 	return &Sender[K, M]{limits: limits, queues: make(map[K]*queue[K, M]), lines: make(map[string]*line[K, M]),
-		pools: make(map[Destination]*pool)}
+		pools: make(map[Destination]*pool), reserved: make(map[K]int), waiting: make(map[place[K]]*list.List)}
 }
 
-// Add appends m to the queue of grain, if there is room. It uses to only if it opens that queue. It also returns the
-// queue's host, which is empty for a stray.
-func (s *Sender[K, M]) Add(grain K, to Destination, m M, size int) (result Admission, host string) {
-	q, result := s.queues[grain], Appended
-	switch {
-	case q == nil && s.pools[to] != nil && s.pools[to].size >= s.limits.Pool:
-		return PoolFull, ""
-	case q == nil:
-		q, result = s.open(grain, to), Opened
-	case q.full || q.size >= s.limits.Queue:
-		return QueueFull, ""
-	case q.size >= s.limits.share(q.pool.size):
-		return PoolFull, ""
+// Add appends m to the queue of its grain, whatever the limits are. The argument fit is an earlier result of [Sender.Fit] for c.
+// Add reports whether it has opened that queue, and returns the queue's host, which is empty for a stray.
+func (s *Sender[K, M]) Add(c Claim[K], fit Fit, m M) (opened bool, host string) {
+	q := s.queues[c.Grain]
+	if opened = q == nil; opened {
+		q = s.open(c.Grain, c.To)
 	}
 
 	s.serial++
-	q.entries = append(q.entries, entry[M]{m, size, s.serial})
-	q.size += size
-	q.pool.size += size
+	q.entries = append(q.entries, entry[M]{m, c.Size, s.serial})
+	q.size += c.Size
+	q.pool.size += c.Size
+	if fit == InReserve {
+		q.pushed++
+	}
 
 	if q.line == nil {
-		return result, ""
+		return opened, ""
 	}
 	q.line.list(q)
-	return result, q.line.host
+	return opened, q.line.host
 }
 
 func (s *Sender[K, M]) open(grain K, to Destination) *queue[K, M] {
-	p := s.pools[to]
-	if p == nil {
-		p = &pool{key: to}
-		s.pools[to] = p
-	}
-	p.size += s.limits.QueueCost
-
-	q := &queue[K, M]{grain: grain, pool: p}
+	q := &queue[K, M]{grain: grain}
+	s.joinPool(q, to)
 	if to.Host != "" {
 		q.line = s.lineTo(to.Host)
 	}
@@ -152,9 +131,26 @@ func (s *Sender[K, M]) open(grain K, to Destination) *queue[K, M] {
 	return q
 }
 
+func (s *Sender[K, M]) joinPool(q *queue[K, M], to Destination) {
+	if s.pools[to] == nil {
+		s.pools[to] = &pool{key: to}
+	}
+	q.pool = s.pools[to]
+	q.pool.size += q.size + s.limits.QueueCost
+}
+
+func (s *Sender[K, M]) leavePool(q *queue[K, M]) {
+	q.pool.size -= q.size + s.limits.QueueCost
+	if q.pool.size == 0 {
+		delete(s.pools, q.pool.key)
+	}
+}
+
 // remove removes the first n entries of q, and q itself if that leaves none.
 func (s *Sender[K, M]) remove(q *queue[K, M], n int, report *Report[K, M]) {
 	report.Advanced = append(report.Advanced, q.grain)
+	s.noteRoom(q)
+	q.pushed = max(q.pushed-n, 0)
 	for _, e := range q.entries[:n] {
 		q.size -= e.size
 		q.pool.size -= e.size
@@ -166,9 +162,7 @@ func (s *Sender[K, M]) remove(q *queue[K, M], n int, report *Report[K, M]) {
 
 	report.Emptied = append(report.Emptied, q.grain)
 	delete(s.queues, q.grain)
-	if q.pool.size -= s.limits.QueueCost; q.pool.size == 0 {
-		delete(s.pools, q.pool.key)
-	}
+	s.leavePool(q)
 }
 
 // Route gives a host to the stray queue of grain.

@@ -9,41 +9,39 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/window"
 )
 
+// fill adds messages like c until there is no room, and returns their number.
+func fill[K comparable](s *window.Sender[K, int], c window.Claim[K]) (added int) {
+	for fit := s.Fit(c); fit != window.NoRoom; fit = s.Fit(c) {
+		s.Add(c, fit, 0)
+		added++
+	}
+	return added
+}
+
 func TestSender_KeepsRoomForOtherGrains(t *testing.T) {
 	s := window.NewSender[string, int](window.Limits{Queue: 4, Pool: 16, QueueCost: 1, Batch: 100, Flight: 100})
-	fill := func(grain string, to window.Destination) (added int, why window.Admission) {
-		for ; ; added++ {
-			if why, _ = s.Add(grain, to, 0, 1); why >= window.QueueFull {
-				return added, why
-			}
-		}
-	}
 	here := window.Destination{Kind: "cart", Host: "A"}
 	for _, row := range []struct {
 		grain string
 		to    window.Destination
 		want  int
-		why   window.Admission
 	}{
-		{"a", here, 4, window.QueueFull},
-		{"b", here, 2, window.PoolFull}, // the pool is now half full
-		{"c", here, 1, window.PoolFull},
-		{"d", here, 1, window.PoolFull},
-		{"e", here, 1, window.PoolFull},
-		{"f", here, 1, window.PoolFull},
-		{"g", here, 0, window.PoolFull},
-		{"h", window.Destination{Kind: "cart", Host: "B"}, 4, window.QueueFull},
-		{"i", window.Destination{Kind: "user", Host: "A"}, 4, window.QueueFull},
+		{"a", here, 4},
+		{"b", here, 2}, // the pool is now half full
+		{"c", here, 1},
+		{"d", here, 1},
+		{"e", here, 1},
+		{"f", here, 1},
+		{"g", here, 0},
+		{"h", window.Destination{Kind: "cart", Host: "B"}, 4},
+		{"i", window.Destination{Kind: "user", Host: "A"}, 4},
 	} {
-		added, why := fill(row.grain, row.to)
-		assert.Equal(t, row.want, added, row.grain)
-		assert.Equal(t, row.why, why, row.grain)
+		assert.Equal(t, row.want, fill(s, window.Claim[string]{Grain: row.grain, To: row.to, Size: 1}), row.grain)
 	}
 
 	report := s.Confirm("A", s.Next("A"), nil)
 	assert.Equal(t, []string{"a", "b", "c", "d", "e", "f", "i"}, report.Emptied)
-	added, _ := fill("g", here)
-	assert.Equal(t, 4, added)
+	assert.Equal(t, 4, fill(s, window.Claim[string]{Grain: "g", To: here, Size: 1}))
 }
 
 func TestSender_StartsSlowlyAfterAGrainWasFull(t *testing.T) {
@@ -56,14 +54,14 @@ func TestSender_StartsSlowlyAfterAGrainWasFull(t *testing.T) {
 		}
 		return b, messages
 	}
+	claim := window.Claim[string]{Grain: "a", To: window.Destination{Host: "A"}, Size: 1}
 	for m := range 10 {
-		s.Add("a", window.Destination{Host: "A"}, m, 1)
+		s.Add(claim, window.InRoom, m)
 	}
 	b, _ := next()
 	report := s.Confirm("A", b, window.Verdict{{Index: 1, Err: window.ErrFull}})
 	assert.Equal(t, []window.Stray[string]{{Grain: "a", Refusal: window.ErrFull, Refusals: 1}}, report.Strays)
-	admission, _ := s.Add("a", window.Destination{}, 10, 1)
-	assert.Equal(t, window.QueueFull, admission)
+	assert.Equal(t, window.NoRoom, s.Fit(claim))
 
 	s.Route("a", "A")
 	for _, want := range [][]int{{1}, {2, 3}, {4, 5, 6, 7}, {8, 9}} {
@@ -76,17 +74,31 @@ func TestSender_StartsSlowlyAfterAGrainWasFull(t *testing.T) {
 
 func TestSender_LetsAHealthyGrainSendManyMessagesBesideFullOnes(t *testing.T) {
 	s := window.NewSender[int, int](window.Limits{Queue: 4 << 20, Pool: 64 << 20, QueueCost: 4 << 10})
-	fill := func(grain, size int) (added int) {
-		for ; ; added++ {
-			if why, _ := s.Add(grain, window.Destination{Host: "A"}, 0, size); why >= window.QueueFull {
-				return added
-			}
-		}
-	}
+	to := window.Destination{Host: "A"}
 	for grain := range 50 {
-		fill(grain, 16<<10)
+		fill(s, window.Claim[int]{Grain: grain, To: to, Size: 16 << 10})
 	}
-	assert.Greater(t, fill(-1, 200), 500)
+	assert.Greater(t, fill(s, window.Claim[int]{Grain: -1, To: to, Size: 200}), 500)
+}
+
+func TestSender_AHolderNeverWaitsForReservationsAlone(t *testing.T) {
+	s := window.NewSender[string, int](window.Limits{Queue: 2, Pool: 100})
+	claim := window.Claim[string]{Grain: "a", Size: 2}
+	s.Reserve(claim)
+	assert.Equal(t, window.NoRoom, s.Fit(claim))
+	claim.Holder = true
+	assert.Equal(t, window.InRoom, s.Fit(claim))
+}
+
+func TestSender_CyclesCanAtMostDoubleAPool(t *testing.T) {
+	const pool, size = 64 << 20, 16 << 10
+	s := window.NewSender[int, int](window.Limits{Queue: 4 << 20, Pool: pool, QueueCost: 4 << 10, Batch: 64 << 10})
+	total := 0
+	for grain := range 20_000 {
+		total += size * fill(s, window.Claim[int]{Grain: grain, To: window.Destination{Host: "A"}, Size: size, InCycle: true})
+	}
+	assert.Greater(t, total, pool)
+	assert.Less(t, total, 2*pool)
 }
 
 func TestSession_RemembersNoMoreThanMaxBatches(t *testing.T) {

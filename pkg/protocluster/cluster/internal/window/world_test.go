@@ -15,6 +15,7 @@ type world struct {
 
 	sender   *Sender[string, int]
 	added    int
+	pushes   int // the messages that were added to the reserve, less those that a full grain has taken
 	strays   map[string]bool
 	session  [2]int  // the sender's session with each host
 	open     [2]bool // the host has issued that session
@@ -50,6 +51,7 @@ type attempt struct {
 	batch         *Batch[string, int]
 	header        Header
 	messages      []int
+	pushed        []string
 
 	arrived, answered, forgotten bool
 	verdict                      Verdict
@@ -65,6 +67,8 @@ func newWorld(script string, faults, spoiled int) *world {
 		strays: map[string]bool{}, owner: map[string]int{}, full: map[string]bool{}}
 }
 
+func (w *world) fault() string { return w.problem }
+
 func (w *world) grain(m int) string { return w.script[m : m+1] }
 
 // A step is something that can happen next. A fault uses up one of the world's faults.
@@ -79,7 +83,10 @@ func (w *world) steps() (steps []step) {
 	add := func(name string, do func()) { steps = append(steps, step{name, false, do}) }
 	fault := func(name string, do func()) { steps = append(steps, step{name, true, do}) }
 	if w.added < len(w.script) {
-		add("add", w.add)
+		add("add", func() { w.add(false) })
+		if w.sender.Fit(w.claim(false)) == NoRoom {
+			add("add in a cycle", func() { w.add(true) })
+		}
 	}
 	for h := range w.hosts {
 		add("send to "+hostName(h), func() { w.send(h) })
@@ -132,13 +139,25 @@ func (w *world) take(s step) {
 	s.do()
 }
 
-func (w *world) add() {
+func (w *world) claim(inCycle bool) Claim[string] {
 	g := w.grain(w.added)
-	switch result, _ := w.sender.Add(g, Destination{Host: hostName(w.owner[g])}, w.added, 1); {
-	case result == Opened || result == Appended:
-		w.added++
-	case !w.sender.Holds(g, w.sender.Mark()):
-		w.problem = "refused a message because of another grain"
+	return Claim[string]{Grain: g, To: Destination{Host: hostName(w.owner[g])}, Size: 1, InCycle: inCycle}
+}
+
+func (w *world) add(inCycle bool) {
+	c := w.claim(inCycle)
+	fit := w.sender.Fit(c)
+	if fit == NoRoom {
+		if !w.sender.Holds(c.Grain, w.sender.Mark()) {
+			w.problem = "refused a message because of another grain"
+		}
+		return
+	}
+
+	w.sender.Add(c, fit, w.added)
+	w.added++
+	if fit == InReserve {
+		w.pushes++
 	}
 }
 
@@ -158,6 +177,9 @@ func (w *world) send(h int) {
 	a := &attempt{host: h, session: w.session[h], batch: b, header: b.Header}
 	for _, m := range b.All() {
 		a.messages = append(a.messages, m)
+	}
+	for g := range b.Pushed() {
+		a.pushed = append(a.pushed, g)
 	}
 	w.attempts = append(w.attempts, a)
 }
@@ -181,8 +203,12 @@ func (w *world) arrive(a *attempt) {
 			return errSpoiled
 		case w.owner[g] != a.host:
 			return ErrElsewhere
-		case w.full[g]:
+		case w.full[g] && !slices.Contains(a.pushed, g):
 			return ErrFull
+		case w.full[g]:
+			if w.pushes--; w.pushes < 0 {
+				w.problem = "a full grain has taken more messages than were added to its reserve"
+			}
 		}
 		w.checkTake(m)
 		w.taken = append(w.taken, m)
@@ -318,7 +344,7 @@ func (w *world) finish() {
 			return
 		}
 		if w.added < len(w.script) {
-			w.add()
+			w.add(false)
 		}
 		for g := range w.strays {
 			w.route(g)
@@ -339,19 +365,19 @@ func (w *world) finish() {
 // String describes everything that the world's future depends on.
 func (w *world) String() string {
 	var s strings.Builder
-	fmt.Fprint(&s, w.faults, w.added, w.strays, w.session, w.open, w.hosts, w.owner["a"], w.full)
+	fmt.Fprint(&s, w.faults, w.added, w.pushes, w.strays, w.session, w.open, w.hosts, w.owner["a"], w.full)
 	fmt.Fprintf(&s, "%v %v", slices.Sorted(slices.Values(w.taken)), w.outcomes)
 	for _, group := range [][]*attempt{w.attempts, w.late} {
 		var all []string
 		for _, a := range group {
-			all = append(all, fmt.Sprint(a.host, a.session, a.header, a.messages, a.arrived, a.answered, a.forgotten, a.verdict))
+			all = append(all, fmt.Sprint(a.host, a.session, a.header, a.messages, a.pushed, a.arrived, a.answered, a.forgotten, a.verdict))
 		}
 		slices.Sort(all)
 		fmt.Fprint(&s, all)
 	}
 	for _, g := range slices.Sorted(maps.Keys(w.sender.queues)) {
 		q := w.sender.queues[g]
-		fmt.Fprint(&s, g, q.entries, q.inFlight, q.refusal, q.full, q.credit, hostOf(q.line), hostOf(q.listed))
+		fmt.Fprint(&s, g, q.entries, q.inFlight, q.refusal, q.full, q.credit, q.pushed, hostOf(q.line), hostOf(q.listed))
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.sender.lines)) {
 		l := w.sender.lines[name]
@@ -362,7 +388,7 @@ func (w *world) String() string {
 		for _, b := range l.batches {
 			fmt.Fprint(&s, b.Header, b.stage, b.reached, b.verdict)
 			for _, r := range b.runs {
-				fmt.Fprint(&s, r.entries)
+				fmt.Fprint(&s, r.entries, r.pushed)
 			}
 		}
 	}

@@ -9,7 +9,9 @@ import (
 
 const mib = 1 << 20
 
-func fits(r *grains.Room, c grains.Claim) bool { return !r.Exceeds(c) && !r.FullFor(c) }
+func fits(r *grains.Room, c grains.Claim) bool {
+	return !c.ExceedsMailbox() && !r.Exceeds(c) && !r.FullFor(c)
+}
 
 func TestRoom_Limits(t *testing.T) {
 	for name, row := range map[string]struct {
@@ -18,15 +20,21 @@ func TestRoom_Limits(t *testing.T) {
 		claim    grains.Claim
 		want     bool
 	}{
-		"up to its own limit":      {mib, 0, grains.Claim{Size: 1, Held: mib - 1}, true},
-		"past its own limit":       {mib, 0, grains.Claim{Size: 2, Held: mib - 1}, false},
-		"a large first message":    {mib, 0, grains.Claim{Size: 2 * mib}, true},
-		"forwarded, past that":     {mib, 0, grains.Claim{Size: mib, Held: mib, Forwarded: true}, true},
-		"forwarded, past twice it": {mib, 0, grains.Claim{Size: 2 * mib, Held: mib, Forwarded: true}, false},
-		"a full kind":              {mib, 256 * mib, grains.Claim{Size: 1}, false},
-		"forwarded to a full kind": {mib, 256 * mib, grains.Claim{Size: 1, Forwarded: true}, true},
-		"a raised limit":           {128 * mib, 256 * mib, grains.Claim{Size: 1, Held: 64 * mib}, true},
-		"no limit":                 {math.MaxInt, 1 << 30, grains.Claim{Size: 1, Held: 1 << 30}, true},
+		"below its own limit":            {mib, 0, grains.Claim{Held: mib - 1}, true},
+		"at its own limit":               {mib, 0, grains.Claim{Held: mib}, false},
+		"in a cycle, past that":          {mib, 0, grains.Claim{Held: mib*3/2 - 1, Access: grains.InCycle}, true},
+		"in a cycle, half as much again": {mib, 0, grains.Claim{Held: mib * 3 / 2, Access: grains.InCycle}, false},
+		"forwarded, past that":           {mib, 0, grains.Claim{Held: 2*mib - 1, Access: grains.Forwarded}, true},
+		"forwarded, at twice it":         {mib, 0, grains.Claim{Held: 2 * mib, Access: grains.Forwarded}, false},
+		"promised":                       {mib, 1 << 40, grains.Claim{Held: 1 << 30, Access: grains.Promised}, true},
+		"a full kind":                    {mib, 256 * mib, grains.Claim{}, false},
+		"in a cycle of a full kind":      {mib, 256 * mib, grains.Claim{Access: grains.InCycle}, true},
+		"forwarded to a full kind":       {mib, 256 * mib, grains.Claim{Access: grains.Forwarded}, true},
+		"a raised limit":                 {128 * mib, 256 * mib, grains.Claim{Held: 64 * mib}, true},
+		"no limit":                       {math.MaxInt, 1 << 30, grains.Claim{Held: 1 << 30}, true},
+		"a full mailbox":                 {mib, 0, grains.Claim{Queued: 1, MailboxLimit: 1}, false},
+		"in a cycle of full mailboxes":   {mib, 0, grains.Claim{Queued: 1, MailboxLimit: 1, Access: grains.InCycle}, true},
+		"forwarded to a full mailbox":    {mib, 0, grains.Claim{Queued: 9, MailboxLimit: 1, Access: grains.Forwarded}, true},
 	} {
 		r := &grains.Room{MaxBytes: row.maxBytes}
 		r.Add(row.used)
@@ -40,7 +48,7 @@ func TestRoom_LongBacklogsLeaveRoomForShortOnes(t *testing.T) {
 	const size = 16 << 10
 	r := &grains.Room{MaxBytes: grains.DefaultMaxBytes}
 	fill := func() (held int64) {
-		for ; fits(r, grains.Claim{Size: size, Held: held}); held += size {
+		for ; fits(r, grains.Claim{Held: held}); held += size {
 			r.Add(size)
 		}
 		return held

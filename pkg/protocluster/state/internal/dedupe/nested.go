@@ -50,6 +50,13 @@ func (r *KeyedRequest) HandlerContext(ctx actor.Context) actor.Context {
 	return actor.Internal(bridge.Key{}).WithValues(ctx, &callsContext{ctx, &r.nested})
 }
 
+// NoteSend records that a one-way message of the request leaves. Another run would send it again.
+func (r *KeyedRequest) NoteSend() {
+	r.nested.mu.Lock()
+	defer r.nested.mu.Unlock()
+	r.nested.unsafeToRepeat = true
+}
+
 // MarkAnswered records that the request has succeeded. It will not run again, so later calls need no derived keys.
 func (r *KeyedRequest) MarkAnswered() { r.nested.answered.Store(true) }
 

@@ -157,7 +157,12 @@ func TestTemporaryError_AfterAnEffect(t *testing.T) {
 			}
 			ctx.Respond(outcome)
 		}},
-		{name: "a one-way message", stored: true, handle: func(c *checkout, ctx actor.Context) {
+		{name: "a one-way message that a request releases", stored: true, taken: 1, handle: func(c *checkout, ctx actor.Context) {
+			assert.NoError(t, cluster.Send(ctx, cluster.FromContext(ctx), cluster.Identity{Kind: "hall", Identity: "1"}, "take"))
+			call(ctx, "count", cluster.Idempotent())
+			ctx.Respond(c.outcome())
+		}},
+		{name: "a one-way message that is dropped", handle: func(c *checkout, ctx actor.Context) {
 			assert.NoError(t, cluster.Send(ctx, cluster.FromContext(ctx), cluster.Identity{Kind: "hall", Identity: "2"}, "take"))
 			ctx.Respond(c.outcome())
 		}},

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/dedupe"
@@ -123,6 +124,9 @@ func (sf *stepFinisher) classifyAnswer() {
 		sf.facts.Answer = commit.Filtered
 	}
 	if s.keyed != nil {
+		if !sf.facts.Answer.Failure() && sf.replier.countSends(s) > 0 {
+			s.keyed.NoteSend()
+		}
 		s.keyed.DescribeCalls(&sf.facts, sf.safeToRepeat)
 		if unclassified := sf.facts.Answer; unclassified == commit.Error || unclassified == commit.Temporary {
 			sf.facts.Answer = s.keyed.Classify(s.ctx, sf.answerError(), unclassified)
@@ -253,6 +257,11 @@ func (sf *stepFinisher) addResults(e *batchEntry, plan commit.Plan) {
 	refusedToStart := !s.savesOnReturn && !sf.savesManually
 	if published := sf.replier.takePublished(s, 0); !revealsUndone && !refusedToStart {
 		e.published = published
+	}
+	if sends := sf.replier.takeSends(s); plan.KeepChanges && !refusedToStart {
+		e.sends = sends
+	} else {
+		sf.replier.endSends(sends, func(m grains.HeldSend) { m.Drop(nil) })
 	}
 
 	ownResult := result{request: s.request, outcome: plan.Outcome, cause: sf.recordFailure()}

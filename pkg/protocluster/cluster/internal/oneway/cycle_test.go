@@ -1,0 +1,212 @@
+package oneway_test
+
+import (
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
+	"github.com/protocluster/workshop/pkg/protocluster/testkit"
+)
+
+// A web is a kind of grains that pass pages on. The first byte of a page is the number of hops that it has left.
+type web struct {
+	next  map[cluster.Identity][]cluster.Identity // each gets a copy
+	delay map[cluster.Identity]time.Duration      // beyond a millisecond for each page
+
+	sent, handled, failed atomic.Int64
+	longestFailure        atomic.Int64
+	lastError             atomic.Pointer[error]
+}
+
+const pageSize = 4 << 10
+
+func page(hops byte) *wrapperspb.BytesValue {
+	body := make([]byte, pageSize)
+	body[0] = hops
+	return wrapperspb.Bytes(body)
+}
+
+func (w *web) receive(ctx actor.Context) {
+	p, ok := ctx.Message().(*wrapperspb.BytesValue)
+	if !ok {
+		return
+	}
+	self, _ := cluster.IdentityOf(ctx)
+	<-time.After(time.Millisecond + w.delay[self])
+	defer w.handled.Add(1)
+	if p.GetValue()[0] == 0 {
+		return
+	}
+
+	for _, to := range w.next[self] {
+		began := time.Now()
+		if err := cluster.Send(ctx, cluster.FromContext(ctx), to, page(p.GetValue()[0]-1)); err != nil {
+			w.failed.Add(1)
+			w.lastError.Store(&err)
+			w.longestFailure.Store(max(w.longestFailure.Load(), int64(time.Since(began))))
+		} else {
+			w.sent.Add(1)
+		}
+	}
+}
+
+// flood sends pages to each of ids from its own goroutine, and waits until all pages have been handled.
+func (w *web) flood(t *testing.T, from *cluster.Cluster, ids []cluster.Identity, pages int, hops byte) {
+	t.Helper()
+	var producers sync.WaitGroup
+	for _, id := range ids {
+		producers.Go(func() {
+			ctx := within(t, 5*time.Minute)
+			for range pages {
+				assert.NoError(t, cluster.Send(ctx, from, id, page(hops)))
+				w.sent.Add(1)
+			}
+		})
+	}
+	producers.Wait()
+	advanceUntil(2*time.Minute, func() bool { return w.handled.Load() == w.sent.Load() })
+	assert.Equal(t, w.sent.Load(), w.handled.Load(), "pages handled")
+}
+
+func (w *web) requireNoFailure(t *testing.T) {
+	t.Helper()
+	if err := w.lastError.Load(); err != nil {
+		t.Fatalf("%d sends of handlers have failed: %v", w.failed.Load(), *err)
+	}
+}
+
+// forEachWeb runs f with each sort of limit and state, on one member and on two.
+func forEachWeb(t *testing.T, f func(t *testing.T, c *testkit.Cluster, w *web, members int)) {
+	t.Helper()
+	const limit = 16
+	for _, variant := range []string{"bytes", "mailbox", "durable", "batched"} {
+		for members := 1; members <= 2; members++ {
+			t.Run(fmt.Sprint(variant, " on ", members), func(t *testing.T) {
+				w := &web{next: map[cluster.Identity][]cluster.Identity{}, delay: map[cluster.Identity]time.Duration{}}
+				props, opts := actor.PropsFromFunc(w.receive), []cluster.KindOption{cluster.WithMaxQueuedBytes(limit * pageSize)}
+				switch variant {
+				case "mailbox":
+					props, opts = props.With(actor.WithMailboxLimit(limit)), nil
+				case "durable", "batched":
+					props = actor.PropsFromFunc(func(ctx actor.Context) {
+						w.receive(ctx)
+						*state.Of[int](ctx)++
+					})
+					opts = append(opts, state.Durable(memory.New(), state.Type[int]{}))
+				}
+				if variant == "batched" {
+					opts = append(opts, state.BatchCommits())
+				}
+				run(t, members, []cluster.Kind{cluster.NewKind("web", props, opts...)}, func(t *testing.T, c *testkit.Cluster) {
+					f(t, c, w, members)
+				})
+			})
+		}
+	}
+}
+
+func TestCycle_Drains_Slow(t *testing.T) {
+	for _, length := range []int{1, 2, 5} {
+		t.Run(fmt.Sprint(length, " grains"), func(t *testing.T) {
+			forEachWeb(t, func(t *testing.T, c *testkit.Cluster, w *web, members int) {
+				ring := spread(c, "web", length, members)
+				for i, id := range ring {
+					w.next[id] = []cluster.Identity{ring[(i+1)%length]}
+				}
+				w.flood(t, c.Node(0).Cluster, ring, 600/length, 3)
+				w.requireNoFailure(t)
+			})
+		})
+	}
+}
+
+// The grains that feed the cycle are full too, but must leave its reserve alone.
+func TestCycle_DrainsBehindFullGrains(t *testing.T) {
+	forEachWeb(t, func(t *testing.T, c *testkit.Cluster, w *web, members int) {
+		ids := spread(c, "web", 4, members)
+		a, b, feeders := ids[0], ids[1], ids[2:]
+		w.next[a], w.next[b] = []cluster.Identity{b}, []cluster.Identity{a}
+		w.next[feeders[0]], w.next[feeders[1]] = []cluster.Identity{a}, []cluster.Identity{b}
+		w.flood(t, c.Node(0).Cluster, feeders, 100, 3)
+		w.requireNoFailure(t)
+	})
+}
+
+func TestCycle_FailsQuicklyIfItGrows_Slow(t *testing.T) {
+	for _, length := range []int{1, 2} {
+		t.Run(fmt.Sprint(length, " grains"), func(t *testing.T) {
+			forEachWeb(t, func(t *testing.T, c *testkit.Cluster, w *web, members int) {
+				ring := spread(c, "web", length, members)
+				for i, id := range ring {
+					w.next[id] = []cluster.Identity{ring[(i+1)%length], ring[(i+1)%length]}
+				}
+				w.flood(t, c.Node(0).Cluster, ring, 1, 12)
+
+				require.NotNil(t, w.lastError.Load())
+				require.ErrorIs(t, *w.lastError.Load(), actor.ErrOverloaded)
+				assert.Less(t, time.Duration(w.longestFailure.Load()), 3*time.Second)
+			})
+		})
+	}
+}
+
+func TestPipeline_IsSlowedByItsLastStage_Slow(t *testing.T) {
+	const pages, last = 250, 100 * time.Millisecond
+	forEachWeb(t, func(t *testing.T, c *testkit.Cluster, w *web, members int) {
+		ids := spread(c, "web", 3, members)
+		w.next[ids[0]], w.next[ids[1]], w.delay[ids[2]] = ids[1:2], ids[2:], last
+
+		began, ctx := time.Now(), within(t, time.Hour)
+		for range pages {
+			require.NoError(t, cluster.Send(ctx, c.Node(0).Cluster, ids[0], page(2)))
+			w.sent.Add(1)
+		}
+		assert.Greater(t, time.Since(began), pages*last/4, "the producer's time")
+
+		w.flood(t, nil, nil, 0, 0)
+		w.requireNoFailure(t)
+		assert.EqualValues(t, 3*pages, w.handled.Load())
+	})
+}
+
+// A grain answers a request, and tells its caller something with Send, as the guide on deadlocks advises.
+func TestCycle_CalleeSendsToItsFullCaller(t *testing.T) {
+	const orders = 200
+	for members := 1; members <= 2; members++ {
+		var order, stock cluster.Identity
+		var told atomic.Int64
+		kind := cluster.NewKind("shop", actor.PropsFromFunc(func(ctx actor.Context) {
+			switch ctx.Message() {
+			case "order":
+				<-time.After(time.Millisecond)
+				_, err := cluster.Request[string](ctx, cluster.FromContext(ctx), stock, "reserve")
+				assert.NoError(t, err)
+			case "reserve":
+				assert.NoError(t, cluster.Send(ctx, cluster.FromContext(ctx), order, "low"))
+				ctx.Respond("reserved")
+			case "low":
+				told.Add(1)
+			}
+		}, actor.WithMailboxLimit(8)))
+
+		run(t, members, []cluster.Kind{kind}, func(t *testing.T, c *testkit.Cluster) {
+			ids := spread(c, "shop", 2, members)
+			order, stock = ids[0], ids[1]
+			for range orders {
+				require.NoError(t, cluster.Send(t.Context(), c.Node(0).Cluster, order, "order"))
+			}
+			testkit.Advance(3 * time.Second)
+			assert.EqualValues(t, orders, told.Load())
+		})
+	}
+}
