@@ -41,6 +41,7 @@ type Parcel struct {
 	Reply          bool          // whether the target is a future
 	Meta           *actor.Meta
 	Lend           func(n int) *[]byte // allocates buffers for large messages; may be nil
+	Term           uint64              // of the topic that sends it, or zero; see grains.TermKey
 
 	typ     string
 	payload []byte
@@ -61,6 +62,17 @@ func (p *Parcel) Pack(types *Types, buf *[]byte, message any, limit int) (err er
 	if cap(p.payload) <= BatchBytes {
 		*buf = p.payload
 	}
+	return p.measure(types, message, limit)
+}
+
+// Share is like Pack, but uses the payload of message instead of a copy. The copies of a publication would otherwise each have one.
+func (p *Parcel) Share(types *Types, message *Raw, limit int) error {
+	p.typ, p.payload = message.Type, slices.Clip(message.Payload)
+	return p.measure(types, message, limit)
+}
+
+// measure sets the size of p, which holds the encoding of message, and returns an error if the receiver would reject it.
+func (p *Parcel) measure(types *Types, message any, limit int) error {
 	valid := utf8.ValidString(p.Target) && utf8.ValidString(p.Sender)
 	p.size = Overhead + len(p.typ) + len(p.Target) + len(p.Sender) + len(p.payload)
 	headers := p.headers()
