@@ -192,7 +192,7 @@ func (n *node) lacksLease(kind string) bool {
 // newSender returns the node's sender, which uses the directory only once it has a message.
 func (n *node) newSender(ctx context.Context) *oneway.Sender {
 	return oneway.NewSender(ctx, oneway.Config{
-		System: n.system, Remote: n.remote, Roster: n.roster, Counters: n.stats,
+		System: n.system, Remote: n.remote, Roster: n.roster, Counters: n.stats, Missed: &inspect.Of(n.cluster).MissedPublications,
 		Route: func(ctx context.Context, id activation.Identity) string {
 			pid, _ := n.directory.Destination(ctx, id)
 			return pid.Address

@@ -24,24 +24,28 @@ const (
 )
 
 var (
-	errLeft    = errors.New("pubsub: the node that held the publications has left")
-	errRetired = errors.New("pubsub: no member hosts the subscriber's kind; if you have removed it, call UnsubscribeIdentity")
+	errLeft     = errors.New("pubsub: the node that held the publications has left")
+	errRemoved  = errors.New("pubsub: the topic's member was removed from the cluster")
+	errUnhosted = errors.New("pubsub: no member hosts the subscriber's kind; if you have removed it, run the admin command drop -kind")
 )
 
 // local is this package's part of one node. It owns the work that outlives an activation, and is safe for concurrent use.
 type local struct {
 	node    *cluster.Cluster
 	tasks   *background.Tasks // a leaving node waits for them
+	ended   context.Context   //nolint:containedctx // like those of tasks, but canceled
 	leaving atomic.Bool
 	lost    atomic.Int64 // the messages for virtual actors that were given up since then
 
 	published  *outbox  // has the handlers' publications, once their changes are saved
 	registries sync.Map // the topic of each *registry that has subscribers, until it has handed them over
 	holders    holders
+	pumps      sync.Map // its keys are each *outbox that has queues for virtual actors
 	lastHosted sync.Map // for each kind, the time.Time at which the last view that had it was replaced
 
-	loadFailure atomic.Pointer[loadFailure] // the latest of any registry, unless one has succeeded since
-	warned      logs.Throttle               // about members with different stores
+	loadFailure  atomic.Pointer[loadFailure] // the latest of any registry, unless one has succeeded since
+	warned       logs.Throttle               // about members with different stores
+	warnedOfKind sync.Map                    // a *logs.Throttle for each kind that has had no host
 
 	spawn  sync.Once
 	hubPID atomic.Pointer[actor.PID] // nil until the node subscribes
@@ -52,8 +56,10 @@ type localKey struct{}
 // localOf returns the local part of c, or an error if c is not running.
 func localOf(c *cluster.Cluster) (*local, error) {
 	l, err := c.Internal(bridge.Key{}).Attach(localKey{}, func(node context.Context) grains.Attachment {
-		l := &local{node: c, tasks: background.NewTasks(node), holders: holders{of: make(map[cluster.Identity]int)}}
-		l.published = newOutbox(l, &misses{node: c})
+		ended, cancel := context.WithCancel(node)
+		cancel()
+		l := &local{node: c, tasks: background.NewTasks(node), ended: ended, holders: holders{of: make(map[cluster.Identity]int)}}
+		l.published = newOutbox(l, "")
 		return l
 	})
 	if err != nil {
@@ -80,19 +86,34 @@ func (l *local) isRetired(kind string) bool {
 	return !ok || time.Since(last.(time.Time)) > retiredAfter
 }
 
-// handOver runs f in the background, and makes the next activation of id wait for it. If this node no longer starts
-// work, it calls f at once, with a context that is done.
-func (l *local) handOver(ctx context.Context, id cluster.Identity, f func(ctx context.Context)) {
+// warnOfUnhosted warns that the publications of a topic wait for a kind that has no host.
+func (l *local) warnOfUnhosted(kind, topic string) {
+	if warned, _ := l.warnedOfKind.LoadOrStore(kind, new(logs.Throttle)); warned.(*logs.Throttle).Allow(warnEvery) {
+		l.node.System().Logger().Warn("pubsub: publications are waiting for subscribers", "kind", kind, "topic", topic, "error", errUnhosted)
+	}
+}
+
+// wakePumps makes the outboxes look at the queues that wait for a host.
+func (l *local) wakePumps() {
+	for o := range l.pumps.Range {
+		o.(*outbox).wake()
+	}
+}
+
+// run runs f in the background. If this node no longer starts work, it calls f at once, with a context that is done.
+func (l *local) run(what string, f func(ctx context.Context)) {
+	if l.tasks.Go(what, f) == nil {
+		f(l.ended)
+	}
+}
+
+// handOver is like run, but makes the next activation of id wait for f.
+func (l *local) handOver(id cluster.Identity, f func(ctx context.Context)) {
 	release := l.holders.add(id)
-	run := func(ctx context.Context) {
+	l.run("handover", func(ctx context.Context) {
 		defer release()
 		f(ctx)
-	}
-	if l.tasks.Go("handover", run) == nil {
-		done, cancel := context.WithCancel(ctx)
-		cancel()
-		run(done)
-	}
+	})
 }
 
 // deliver sends a control message to id, and repeats it until it is answered or can't be.
@@ -116,6 +137,7 @@ func (l *local) Finish(ctx context.Context) {
 	defer cancel()
 
 	l.leaving.Store(true)
+	l.wakePumps()
 	_ = l.tasks.Finish(limited) // Stop reports what is lost
 	_ = l.tasks.Stop(ctx)
 	if hub := l.hubPID.Load(); hub != nil {
@@ -126,6 +148,7 @@ func (l *local) Finish(ctx context.Context) {
 // Stop implements grains.Attachment.
 func (l *local) Stop(ctx context.Context) error {
 	l.leaving.Store(true)
+	l.wakePumps()
 	err := l.tasks.Stop(ctx)
 	if lost := l.lost.Load(); lost > 0 {
 		return fmt.Errorf("pubsub: lost %d one-way messages with publications, because no member took them in time; see the log", lost)

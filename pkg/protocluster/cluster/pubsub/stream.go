@@ -43,56 +43,75 @@ func (o *outbox) streamTo(relay subscriber) *stream {
 }
 
 // sendAhead sends p, which is about to join q, unless it has to wait for its turn. The caller must hold o.mu.
-func (o *outbox) sendAhead(relay subscriber, q *queue, p *publication) {
+func (o *outbox) sendAhead(q *queue, p *publication) {
 	hasRoom := len(q.messages) < maxQueued && q.bytes < maxAheadBytes
-	if !hasRoom || len(q.ahead) < len(q.messages) || o.follows(relay) {
+	if !hasRoom || len(q.ahead) < len(q.messages) || o.follows(q.to) || o.isRevoked() {
 		return
 	}
-	s := o.streamTo(relay)
-	batch := &clusterpb.RelayBatch{Stream: s.id, Number: s.first + uint64(len(q.ahead)), Publications: []*clusterpb.Publication{p.encoded}}
-	q.ahead = append(q.ahead, o.local.node.System().RequestFuture(relay.pid(), batch, relayTTL))
+	s := o.streamTo(q.to)
+	batch := &clusterpb.RelayBatch{Stream: s.id, Number: s.first + uint64(len(q.ahead)), Member: o.member,
+		Publications: []*clusterpb.Publication{p.encoded}}
+	q.ahead = append(q.ahead, o.local.node.System().RequestFuture(q.to.pid(), batch, relayTTL))
 }
 
 // nextReply returns the reply that confirms the first n of the waiting publications. It sends them, unless they have been sent ahead.
-func (o *outbox) nextReply(relay subscriber, q *queue, waiting []*publication) (reply *actor.Future, n int) {
+func (o *outbox) nextReply(q *queue, waiting []*publication) (reply *actor.Future, n int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if len(q.ahead) > 0 {
 		return q.ahead[0], 1
 	}
 
-	s := o.streamTo(relay)
-	batch, size := &clusterpb.RelayBatch{Stream: s.id, Number: s.first}, 0
+	s := o.streamTo(q.to)
+	batch, size := &clusterpb.RelayBatch{Stream: s.id, Number: s.first, Member: o.member}, 0
 	for i, p := range waiting {
 		if size += p.size(); i > 0 && size > maxBatch {
 			break
 		}
 		batch.Publications = append(batch.Publications, p.encoded)
 	}
-	return o.local.node.System().RequestFuture(relay.pid(), batch, relayTTL), len(batch.Publications)
+	return o.local.node.System().RequestFuture(q.to.pid(), batch, relayTTL), len(batch.Publications)
 }
 
 // rewind makes the publications of q leave again. If the relay has found a gap before the first, because earlier ones were given
 // up, they start a new stream.
-func (o *outbox) rewind(relay subscriber, q *queue, gap bool) {
+func (o *outbox) rewind(q *queue, gap bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	q.ahead = nil
 	if gap {
-		delete(o.streams, relay)
+		delete(o.streams, q.to)
+	}
+}
+
+// drain sends the messages of a relay's queue in order, until it is empty.
+func (o *outbox) drain(ctx context.Context, q *queue) {
+	for waiting := o.advance(q, 0); len(waiting) > 0; {
+		for len(o.backlogs()) > 0 && o.isFollowing(q.to) && ctx.Err() == nil {
+			background.Sleep(ctx, retryDelay)
+		}
+
+		n, err := o.deliverBatch(ctx, q, waiting)
+		if err != nil {
+			o.drop(q.to, n, err)
+		}
+		waiting = o.advance(q, n)
 	}
 }
 
 // deliverBatch repeats the first of the waiting publications of q until the relay confirms them.
 // It returns how many have been confirmed or given up, which may be the whole queue.
-func (o *outbox) deliverBatch(ctx context.Context, relay subscriber, q *queue, waiting []*publication) (int, error) {
+func (o *outbox) deliverBatch(ctx context.Context, q *queue, waiting []*publication) (int, error) {
 	for began := time.Now(); ; {
-		reply, n := o.nextReply(relay, q, waiting)
+		if o.isRevoked() {
+			return o.queued(q.to), errRemoved
+		}
+		reply, n := o.nextReply(q, waiting)
 		taken, err := reply.Wait(ctx)
 		if taken == true {
 			return n, nil
 		}
-		o.rewind(relay, q, err == nil)
+		o.rewind(q, err == nil)
 
 		patience := relayTTL
 		if o.local.leaving.Load() {
@@ -101,11 +120,11 @@ func (o *outbox) deliverBatch(ctx context.Context, relay subscriber, q *queue, w
 		switch {
 		case err == nil:
 		case q.dismissed.Load(), errors.Is(err, actor.ErrNoActor): // nobody is subscribed there any more
-			return o.queued(relay), nil
+			return o.queued(q.to), nil
 		case isFinal(err):
 			return n, err
 		case time.Since(began) >= patience, !background.Sleep(ctx, retryDelay):
-			return o.queued(relay), err
+			return o.queued(q.to), err
 		}
 	}
 }

@@ -25,7 +25,7 @@ func (k key) target(p *wire.Parcel) string {
 func (c *channel) encode(b *batch) []byte {
 	defer c.encoder.Reset()
 	for k, p := range b.All() {
-		if p.Size() > c.limit {
+		if p.Size() > c.limit || c.isRevoked(p) {
 			p = c.placeholder(p)
 		}
 		own := *p // Add may take the payload from its argument
@@ -37,8 +37,8 @@ func (c *channel) encode(b *batch) []byte {
 	return encoded
 }
 
-// placeholder stands in for a message that is too large for the member, and would keep its batch from arriving. It has no
-// type, so the member rejects it when its turn comes.
+// placeholder stands in for a message that is revoked, or is too large for the member and would keep its batch from arriving.
+// It has no type, so the member rejects it when its turn comes.
 func (c *channel) placeholder(p *wire.Parcel) *wire.Parcel {
 	empty := &wire.Parcel{Target: p.Target}
 	_ = empty.Pack(c.Remote.Types(), new([]byte), new(wire.Raw), c.limit) // an identity is far shorter than any limit

@@ -39,6 +39,7 @@ func (s *Sender) pack(ctx context.Context, k key, to *actor.PID, e actor.Envelop
 	if err != nil {
 		return Message{}, err
 	}
+	p.Term = termOf(ctx, e)
 
 	from := activation.Of(ctx)
 	claim := window.Claim[key]{Grain: k, Size: p.Size() + grains.MessageCost, InCycle: from != nil && from.InCycle(),

@@ -133,7 +133,7 @@ func (r *Receiver) answer(from string, sends *clusterpb.Sends, reader *wire.Read
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	in := intake{Receiver: r, from: from, pushed: sends.GetPushed()}
+	in := intake{Receiver: r, from: from, pushed: sends.GetPushed(), removed: r.Roster.Excludes(sends.GetMember())}
 	verdict, ok := s.Receive(window.Header{Number: sends.GetNumber(), Floor: sends.GetFloor()}, arrivals, in.take)
 	if !ok {
 		return &clusterpb.SendsReply{Outcome: clusterpb.SendsReply_OUT_OF_ORDER}
@@ -145,6 +145,7 @@ func (r *Receiver) answer(from string, sends *clusterpb.Sends, reader *wire.Read
 type intake struct {
 	*Receiver
 	from     string
+	removed  bool     // the sender has lost its topics, or has only just joined
 	pushed   []string // the targets whose reserves it may use
 	admitted string   // the target of the previous message, if Takes has allowed it
 	id       identity // of that target
@@ -174,6 +175,9 @@ func (in *intake) queue(a arrival) error {
 		return a.err
 	}
 	grain, forwarded := strings.CutPrefix(a.To, forwardedPrefix)
+	if in.removed && !forwarded && isPublication(a.Envelope) {
+		return window.ErrElsewhere
+	}
 	if a.To != in.admitted {
 		id, ok := activation.ParseGrain(grain)
 		if !ok {

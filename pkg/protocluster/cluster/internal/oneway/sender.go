@@ -56,6 +56,7 @@ type Config struct {
 	Remote   *remote.Remote
 	Roster   *roster.Roster
 	Counters *inspect.Counters
+	Missed   *atomic.Uint64 // counts the publications that are dropped
 
 	// Route returns the address of the member that probably hosts id, or "". It does not block.
 	Route func(ctx context.Context, id identity) string
@@ -85,8 +86,9 @@ type Sender struct {
 	mu       sync.Mutex
 	window   *window.Sender[key, *wire.Parcel]
 	authors  authors
-	channels map[string]*channel   // by address; there is one for each host that the window has messages for
-	watchers map[key]chan struct{} // each is closed when its queue shrinks; that of the zero key, when the window is empty
+	channels map[string]*channel            // by address; there is one for each host that the window has messages for
+	watchers map[key]chan struct{}          // each is closed when its queue shrinks; that of the zero key, when the window is empty
+	unhosted map[string][]window.Stray[key] // by kind; see awaitHost
 	cycles   cycles
 	stopped  bool
 }
@@ -97,7 +99,8 @@ func NewSender(ctx context.Context, config Config) *Sender {
 	return &Sender{Config: config, tasks: background.NewTasks(ctx), filter: filter{seed: maphash.MakeSeed()},
 		authors: authors{byID: make(map[identity]*author), spans: make(map[key][]span)},
 		window:  window.NewSender[key, *wire.Parcel](limits), channels: make(map[string]*channel), watchers: make(map[key]chan struct{}),
-		cycles: cycles{waits: make(map[identity]identity), overflows: make(map[identity]bool)}}
+		cycles:   cycles{waits: make(map[identity]identity), overflows: make(map[identity]bool)},
+		unhosted: make(map[string][]window.Stray[key])}
 }
 
 // Holds reports whether any of this node's own messages for id is unconfirmed. It usually takes no lock if none is.

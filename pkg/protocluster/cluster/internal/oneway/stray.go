@@ -37,6 +37,10 @@ func pause(ctx context.Context, failures int, limit time.Duration) bool {
 func (s *Sender) adopt(stray window.Stray[key]) bool {
 	return !s.stopped && s.tasks.Go("route", func(ctx context.Context) {
 		address, err := s.findHost(ctx, stray)
+		if errors.Is(err, errUnhosted) {
+			s.awaitHost(ctx, stray)
+			return
+		}
 		if err == nil {
 			err = s.route(stray.Grain, address)
 		}
@@ -46,7 +50,8 @@ func (s *Sender) adopt(stray window.Stray[key]) bool {
 	}) != nil
 }
 
-// findHost returns the address to which the messages of stray should go next. It fails only if they must be given up.
+// findHost returns the address to which the messages of stray should go next. They must be given up if it fails, unless
+// the error is errUnhosted.
 func (s *Sender) findHost(ctx context.Context, stray window.Stray[key]) (string, error) {
 	k, failures, limit := stray.Grain, stray.Refusals, maxFullPause
 	needsLookup := false
@@ -59,6 +64,9 @@ func (s *Sender) findHost(ctx context.Context, stray window.Stray[key]) (string,
 	for ; pause(ctx, failures, limit); failures++ {
 		if s.closing.Load() && !s.mayBeHosted(k.id.Kind) {
 			return "", fmt.Errorf("cluster: this node is leaving, and no other member hosts kind %q: %w", k.id.Kind, actor.ErrNotDelivered)
+		}
+		if !s.isListed(k.id.Kind) {
+			return "", errUnhosted
 		}
 		if needsLookup {
 			if err := s.lookUp(ctx, k, failures); err != nil {
@@ -142,7 +150,7 @@ func (s *Sender) drop(k key, why error) {
 
 // reportRejected publishes dead letters for messages that were meant for the member at address.
 func (s *Sender) reportRejected(address string, rejected []window.Rejection[*wire.Parcel]) {
-	for _, r := range rejected {
+	for _, r := range s.countRevoked(rejected) {
 		e, raw := s.envelope(r.Message), r.Message.Raw()
 		var err error
 		if e.Message, err = s.Remote.Types().Decode(raw.Type, raw.Payload); err != nil {
