@@ -70,7 +70,8 @@ func features(quick bool) []feature {
 	}
 	model := projection{events: bench.Pick(quick, 3000, 50_000)}
 	stream := export{lines: 5000}
-	topic := fanOut{subscribers: 300}
+	topic := fanOut{subscribers: 300, burst: 200}
+	wide := fanOut{subscribers: bench.Pick(quick, 400, 4000), burst: 2, padding: 10_000, remote: true}
 	rest := idle{each: 100, grains: bench.Pick(quick, 2, 50), seconds: bench.Pick(quick, 1, 10)}
 	return []feature{
 		{name: "projection", title: "Projection into a table", gauges: []gauge{cpuPer("event")},
@@ -81,6 +82,8 @@ func features(quick bool) []feature {
 			baseline: "net/http", library: stream.library, plain: stream.plain, duration: duration},
 		{name: "pubsub", title: "Pub/sub to 300 grains", gauges: []gauge{cpuPer("delivery")},
 			baseline: "channel", library: topic.library, plain: topic.plain, duration: duration},
+		{name: "pubsub-remote", title: fmt.Sprintf("Pub/sub of 10 kB to %d remote grains", wide.subscribers),
+			gauges: []gauge{cpuPer("delivery")}, baseline: "channel", library: wide.library, plain: wide.plain, duration: duration},
 		scheduling(300), scheduling(3000),
 		{name: "idle", title: fmt.Sprintf("Idle member with %d schedules", rest.grains*rest.each), gauges: []gauge{tripsPer(1, "second")},
 			baseline: "pgx", library: rest.library, plain: rest.plain, stored: true, countsTrips: true, maxRounds: 2},

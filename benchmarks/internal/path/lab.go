@@ -28,6 +28,8 @@ type lab struct {
 	store *postgres.Store
 	trips atomic.Int64 // the writes to the connections of pool
 
+	agent *test.InMemAgent // connects the members if there is no database; nil until one joins
+
 	releases []func() error // called in reverse order by close
 }
 
@@ -94,7 +96,10 @@ func (l *lab) close() (err error) {
 
 // join starts a member. If there is a database, it is the provider, as in the template service.
 func (l *lab) join(ctx context.Context, kinds ...cluster.Kind) (_ *cluster.Cluster, err error) {
-	var provider cluster.Provider = test.NewTestProvider(test.NewInMemAgent())
+	if l.agent == nil {
+		l.agent = test.NewInMemAgent()
+	}
+	var provider cluster.Provider = test.NewTestProvider(l.agent)
 	if l.store != nil {
 		if provider, err = l.store.Provider(ctx); err != nil {
 			return nil, err

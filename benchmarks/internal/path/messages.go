@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strconv"
+	"strings"
 	"sync"
 
 	"github.com/protocluster/workshop/benchmarks/internal/path/internal/gen/shoppb"
@@ -99,12 +100,15 @@ func (e export) plain(_ context.Context, l *lab) (job, error) {
 }
 
 // fanOut publishes a burst of messages in each step, and waits until every subscriber has received them.
-type fanOut struct{ subscribers int }
-
-const burst = 200
+type fanOut struct {
+	subscribers, burst int
+	padding            int  // the bytes that are added to each message
+	remote             bool // the library's subscribers are on a second member
+}
 
 // A subscriber checks the order of its messages.
 type subscriber struct {
+	burst     int32
 	received  int32
 	misplaced bool
 	reports   chan<- bool // receives misplaced at the end of each burst; has room for all subscribers
@@ -113,7 +117,7 @@ type subscriber struct {
 func (s *subscriber) take(line *shoppb.Line) {
 	s.received++
 	s.misplaced = s.misplaced || line.GetNumber() != s.received
-	if line.GetNumber()%burst == 0 {
+	if line.GetNumber()%s.burst == 0 {
 		s.reports <- s.misplaced
 	}
 }
@@ -125,11 +129,13 @@ func (s *subscriber) Receive(ctx actor.Context) {
 }
 
 func (f fanOut) job(reports <-chan bool, publish func(ctx context.Context, line *shoppb.Line) error) job {
-	published := 0
-	return job{units: f.subscribers * burst, step: func(ctx context.Context) error {
-		for range burst {
+	published, padding := 0, strings.Repeat(" ", f.padding)
+	return job{units: f.subscribers * f.burst, step: func(ctx context.Context) error {
+		for range f.burst {
 			published++
-			if err := publish(ctx, numberedLine(published)); err != nil {
+			line := numberedLine(published)
+			line.Text += padding
+			if err := publish(ctx, line); err != nil {
 				return err
 			}
 		}
@@ -150,8 +156,15 @@ func (f fanOut) job(reports <-chan bool, publish func(ctx context.Context, line 
 func (f fanOut) library(ctx context.Context, l *lab) (job, error) {
 	const kind, topic = "subscriber", "lines"
 	reports := make(chan bool, f.subscribers)
-	props := actor.PropsFromProducer(func() actor.Actor { return &subscriber{reports: reports} })
-	node, err := l.join(ctx, pubsub.Kind(), cluster.NewKind(kind, props))
+	props := actor.PropsFromProducer(func() actor.Actor { return &subscriber{burst: int32(f.burst), reports: reports} })
+	kinds := []cluster.Kind{pubsub.Kind(), cluster.NewKind(kind, props)}
+	if f.remote {
+		if _, err := l.join(ctx, kinds[1]); err != nil {
+			return job{}, err
+		}
+		kinds = kinds[:1]
+	}
+	node, err := l.join(ctx, kinds...)
 	if err != nil {
 		return job{}, err
 	}
@@ -168,7 +181,7 @@ func (f fanOut) plain(_ context.Context, l *lab) (job, error) {
 	for i := range channels {
 		channels[i] = make(chan *shoppb.Line, 64)
 		reading.Go(func() {
-			s := subscriber{reports: reports}
+			s := subscriber{burst: int32(f.burst), reports: reports}
 			for line := range channels[i] {
 				s.take(line)
 			}
