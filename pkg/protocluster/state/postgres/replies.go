@@ -34,7 +34,7 @@ type replyKeysQuery struct {
 
 // ReplyKeys implements [driver.EffectStore].
 func (s *Store) ReplyKeys(ctx context.Context, id cluster.Identity, now time.Time, limit int) ([]driver.Reply, error) {
-	if ahead := readAheadOf(ctx, s, id); ahead != nil && ahead.hasKeys && limit == prefetch.Limit {
+	if ahead := readAheadOf(ctx, s, id); ahead != nil && ahead.hasKeys && limit == prefetch.Limit && !now.Before(ahead.keysAt) {
 		return ahead.keys, nil // Load has read them, and some may have expired since
 	}
 	return s.replyKeys.Do(ctx, id, replyKeysQuery{now, limit})

@@ -23,15 +23,17 @@ const (
 	compareEvery = 10 * time.Second
 )
 
-// A Clock keeps a member whose wall clock is wrong away from its state stores. The members judge stored times by their
-// own clocks, so such a member would delete idempotency keys that have not expired, and deliver calls that are not due.
+// A Clock tells the time by which a member writes and judges stored times. That is its wall clock, unless that is wrong. A member that
+// used a wrong one would delete idempotency keys that have not expired, and deliver calls that are not due.
 //
-// It compares the clock with the database's and those of up to panelSize other members with state: when the member joins, every
-// compareEvery, and before the member uses a store after a jump. Another member counts only if its own clock has won and has not
+// It compares the wall clock with the database's and those of up to panelSize other members with state, in a [vote]: when the member
+// joins, every compareEvery, and after a jump. Another member counts only if its own clock has won and has not
 // jumped since, so the members of one machine can't confirm each other's jump. With SQLite, which has no clock, they follow
 // their machine's, as they must after it has slept.
 //
-// Invariant: [Clock.Admit] returns nil only if the clock has won a [vote], and has not jumped since.
+// Handlers read the wall clock too, so a member that loses steps aside if the winners can take over its kinds.
+//
+// Invariant: once a vote has been decided, [Clock.Now] follows the clock that won the last one. It ignores any jump since.
 type Clock struct {
 	Config
 
@@ -39,16 +41,16 @@ type Clock struct {
 	began  time.Time
 	skew   atomic.Pointer[func() time.Duration] // added to the wall clock; nil until Enable
 	state  *latest.Value[clockState]            // only holdVote replaces it
-	jumps  chan struct{}                        // signals that Admit has noticed a jump
 	warned logs.Throttle
 }
 
 // A clockState is the result of the comparisons so far. A witness is a member or database that takes part in one.
 type clockState struct {
 	origin   time.Time // what the wall clock would have shown at Clock.began; a jump changes it
-	lastJump time.Time // when the clock last jumped, or Clock.began
+	winner   time.Time // the origin of the clock that has won; zero until a vote has been decided
+	lastJump time.Time // when the wall clock last jumped, or Clock.began
 	status   clockStatus
-	reason   error // why the clock is wrong, or why it is undecided, if that is known
+	reason   error // why the wall clock is wrong, or why it is undecided, if that is known
 }
 
 type clockStatus uint8
@@ -56,11 +58,12 @@ type clockStatus uint8
 const (
 	clockUndecided clockStatus = iota // no witness has answered since the start or the last jump
 	clockTrusted
+	clockWrongButNeeded // it has lost, but the winners cannot take over the member's kinds
 	clockWrong
 )
 
 func newClock(c Config, stores []store) *Clock {
-	return &Clock{Config: c, stores: stores, began: time.Now(), state: latest.New(clockState{}), jumps: make(chan struct{}, 1)}
+	return &Clock{Config: c, stores: stores, began: time.Now(), state: latest.New(clockState{})}
 }
 
 // Enable must precede the other methods, and reports whether the member has to use them. It doesn't if it has no store, or
@@ -74,19 +77,28 @@ func (c *Clock) Enable(skew func() time.Duration) bool {
 		skew = func() time.Duration { return 0 }
 	}
 	c.skew.Store(&skew)
-	c.state.Store(clockState{origin: c.origin(), lastJump: c.began})
+	c.state.Store(clockState{origin: c.origin(time.Now()), lastJump: c.began})
 	return len(c.stores) > 0
 }
 
 // wall returns what the wall clock shows at now.
 func (c *Clock) wall(now time.Time) time.Time { return now.Round(0).Add((*c.skew.Load())()) }
 
-func (c *Clock) origin() time.Time {
-	now := time.Now()
-	return c.wall(now).Add(-now.Sub(c.began))
+func (c *Clock) origin(now time.Time) time.Time { return c.wall(now).Add(-now.Sub(c.began)) }
+
+func (c *Clock) hasJumped(s clockState, now time.Time) bool {
+	return c.origin(now).Sub(s.origin).Abs() >= minJump
 }
 
-func (c *Clock) hasJumped(s clockState) bool { return c.origin().Sub(s.origin).Abs() >= minJump }
+// Now returns the time on the winning clock. The result has a monotonic reading only if it comes from the wall clock.
+func (c *Clock) Now() time.Time {
+	now := time.Now()
+	s, _ := c.state.Load()
+	if s.winner.IsZero() || s.status == clockTrusted && !c.hasJumped(s, now) {
+		return now.Add((*c.skew.Load())())
+	}
+	return s.winner.Add(now.Sub(c.began))
+}
 
 // Wrong returns why this member has to step aside, or nil.
 func (c *Clock) Wrong() error {
@@ -96,20 +108,11 @@ func (c *Clock) Wrong() error {
 	return nil
 }
 
-// Admit returns nil if the member may call a store. After a jump, it waits for the next vote. Its error matches
-// [actor.ErrNotDelivered].
+// Admit returns nil if the member may call a store. It waits until a vote has been decided. Its error matches [actor.ErrNotDelivered].
 func (c *Clock) Admit(ctx context.Context) error {
 	for {
 		s, changed := c.state.Load()
-		switch {
-		case s.status == clockWrong:
-			return fmt.Errorf("%w: %w", actor.ErrNotDelivered, s.reason)
-		case c.hasJumped(s):
-			select {
-			case c.jumps <- struct{}{}:
-			default:
-			}
-		case s.status == clockTrusted:
+		if !s.winner.IsZero() {
 			return nil
 		}
 
@@ -129,8 +132,8 @@ func (c *Clock) Admit(ctx context.Context) error {
 func (c *Clock) Start(ctx context.Context) error {
 	members := c.panel()
 	c.holdVote(ctx, members)
-	if err := c.Wrong(); err != nil {
-		return err
+	if s, _ := c.state.Load(); s.status == clockWrong || s.status == clockWrongButNeeded {
+		return s.reason
 	}
 	c.Tasks.Go("clock", func(ctx context.Context) { c.watch(ctx, members) })
 	return nil
@@ -143,7 +146,6 @@ func (c *Clock) watch(ctx context.Context, members []roster.Member) {
 	for compared := time.Now(); ; {
 		select {
 		case <-tick.C:
-		case <-c.jumps:
 		case <-ctx.Done():
 			return
 		}
@@ -151,9 +153,13 @@ func (c *Clock) watch(ctx context.Context, members []roster.Member) {
 		s, _ := c.state.Load()
 		panel := c.panel()
 		samePanel := slices.EqualFunc(panel, members, func(a, b roster.Member) bool { return a.ID == b.ID })
-		if s.status != clockTrusted || c.hasJumped(s) || !samePanel || time.Since(compared) >= compareEvery {
+		if s.status != clockTrusted || c.hasJumped(s, time.Now()) || !samePanel || time.Since(compared) >= compareEvery {
 			c.holdVote(ctx, panel)
 			members, compared = panel, time.Now()
+		}
+		if next, _ := c.state.Load(); next.status == clockWrongButNeeded && s.status != next.status {
+			c.System.Logger().Warn("cluster: this member's clock is wrong, and no other can take over; "+
+				"judging stored times by the winning clock until it is corrected", "cause", next.reason)
 		}
 	}
 }
@@ -161,9 +167,9 @@ func (c *Clock) watch(ctx context.Context, members []roster.Member) {
 // holdVote holds a vote among this member, the given ones and the stores, and records its result.
 func (c *Clock) holdVote(ctx context.Context, members []roster.Member) {
 	s, _ := c.state.Load()
-	if c.hasJumped(s) {
-		s.origin, s.lastJump = c.origin(), time.Now()
-		if s.status != clockWrong { // a wrong clock stays so until it wins a vote
+	if c.hasJumped(s, time.Now()) {
+		s.origin, s.lastJump = c.origin(time.Now()), time.Now()
+		if s.status == clockTrusted { // a wrong clock stays so until it wins a vote
 			s.status, s.reason = clockUndecided, nil
 		}
 		c.state.Store(s)
@@ -171,23 +177,36 @@ func (c *Clock) holdVote(ctx context.Context, members []roster.Member) {
 
 	v := vote{trusted: s.status == clockTrusted, steadyFor: time.Since(s.lastJump)}
 	c.collect(ctx, &v, members)
-	if ctx.Err() != nil || c.hasJumped(s) {
+	if ctx.Err() != nil || c.hasJumped(s, time.Now()) {
 		return
 	}
 
-	s.origin = c.origin()
+	s.origin = c.origin(time.Now())
 	noWitnessAnswered := len(v.readings) == 0 && len(v.silent) > 0
 	if s.status != clockTrusted && noWitnessAnswered {
 		// A member that has stepped aside returns, since its view may be too old to name a witness.
 		s.status, s.reason = clockUndecided, v.silent[0]
 	} else if majority := v.outvotedBy(); majority != nil {
-		s.status = clockWrong
+		s.status, s.winner = clockWrongButNeeded, s.follow(majority)
+		if c.canTakeOver(membersOf(majority)) {
+			s.status = clockWrong
+		}
 		s.reason = fmt.Errorf("%w: %s; synchronize the clocks, for example with NTP", grains.ErrWrongClock, describe(majority))
 	} else {
-		s.status, s.reason = clockTrusted, nil
+		s.status, s.winner, s.reason = clockTrusted, s.origin, nil
 		c.warnOfStores(v.readings)
 	}
 	c.state.Store(s)
+}
+
+// follow returns the origin of the clocks that have outvoted the member's. It keeps the last winner's if that agrees with them all, so
+// that neither the order nor the delay of their answers moves the time.
+func (s clockState) follow(majority []reading) time.Time {
+	last := reading{offset: s.winner.Sub(s.origin)}
+	if s.winner.IsZero() || slices.ContainsFunc(majority, func(r reading) bool { return !r.agreesWith(last) }) {
+		return s.origin.Add(majority[0].offset)
+	}
+	return s.winner
 }
 
 // warnOfStores warns of a database whose clock has lost the vote, because it cannot step aside.
@@ -204,7 +223,7 @@ func (c *Clock) warnOfStores(readings []reading) {
 // confirm each other's jump. The clock of a member without state is never trusted.
 func (c *Clock) answerTimeRequest() *clusterpb.ContractReply {
 	s, _ := c.state.Load()
-	if s.status != clockTrusted || c.hasJumped(s) {
+	if s.status != clockTrusted || c.hasJumped(s, time.Now()) {
 		return new(clusterpb.ContractReply)
 	}
 	return &clusterpb.ContractReply{ClockMs: c.wall(time.Now()).UnixMilli(), SteadyNs: int64(time.Since(s.lastJump))}

@@ -40,7 +40,7 @@ const (
 )
 
 // Reach makes this member step aside while the others cannot dial it, it alone cannot reach a state store, or
-// its clock is wrong.
+// its clock is wrong and others can take over.
 type Reach struct {
 	Config
 	Sealed Sealed
@@ -56,6 +56,7 @@ type Sealed interface {
 	Voters() []string
 	ReadsStore(ctx context.Context) bool
 	StayOut(out bool)
+	FollowViews(ctx context.Context)
 	StepAside(ctx context.Context)
 	Forfeit(ctx context.Context)
 	StepBack()
@@ -92,10 +93,10 @@ func (r *Reach) Watch(ctx context.Context) {
 		r.System.Logger().Warn(leaving, "address", r.Roster.Self().Address, "cause", cause)
 		r.Roster.Become(roster.Joining)
 		r.Sealed.StepAside(ctx)
-		if !background.Sleep(ctx, rest) {
+		r.waitAside(ctx, cause, rest)
+		if ctx.Err() != nil {
 			return
 		}
-		r.Access.awaitReturn(ctx)
 		r.Sealed.StayOut(false)
 		_ = r.verdict(ctx, false) // always nil when waiting for recovery
 		if r.Prove(ctx) != nil {
@@ -106,6 +107,21 @@ func (r *Reach) Watch(ctx context.Context) {
 		back, rest = time.Now(), min(2*rest, maxStepAside)
 		r.System.Logger().Info(returning, "address", r.Roster.Self().Address)
 	}
+}
+
+// waitAside waits for rest, and then until [Access.Lost] returns nil or ctx is done. A member whose clock is wrong follows the views
+// meanwhile, so that its callers still find the hosts, and its votes the winners.
+func (r *Reach) waitAside(ctx context.Context, cause error, rest time.Duration) {
+	var following sync.WaitGroup
+	defer following.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if errors.Is(cause, grains.ErrWrongClock) {
+		following.Go(func() { r.Sealed.FollowViews(ctx) })
+	}
+
+	background.Sleep(ctx, rest)
+	r.Access.awaitReturn(ctx)
 }
 
 // forfeit gets this member removed from the view if it cannot leave, as when the database that it has lost also holds the view. It

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// ErrWrongClock means that a member has not called a store, because the other clocks have outvoted its own.
+// ErrWrongClock means that the other clocks have outvoted a member's own.
 var ErrWrongClock = errors.New("this member's clock is wrong")
 
 // StateKey is the key of the [Persistence] of a kind, in its props and so in the contexts of its handlers.

@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/digest"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
 // This file describes a request with an idempotency key, and encodes the row that stores its reply. The caller has chosen the key, or
@@ -22,6 +22,7 @@ import (
 
 // A KeyedRequest is one request with an idempotency key.
 type KeyedRequest struct {
+	client     *storecall.Client
 	key, alias string       // see KeysOf
 	row        driver.Reply // as it is stored, but without the payload
 
@@ -32,12 +33,12 @@ type KeyedRequest struct {
 	erased         bool // the identity was erased while the request was in progress
 }
 
-// NewKeyedRequest describes the request of ctx, which has a key and is addressed to id. It also returns what sort of key that is.
-func NewKeyedRequest(ctx actor.Context, id cluster.Identity, retention time.Duration) (*KeyedRequest, commit.Arrival) {
-	r := new(KeyedRequest)
+// NewKeyedRequest describes the request of ctx, which has a key and is addressed to client. It also returns what sort of key that is.
+func NewKeyedRequest(ctx actor.Context, client *storecall.Client, retention time.Duration) (*KeyedRequest, commit.Arrival) {
+	r := &KeyedRequest{client: client}
 	arrival := commit.RetriedKey
 	r.key, r.alias = KeysOf(ctx.Envelope().Meta.Header)
-	r.nested.id = id
+	r.nested.id = client.ID()
 	r.nested.request = r
 	switch ctx.Header(grains.Generated) {
 	case "": // the caller has chosen the key
@@ -52,15 +53,15 @@ func NewKeyedRequest(ctx actor.Context, id cluster.Identity, retention time.Dura
 		r.keyOwner = ctx.Header(grains.PrincipalHeader)
 	}
 	r.row.Key = digest.Of([]byte(r.key))
-	r.row.Expires = keyExpiry(ctx, arrival, retention).Truncate(time.Millisecond)
+	r.row.Expires = keyExpiry(ctx, arrival, retention, client.Now()).Truncate(time.Millisecond)
 	return r, arrival
 }
 
 // Keys returns the request's key and its alias; see [KeysOf].
 func (r *KeyedRequest) Keys() (key, alias string) { return r.key, r.alias }
 
-// Expires returns the time until which the reply is kept.
-func (r *KeyedRequest) Expires() time.Time { return r.row.Expires }
+// Expired reports whether the reply no longer has to be kept.
+func (r *KeyedRequest) Expired() bool { return r.row.Expires.Before(r.client.Now()) }
 
 // IsRepeatOf reports whether r, the request of ctx, is the same request as first, which has the same key and is in progress.
 func (r *KeyedRequest) IsRepeatOf(ctx actor.Context, first *KeyedRequest) bool {
@@ -93,10 +94,13 @@ func KeysOf(header map[string]string) (key, alias string) {
 }
 
 // keyExpiry returns when the key of the request of ctx expires. No key expires while its call can be retried.
-func keyExpiry(ctx actor.Context, arrival commit.Arrival, retention time.Duration) time.Time {
+func keyExpiry(ctx actor.Context, arrival commit.Arrival, retention time.Duration, now time.Time) time.Time {
 	deadline, limited := ctx.Deadline()
+	if limited {
+		deadline = now.Add(time.Until(deadline)) // its own date may be from a clock that was wrong
+	}
 	if !limited || arrival == commit.CallerKey {
-		if retained := time.Now().Add(retention); retained.After(deadline) {
+		if retained := now.Add(retention); retained.After(deadline) {
 			return retained
 		}
 	} else if header := ctx.Header(grains.Expires); header != "" { // a derived key lasts as long as the key it came from

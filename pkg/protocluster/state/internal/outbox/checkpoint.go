@@ -47,7 +47,7 @@ func (m *method) loadCheckpoint(ctx context.Context) (r checkpoint) {
 		return err
 	})
 	err := json.Unmarshal(stored.State.JSON, &r) // fails if there is none
-	if fromWrongClock := time.Until(r.LastStart) > time.Minute; err != nil || fromWrongClock {
+	if fromWrongClock := r.LastStart.Sub(m.now()) > time.Minute; err != nil || fromWrongClock {
 		r = checkpoint{}
 	}
 	r.version = stored.Version
@@ -66,7 +66,7 @@ func (m *method) updateCheckpoint(ctx context.Context, r *checkpoint, lastStart 
 
 	r.Paused = paused
 	if was.Paused && !paused {
-		r.Resumed = time.Now()
+		r.Resumed = m.now()
 	}
 	if r.LastStart.Equal(was.LastStart) && r.Paused == was.Paused {
 		return true

@@ -139,7 +139,7 @@ func (mp *memberPermits) applyGrants(pending []*permit, grants []ledger.Grant) (
 			pm.err = errNoRoom
 		case !pm.freed:
 			mp.held[pm] = true
-			mp.lastStart = timers.Later(mp.lastStart, pm.startAt)
+			mp.lastStart = timers.Later(mp.lastStart, mp.now().Add(grants[i].Wait))
 			started = append(started, pm.ID)
 			if !pm.Invited {
 				mp.unqueued++

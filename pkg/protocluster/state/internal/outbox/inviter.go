@@ -103,7 +103,7 @@ func (iv *inviter) passEvents(planner *dispatch.Planner) {
 	iv.events = nil
 	iv.mu.Unlock()
 	for _, e := range events {
-		e(planner, time.Now())
+		e(planner, iv.now())
 	}
 	planner.OnMembersChanged(*iv.viewChangedAt.Load())
 	if isAsync {
@@ -121,7 +121,7 @@ func (iv *inviter) run(ctx context.Context) {
 
 	iv.ledgerWriter.refresh()
 	saved := iv.loadCheckpoint(ctx)
-	planner := dispatch.NewPlanner(iv.limit, iv.groupOf, saved.LastStart, time.Now())
+	planner := dispatch.NewPlanner(iv.limit, iv.groupOf, saved.LastStart, iv.now())
 	var (
 		paused   bool
 		pauseErr error // why paused is unknown
@@ -146,7 +146,7 @@ func (iv *inviter) run(ctx context.Context) {
 		}
 
 		mustNotInvite := paused || iv.isWindingDown() || pauseErr != nil
-		action := planner.Next(time.Now(), mustNotInvite)
+		action := planner.Next(iv.now(), mustNotInvite)
 		iv.ledgerWriter.setWaiting(paused || planner.HasWaitingCalls())
 		switch a := action.(type) {
 		case dispatch.Read:
@@ -158,7 +158,7 @@ func (iv *inviter) run(ctx context.Context) {
 		case dispatch.Release:
 			iv.release(ctx, a.Call)
 		case dispatch.Wait:
-			iv.waitForEvent(ctx, min(time.Until(a.Until), refreshEvery-time.Since(refreshedAt)))
+			iv.waitForEvent(ctx, min(a.Until.Sub(iv.now()), refreshEvery-time.Since(refreshedAt)))
 		case dispatch.Stop:
 			iv.reportEmpty()
 			return
@@ -250,7 +250,7 @@ func (iv *inviter) readQueue(ctx context.Context, planner *dispatch.Planner, r d
 		h := &holds[i]
 		calls[i] = dispatch.Call{ID: h.ID, Receiver: h.To.Identity, Queued: h.Queued, Wake: h.Wake}
 	}
-	planner.OnRead(time.Now(), r, calls)
+	planner.OnRead(iv.now(), r, calls)
 }
 
 func (iv *inviter) receiverOf(c dispatch.Call) cluster.Identity {
@@ -348,6 +348,6 @@ func (iv *inviter) warnIfSilent(ctx context.Context, c dispatch.Call, err error)
 func (iv *inviter) release(ctx context.Context, c dispatch.Call) {
 	_ = iv.callStore(ctx, func(ctx context.Context) error { // on error, the inviter finds the call again
 		h := driver.Hold{ID: c.ID, Wake: c.Wake}
-		return iv.backend.Store.Release(ctx, h, time.Now().Truncate(time.Millisecond))
+		return iv.backend.Store.Release(ctx, h, iv.now().Truncate(time.Millisecond))
 	})
 }

@@ -45,8 +45,8 @@ func (s *sweeper) ageWithoutQueueing(ctx context.Context, h scan.Head, age time.
 	}
 
 	q := s.queues[h.To.Kind]
-	if time.Since(q.checkedAt) >= queueCheckEvery {
-		q.checkedAt = time.Now()
+	if s.now().Sub(q.checkedAt) >= queueCheckEvery {
+		q.checkedAt = s.now()
 		s.callStore(ctx, func(ctx context.Context) error {
 			queued, err := s.store.QueuedMethods(ctx, h.To.Kind)
 			if len(queued) > 0 {
@@ -56,7 +56,7 @@ func (s *sweeper) ageWithoutQueueing(ctx context.Context, h scan.Head, age time.
 		})
 		s.queues[h.To.Kind] = q
 	}
-	return min(age, time.Since(q.seenAt))
+	return min(age, s.now().Sub(q.seenAt))
 }
 
 // isStuck reports whether the receiver of h has been nudged about it several times since it became deliverable.

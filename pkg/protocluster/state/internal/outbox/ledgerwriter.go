@@ -250,7 +250,7 @@ func (w *ledgerWriter) writeOnce(ctx context.Context, changes []ledgerChange) ([
 func (w *ledgerWriter) apply(changes []ledgerChange, inMemory bool) (next ledger.Ledger, grants [][]ledger.Grant, changed bool) {
 	next = w.ledger.Clone()
 	grants = make([][]ledger.Grant, len(changes))
-	now := w.clock.Stamp(&next, time.Now().Round(0))
+	now := w.clock.Stamp(&next, w.now().Round(0))
 	changed = w.freeDeparted(&next)
 	if inMemory && !w.isLeader() {
 		// This copy lacks the other members' permits, so it may grant only the claims that the leader has invited.

@@ -9,6 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
 )
@@ -34,7 +35,7 @@ func (in *Inbox) claimWithoutQueueing(ctx actor.Context, p *Attempt) bool {
 	if !in.claimPermit(ctx, p) {
 		return false
 	}
-	p.startedUnqueuedAt = p.permit.startAt
+	p.startedUnqueuedAt = inspect.Of(in.client.Node()).Adjust(p.permit.startAt)
 	return true
 }
 
@@ -125,7 +126,7 @@ func (in *Inbox) saveQueuedCalls() bool {
 
 	for i := range holds {
 		if holds[i].Queued.IsZero() { // the dispatcher expects a hold to appear soon after this time
-			holds[i].Queued = time.Now().Truncate(time.Millisecond)
+			holds[i].Queued = in.client.Now().Truncate(time.Millisecond)
 		}
 	}
 	err := in.saveHolds(holds...)
@@ -207,7 +208,8 @@ func (in *Inbox) enqueueInvited(ctx actor.Context, h *driver.Hold, pauseEnded ti
 	r := rowOf(&h.Message)
 	r.Queued = h.Queued
 	r.Crashes = h.Crashes
-	p.call = callOf(callOf(r).AfterPause(pauseEnded))
+	now := in.client.Now()
+	p.call = callOf(callOf(r, now).AfterPause(pauseEnded), now)
 
 	p.invited = true
 	p.dispatcher = ctx.Sender()
@@ -266,7 +268,8 @@ func (in *Inbox) dequeueStashed(p *Attempt) {
 	if !p.countedAsCrash && p.call.Row().Queued.IsZero() {
 		return
 	}
-	p.call = callOf(p.call.Stash(time.Now()))
+	now := in.client.Now()
+	p.call = callOf(p.call.Stash(now), now)
 	if in.saveHolds(applyRow(p.Message, p.call.Row())) == nil {
 		p.countedAsCrash = false
 	}

@@ -85,7 +85,7 @@ func (s *sweeper) repeatLost(ctx context.Context) {
 
 	deadline := time.Now().Add(sweepEvery / 2)
 	for id, lost := range s.lost {
-		if r := s.receivers[id]; r != nil && !r.isIdle(time.Now()) {
+		if r := s.receivers[id]; r != nil && !r.isIdle(s.now()) {
 			continue
 		}
 		if !s.awaitRoom(ctx, deadline) {

@@ -24,7 +24,7 @@ var errHandlerAbandoned = errors.New("the actor stopped before the handler had f
 
 // Record returns what a step of p must add to its transaction: the ID of a row to delete, and a placeholder to add. Either may
 // be missing. The argument erases reports whether the step erases the identity.
-func (p *Attempt) Record(record commit.Record, erases bool) (consumed string, placeholder *driver.Message) {
+func (p *Attempt) Record(record commit.Record, erases bool, now time.Time) (consumed string, placeholder *driver.Message) {
 	savesEarly := record == commit.Begun               // the step saves changes, and others follow it
 	needsPlaceholder := p.placeholder == nil || erases // erasing may delete the existing placeholder
 	switch {
@@ -34,7 +34,7 @@ func (p *Attempt) Record(record commit.Record, erases bool) (consumed string, pl
 		return "", nil
 	}
 
-	now := time.Now().Truncate(time.Millisecond)
+	now = now.Truncate(time.Millisecond)
 	placeholder = &driver.Message{ID: OriginalID(p.ID) + delivery.PlaceholderSeparator + rand.Text()[:8],
 		From: p.From, To: p.To, Method: p.Method, TraceParent: p.TraceParent,
 		Payload: driver.Payload{Type: delivery.PlaceholderPrefix + messageType(&p.Message), Data: p.Payload.Data},
@@ -69,8 +69,8 @@ func messageType(m *driver.Message) string {
 func IsPlaceholder(m *driver.Message) bool { return rowOf(m).IsPlaceholder() }
 
 // isAbandonedPlaceholder reports whether m is a placeholder, other than one that an operator has just retried.
-func isAbandonedPlaceholder(m *driver.Message) bool {
-	return IsPlaceholder(m) && !callOf(rowOf(m)).Retried
+func isAbandonedPlaceholder(m *driver.Message, now time.Time) bool {
+	return IsPlaceholder(m) && !callOf(rowOf(m), now).Retried
 }
 
 // OriginalID returns the ID with which the message was posted.

@@ -5,21 +5,22 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
 )
 
 // This file has the posted messages through which a schedule calls its own grain. Package schedule decides when to post them.
 
-// NewScheduled returns the message with which the identity id calls itself for the time at. The name is that of the schedule's
+// NewScheduled returns the message with which the identity of client calls itself for the time at. The name is that of the schedule's
 // reminder, and occurrence is that reminder's current ID. The message counts as delayed, so it is not ordered.
-func NewScheduled(id cluster.Identity, name, occurrence string, at time.Time) driver.Message {
+func NewScheduled(client *storecall.Client, name, occurrence string, at time.Time) driver.Message {
 	call, _ := grains.ParseScheduledCall(name)
-	wake := timers.Later(at, time.Now().Truncate(time.Millisecond))
+	id := client.ID()
+	wake := timers.Later(at, client.Now().Truncate(time.Millisecond))
 	return driver.Message{ID: occurrence, From: id, To: id, Method: call.Method, Payload: driver.Payload{Type: call.Type, Data: call.Data},
 		Due: at, Delayed: true, Wake: wake}
 }
@@ -60,8 +61,8 @@ func WithScheduledFor(ctx actor.Context, at time.Time) actor.Context {
 
 // waitPastDue waits until this member's clock has left the millisecond that a scheduled call is for. Otherwise a call that schedules itself
 // for time.Now would name the time that it is already running for. A test's clock, which is exactly on time, doesn't wait.
-func waitPastDue(ctx actor.Context, due time.Time) {
-	if late := time.Since(due); 0 < late && late < time.Millisecond {
+func waitPastDue(ctx actor.Context, late time.Duration) {
+	if 0 < late && late < time.Millisecond {
 		defer ctx.System().Internal(bridge.Key{}).Yield(ctx)()
 		background.Sleep(ctx, time.Millisecond-late)
 	}

@@ -11,6 +11,7 @@ package prefetch
 import (
 	"context"
 	"sync/atomic"
+	"time"
 )
 
 // Limit is the number of events, and of keys, that a store reads ahead at most. It covers the default
@@ -20,6 +21,8 @@ const Limit = 128
 // A Hint describes the Load of an activation, and says what it will read afterward.
 type Hint struct {
 	Events, Keys bool
+	// Now is the time by which keys have expired.
+	Now time.Time
 	// Patient lets the Load outlast its context while it receives data. That context only guards against a lost response.
 	Patient bool
 

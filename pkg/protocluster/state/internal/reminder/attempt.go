@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
@@ -24,23 +23,23 @@ func (s *scheduler) send(ctx actor.Context, r driver.Reminder) {
 	k := keyOf(r)
 	s.pending[k] = true
 	s.inFlight++
-	s.inFlightTo[r.ID] = append(s.inFlightTo[r.ID], sentReminder{r, time.Now()})
+	s.inFlightTo[r.ID] = append(s.inFlightTo[r.ID], sentReminder{r, s.now()})
 	s.recentlySent[k] = ctx.System().Scheduler().SendOnce(recentFor, ctx.Self(), noLongerRecent{k})
 
 	m := &statepb.Reminder{Name: r.Name, Id: OccurrenceID(r), DueMs: r.At.UnixMilli(), EveryMs: r.Every.Milliseconds(), Each: r.Each}
 	node := cluster.FromContext(ctx)
 	done := ctx.System().NewFuture(0)
-	lag := time.Since(r.At)
+	lag := s.now().Sub(r.At)
 	wasWaiting := s.failures[k].wasWaiting
 	if wasWaiting {
-		lag = time.Since(r.Wake)
+		lag = s.now().Sub(r.Wake)
 	}
 
 	s.tasks.Go("deliver a reminder", func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)
 		defer cancel()
 		if wasWaiting { // for a pause or an earlier call; if that still holds, don't activate the grain
-			if until := postponeIfWaiting(ctx, s.store, r); !until.IsZero() {
+			if until := postponeIfWaiting(ctx, s.store, r, s.now()); !until.IsZero() {
 				done.Complete(taskResult{err: ErrWaiting, postponedUntil: until})
 				return
 			}
@@ -87,7 +86,7 @@ func (s *scheduler) finishInFlight(ctx actor.Context, k reminderKey) {
 // recordSuccess records that an occurrence of r is done.
 func (s *scheduler) recordSuccess(ctx actor.Context, r driver.Reminder) {
 	delete(s.failures, keyOf(r))
-	now := time.Now()
+	now := s.now()
 	r = Next(r, now)
 	dueAgain := !r.At.IsZero() && !r.Wake.After(now)
 	if dueAgain && !s.needsEarlyPoll {
@@ -101,12 +100,12 @@ func (s *scheduler) recordSuccess(ctx actor.Context, r driver.Reminder) {
 func (s *scheduler) recordFailure(ctx actor.Context, r driver.Reminder, err error) {
 	k := keyOf(r)
 	f := s.failures[k]
-	f.retryAt = time.Now()
+	f.retryAt = s.now()
 	f.outdated = errors.Is(err, ErrOutdated)
 	f.wasWaiting = errors.Is(err, ErrWaiting)
 	switch {
 	case errors.Is(err, ErrWaiting):
-		delay := min(max(time.Since(r.At), minRetryDelay), MaxRetryDelay) // it grows with the wait so far
+		delay := min(max(s.now().Sub(r.At), minRetryDelay), MaxRetryDelay) // it grows with the wait so far
 		f.retryAt = f.retryAt.Add(backoff.Half(delay))
 	case errors.Is(err, context.DeadlineExceeded) && errors.Is(err, actor.ErrUnknownOutcome):
 		// The handler is probably still running. Retry without backoff, so that an attempt is

@@ -26,45 +26,49 @@ import (
 
 const day = 25 * time.Hour
 
-// A machine is a member with a clock that can be set. It counts the member's store calls that depend on the time.
+// A machine is a member with a clock that can be set. It counts the member's store calls that go by a wrong time.
 type machine struct {
 	driver.Store
 	*testkit.Node
 
 	skew       atomic.Int64
-	wrongCalls atomic.Int64 // those made while skew was not zero
+	wrongCalls atomic.Int64 // those whose time was wrong by more than a minute
 }
 
 func (m *machine) set(skew time.Duration) { m.skew.Store(int64(skew)) }
 
-func (m *machine) count() {
-	if m.skew.Load() != 0 {
+func (m *machine) count(now time.Time) {
+	if time.Since(now).Abs() > time.Minute {
 		m.wrongCalls.Add(1)
 	}
 }
 
 func (m *machine) Save(ctx context.Context, c *driver.Change) error {
-	m.count()
+	for _, r := range c.Replies {
+		m.count(r.Expires.Add(-24 * time.Hour))
+	}
 	return m.Store.Save(ctx, c)
 }
 
 func (m *machine) Due(ctx context.Context, slot int, until time.Time, limit int) ([]driver.Reminder, error) {
-	m.count()
+	if asksForAll := until.Year() > 9000; !asksForAll {
+		m.count(until)
+	}
 	return m.Store.Due(ctx, slot, until, limit)
 }
 
 func (m *machine) Inbox(ctx context.Context, q driver.InboxQuery) (driver.InboxPage, error) {
-	m.count()
+	m.count(q.Now)
 	return m.Store.Inbox(ctx, q)
 }
 
 func (m *machine) ReplyKeys(ctx context.Context, id cluster.Identity, now time.Time, limit int) ([]driver.Reply, error) {
-	m.count()
+	m.count(now)
 	return m.Store.ReplyKeys(ctx, id, now, limit)
 }
 
 func (m *machine) ExpireReplies(ctx context.Context, now time.Time, limit int) (int, error) {
-	m.count()
+	m.count(now)
 	return m.Store.ExpireReplies(ctx, now, limit)
 }
 
@@ -229,12 +233,13 @@ func TestClock_DatabaseIsAWitness(t *testing.T) {
 		lone := s.start(1)[0]
 		lone.set(day)
 		testkit.Advance(time.Minute)
-		require.ErrorIs(t, lone.Ready(), grains.ErrWrongClock)
+		require.NoError(t, lone.Ready())
+		s.deposit(lone, 1)
 		assert.Zero(t, lone.wrongCalls.Load())
 
 		lone.set(0)
 		testkit.Advance(30 * time.Second)
-		s.deposit(lone, 1)
+		s.deposit(lone, 2)
 	})
 }
 
@@ -249,18 +254,23 @@ func TestClock_MembersOfOneMachineCannotOutvoteTheDatabase_Slow(t *testing.T) {
 			testkit.Advance(time.Minute)
 
 			for _, m := range together {
-				require.ErrorIs(t, m.Ready(), grains.ErrWrongClock)
-				assert.Zero(t, m.wrongCalls.Load())
+				if others > 0 {
+					require.ErrorIs(t, m.Ready(), grains.ErrWrongClock)
+				} else {
+					require.NoError(t, m.Ready())
+				}
 			}
-			for _, m := range healthy {
-				s.deposit(m, 2)
+			all := append(together, healthy...)
+			s.deposit(all[len(all)-1], 2)
+			for _, m := range together {
+				assert.Zero(t, m.wrongCalls.Load())
 			}
 
 			for _, m := range together {
 				m.set(0)
 			}
 			testkit.Advance(time.Minute)
-			s.deposit(together[0], 2)
+			s.deposit(together[0], 3)
 		})
 	}
 }

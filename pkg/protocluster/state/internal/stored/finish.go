@@ -172,7 +172,7 @@ func (sf *stepFinisher) applyPlan(e *batchEntry, plan commit.Plan) error {
 	case !plan.KeepChanges:
 		sf.undoChanges(e)
 	case !s.savesOnReturn: // a Manual kind: the changes stay in the draft until Save, and there are no idempotency keys
-		s.posted.SetPlaceholder(w.draft.recordPosted(s.posted, plan.Store))
+		s.posted.SetPlaceholder(w.draft.recordPosted(s.posted, plan.Store, sf.client.Now))
 		return nil
 	case sf.unstorableErr != nil:
 		return sf.unstorableErr
@@ -188,7 +188,7 @@ func (sf *stepFinisher) applyPlan(e *batchEntry, plan commit.Plan) error {
 	}
 	e.replies = replies // this overwrites nothing, because a draft never contains replies
 	posted := sf.attempt(plan)
-	placeholder := e.recordPosted(posted, plan.Store)
+	placeholder := e.recordPosted(posted, plan.Store, sf.client.Now)
 	sf.schedules.finishCall(s, plan, &e.changes)
 	e.sortScheduledCalls()
 	sf.completeReminder(plan, &e.changes)

@@ -40,10 +40,10 @@ func hash(key string) uint32 {
 // New returns an empty set.
 func New() *Set { return &Set{recent: make(map[uint32]int64)} }
 
-// Add adds a key.
-func (s *Set) Add(key string, expires time.Time) {
+// Add adds a key. It may remove those that have expired by now.
+func (s *Set) Add(key string, expires time.Time, now func() time.Time) {
 	if len(s.recent) >= s.pruneAt {
-		s.prune(time.Now().UnixMilli())
+		s.prune(now().UnixMilli())
 	}
 	h := hash(key)
 	s.recent[h] = max(s.recent[h], expires.UnixMilli())

@@ -15,7 +15,7 @@ func TestSet(t *testing.T) {
 	key := func(i int) string { return digest.Of([]byte(strconv.Itoa(i))) }
 	s := New()
 	for i := range n {
-		s.Add(key(i), now.Add(time.Hour))
+		s.Add(key(i), now.Add(time.Hour), time.Now)
 	}
 	falsePositives := 0
 	for i := 0; i < n; i += 10 {
