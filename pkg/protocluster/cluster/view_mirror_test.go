@@ -30,7 +30,7 @@ func TestRoster_MirrorsPublicTypes(t *testing.T) {
 	assert.Equal(t, []cluster.Status{cluster.Joining, cluster.Up, cluster.Leaving, cluster.Down},
 		[]cluster.Status{cluster.Status(roster.Joining), cluster.Status(roster.Up), cluster.Status(roster.Leaving), cluster.Status(roster.Down)})
 	assert.ElementsMatch(t, fieldsOf[cluster.Member](), fieldsOf[roster.Member]())
-	assert.ElementsMatch(t, fieldsOf[cluster.View](), fieldsOf[roster.View]("Stamp", "Removed", "Public"))
+	assert.ElementsMatch(t, fieldsOf[cluster.View](), fieldsOf[roster.View]("Stamp", "ClusterID", "Removed", "Public"))
 }
 
 // inventing is a provider that adds a member to each report.

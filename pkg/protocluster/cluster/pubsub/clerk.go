@@ -18,45 +18,20 @@ import (
 // settling is the least time that a topic or a registry waits after a possible move, so that nodes can renew their subscriptions.
 const settling = 250 * time.Millisecond
 
+// clerkName is the name of the clerk on each host of topics. It is part of the wire protocol.
+const clerkName = "pubsub-clerk"
+
 // A clerk is the actor that tells other members what its own member holds.
-type clerk struct {
-	local  *local
-	stores *subscriptions.Stores
-}
+type clerk struct{ local *local }
 
 // Receive implements actor.Actor.
 func (c clerk) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *clusterpb.Subscriber: // a topic or a registry that has started
 		ctx.Respond(c.local.holders.count(decodeSubscriber(m).identity()) > 0)
-	case *clusterpb.IdentityChange: // an erasure
-		system, sender := ctx.System(), ctx.Sender()
-		answer := func(ctx context.Context) { system.Send(sender, c.topicsOf(ctx, m.GetRemoved())) }
-		if sender != nil && c.local.tasks.Go("erasure", answer) == nil {
-			ctx.Respond(new(clusterpb.Subscriptions)) // the member has handed everything over
-		}
+	case *clusterpb.IdentityChange: // an erasure on a member of v0.17.0, which asks for the subscriptions that its own store lacks
+		ctx.Respond(new(clusterpb.Subscriptions))
 	}
-}
-
-// topicsOf returns a message that lists the topics of the given subscribers. If the store fails, it has those in memory.
-func (c clerk) topicsOf(ctx context.Context, subscribers []*clusterpb.Subscriber) *clusterpb.Subscriptions {
-	ctx, cancel := context.WithTimeout(ctx, subscriptions.MaxNotice/2)
-	defer cancel()
-
-	m := new(clusterpb.Subscriptions)
-	for _, encoded := range subscribers {
-		to := decodeSubscriber(encoded)
-		topics, _ := c.stores.TopicsOf(ctx, to.identity())
-		for r, topic := range c.local.registries.Range {
-			if r.(*registry).has(to) {
-				topics = append(topics, topic.(string))
-			}
-		}
-		for _, topic := range topics {
-			m.Subscribers = append(m.Subscribers, toIdentity(topicID(topic)).encode())
-		}
-	}
-	return m
 }
 
 // holders counts a member's activations and unfinished handovers, for each topic and registry. It is safe for concurrent use.
@@ -125,7 +100,7 @@ func (l *local) awaitPredecessors(ctx context.Context, id cluster.Identity) {
 	for {
 		answers := make(map[string]*actor.Future, len(others))
 		for _, m := range others {
-			answers[m.ID] = system.RequestFuture(actor.NewPID(m.Address, subscriptions.ClerkName), toIdentity(id).encode(), maxListWait)
+			answers[m.ID] = system.RequestFuture(actor.NewPID(m.Address, clerkName), toIdentity(id).encode(), maxListWait)
 		}
 		others = slices.DeleteFunc(others, func(m cluster.Member) bool {
 			holds, err := answers[m.ID].Wait(ctx)

@@ -16,6 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/pubsub"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/subscriptions"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
@@ -138,11 +139,10 @@ func TestErase_IsNotUndoneByAMemberThatIsCutOff(t *testing.T) {
 // layouts are the places in which a registry can keep the subscriptions of a kind, as the kinds of each member.
 var layouts = map[string]func(k cluster.Kind) [][]cluster.Kind{
 	"same store": func(k cluster.Kind) [][]cluster.Kind { return [][]cluster.Kind{{k, pubsub.Kind()}} },
-	"no store":   func(k cluster.Kind) [][]cluster.Kind { return [][]cluster.Kind{{k}, {pubsub.Kind()}} },
-	"another store": func(k cluster.Kind) [][]cluster.Kind {
-		return [][]cluster.Kind{{k}, {pubsub.Kind(), withStore(memory.New())}}
+	"other member": func(k cluster.Kind) [][]cluster.Kind {
+		store := k.Props.Value(grains.StateKey{}).(subscriptions.Stored).Driver()
+		return [][]cluster.Kind{{k}, {pubsub.Kind(), withStore(store)}}
 	},
-	"volatile": func(k cluster.Kind) [][]cluster.Kind { return [][]cluster.Kind{{k, volatileTopics(memory.New())}} },
 }
 
 // Each sequence of three operations runs on a grain of its own. A publication follows each, and another waits in the mailbox
@@ -328,41 +328,6 @@ func TestErase_LetsOtherMessagesOvertakeAPublicationThatCannotBeChecked(t *testi
 				}, hosting, testkit.WithKinds(k.Kind))
 			})
 		}
-	}
-}
-
-func TestErase_DoesNotBlockAGrainWhileAHostOfTopicsIsUnreachable(t *testing.T) {
-	for commands, heardAtOnce := range map[string]int{"zero stop": 1, "erase": 0} {
-		t.Run(commands, func(t *testing.T) {
-			k := newCounters(memory.New())
-			testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
-				node := c.Add(cluster.WithKinds(k.Kind))
-				c.Add(cluster.WithKinds(pubsub.Kind()))
-				host := c.Add(cluster.WithKinds(pubsub.Kind()))
-				c.AwaitMembers(3)
-				topic := placedOn(t, host, subscriptions.TopicKind, "")
-				for i := 0; c.NodeOf(node, cluster.Identity{Kind: subscriptions.RegistryKind, Identity: topic.Identity}) != 1; i++ {
-					topic = placedOn(t, host, subscriptions.TopicKind, fmt.Sprint(i, "-"))
-				}
-				require.NoError(t, cluster.Send(t.Context(), node.Cluster, k.ID("ada"), "news"))
-				k.do(t, node, "ada", commands)
-				k.heard.take()
-				require.NoError(t, pubsub.SubscribeIdentity(t.Context(), host.Cluster, topic.Identity, k.ID("ada")))
-				testkit.Advance(20 * time.Second)
-
-				c.Partition(0, 1)
-				publish(t, host, topic.Identity, "news")
-				testkit.Advance(0)
-				began := time.Now()
-				k.do(t, node, "ada", "")
-				assert.LessOrEqual(t, time.Since(began), subscriptions.MaxNotice)
-				assert.Len(t, k.heard.take(), heardAtOnce)
-
-				c.Network.HealAll()
-				testkit.Advance(20 * time.Second)
-				assert.Equal(t, "1", k.stored(t, "ada"))
-			}, partitioned)
-		})
 	}
 }
 
@@ -562,11 +527,12 @@ func TestPublish_LeavesAllHeadersToThePublisher(t *testing.T) {
 			return next(ctx, call)
 		}
 	}
-	k := newCounters(memory.New())
+	store := memory.New()
+	k := newCounters(store)
 	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
 		limit := cluster.WithMaxHeaderBytes(count * size)
 		node := c.Add(cluster.WithKinds(k.Kind))
-		c.Add(cluster.WithKinds(pubsub.Kind()), limit)
+		c.Add(cluster.WithKinds(pubsub.Kind(), withStore(store)), limit)
 		c.AwaitMembers(2)
 		client := c.AddClient(cluster.WithOutgoingFilters(withHeaders), limit)
 		for _, name := range []string{"kept", "erased"} {

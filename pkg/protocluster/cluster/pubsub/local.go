@@ -37,14 +37,12 @@ type local struct {
 	leaving atomic.Bool
 	lost    atomic.Int64 // the messages for virtual actors that were given up since then
 
-	published  *outbox  // has the handlers' publications, once their changes are saved
-	registries sync.Map // the topic of each *registry that has subscribers, until it has handed them over
+	published  *outbox // has the handlers' publications, once their changes are saved
 	holders    holders
 	pumps      sync.Map // its keys are each *outbox that has queues for virtual actors
 	lastHosted sync.Map // for each kind, the time.Time at which the last view that had it was replaced
 
 	loadFailure  atomic.Pointer[loadFailure] // the latest of any registry, unless one has succeeded since
-	warned       logs.Throttle               // about members with different stores
 	warnedOfKind sync.Map                    // a *logs.Throttle for each kind that has had no host
 
 	spawn  sync.Once

@@ -133,13 +133,15 @@ func TestPublish_WaitsForACrashedKindWithoutAGoroutineForEachSubscriber(t *testi
 		node := c.Node(0)
 		before := runtime.NumGoroutine()
 		c.Add(cluster.WithKinds(r.Kind))
+		c.AwaitMembers(3)
+		topic := placedOn(t, node, subscriptions.TopicKind, "").Identity
 		for i := range subscribers {
-			require.NoError(t, pubsub.SubscribeIdentity(t.Context(), node.Cluster, "0", r.ID(fmt.Sprint(i))))
+			require.NoError(t, pubsub.SubscribeIdentity(t.Context(), node.Cluster, topic, r.ID(fmt.Sprint(i))))
 		}
 		testkit.Advance(time.Second)
 
 		c.Kill(2)
-		publish(t, node, "0", "news")
+		publish(t, node, topic, "news")
 		testkit.Advance(20 * time.Second)
 		assert.Less(t, runtime.NumGoroutine()-before, subscribers/2)
 

@@ -99,8 +99,8 @@ func (r *registry) load(ctx actor.Context) {
 	})
 }
 
-// reconcile turns list into the changes that make it equal to the stored one. It first saves the subscriptions that come from a
-// member without this store.
+// reconcile turns list into the changes that make it equal to the stored one. It saves the subscriptions that come from a member
+// without this store: one that has its own in memory, or runs v0.17.0.
 func (r *registry) reconcile(ctx context.Context, list, unsaved map[subscriber]bool) error {
 	if err := r.save(ctx, unsaved); err != nil {
 		return err
@@ -123,8 +123,7 @@ func (r *registry) reconcile(ctx context.Context, list, unsaved map[subscriber]b
 	for _, id := range foreign {
 		list[toIdentity(id)] = true
 	}
-	r.warnOfOtherStores()
-	return r.stores.Change(ctx, r.topic, foreign, nil)
+	return r.stores.Change(ctx, r.local.node, r.topic, foreign, nil)
 }
 
 // noteErased records the subscribers of an erasure's notice, and reports whether any is not known to be unsubscribed.
@@ -144,7 +143,7 @@ func (r *registry) finishErasures(ctx actor.Context) {
 	clear(r.erased)
 
 	r.useStore(ctx, func(ctx context.Context) (err error) {
-		ids, err = r.stores.FinishErasures(ctx, r.topic, ids)
+		ids, err = r.stores.FinishErasures(ctx, r.local.node, r.topic, ids)
 		return err
 	}, func(err error) {
 		if err != nil {
@@ -162,7 +161,7 @@ func (r *registry) finishErasures(ctx actor.Context) {
 
 func (r *registry) save(ctx context.Context, changes map[subscriber]bool) error {
 	ids := byOutcome(changes)
-	return r.stores.Change(ctx, r.topic, ids[true], ids[false])
+	return r.stores.Change(ctx, r.local.node, r.topic, ids[true], ids[false])
 }
 
 // byOutcome returns the identities that changes adds and removes.
@@ -182,12 +181,5 @@ func (r *registry) noteSaved(to subscriber, on bool) {
 		delete(r.unsaved, to)
 	case changes:
 		r.unsaved[to] = on
-	}
-}
-
-func (r *registry) warnOfOtherStores() {
-	if r.local.warned.Allow(warnEvery) {
-		r.local.node.System().Logger().Warn("pubsub: this member lacks the store that has a topic's subscriptions, "+
-			"so a crash can lose them; give all members that register pubsub.Kind() the same stores", "topic", r.topic)
 	}
 }

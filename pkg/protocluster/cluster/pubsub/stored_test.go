@@ -180,9 +180,6 @@ func TestSubscribeIdentity_SavesConcurrentChangesTogether(t *testing.T) {
 
 func TestSubscribeIdentity_MovesBetweenMembersWithDifferentStores(t *testing.T) {
 	for name, kinds := range map[string]func() (first, second []cluster.Kind){
-		"none": func() (_, _ []cluster.Kind) {
-			return []cluster.Kind{pubsub.Kind(), withStore(memory.New())}, []cluster.Kind{pubsub.Kind()}
-		},
 		"volatile": func() (_, _ []cluster.Kind) {
 			return []cluster.Kind{volatileTopics(memory.New())}, []cluster.Kind{volatileTopics(memory.New())}
 		},
@@ -221,33 +218,67 @@ func TestSubscribeIdentity_IsCopiedToAnotherStore(t *testing.T) {
 	}, hosting, testkit.WithKinds(r.Kind))
 }
 
-func TestErase_EndsTheSubscriptionsThatItsStoreLacks(t *testing.T) {
-	for name, kinds := range map[string]func(r *readers) [][]cluster.Kind{
-		"no store": func(r *readers) [][]cluster.Kind { return [][]cluster.Kind{{r.Kind}, {pubsub.Kind()}} },
-		"another store": func(r *readers) [][]cluster.Kind {
-			return [][]cluster.Kind{{r.Kind}, {pubsub.Kind(), withStore(memory.New())}}
-		},
-		"volatile": func(r *readers) [][]cluster.Kind { return [][]cluster.Kind{{r.Kind, volatileTopics(memory.New())}} },
-	} {
-		t.Run(name, func(t *testing.T) {
-			r := newReaders(memory.New())
-			testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
-				for _, hosted := range kinds(r) {
-					c.Add(cluster.WithKinds(hosted...))
-				}
-				node := c.Node(0)
-				r.change(t, node, pubsub.SubscribeIdentity, "ada", "bob")
-				r.change(t, c.AddClient(), pubsub.SubscribeIdentity, "eve")
-				for _, name := range []string{"bob", "eve"} {
-					_, err := cluster.Request[string](t.Context(), node.Cluster, r.ID(name), "erase")
-					require.NoError(t, err)
-				}
-				r.expect(t, node, "ada")
-				testkit.Advance(10 * time.Second) // the node renews what it has subscribed
-				r.expect(t, node, "ada")
-			}, partitioned)
-		})
+func TestJoin_RefusesAHostOfTopicsWithOtherStores(t *testing.T) {
+	with, without := cluster.WithKinds(pubsub.Kind(), withStore(memory.New())), cluster.WithKinds(pubsub.Kind())
+	for _, order := range [][]cluster.Option{{with, without}, {without, with}} {
+		testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
+			c.Add(order[0])
+			err := c.New(order[1]).Join(t.Context())
+			require.ErrorContains(t, err, "pubsub.Kind()")
+			require.ErrorContains(t, err, "no store")
+			c.Add(order[0])
+		}, partitioned)
 	}
+}
+
+func TestSubscribeIdentity_FailsIfTheHostsOfTopicsLackTheStore(t *testing.T) {
+	for _, hosted := range [][]cluster.Kind{{pubsub.Kind()}, {pubsub.Kind(), withStore(memory.New())}} {
+		r := newReaders(memory.New())
+		testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
+			c.Add(cluster.WithKinds(r.Kind))
+			c.Add(cluster.WithKinds(hosted...))
+			c.AwaitMembers(2)
+			c.AddClient()
+			for _, node := range c.Nodes() {
+				require.ErrorContains(t, pubsub.SubscribeIdentity(t.Context(), node.Cluster, "0", r.ID("ada")), "lack the store")
+				require.NoError(t, pubsub.UnsubscribeIdentity(t.Context(), node.Cluster, "0", r.ID("ada")))
+			}
+		}, partitioned)
+	}
+}
+
+func TestErase_EndsSubscriptionsOnMembersWithoutItsKind(t *testing.T) {
+	store := memory.New()
+	r := newReaders(store)
+	first := cluster.NewKind("a", actor.PropsFromFunc(func(actor.Context) {}), state.Durable(memory.New(), state.Type[int]{}))
+	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
+		node := c.Add(cluster.WithKinds(r.Kind))
+		c.Add(cluster.WithKinds(pubsub.Kind(), first, withStore(store)))
+		c.AwaitMembers(2)
+		r.change(t, node, pubsub.SubscribeIdentity, "ada", "bob")
+		r.change(t, c.AddClient(), pubsub.SubscribeIdentity, "eve")
+		r.erase(t, node, "bob", "eve")
+	}, partitioned)
+}
+
+func TestErase_EndsAVolatileSubscriptionThatItsMemberHasMade(t *testing.T) {
+	r := newReaders(memory.New())
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		r.change(t, c.Node(0), pubsub.SubscribeIdentity, "ada", "bob")
+		r.erase(t, c.Node(0), "bob")
+	}, partitioned, testkit.WithKinds(r.Kind, volatileTopics(memory.New())))
+}
+
+// erase erases the named readers, and expects that only ada still subscribes.
+func (r *readers) erase(t *testing.T, node *testkit.Node, names ...string) {
+	t.Helper()
+	for _, name := range names {
+		_, err := cluster.Request[string](t.Context(), node.Cluster, r.ID(name), "erase")
+		require.NoError(t, err)
+	}
+	r.expect(t, node, "ada")
+	testkit.Advance(10 * time.Second) // the node renews what it has subscribed
+	r.expect(t, node, "ada")
 }
 
 func TestTopic_StartsWhileChangesWaitForAStoreThatHangs(t *testing.T) {
@@ -283,41 +314,6 @@ func TestTopic_ReadsTheStoreAgainBeforeItStarts(t *testing.T) {
 		testkit.Advance(70 * time.Second)
 		r.expect(t, c.Node(0), "ada")
 	}, hosting, testkit.WithKinds(r.Kind))
-}
-
-func TestErase_DependsOnAnotherMemberOnlyForItsSubscriptions(t *testing.T) {
-	for name, fault := range map[string]func(c *testkit.Cluster, other *memory.Store){
-		"its store is down": func(_ *testkit.Cluster, other *memory.Store) { other.Down(nil) },
-		"its store hangs":   func(_ *testkit.Cluster, other *memory.Store) { other.Slow(time.Hour) },
-		"it is cut off":     func(c *testkit.Cluster, _ *memory.Store) { c.Partition(0, 1) },
-	} {
-		t.Run(name, func(t *testing.T) {
-			r, other := newReaders(memory.New()), memory.New()
-			testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
-				node := c.Add(cluster.WithKinds(r.Kind))
-				c.Add(cluster.WithKinds(pubsub.Kind(), withStore(other)))
-				c.Add()
-				erase := func(name string) error {
-					_, err := cluster.Request[string](t.Context(), node.Cluster, r.ID(name), "erase")
-					return err
-				}
-				r.change(t, node, pubsub.SubscribeIdentity, "ada", "bob", "former")
-				r.change(t, node, pubsub.UnsubscribeIdentity, "former")
-
-				fault(c, other)
-				require.NoError(t, erase("stranger"))
-				require.NoError(t, erase("former"))
-				require.Error(t, erase("bob"))
-
-				other.Up()
-				other.Slow(0)
-				c.Network.HealAll()
-				testkit.Advance(10 * time.Second)
-				require.NoError(t, erase("bob"))
-				r.expect(t, node, "ada")
-			}, partitioned)
-		})
-	}
 }
 
 func TestErase_OfManySubscribersIsKnownToTheirTopicAtOnce(t *testing.T) {

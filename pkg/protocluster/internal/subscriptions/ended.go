@@ -2,8 +2,6 @@ package subscriptions
 
 import (
 	"context"
-	"errors"
-	"slices"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
@@ -21,7 +19,8 @@ type Status int
 const (
 	unknown Status = iota // it has no record
 	active
-	ended
+	// Ended means that the subscription has existed, and no longer does.
+	Ended
 )
 
 // StatusIn returns what store has of the subscription of id to a topic.
@@ -30,28 +29,8 @@ func StatusIn(ctx context.Context, store driver.Store, topic Mark, id cluster.Id
 	case r.State.JSON != nil:
 		return active, err
 	case r.Version > 0:
-		return ended, err
+		return Ended, err
 	default:
 		return unknown, err
 	}
-}
-
-var errNoAnswer = errors.New("pubsub: a member that hosts topics did not answer")
-
-// HasEnded reports whether a subscription has ended, given its status in the store of id's kind. If a member may keep it elsewhere,
-// HasEnded asks that member, and fails unless it answers within MaxNotice.
-func HasEnded(ctx context.Context, node *cluster.Cluster, topic Mark, id cluster.Identity, status Status) (bool, error) {
-	others := otherHosts(node, id.Kind)
-	if status == active || len(others) == 0 {
-		return status == ended, nil
-	}
-
-	topics, allAnswered := askForTopics(ctx, node, others, id)
-	if slices.ContainsFunc(topics, func(name string) bool { return MarkOf(name) == topic }) {
-		return false, nil
-	}
-	if !allAnswered {
-		return false, errNoAnswer
-	}
-	return true, nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
@@ -22,13 +23,11 @@ const MaxNotice = time.Second
 // commit fails, they remain. If node is nil, Erase ends only those in store, and a registry finds out when it next reads that.
 //
 // A store can't do both in one transaction. Erase therefore first notes c.Writer in each subscription, so that [Resume] can end
-// them if it is interrupted after commit. Publications can still arrive afterward. The subscriber drops them, with [HasEnded].
+// them if it is interrupted after commit. Publications can still arrive afterward. The subscriber drops them, with [StatusIn].
 func Erase(ctx context.Context, node *cluster.Cluster, store driver.Store, c *driver.Change, keep []string, commit func() error) error {
 	topics, err := topicsOf(c.ID).names(ctx, store)
 	if err == nil {
-		elsewhere, _ := askForTopics(ctx, node, otherHosts(node, c.ID.Kind), c.ID)
-		topics = slices.Sorted(slices.Values(append(topics, elsewhere...)))
-		topics = slices.DeleteFunc(slices.Compact(topics), func(topic string) bool { return slices.Contains(keep, topic) })
+		topics = slices.DeleteFunc(topics, func(topic string) bool { return slices.Contains(keep, topic) })
 		err = forEach(topics, func(topic string) error { return topicsOf(c.ID).write(ctx, store, topic, erasing, c.Writer) })
 	}
 	if err != nil {
@@ -89,91 +88,57 @@ func DropKind(ctx context.Context, store driver.Store, kind string, dryRun bool)
 
 // end ends the subscriptions of id to topics in store, and tells their registries unless node is nil.
 func end(ctx context.Context, node *cluster.Cluster, store driver.Store, id cluster.Identity, topics []string) error {
-	others := otherHosts(node, id.Kind)
+	volatile := node != nil && areVolatile(node.Internal(bridge.Key{}).Kinds())
 
 	// A registry that has the store only needs to hear of the change, so the erasures of many subscribers share their commits.
 	notice := &clusterpb.Subscriptions{Control: &clusterpb.Subscriptions_Change{
-		Change: &clusterpb.IdentityChange{Removed: asSubscribers(id), Stored: len(others) == 0}}}
+		Change: &clusterpb.IdentityChange{Removed: []*clusterpb.Subscriber{{Kind: id.Kind, Id: []byte(id.Identity)}}, Stored: !volatile}}}
 	tell := func(topic string, timeout time.Duration) error {
 		_, err := node.RequestFuture(cluster.Identity{Kind: RegistryKind, Identity: topic}, notice, timeout).Wait(ctx)
 		return err
 	}
 	return forEach(topics, func(topic string) error {
 		hasRegistry := node != nil && len(node.View().Hosts(RegistryKind)) > 0
-		if hasRegistry && len(others) > 0 { // it may not read store, which has to lead the next attempt to it
+		if hasRegistry && volatile { // it doesn't read store, which has to lead the next attempt to it
 			if err := tell(topic, 0); err != nil {
 				return err
 			}
 		}
 		err := remove(ctx, store, topic, id)
-		if err == nil && hasRegistry && len(others) == 0 {
+		if err == nil && hasRegistry && !volatile {
 			_ = tell(topic, MaxNotice) // a registry that can't be reached finds out when it next reads the store
 		}
 		return err
 	})
 }
 
-// Track calls change, which subscribes or unsubscribes id. If the registry may lack the store of id's kind and node has it, Track
-// keeps the subscriber's record there, so that an erasure finds the subscription without asking another member.
+// Track calls change, which subscribes or unsubscribes id. An erasure of id must be able to find the subscription, so Track
+// refuses to subscribe a grain whose store the hosts of topics are known to lack.
 func Track(ctx context.Context, node *cluster.Cluster, topic string, id cluster.Identity, on bool, change func() error) error {
-	if len(otherHosts(node, id.Kind)) == 0 {
-		return change()
-	}
-	store := StoresOf(node.Internal(bridge.Key{}).Kinds()).byKind[id.Kind]
-	if store == nil {
-		return change()
-	}
-
-	if on {
-		if err := topicsOf(id).set(ctx, store, topic, true); err != nil {
+	if kinds := node.Internal(bridge.Key{}).Kinds(); areVolatile(kinds) {
+		if err := change(); err != nil {
 			return err
 		}
-		return change()
+		return trackInMemory(ctx, kinds, topic, id, on)
 	}
-	if err := change(); err != nil {
-		return err
-	}
-	// A registry that has the store has deleted the record, and may have written it again since.
-	if status, err := StatusIn(ctx, store, MarkOf(topic), id); status != unknown || err != nil {
-		return err
-	}
-	return topicsOf(id).set(ctx, store, topic, false)
-}
 
-// otherHosts returns the members that may keep the subscriptions of kind elsewhere than in that kind's store, which usually are none.
-func otherHosts(node *cluster.Cluster, kind string) (hosts []cluster.Member) {
-	if node == nil {
-		return nil
-	}
-	volatile := areVolatile(node.Internal(bridge.Key{}).Kinds())
-	for _, m := range node.View().Members {
-		if m.Hosts(RegistryKind) && (volatile || !m.Hosts(kind)) {
-			hosts = append(hosts, m)
+	lacksKind := func(m cluster.Member) bool { return !m.Hosts(id.Kind) }
+	if on && slices.ContainsFunc(node.View().Hosts(RegistryKind), lacksKind) {
+		ids := node.Internal(bridge.Key{}).SurveyStores(ctx)
+		if hosts, known := ids[RegistryKind]; known && ids[id.Kind] != "" && !slices.Contains(strings.Fields(hosts), ids[id.Kind]) {
+			return fmt.Errorf("pubsub: cannot subscribe %s, because the members that host topics lack the store of its kind; "+
+				"register pubsub.Kind() only on members that have that store: %w", id, actor.ErrPermanent)
 		}
 	}
-	return hosts
+	return change()
 }
 
-// askForTopics returns the topics to which id subscribes according to hosts, and reports whether all of those have answered in time.
-func askForTopics(ctx context.Context, node *cluster.Cluster, hosts []cluster.Member, id cluster.Identity) (topics []string, all bool) {
-	var answers []*actor.Future
-	question := &clusterpb.IdentityChange{Removed: asSubscribers(id)}
-	for _, m := range hosts {
-		answers = append(answers, node.System().RequestFuture(actor.NewPID(m.Address, ClerkName), question, MaxNotice))
-	}
-
-	all = true
-	for _, answer := range answers {
-		reply, err := answer.Wait(ctx)
-		all = all && err == nil
-		found, _ := reply.(*clusterpb.Subscriptions)
-		for _, topic := range found.GetSubscribers() {
-			topics = append(topics, string(topic.GetId()))
+// trackInMemory keeps the subscriber's record in the store of id's kind, if that is among kinds. No registry does if topics are volatile.
+func trackInMemory(ctx context.Context, kinds []cluster.Kind, topic string, id cluster.Identity, on bool) error {
+	for _, k := range kinds {
+		if stored, ok := k.Props.Value(grains.StateKey{}).(Stored); ok && k.Name == id.Kind {
+			return topicsOf(id).set(ctx, stored.Driver(), topic, on)
 		}
 	}
-	return topics, all
-}
-
-func asSubscribers(id cluster.Identity) []*clusterpb.Subscriber {
-	return []*clusterpb.Subscriber{{Kind: id.Kind, Id: []byte(id.Identity)}}
+	return nil
 }

@@ -46,7 +46,7 @@ func heads(t *testing.T, s driver.Store) ([]scan.Head, error) {
 
 // A feature that the library finds with a type assertion is hidden by a wrapper, unless it looks at the Base.
 func TestStore_HasEveryMethodThatTheLibraryCalls(t *testing.T) {
-	throughBase, forPrograms := []string{"Internal", "Inspect", "ServerTime"}, []string{"Close", "Provider", "Slow", "Down", "Up", "LoseAnswers"}
+	throughBase, forPrograms := []string{"ID", "Internal", "Inspect", "ServerTime"}, []string{"Close", "Provider", "Slow", "Down", "Up", "LoseAnswers"}
 	for _, store := range []reflect.Type{reflect.TypeFor[*memory.Store](), reflect.TypeFor[*sqlite.Store](), reflect.TypeFor[*postgres.Store]()} {
 		for m := range store.Methods() {
 			if _, ok := reflect.TypeFor[driver.Store]().MethodByName(m.Name); !ok {

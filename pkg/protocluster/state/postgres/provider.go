@@ -9,7 +9,6 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/viewstore"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres/internal/connection"
@@ -29,8 +28,6 @@ const (
 // Provider returns a cluster provider that keeps the membership view in the store's database,
 // and so supports strict kinds. It creates the tables of membership.sql if they are missing, or
 // returns an error if the store was opened with [WithoutMigration].
-//
-// A member fails to join while a cluster with another name is running on the database and stores one of the member's kinds there.
 //
 // Each node opens one more connection with the settings of the store's pool, except its tracer,
 // so that membership never waits for saves. It must lead to the primary, directly or through
@@ -52,19 +49,13 @@ func (s *Store) Provider(ctx context.Context) (cluster.ViewStore, error) {
 		}
 		t := &viewTables{conn: conn, cluster: node.ClusterName()}
 		return viewstore.New(node, viewstore.Config{
-			Tables: t, Name: "postgres", Where: s.where(), Holds: s.hasDatabaseOf, Poll: viewPoll, Connections: connections,
+			Tables: t, Name: "postgres", Where: s.where(), Poll: viewPoll, Connections: connections,
 		}), nil
 	}), nil
 }
 
 // where names the store's database and its server.
 func (s *Store) where() string { return connection.Where(s.pool.Config().ConnConfig) }
-
-// hasDatabaseOf reports whether store uses the same database as s.
-func (s *Store) hasDatabaseOf(store driver.Store) bool {
-	other, ok := store.(*Store)
-	return ok && other.where() == s.where()
-}
 
 // connectionLimit returns the number of connections that the server accepts from all members together. It
 // returns 0 if that is unknown, as it is behind a pooler.

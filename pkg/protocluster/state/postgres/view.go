@@ -25,7 +25,6 @@ const (
 	// selectView returns the view and the unexpired join requests. It includes their data only if $2 is true.
 	selectView = `SELECT true, version, CASE WHEN $2 THEN data END FROM grain_view WHERE cluster = $1
 		UNION ALL SELECT false, version, CASE WHEN $2 THEN data END FROM grain_join WHERE cluster = $1 AND expires > now()`
-	selectOtherViews = `SELECT cluster, version, data FROM grain_view WHERE cluster <> $1`
 	// insertView names the key so that it fails while the key is missing, as it is during pg_restore.
 	insertView = `INSERT INTO grain_view (cluster, version, data) VALUES ($1, $2, $3) ON CONFLICT (cluster) DO NOTHING`
 	updateView = `UPDATE grain_view SET version = $2, data = $3 WHERE cluster = $1 AND version = $4`
@@ -53,24 +52,9 @@ func (t *viewTables) Rows(ctx context.Context, withData bool) (all []viewstore.R
 	return all, err
 }
 
-func (t *viewTables) Others(ctx context.Context) (map[string]viewstore.Row, error) {
-	views := make(map[string]viewstore.Row)
-	return views, t.send(ctx, connection.Queries, func(b *pgx.Batch) {
-		b.Queue(selectOtherViews, t.cluster).Query(func(rows pgx.Rows) error {
-			var name string
-			row := viewstore.Row{IsView: true}
-			_, err := pgx.ForEachRow(rows, []any{&name, &row.Version, &row.Data}, func() error {
-				views[name] = row
-				return nil
-			})
-			return err
-		})
-	})
-}
-
-func (t *viewTables) Swap(ctx context.Context, name string, version int64, next viewstore.Row) (swapped bool, err error) {
+func (t *viewTables) Swap(ctx context.Context, version int64, next viewstore.Row) (swapped bool, err error) {
 	query := insertView
-	args := []any{name, next.Version, next.Data}
+	args := []any{t.cluster, next.Version, next.Data}
 	if version != 0 {
 		query = updateView
 		args = append(args, version)

@@ -4,13 +4,11 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
-	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/viewstore"
 )
@@ -21,8 +19,6 @@ const viewPoll = 100 * time.Millisecond
 // Provider returns a cluster provider that keeps the membership view in the store's file, and
 // so supports strict kinds. It creates the tables of membership.sql if they are missing, or
 // returns an error if the store was opened with [WithoutMigration].
-//
-// A member fails to join while a cluster with another name is running on the database and stores one of the member's kinds there.
 //
 // Each node has its own connections, and competes for the write lock as another process would.
 // Each member also locks a file in a directory next to the database, such as shop.db-locks. A
@@ -48,7 +44,7 @@ func (s *Store) Provider(ctx context.Context) (cluster.ViewStore, error) {
 		if err != nil {
 			return nil, fmt.Errorf("sqlite: open %s: %w", s.path, err)
 		}
-		config := viewstore.Config{Tables: t, Name: "sqlite", Where: s.path, Holds: s.hasFileOf, Poll: viewPoll}
+		config := viewstore.Config{Tables: t, Name: "sqlite", Where: s.path, Poll: viewPoll}
 		if node.Client() {
 			return viewstore.New(node, config), nil
 		}
@@ -61,15 +57,4 @@ func (s *Store) Provider(ctx context.Context) (cluster.ViewStore, error) {
 		}
 		return viewstore.New(node, config), nil
 	}), nil
-}
-
-// hasFileOf reports whether store uses the same file as s.
-func (s *Store) hasFileOf(store driver.Store) bool {
-	other, ok := store.(*Store)
-	if !ok {
-		return false
-	}
-	mine, _ := os.Stat(s.absPath) // a missing file equals no other
-	theirs, _ := os.Stat(other.absPath)
-	return os.SameFile(mine, theirs)
 }

@@ -21,7 +21,6 @@ const (
 	// selectView returns the view and the join requests that expire after ?3. It includes their data only if ?2 is true.
 	selectView = `SELECT true, version, CASE WHEN ?2 THEN data END FROM grain_view WHERE cluster = ?1
 		UNION ALL SELECT false, version, CASE WHEN ?2 THEN data END FROM grain_join WHERE cluster = ?1 AND expires > ?3`
-	selectOtherViews = `SELECT cluster, version, data FROM grain_view WHERE cluster <> ?`
 	// The driver binds an empty slice as NULL.
 	insertView = `INSERT INTO grain_view (cluster, version, data) VALUES (?1, ?2, coalesce(?3, x'')) ON CONFLICT DO NOTHING`
 	updateView = `UPDATE grain_view SET version = ?2, data = coalesce(?3, x'') WHERE cluster = ?1 AND version = ?4`
@@ -64,26 +63,11 @@ func (t *viewTables) Rows(ctx context.Context, withData bool) (all []viewstore.R
 	return all, viewError(err)
 }
 
-func (t *viewTables) Others(ctx context.Context) (map[string]viewstore.Row, error) {
-	views := make(map[string]viewstore.Row)
-	scan := func(rows *sql.Rows, name *string) error {
-		row := viewstore.Row{IsView: true}
-		err := rows.Scan(name, &row.Version, &row.Data)
-		views[*name] = row
-		return err
-	}
-	err := t.withCheckedConn(ctx, t.reader, func(ctx context.Context, conn *sql.Conn) error {
-		_, err := queryAll(ctx, conn.QueryContext, scan, selectOtherViews, t.cluster)
-		return err
-	})
-	return views, viewError(err)
-}
-
-func (t *viewTables) Swap(ctx context.Context, name string, version int64, next viewstore.Row) (bool, error) {
+func (t *viewTables) Swap(ctx context.Context, version int64, next viewstore.Row) (bool, error) {
 	if version == 0 {
-		return t.exec(ctx, insertView, name, next.Version, next.Data)
+		return t.exec(ctx, insertView, t.cluster, next.Version, next.Data)
 	}
-	return t.exec(ctx, updateView, name, next.Version, next.Data, version)
+	return t.exec(ctx, updateView, t.cluster, next.Version, next.Data, version)
 }
 
 func (t *viewTables) Put(ctx context.Context, id string, request viewstore.Row) error {

@@ -11,6 +11,7 @@
 //   - endpoint.go: the messages that nodes send each other.
 //   - reach.go: members that others cannot dial.
 //   - access.go and store.go: a member that cannot reach a state store.
+//   - sharing.go and rivals.go: a member with the wrong store, or with that of another cluster.
 //   - clock.go and vote.go: a member whose clock is wrong.
 //   - loads.go: gossip about each member's load, and the connections of a client.
 //   - contract.go: warnings about incompatible versions of a service.

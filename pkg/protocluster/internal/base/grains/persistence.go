@@ -29,6 +29,8 @@ type Persistence interface {
 
 	// Store returns a comparable value that is the same for all kinds that use the same store, and the timeout of its calls.
 	Store() (key any, timeout time.Duration)
+	// StoreRow returns the row in which the store records its ID.
+	StoreRow() StoreRow
 	// StoreCalls returns how many calls of the kind's activations the store has answered, and when one last failed.
 	StoreCalls() (answered uint64, lastFailure time.Time)
 	// StoreTime returns the time on the store's server, or the zero time if the store has no clock of its own.

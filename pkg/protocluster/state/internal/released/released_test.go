@@ -317,7 +317,7 @@ func TestWrite(t *testing.T) {
 		t.Run("write", func(t *testing.T) {
 			writeProgress(t, store)
 			write(t, store)
-			writeEffects(t, store)
+			t.Run("effects", func(t *testing.T) { writeEffects(t, store) }) // its cluster must leave before the next one hosts its kinds
 			writeDurable(t, store)
 			writeTables(t, store)
 			writeMaps(t, store)

@@ -117,8 +117,5 @@ func hasEnded(ctx context.Context, client *storecall.Client, topic subscriptions
 		status, err = subscriptions.StatusIn(ctx, client.Store, topic, client.ID())
 		return err
 	})
-	if err != nil {
-		return false, err
-	}
-	return subscriptions.HasEnded(ctx, client.Node(), topic, client.ID(), status)
+	return status == subscriptions.Ended, err
 }

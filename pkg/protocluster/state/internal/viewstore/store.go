@@ -5,8 +5,7 @@
 // Versions are random. A counter would repeat after a failover or a restore, and a write that
 // was based on a lost record could then replace a different one.
 //
-// Announce starts a goroutine that renews the join request until Withdraw or Close. [Provider.Run] starts one that looks
-// for rival clusters, and waits for it.
+// Announce starts a goroutine that renews the join request until Withdraw or Close.
 package viewstore
 
 import (
@@ -21,7 +20,6 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/keepalive"
-	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
 
 const (
@@ -33,17 +31,15 @@ const (
 	waitTime = 45 * time.Second
 )
 
-// Tables is one node's access to grain_view and grain_join, by default to its cluster's rows. Every method
+// Tables is one node's access to grain_view and grain_join, for its cluster's rows. Every method
 // returns when its context is done, and all except Close are safe for concurrent use.
 type Tables interface {
 	// Rows returns the view and the unexpired join requests from one snapshot. It omits their
 	// data unless withData is true.
 	Rows(ctx context.Context, withData bool) ([]Row, error)
-	// Others returns the views of the other clusters, by name.
-	Others(ctx context.Context) (map[string]Row, error)
-	// Swap replaces the named cluster's view if it has the given version, or creates it if version is 0 and
+	// Swap replaces the view if it has the given version, or creates it if version is 0 and
 	// there is none. It reports whether it did.
-	Swap(ctx context.Context, cluster string, version int64, next Row) (bool, error)
+	Swap(ctx context.Context, version int64, next Row) (bool, error)
 	// Put stores a join request for [TTL], and deletes the expired ones.
 	Put(ctx context.Context, id string, request Row) error
 	// Delete deletes a join request, if it exists.
@@ -69,8 +65,6 @@ type Config struct {
 	Tables Tables
 	// Name is the name of the store's package, and Where describes the database. Both appear in errors.
 	Name, Where string
-	// Holds reports whether a store, which is not a wrapper, keeps its state in the same database.
-	Holds func(driver.Store) bool
 	// Poll is the interval at which Wait looks for changes.
 	Poll time.Duration
 	// Processes proves that other members have exited. It may be nil.
@@ -87,7 +81,6 @@ type Store struct {
 	config      Config
 	joinRequest *keepalive.Slot
 	advisor     *advisor
-	rivals      *rivalCheck
 }
 
 var (
@@ -98,7 +91,7 @@ var (
 // New returns a store for node. Closing it closes config.Tables.
 func New(node cluster.Node, config Config) *Store {
 	log := node.Logger().With("cluster", node.ClusterName())
-	s := &Store{config: config, advisor: &advisor{node: node, log: log}, rivals: newRivalCheck(node, config)}
+	s := &Store{config: config, advisor: &advisor{node: node, log: log}}
 	s.joinRequest = keepalive.NewSlot(keepalive.NewOutage(log, config.Name, "join request"), s.wrapError)
 	return s
 }
@@ -149,7 +142,7 @@ func revision(rows []Row) uint64 {
 // Write implements [cluster.Store].
 func (s *Store) Write(ctx context.Context, data []byte, version uint64) (uint64, error) {
 	next := newRow(data)
-	swapped, err := s.config.Tables.Swap(ctx, s.advisor.node.ClusterName(), int64(version), next)
+	swapped, err := s.config.Tables.Swap(ctx, int64(version), next)
 	if err == nil && !swapped {
 		err = cluster.ErrConflict
 	}
