@@ -26,7 +26,7 @@ func testProgram(args []string, env func(string) string, out io.Writer) *program
 
 // parse parses the flags of a service that has no database file and no API port.
 func parse(args []string, env func(string) string, out io.Writer) (*config, error) {
-	return parseConfig(testProgram(append([]string{"-store=", "-api="}, args...), env, out))
+	return parseConfig(testProgram(append([]string{"-store=:memory:", "-api="}, args...), env, out))
 }
 
 func unusedAddress(t *testing.T) string {

@@ -30,7 +30,7 @@ func TestDatabaseProvider(t *testing.T) {
 	require.NoError(t, err)
 	assert.IsType(t, consul.New(), config.Provider)
 
-	c, err = parseWith(nil, []string{"-provider=database", "-store=", "-seeds=127.0.0.1:1"}, nil, io.Discard)
+	c, err = parseWith(nil, []string{"-provider=database", "-store=:memory:", "-seeds=127.0.0.1:1"}, nil, io.Discard)
 	require.NoError(t, err)
 	_, err = c.clusterConfig(t.Context())
 	require.ErrorContains(t, err, "-provider database requires -store")

@@ -15,20 +15,25 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/test"
 )
 
+// memoryStore is the value of -store with which a service keeps its state in memory.
+const memoryStore = ":memory:"
+
 // defaults holds the default values of the flags in which a service differs from the member
 // command. A service works on one machine without any flags.
 type defaults struct {
 	cluster, store, api string
 	provider            string // "" if it depends on -store
+	withoutDatabase     string // the end of the usage of -store
 	maxRequestBytes     uint
 }
 
 func defaultsOf(p *program.Program) defaults {
 	if p.Host != nil {
-		return defaults{cluster: p.ClusterName, maxRequestBytes: 16 << 10}
+		return defaults{cluster: p.ClusterName, maxRequestBytes: 16 << 10, withoutDatabase: "if empty, state is kept in memory"}
 	}
 	return defaults{
 		cluster: p.Name, store: p.Name + ".db", api: "127.0.0.1:8080", provider: providerDatabase, maxRequestBytes: 256 << 10,
+		withoutDatabase: memoryStore + " keeps state in memory",
 	}
 }
 
@@ -57,6 +62,14 @@ func (c *config) complete() error {
 
 // completeService fills in the defaults that the member command lacks.
 func (c *config) completeService() error {
+	if c.store == "" {
+		return errors.New("member: -store is empty, as it is if a script's variable is not set; name a database, " +
+			"or use -store=" + memoryStore + " to keep the state only until the process exits")
+	}
+	if c.store == memoryStore {
+		c.store = ""
+	}
+
 	c.api.nextFree = !c.isSet("api")
 	c.provider.dropUnusedFlags(c.isSet)
 	if c.provider.name == providerAutomanaged && c.provider.seeds == "" && c.provider.bind == "" {

@@ -83,3 +83,12 @@ func TestWithDefaults_HelpHidesSecrets(t *testing.T) {
 	assert.NotContains(t, out.String(), "hunter2")
 	assert.Contains(t, out.String(), `(default "key.pem")`)
 }
+
+func TestStore_MustNotBeEmpty(t *testing.T) {
+	_, err := parseConfig(testProgram([]string{"-store="}, environment(nil), io.Discard))
+	require.ErrorContains(t, err, "-store is empty")
+
+	c, err := parseConfig(testProgram(nil, environment(map[string]string{"MEMBER_STORE": ""}), io.Discard))
+	require.NoError(t, err)
+	assert.NotEmpty(t, c.store, "an empty variable leaves the default")
+}

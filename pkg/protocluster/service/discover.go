@@ -19,7 +19,7 @@ import (
 func discover(ctx context.Context, p *program.Program) string {
 	env, d := getenv(p), defaultsOf(p)
 	where := cmp.Or(env("MEMBER_STORE"), d.store)
-	if where == "" || cmp.Or(env("MEMBER_PROVIDER"), d.providerFor(where)) != providerDatabase {
+	if where == "" || where == memoryStore || cmp.Or(env("MEMBER_PROVIDER"), d.providerFor(where)) != providerDatabase {
 		return ""
 	}
 	return firstToAnswer(ctx, storedMembers(ctx, p, where, cmp.Or(env("MEMBER_CLUSTER"), d.cluster)))

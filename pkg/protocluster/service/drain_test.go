@@ -71,7 +71,7 @@ func (waitHook) LimitStays(time.Time) bool { return false }
 
 func TestDrain_APIStaysOpenForCallsThatBeginDuringTheDelay(t *testing.T) {
 	member, api := unusedAddress(t), unusedAddress(t)
-	p := testProgram([]string{"-store=", "-address", member, "-api", api, "-shutdown-delay", "1h"},
+	p := testProgram([]string{"-store=:memory:", "-address", member, "-api", api, "-shutdown-delay", "1h"},
 		environment(nil), io.Discard)
 	nodes := make(chan *cluster.Cluster, 1)
 	p.Routes = append(p.Routes, func(_ *http.ServeMux, node *cluster.Cluster) { nodes <- node })

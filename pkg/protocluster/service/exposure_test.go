@@ -45,7 +45,7 @@ func TestRun_RefusesUnprotectedPorts(t *testing.T) {
 		{"-api=0.0.0.0:8080", quiet, "-api 0.0.0.0:8080 is not a loopback address"},
 		{"-gateway=:9000", quiet, "-gateway :9000 is not a loopback address"},
 	} {
-		args := append([]string{"-store=", "-api="}, strings.Fields(row.args)...)
+		args := append([]string{"-store=:memory:", "-api="}, strings.Fields(row.args)...)
 		err := Run(t.Context(), "shop", typedKinds, WithArgs(args...), row.option, quiet)
 
 		for _, want := range []string{row.want, "TLS", "-insecure", "MEMBER_INSECURE=true", "remote.WithInsecure()"} {
@@ -94,7 +94,7 @@ func TestConfig_CheckExposure(t *testing.T) {
 		{"the cluster's CA, insecure", "-gateway=:9000 -insecure", []Option{withTLS}, ""},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			p := testProgram(append(strings.Fields(row.args), "-store="), environment(nil), io.Discard)
+			p := testProgram(append(strings.Fields(row.args), "-store=:memory:"), environment(nil), io.Discard)
 			p.Kinds = typedKinds
 			for _, opt := range row.opts {
 				opt(p)

@@ -72,7 +72,7 @@ func TestHeapFloor_OnlyMainHasIt(t *testing.T) {
 	require.NoError(t, err)
 	half := int64(len(reserveHeapFloor(&program.Program{OwnsProcess: true}))) * ballastChunk / 2
 	kinds := func(state.Store) []cluster.Kind { return nil }
-	args := WithArgs("-store=", "-api=", "-shutdown-delay=0s")
+	args := WithArgs("-store=:memory:", "-api=", "-shutdown-delay=0s")
 	before, serving := liveHeap(), make(chan int64, 1)
 	measureAnd := func(stop func()) Option {
 		return func(p *program.Program) {

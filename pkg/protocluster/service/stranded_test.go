@@ -41,7 +41,7 @@ func TestRun_ExitsWhenItIsStranded(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 
-	err := Run(ctx, "shop", typedKinds, WithArgs("-store=", "-api=", "-provider=automanaged", "-bind=127.0.0.1:0"),
+	err := Run(ctx, "shop", typedKinds, WithArgs("-store=:memory:", "-api=", "-provider=automanaged", "-bind=127.0.0.1:0"),
 		WithCluster(func(c *cluster.Config) { c.Provider = failingProvider{c.Provider} }),
 		func(p *program.Program) { p.Getenv, p.Stdout = environment(nil), io.Discard })
 
