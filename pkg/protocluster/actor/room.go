@@ -86,35 +86,20 @@ func (c *cell) claim(access grains.Access) grains.Claim {
 
 // CheckRoom returns an error if the virtual actor with the given ID has no room for a one-way message. It also reports whether that
 // actor exists.
-func (i internals) CheckRoom(id string, access grains.Access) (found bool, err error) {
+func (i internals) CheckRoom(id string, access grains.Access, unsaved grains.Unsaved) (found bool, err error) {
 	c := cellOf(i.s.registry.Get(id))
 	if c == nil {
 		return false, nil
 	}
 
 	claim := c.claim(access)
+	claim.Unsaved = unsaved
 	if c.limit > 0 {
 		claim.Queued, claim.MailboxLimit = int(c.waiting.Load()), int(c.limit)
 	} else {
 		claim.Queued, claim.MailboxLimit = c.user.Len(), defaultMailboxLimit
 	}
 	return true, noRoom(c.props.shedding, claim)
-}
-
-// Reserve counts message as if it waited for the virtual actor with the given ID, if that exists, until cancel is called.
-func (i internals) Reserve(id string, message any) (cancel func()) {
-	c := cellOf(i.s.registry.Get(id))
-	if c == nil {
-		return func() {}
-	}
-
-	m, weight := c.ensureMeter(), weightOf(c.props.shedding, message)
-	m.count(weight)
-	c.waiting.Add(1)
-	return func() {
-		m.count(-weight)
-		c.waiting.Add(-1)
-	}
 }
 
 // postPromised is like post for a one-way message to a virtual actor, to which no limit applies.

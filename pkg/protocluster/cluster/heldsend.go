@@ -8,20 +8,19 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/oneway"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
 // A heldSend is a one-way message that waits for its handler's changes to be saved. It implements [grains.HeldSend]. The handler has
-// done whatever can block or fail, and has reserved room where the message would have gone then.
+// done whatever can block or fail, and has found room where the message would have gone then. No limit applies to it anymore.
 type heldSend struct {
 	node *node
-	ctx  context.Context // the handler's; only its values are used
+	ctx  context.Context //nolint:containedctx // the handler's, of which only the values are used
 	id   activation.Identity
 
-	envelope  actor.Envelope // for a receiver on this member
-	unreserve func()         // nil for any other
-	packed    oneway.Message // for any other
+	local    bool           // its receiver was on this member
+	envelope actor.Envelope // if local is set
+	packed   oneway.Message // otherwise
 
 	ended sync.Once
 }
@@ -29,39 +28,48 @@ type heldSend struct {
 // waitsForSave reports whether a handler with state would hold c until its save.
 func (c *Call) waitsForSave() bool { return c.OneWay && !c.resumed && !isTick(c.Message) }
 
-// holdLocal reserves room for e in an actor of this member, and passes e to the running step.
-func (d *delivery) holdLocal(ctx context.Context, pid *actor.PID, e actor.Envelope) error {
-	system, id := d.node.system.Internal(bridge.Key{}), d.id.internal()
-	if full := d.node.table.Parking.CheckRoom(id, grains.Ordinary); full != nil {
-		onlyReservations := system.Queued(pid) == 0 && d.steps.HoldsSends(ctx, id.Kind, id.Identity) // they last until the step ends
-		if !onlyReservations {
-			if err := d.useReserve(ctx, full); err != nil {
-				return err
-			}
-		}
+// checkRoomAfterSave returns an error if the receiver on this member is full, counting the sender's unsaved messages. It lets those
+// of earlier steps leave first, if that may help.
+func (d *delivery) checkRoomAfterSave(ctx context.Context) error {
+	unsaved := d.unsaved(ctx)
+	full := d.node.table.Parking.CheckRoom(d.id.internal(), grains.Ordinary, unsaved)
+	if full == nil || !unsaved.Earlier {
+		return full
 	}
-	return d.holdForSave(ctx, &heldSend{envelope: e, unreserve: system.Reserve(pid.ID, e.Message)})
+	if err := d.steps.AwaitEarlierSends(ctx, d.until, d.id.Kind, d.id.Identity); err != nil {
+		return err
+	}
+	return d.checkRoomAfterSave(ctx)
 }
 
-// holdRemote reserves room for e in the node's sender, and passes e to the running step.
+// unsaved counts the messages that the sender holds for the call's receiver.
+func (d *delivery) unsaved(ctx context.Context) grains.Unsaved {
+	return d.steps.UnsavedSends(ctx, d.id.Kind, d.id.Identity)
+}
+
+// holdLocal passes e, which has found room on this member, to the running step.
+func (d *delivery) holdLocal(ctx context.Context, e actor.Envelope) error {
+	return d.steps.HoldSend(ctx, &heldSend{node: d.node, ctx: ctx, id: d.id.internal(), local: true, envelope: e})
+}
+
+// holdRemote waits until the node's sender has room for e, and passes e to the running step.
 func (d *delivery) holdRemote(ctx context.Context, to *actor.PID, e actor.Envelope) (err error) {
-	h := new(heldSend)
-	if h.packed, err = d.node.sends.Pack(ctx, d.id.internal(), to, e); err != nil {
+	sends, h := d.node.sends, &heldSend{node: d.node, ctx: ctx, id: d.id.internal()}
+	if h.packed, err = sends.Pack(ctx, h.id, to, e); err != nil {
 		return err
 	}
-	if err := d.node.sends.Reserve(ctx, d.until, &h.packed, d.steps.HoldsSends(ctx, d.id.Kind, d.id.Identity)); err != nil {
-		return err
-	}
-	return d.holdForSave(ctx, h)
-}
 
-func (d *delivery) holdForSave(ctx context.Context, h *heldSend) error {
-	h.node, h.ctx, h.id = d.node, ctx, d.id.internal()
-	err := d.steps.HoldSend(ctx, h)
-	if err != nil {
-		h.Drop(nil)
+	unsaved := d.unsaved(ctx)
+	if unsaved.Earlier && !sends.HasRoom(&h.packed, unsaved.Bytes) {
+		if err := d.steps.AwaitEarlierSends(ctx, d.until, d.id.Kind, d.id.Identity); err != nil {
+			return err
+		}
+		unsaved = d.unsaved(ctx)
 	}
-	return err
+	if err := sends.Reserve(ctx, d.until, &h.packed, unsaved.Bytes); err != nil {
+		return err
+	}
+	return d.steps.HoldSend(ctx, h)
 }
 
 // releaseSends makes sure that the grain of ctx holds no earlier message for the call's receiver.
@@ -78,10 +86,10 @@ func (h *heldSend) Receiver() (kind, identity string) { return h.id.Kind, h.id.I
 
 // Size implements [grains.HeldSend].
 func (h *heldSend) Size() int {
-	if h.unreserve == nil {
-		return h.packed.Size()
+	if h.local {
+		return max(h.node.sizeOf(h.envelope.Message), grains.MessageCost)
 	}
-	return h.node.sizeOf(h.envelope.Message)
+	return h.packed.Size()
 }
 
 // Send implements [grains.HeldSend].
@@ -95,11 +103,10 @@ func (h *heldSend) Send() {
 
 func (h *heldSend) send() (err error) {
 	n := h.node
-	if h.unreserve == nil {
+	if !h.local {
 		return n.sends.Add(&h.packed)
 	}
 
-	defer h.unreserve()
 	pid, located := n.directory.Destination(h.ctx, h.id)
 	if moved := pid.Address != n.system.Address() || !n.queuesLocally(h.id, located); moved {
 		if h.packed, err = n.sends.Pack(h.ctx, h.id, pid, h.envelope); err == nil { // otherwise it can only wait here
@@ -112,11 +119,6 @@ func (h *heldSend) send() (err error) {
 // Drop implements [grains.HeldSend].
 func (h *heldSend) Drop(unknown error) {
 	h.ended.Do(func() {
-		if h.unreserve == nil {
-			h.node.sends.Cancel(&h.packed)
-		} else {
-			h.unreserve()
-		}
 		if unknown != nil {
 			h.reportLoss("cluster: dropped a one-way message, because its handler's save may not have been applied; "+
 				"use state.Post for messages that must leave with every save", unknown)

@@ -71,7 +71,7 @@ func (d *delivery) sendAtOnce(ctx context.Context, e actor.Envelope) (*actor.PID
 	n, id := d.node, d.id.internal()
 	pid, located := n.directory.Destination(ctx, id)
 	local, unknown := pid.Address == n.system.Address(), pid.Address == ""
-	needsStart := !located && (local && n.table.NeedsStart(id) || n.sends.NeedsStart(id.Kind))
+	needsStart := !located && (local && n.table.NeedsStart(id) || n.sends.NeedsStart(id.Kind)) && !inTransition(ctx)
 	switch {
 	case !located && wire.IsStop(e.Message): // it would miss an activation that is about to start
 		return nil, errNeedsLookup
@@ -92,6 +92,12 @@ func (d *delivery) sendAtOnce(ctx context.Context, e actor.Envelope) (*actor.PID
 		return nil, errNeedsLookup
 	}
 	return pid, err
+}
+
+// inTransition reports whether ctx belongs to a grain that is starting or ending.
+func inTransition(ctx context.Context) bool {
+	a := activation.Of(ctx)
+	return a != nil && a.InTransition()
 }
 
 // sendAfterLookup makes an attempt that waits for the activation. It also returns its PID, if there is one.
@@ -135,22 +141,35 @@ func (d *delivery) sendLocally(ctx context.Context, pid *actor.PID, located bool
 		}
 	}
 
-	switch {
-	case d.steps != nil:
-		return d.holdLocal(ctx, pid, e)
-	case located:
-		err = d.node.system.Internal(bridge.Key{}).TrySendEnvelope(pid, e)
-	default:
-		err = d.node.table.Parking.Accept(pid.ID, e)
+	if err = d.node.lines.ahead(d); err == nil {
+		err = d.tryLocally(ctx, pid, located, e)
 	}
 	if err == nil || !errors.Is(err, actor.ErrMailboxFull) || d.call.noWait {
 		return err
 	}
 
 	if err := d.useReserve(ctx, err); err != nil {
+		d.node.lines.join(d, err)
 		return err
 	}
+	if d.steps != nil {
+		return d.holdLocal(ctx, e)
+	}
 	return d.node.table.Parking.AcceptPromised(pid.ID, e)
+}
+
+// tryLocally is like sendLocally, for a message that is first in line, and uses no reserve.
+func (d *delivery) tryLocally(ctx context.Context, pid *actor.PID, located bool, e actor.Envelope) error {
+	switch {
+	case d.steps != nil:
+		if err := d.checkRoomAfterSave(ctx); err != nil {
+			return err
+		}
+		return d.holdLocal(ctx, e)
+	case located:
+		return d.node.system.Internal(bridge.Key{}).TrySendEnvelope(pid, e)
+	}
+	return d.node.table.Parking.Accept(pid.ID, e)
 }
 
 // useReserve returns nil if the sender is in a cycle, and its receiver on this member has room in its reserve. Otherwise it returns the
@@ -159,6 +178,11 @@ func (d *delivery) useReserve(ctx context.Context, full error) error {
 	from, to := activation.Of(ctx), d.id.internal()
 	if from == nil {
 		return full
+	}
+	if d.steps != nil { // the reserve doesn't count unsaved messages, so a batch must not collect them
+		if err := d.steps.AwaitEarlierSends(ctx, d.until, to.Kind, to.Identity); err != nil {
+			return err
+		}
 	}
 	if from.InCycle() && d.node.table.UseReserve(to) == nil {
 		return nil
@@ -178,6 +202,9 @@ func (d *delivery) useReserve(ctx context.Context, full error) error {
 }
 
 func (d *delivery) endWait() {
+	if d.place != nil {
+		d.node.lines.leave(d)
+	}
 	if d.waiting != nil {
 		d.node.sends.EndWait(d.waiting)
 	}
@@ -203,7 +230,9 @@ func (n *node) newSender(ctx context.Context) *oneway.Sender {
 		},
 		Uncache:    func(id activation.Identity) { n.uncache(inspect.Identity(id)) },
 		IsOwnFault: func(err error) bool { return n.table.IsOwnFault(err) },
-		CheckRoom:  func(id activation.Identity, access grains.Access) error { return n.table.Parking.CheckRoom(id, access) },
+		CheckRoom: func(id activation.Identity, access grains.Access, unsaved grains.Unsaved) error {
+			return n.table.Parking.CheckRoom(id, access, unsaved)
+		},
 	})
 }
 

@@ -87,7 +87,8 @@ func (l *local) isRetired(kind string) bool {
 // warnOfUnhosted warns that the publications of a topic wait for a kind that has no host.
 func (l *local) warnOfUnhosted(kind, topic string) {
 	if warned, _ := l.warnedOfKind.LoadOrStore(kind, new(logs.Throttle)); warned.(*logs.Throttle).Allow(warnEvery) {
-		l.node.System().Logger().Warn("pubsub: publications are waiting for subscribers", "kind", kind, "topic", topic, "error", errUnhosted)
+		l.node.System().Logger().Warn("pubsub: publications are waiting for subscribers",
+			"kind", kind, "topic", topic, "error", errUnhosted)
 	}
 }
 

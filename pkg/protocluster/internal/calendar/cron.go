@@ -12,7 +12,8 @@ import (
 
 const (
 	// syntax is that of a crontab, with the extensions for the last or nth day of a month.
-	syntax = cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow | cron.DowOrDom | cron.Descriptor | cron.Extended | cron.LenientSteps
+	syntax = cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow | cron.DowOrDom | cron.Descriptor |
+		cron.Extended | cron.LenientSteps
 	// searchYears is how far ahead to look for a match. It is enough even for the fifth Monday of February.
 	searchYears = 40
 )

@@ -14,28 +14,28 @@ import (
 const failedPart = 4
 
 // CheckRoom returns an error that matches [actor.ErrMailboxFull] if id is full.
-func (p *Parking) CheckRoom(id Identity, access grains.Access) error {
-	found, err := p.System.Internal(bridge.Key{}).CheckRoom(id.Grain(), access)
+func (p *Parking) CheckRoom(id Identity, access grains.Access, unsaved grains.Unsaved) error {
+	found, err := p.System.Internal(bridge.Key{}).CheckRoom(id.Grain(), access, unsaved)
 	if found {
 		return err
 	}
 
 	var parked backlog
 	p.with(id, func(w *queue) { parked = w.messages }) // only its counts are read
-	return p.checkParked(id, &parked, access)
+	return p.checkParked(id, &parked, access, unsaved)
 }
 
 // checkParked is like CheckRoom for an identity that is not active, and has the given messages.
-func (p *Parking) checkParked(id Identity, parked *backlog, access grains.Access) error {
+func (p *Parking) checkParked(id Identity, parked *backlog, access grains.Access, unsaved grains.Unsaved) error {
 	policy, mailboxLimit := p.limits(id.Kind)
-	claim := grains.Claim{Access: access, Held: parked.Bytes(), Queued: parked.Len(), MailboxLimit: mailboxLimit}
+	claim := grains.Claim{Access: access, Held: parked.Bytes(), Queued: parked.Len(), MailboxLimit: mailboxLimit, Unsaved: unsaved}
 	return actor.Internal(bridge.Key{}).NoRoom(policy, claim)
 }
 
 // UseReserve is like CheckRoom, for a sender that is in a cycle. If id has room, it joins that cycle, so that it can pass the
 // excess on.
 func (t *Table) UseReserve(id Identity) error {
-	if err := t.Parking.CheckRoom(id, grains.InCycle); err != nil {
+	if err := t.Parking.CheckRoom(id, grains.InCycle, grains.Unsaved{}); err != nil {
 		return err
 	}
 	if a := t.get(id); a != nil {
@@ -63,6 +63,13 @@ func (t *Table) NeedsStart(id Identity) bool {
 	}
 	a := t.get(id)
 	return a == nil || !a.hasStarted()
+}
+
+// InTransition reports whether a is starting or ending. Its handler must then wait for no start, which may in turn be waiting for a.
+func (a *Activation) InTransition() bool {
+	a.table.mu.Lock()
+	defer a.table.mu.Unlock()
+	return a.life.start != serving || a.life.ending()
 }
 
 // IsOwnFault reports whether err shows that an actor's own code has made its start fail.

@@ -3,6 +3,7 @@ package oneway
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -108,19 +109,20 @@ func (s *Sender) askWaitOf(ctx context.Context, grain string, reserveFull bool) 
 	return reply.GetWaitsFor()
 }
 
-// WaitOf returns the actor ID of the grain whose room the given one is waiting for on this node. It returns "" unless that one is full itself,
-// and also has a full reserve if reserveFull is set.
+// WaitOf returns the actor ID of the grain whose room the given one is waiting for on this node. It returns "" unless that one is
+// full itself, and also has a full reserve if reserveFull is set.
 func (s *Sender) WaitOf(grain string, reserveFull bool) string {
 	id, _ := activation.ParseGrain(grain)
 	s.mu.Lock()
 	to, waits := s.cycles.waits[id]
 	s.mu.Unlock()
 
-	access := grains.Ordinary
+	// It counts as full once it is for a sender with many unsaved messages, which only the ordinary limit considers.
+	access, unsaved := grains.Ordinary, grains.Unsaved{Messages: math.MaxInt, Bytes: math.MaxInt}
 	if reserveFull {
-		access = grains.InCycle
+		access, unsaved = grains.InCycle, grains.Unsaved{}
 	}
-	if !waits || s.CheckRoom(id, access) == nil {
+	if !waits || s.CheckRoom(id, access, unsaved) == nil {
 		return ""
 	}
 	return to.Grain()

@@ -179,6 +179,19 @@ func TestPipeline_IsSlowedByItsLastStage_Slow(t *testing.T) {
 	})
 }
 
+func TestPipeline_SendersOnOneNodeTakeTurns_Slow(t *testing.T) {
+	forEachWeb(t, func(t *testing.T, c *testkit.Cluster, w *web, _ int) {
+		ids := spread(c, "web", 12, 1)
+		feeders, middle, last := ids[2:], ids[0], ids[1]
+		for _, id := range feeders {
+			w.next[id] = []cluster.Identity{middle}
+		}
+		w.next[middle], w.delay[last] = []cluster.Identity{last}, 100*time.Millisecond
+		w.flood(t, c.Node(0).Cluster, feeders, 40, 2)
+		w.requireNoFailure(t)
+	})
+}
+
 // A grain answers a request, and tells its caller something with Send, as the guide on deadlocks advises.
 func TestCycle_CalleeSendsToItsFullCaller(t *testing.T) {
 	const orders = 200

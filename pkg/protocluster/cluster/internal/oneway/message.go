@@ -25,7 +25,7 @@ type Message struct {
 
 	// Sender.mu guards these.
 	fit      window.Fit
-	reserves bool // once it has room, it is reserved instead of added
+	reserves bool // once it has room, it waits for a call of Sender.Add
 }
 
 // Pack encodes e for id, which is probably at to. The address of to may be empty. If ctx belongs to a grain, that grain is the
@@ -69,38 +69,31 @@ func (s *Sender) send(ctx context.Context, until time.Time, k key, to *actor.PID
 	return s.admit(ctx, until, &m)
 }
 
-// Reserve waits for room like Send, and keeps it for m until [Sender.Add] or [Sender.Cancel]. The argument holder reports whether the
-// caller has earlier reservations for the same grain.
-func (s *Sender) Reserve(ctx context.Context, until time.Time, m *Message, holder bool) error {
-	m.reserves, m.claim.Holder = true, holder
+// Reserve waits for room like Send, and only promises to accept m in [Sender.Add]. The argument unsaved is the size of the caller's
+// other such messages for the same grain.
+func (s *Sender) Reserve(ctx context.Context, until time.Time, m *Message, unsaved int) error {
+	m.reserves, m.claim.Unsaved = true, unsaved
 	return s.admit(ctx, until, m)
 }
 
-// Add accepts m, whether or not it has a reservation. It fails only if the sender has stopped.
+// HasRoom reports whether Reserve would find ordinary room at once, even if it counted all of unsaved.
+func (s *Sender) HasRoom(m *Message, unsaved int) bool {
+	claim := m.claim
+	claim.Unsaved = unsaved
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return unsaved < maxQueue/2 && s.window.Fit(claim) == window.InRoom
+}
+
+// Add accepts m, whether or not there is room. It fails only if the sender has stopped.
 func (s *Sender) Add(m *Message) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.stopped {
-		s.unreserve(m)
 		return errStopped
 	}
 	s.add(m)
-	s.unreserve(m)
 	return nil
-}
-
-// Cancel gives up the reservation of m.
-func (s *Sender) Cancel(m *Message) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.unreserve(m)
-}
-
-func (s *Sender) unreserve(m *Message) {
-	if m.reserves {
-		s.window.Unreserve(m.claim)
-		s.window.Wake()
-	}
 }
 
 // admit adds or reserves m once there is room.
@@ -178,12 +171,10 @@ func (s *Sender) joinCycle(w *window.Waiter[key]) {
 // enter adds or reserves m, which has room. s.mu must be held.
 func (s *Sender) enter(m *Message, fit window.Fit) error {
 	m.fit = fit
-	switch {
-	case s.stopped:
+	if s.stopped {
 		return errStopped
-	case m.reserves:
-		s.window.Reserve(m.claim)
-	default:
+	}
+	if !m.reserves {
 		s.add(m)
 	}
 	return nil

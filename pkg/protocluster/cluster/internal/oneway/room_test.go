@@ -61,6 +61,8 @@ func TestRoom_FailedStartsLeaveRoomForHealthyGrains_Slow(t *testing.T) {
 					if id, _ := cluster.IdentityOf(ctx); strings.HasPrefix(id.Identity, "unknown") && !repaired.Load() {
 						ctx.Respond(errors.New("no such device"))
 						ctx.Stop(ctx.Self())
+					} else { // it must not wait for its own start
+						assert.NoError(t, cluster.Send(ctx, cluster.FromContext(ctx), id, "hello"))
 					}
 				case *wrapperspb.BytesValue:
 					handled.Add(1)
@@ -116,7 +118,7 @@ func TestWindow_DrainsOverASlowLink_Slow(t *testing.T) {
 		run(t, 1, []cluster.Kind{kind}, func(t *testing.T, c *testkit.Cluster) {
 			const rate = 20_000
 			client := c.AddClient().Cluster
-			c.Network.Shape(testkit.Link{Latency: 20 * time.Millisecond, Rate: rate, Window: 64 << 10}) // heartbeats wait behind that buffer
+			c.Network.Shape(testkit.Link{Latency: 20 * time.Millisecond, Rate: rate, Window: 16 << 10}) // heartbeats wait behind that buffer
 			for i := range row.messages {
 				require.NoError(t, cluster.Send(t.Context(), client, kind.ID(fmt.Sprint(i%10)), wrapperspb.Bytes(make([]byte, row.size))))
 			}

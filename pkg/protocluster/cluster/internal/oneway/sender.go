@@ -67,7 +67,7 @@ type Config struct {
 	// IsOwnFault is [activation.Config.IsOwnFault].
 	IsOwnFault func(err error) bool
 	// CheckRoom is [activation.Parking.CheckRoom].
-	CheckRoom func(id identity, access grains.Access) error
+	CheckRoom func(id identity, access grains.Access, unsaved grains.Unsaved) error
 }
 
 // A Sender holds a node's one-way messages until their hosts have confirmed them. It is safe for concurrent use.

@@ -20,8 +20,8 @@
 //
 // # Memory
 //
-// A message beyond the sender's [Limits] waits outside it, as a [Waiter]. A session remembers at most [MaxBatches] verdicts, and nothing about a grain
-// that it hasn't refused in one of them.
+// A message beyond the sender's [Limits] waits outside it, as a [Waiter]. A session remembers at most [MaxBatches] verdicts, and
+// nothing about a grain that it hasn't refused in one of them.
 //
 // # Files
 //

@@ -11,8 +11,9 @@ type Claim[K comparable] struct {
 	Size  int
 
 	InCycle bool // its sender may use the grain's reserve
-	// Holder means that its sender has reservations for the grain, which last until the sender is done. It must not wait for those.
-	Holder bool
+	// Unsaved is the size of its sender's earlier messages for the grain, which have found room but have yet to be added. They
+	// count for up to half of the grain's share, because they can't leave while their sender waits.
+	Unsaved int
 }
 
 // A Fit says whether there is room for a message.
@@ -25,26 +26,30 @@ const (
 	InReserve // beyond the limits; only a claim with InCycle gets it
 )
 
-// Fit returns whether there is room for c.
+// Fit returns whether there is room for c, behind any waiters.
 func (s *Sender[K, M]) Fit(c Claim[K]) Fit {
-	q, reserved := s.queues[c.Grain], s.reserved[c.Grain]
+	if len(s.waiting) > 0 && !c.InCycle && s.waiting[s.placeOf(c)] != nil {
+		return NoRoom
+	}
+	return s.fit(c)
+}
+
+func (s *Sender[K, M]) fit(c Claim[K]) Fit {
 	var pool, pushed int
 	var hasRoom bool
-	if q == nil {
+	if q := s.queues[c.Grain]; q == nil {
 		pool = s.poolSize(c.To)
-		hasRoom = pool < s.limits.Pool && (reserved < s.limits.Queue || c.Holder)
+		hasRoom = pool < s.limits.Pool
 	} else {
 		pool, pushed = q.pool.size, q.pushed
-		hasRoom = !q.full && q.size+reserved < s.limits.share(pool)
-	}
-	if c.Holder {
-		reserved = 0
+		share := s.limits.share(pool)
+		hasRoom = !q.full && q.size+min(c.Unsaved, share/2) < share
 	}
 
 	switch {
 	case hasRoom:
 		return InRoom
-	case c.InCycle && pushed*c.Size+reserved < s.limits.reserve(pool):
+	case c.InCycle && pushed*c.Size < s.limits.reserve(pool):
 		return InReserve
 	}
 	return NoRoom
@@ -72,18 +77,6 @@ func (l Limits) share(pool int) int {
 // reserve returns the size by which a queue may exceed its share in a pool of the given size. The pool may double that way.
 func (l Limits) reserve(pool int) int { return min((2*l.Pool-pool)/shareParts, l.Batch) }
 
-// Reserve counts c toward the limit of its grain, until [Sender.Unreserve].
-func (s *Sender[K, M]) Reserve(c Claim[K]) { s.reserved[c.Grain] += c.Size }
-
-// Unreserve undoes [Sender.Reserve].
-func (s *Sender[K, M]) Unreserve(c Claim[K]) {
-	s.reserved[c.Grain] -= c.Size
-	if s.reserved[c.Grain] == 0 {
-		delete(s.reserved, c.Grain)
-	}
-	s.noteChange(place[K]{grain: c.Grain})
-}
-
 // MarkFailing moves the queue of grain, which can't start, to a pool for all such grains of its kind. It leaves its room to the others.
 func (s *Sender[K, M]) MarkFailing(grain K) {
 	q := s.queues[grain]
@@ -100,7 +93,7 @@ func (s *Sender[K, M]) Failing(kind string) int {
 // A Waiter is a sender that has found no room.
 type Waiter[K comparable] struct {
 	Claim[K]
-	// Admit is called once there is room, unless the waiter is canceled first. It may call Add or Reserve.
+	// Admit is called once there is room, unless the waiter is canceled first. It may call Add.
 	Admit func(Fit)
 
 	place   place[K]
@@ -129,7 +122,7 @@ func (s *Sender[K, M]) Wait(w *Waiter[K]) {
 		s.waiting[w.place] = list.New()
 	}
 
-	if w.InCycle || w.Holder {
+	if w.InCycle {
 		w.element = s.waiting[w.place].PushFront(w)
 		s.noteChange(w.place)
 	} else {
@@ -156,20 +149,20 @@ func (s *Sender[K, M]) dequeue(w *Waiter[K]) {
 	}
 }
 
-// Wake admits the waiters that now have room. Call it after any other method that changes the sender, except for Add, Reserve and Next.
+// Wake admits the waiters that now have room. Call it after any other method that changes the sender, except for Add and Next.
 // It looks at no more than one waiter in each place that it doesn't admit or move.
 func (s *Sender[K, M]) Wake() {
-	for i := 0; i < len(s.changed); i++ {
-		s.wakeAt(s.changed[i])
+	for len(s.changed) > 0 { // moving a waiter can add a place
+		p := s.changed[0]
+		s.changed = s.changed[1:]
+		s.wakeAt(p)
 	}
-	clear(s.changed)
-	s.changed = s.changed[:0]
 }
 
 func (s *Sender[K, M]) wakeAt(p place[K]) {
 	for s.waiting[p] != nil {
 		w := s.waiting[p].Front().Value.(*Waiter[K])
-		fit := s.Fit(w.Claim)
+		fit := s.fit(w.Claim)
 		if fit == NoRoom && s.placeOf(w.Claim) == p {
 			return
 		}

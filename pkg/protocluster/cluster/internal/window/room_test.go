@@ -12,7 +12,7 @@ import (
 )
 
 // A crowd has several senders with one message each, which compete for a window that holds one message for each of two grains.
-// A sender is a word: its grain, followed by "r" if it reserves, or "c" if it is in a cycle.
+// A sender is a word: its grain, followed by "r" if it adds its message only after a save, or "c" if it is in a cycle.
 type crowd struct {
 	sender  *Sender[string, int]
 	words   []string
@@ -92,7 +92,7 @@ func (c *crowd) send(i int) {
 
 func (c *crowd) enter(i int, fit Fit) {
 	claim := c.claim(i)
-	if fit == NoRoom || fit != c.sender.Fit(claim) || c.states[i] != absent && c.states[i] != waiting {
+	if fit == NoRoom || fit != c.sender.fit(claim) || c.states[i] != absent && c.states[i] != waiting {
 		c.problem = fmt.Sprintf("sender %d was admitted without room, or twice", i)
 	}
 	for _, earlier := range c.queue {
@@ -107,7 +107,6 @@ func (c *crowd) enter(i int, fit Fit) {
 	c.queue = slices.DeleteFunc(c.queue, func(other int) bool { return other == i })
 	if strings.Contains(c.words[i][1:], "r") {
 		c.states[i], c.fits[i] = reserved, fit
-		c.sender.Reserve(claim)
 		return
 	}
 	c.states[i] = done
@@ -125,7 +124,6 @@ func (c *crowd) endReservation(i int, saved bool) {
 	if saved {
 		c.sender.Add(c.claim(i), c.fits[i], i)
 	}
-	c.sender.Unreserve(c.claim(i))
 	c.states[i] = done
 }
 
@@ -153,7 +151,7 @@ func (c *crowd) check() {
 		}
 	}
 	for _, i := range c.queue {
-		if claim := c.claim(i); !claim.InCycle && c.sender.queues[claim.Grain] == nil && c.sender.Fit(claim) != NoRoom {
+		if claim := c.claim(i); !claim.InCycle && c.sender.queues[claim.Grain] == nil && c.sender.fit(claim) != NoRoom {
 			c.problem = fmt.Sprintf("sender %d waits although it has room", i)
 		}
 	}
@@ -168,7 +166,7 @@ func (c *crowd) finish() {
 		}
 	}
 	s := c.sender
-	if len(c.queue)+len(s.waiting)+len(s.reserved)+len(s.pools)+s.Len() > 0 {
+	if len(c.queue)+len(s.waiting)+len(s.pools)+s.Len() > 0 {
 		c.problem = "a sender is stuck, or room has leaked"
 	}
 }
@@ -177,7 +175,7 @@ func (c *crowd) fault() string { return c.problem }
 
 func (c *crowd) String() string {
 	var s strings.Builder
-	fmt.Fprint(&s, string(c.states), c.fits, c.queue, c.strays, c.faults)
+	fmt.Fprintf(&s, "%s %v %v %v %d", c.states, c.fits, c.queue, c.strays, c.faults)
 	for _, i := range c.queue {
 		fmt.Fprint(&s, c.waiters[i].place, c.waiters[i].element.Prev() == nil)
 	}

@@ -15,8 +15,8 @@ type Limits struct {
 	Flight    int // no batch is made while those for its host add up to this size
 }
 
-// A Destination says where a new queue begins. The queues with equal destinations form a pool, which they stay in unless they are failing. A kind
-// that is stalled or a host that is unreachable therefore can't use up the room of others.
+// A Destination says where a new queue begins. The queues with equal destinations form a pool, which they stay in unless they are
+// failing. A kind that is stalled or a host that is unreachable therefore can't use up the room of others.
 type Destination struct {
 	Kind      string
 	Forwarded bool   // the messages were left behind by a move, for which the others may be waiting
@@ -33,9 +33,8 @@ type Sender[K comparable, M any] struct {
 	pools  map[Destination]*pool  // none is empty
 	serial uint64                 // of the latest message
 
-	reserved map[K]int               // the sizes of the reservations for each grain; none is zero
-	waiting  map[place[K]]*list.List // of *Waiter[K]; none is empty
-	changed  []place[K]              // those that have waiters, and may have got room since the last Wake
+	waiting map[place[K]]*list.List // of *Waiter[K]; none is empty
+	changed []place[K]              // those that have waiters, and may have got room since the last Wake
 }
 
 type pool struct {
@@ -95,7 +94,7 @@ type Rejection[M any] struct {
 // NewSender returns a sender that holds nothing.
 func NewSender[K comparable, M any](limits Limits) *Sender[K, M] {
 	return &Sender[K, M]{limits: limits, queues: make(map[K]*queue[K, M]), lines: make(map[string]*line[K, M]),
-		pools: make(map[Destination]*pool), reserved: make(map[K]int), waiting: make(map[place[K]]*list.List)}
+		pools: make(map[Destination]*pool), waiting: make(map[place[K]]*list.List)}
 }
 
 // Add appends m to the queue of its grain, whatever the limits are. The argument fit is an earlier result of [Sender.Fit] for c.

@@ -81,13 +81,11 @@ func TestSender_LetsAHealthyGrainSendManyMessagesBesideFullOnes(t *testing.T) {
 	assert.Greater(t, fill(s, window.Claim[int]{Grain: -1, To: to, Size: 200}), 500)
 }
 
-func TestSender_AHolderNeverWaitsForReservationsAlone(t *testing.T) {
-	s := window.NewSender[string, int](window.Limits{Queue: 2, Pool: 100})
-	claim := window.Claim[string]{Grain: "a", Size: 2}
-	s.Reserve(claim)
-	assert.Equal(t, window.NoRoom, s.Fit(claim))
-	claim.Holder = true
-	assert.Equal(t, window.InRoom, s.Fit(claim))
+func TestSender_UnsavedMessagesUseAtMostHalfOfAQueue(t *testing.T) {
+	for unsaved, want := range map[int]int{0: 10, 3: 7, 1000: 5} {
+		s := window.NewSender[string, int](window.Limits{Queue: 10, Pool: 100})
+		assert.Equal(t, want, fill(s, window.Claim[string]{Grain: "a", Size: 1, Unsaved: unsaved}), unsaved)
+	}
 }
 
 func TestSender_CyclesCanAtMostDoubleAPool(t *testing.T) {

@@ -65,10 +65,11 @@ type Persistence interface {
 	Publish(ctx context.Context, p Publication) error
 	// HoldSend sends m once the step's changes are saved, or now if it has ended. It fails if the step has sent too much.
 	HoldSend(ctx context.Context, m HeldSend) error
-	// HoldsSends reports whether the step has a message for the given grain.
-	HoldsSends(ctx context.Context, kind, identity string) bool
-	// ReleaseSends lets a message to the given grain follow those that the actor holds for it. It waits for the saves of earlier steps,
-	// and fails if ctx is done or until passes first. If ctx belongs to the running step, it then sends that step's messages.
+	// UnsavedSends counts the messages that the actor holds for the given grain.
+	UnsavedSends(ctx context.Context, kind, identity string) Unsaved
+	// AwaitEarlierSends waits until only the running step has such messages. It fails if ctx is done or until passes first.
+	AwaitEarlierSends(ctx context.Context, until time.Time, kind, identity string) error
+	// ReleaseSends is like AwaitEarlierSends. If ctx belongs to the running step, it then sends that step's messages too.
 	ReleaseSends(ctx context.Context, until time.Time, kind, identity string) error
 	// Subscribed records that the step has subscribed an identity, so that an earlier state.Erase doesn't end that subscription.
 	Subscribed(ctx context.Context, kind, identity, topic string)

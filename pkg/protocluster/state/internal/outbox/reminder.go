@@ -16,7 +16,7 @@ import (
 func AttemptOfReminder(id cluster.Identity, m *statepb.Reminder) *Attempt {
 	data, _ := proto.Marshal(m) // never fails, because a reminder's name is valid UTF-8
 	payload := driver.Payload{Type: delivery.ReminderType, Data: data}
-	return &Attempt{Message: driver.Message{ID: m.GetId(), From: id, To: id, Payload: payload, Delayed: true}, reminder: m}
+	return &Attempt{ID: m.GetId(), From: id, To: id, Payload: payload, Delayed: true, reminder: m}
 }
 
 // RunsReminder reports whether a reminder with the given name has saved changes, and is unfinished.

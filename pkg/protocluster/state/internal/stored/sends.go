@@ -22,16 +22,22 @@ var errSentTooMuch = fmt.Errorf("%w (%w): the handler's one-way messages exceed 
 
 // stepSends holds the messages of one step. replier.mu guards it, and it is in replier.unsent until done is closed.
 type stepSends struct {
-	all     []grains.HeldSend                      // in order; some may have been released or dropped
-	waiting map[cluster.Identity][]grains.HeldSend // by receiver; those that have not been released
-	bytes   int                                    // of all
+	all     []grains.HeldSend            // in order; some may have been released or dropped
+	waiting map[cluster.Identity]sendsTo // by receiver; those that have not been released
+	bytes   int                          // of all
 	done    chan struct{}
+}
+
+// sendsTo holds the messages of one step for one receiver.
+type sendsTo struct {
+	messages []grains.HeldSend
+	bytes    int
 }
 
 // HoldSend implements grains.Persistence.
 func (*Kind) HoldSend(ctx context.Context, m grains.HeldSend) error {
 	if a := activationOf(ctx); a != nil && a.replier.calledFromHandler(ctx) {
-		if held, err := a.replier.holdSend(m, max(m.Size(), minSendBytes)); held || err != nil {
+		if held, err := a.replier.holdSend(m, m.Size()); held || err != nil {
 			return err
 		}
 	}
@@ -39,7 +45,7 @@ func (*Kind) HoldSend(ctx context.Context, m grains.HeldSend) error {
 	return nil
 }
 
-// holdSend adds m, which counts the given bytes, to the running step, if there is one.
+// holdSend adds m, which has the given size, to the running step, if there is one.
 func (rp *replier) holdSend(m grains.HeldSend, bytes int) (held bool, _ error) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
@@ -48,7 +54,7 @@ func (rp *replier) holdSend(m grains.HeldSend, bytes int) (held bool, _ error) {
 		return false, nil
 	}
 	if s.sends == nil {
-		s.sends = &stepSends{waiting: make(map[cluster.Identity][]grains.HeldSend), done: make(chan struct{})}
+		s.sends = &stepSends{waiting: make(map[cluster.Identity]sendsTo), done: make(chan struct{})}
 		rp.unsent = append(rp.unsent, s.sends)
 	}
 	if s.sends.bytes >= maxSentBytes {
@@ -58,69 +64,83 @@ func (rp *replier) holdSend(m grains.HeldSend, bytes int) (held bool, _ error) {
 	var to cluster.Identity
 	to.Kind, to.Identity = m.Receiver()
 	s.sends.all = append(s.sends.all, m)
-	s.sends.waiting[to] = append(s.sends.waiting[to], m)
-	s.sends.bytes += bytes
+	earlier := s.sends.waiting[to]
+	s.sends.waiting[to] = sendsTo{append(earlier.messages, m), earlier.bytes + bytes}
+	s.sends.bytes += max(bytes, minSendBytes)
 	return true, nil
 }
 
-// HoldsSends implements grains.Persistence.
-func (*Kind) HoldsSends(ctx context.Context, kind, identity string) bool {
-	a := activationOf(ctx)
-	if a == nil {
-		return false
+// UnsavedSends implements grains.Persistence.
+func (*Kind) UnsavedSends(ctx context.Context, kind, identity string) (unsaved grains.Unsaved) {
+	if a := activationOf(ctx); a != nil {
+		unsaved, _ = a.replier.findSends(cluster.Identity{Kind: kind, Identity: identity})
 	}
-	a.replier.mu.Lock()
-	defer a.replier.mu.Unlock()
-	s := a.replier.currentStep
-	return s != nil && s.sends != nil && s.sends.waiting[cluster.Identity{Kind: kind, Identity: identity}] != nil
+	return unsaved
 }
 
-// ReleaseSends implements grains.Persistence.
-func (*Kind) ReleaseSends(ctx context.Context, until time.Time, kind, identity string) error {
-	a, to := activationOf(ctx), cluster.Identity{Kind: kind, Identity: identity}
+// findSends counts the messages for to. If finished steps have some, saved is closed once those have left.
+func (rp *replier) findSends(to cluster.Identity) (unsaved grains.Unsaved, saved <-chan struct{}) {
+	rp.mu.Lock()
+	defer rp.mu.Unlock()
+	for _, sends := range rp.unsent {
+		waiting, ok := sends.waiting[to]
+		unsaved.Messages += len(waiting.messages)
+		unsaved.Bytes += waiting.bytes
+		if running := rp.currentStep != nil && rp.currentStep.sends == sends; ok && !running {
+			unsaved.Earlier, saved = true, sends.done
+		}
+	}
+	return unsaved, saved
+}
+
+// AwaitEarlierSends implements grains.Persistence.
+func (*Kind) AwaitEarlierSends(ctx context.Context, until time.Time, kind, identity string) error {
+	a := activationOf(ctx)
 	if a == nil {
 		return nil
 	}
-
-	earlier, running := a.replier.findSends(to)
-	if earlier != nil {
-		time.AfterFunc(0, a.batch.commitOverdue)
-		ctx, cancel := timers.Bound(ctx, until)
-		defer cancel()
-		select {
-		case <-earlier.done:
-		case <-ctx.Done():
-			return fmt.Errorf("%w: state: earlier one-way messages to the same grain are waiting for their save: %w",
-				ctx.Err(), actor.ErrNotDelivered)
-		}
+	_, saved := a.replier.findSends(cluster.Identity{Kind: kind, Identity: identity})
+	if saved == nil {
+		return nil
 	}
-	if running != nil && a.replier.calledFromHandler(ctx) {
-		a.replier.releaseSends(running, to)
+
+	time.AfterFunc(0, a.batch.commitOverdue)
+	ctx, cancel := timers.Bound(ctx, until)
+	defer cancel()
+	select {
+	case <-saved:
+		return nil
+	case <-ctx.Done():
+		return fmt.Errorf("%w: state: earlier one-way messages to the same grain are waiting for their save: %w",
+			ctx.Err(), actor.ErrNotDelivered)
+	}
+}
+
+// ReleaseSends implements grains.Persistence.
+func (k *Kind) ReleaseSends(ctx context.Context, until time.Time, kind, identity string) error {
+	if k.UnsavedSends(ctx, kind, identity).Messages == 0 {
+		return nil
+	}
+	if err := k.AwaitEarlierSends(ctx, until, kind, identity); err != nil {
+		return err
+	}
+	if a := activationOf(ctx); a != nil && a.replier.calledFromHandler(ctx) {
+		a.replier.releaseSends(cluster.Identity{Kind: kind, Identity: identity})
 	}
 	return nil
 }
 
-// findSends returns the messages of the last finished step that has any for to, and those of the running step if it has any.
-func (rp *replier) findSends(to cluster.Identity) (earlier, running *stepSends) {
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	for _, sends := range rp.unsent {
-		switch {
-		case sends.waiting[to] == nil:
-		case rp.currentStep != nil && rp.currentStep.sends == sends:
-			running = sends
-		default:
-			earlier = sends
-		}
-	}
-	return earlier, running
-}
-
 // releaseSends sends the messages of the running step for to, ahead of its save.
-func (rp *replier) releaseSends(sends *stepSends, to cluster.Identity) {
+func (rp *replier) releaseSends(to cluster.Identity) {
 	rp.mu.Lock()
-	released := sends.waiting[to]
-	if s := rp.currentStep; s != nil && s.keyed != nil {
+	s := rp.currentStep
+	if s == nil || s.sends == nil || len(s.sends.waiting[to].messages) == 0 {
+		rp.mu.Unlock()
+		return
+	}
+	sends := s.sends
+	released := sends.waiting[to].messages
+	if s.keyed != nil {
 		s.keyed.NoteSend()
 	}
 	rp.mu.Unlock()
@@ -131,7 +151,7 @@ func (rp *replier) releaseSends(sends *stepSends, to cluster.Identity) {
 
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	if len(sends.waiting[to]) == len(released) { // otherwise another goroutine of the handler has added or released some
+	if len(sends.waiting[to].messages) == len(released) { // otherwise another goroutine of the handler has added or released some
 		delete(sends.waiting, to)
 	}
 }

@@ -136,7 +136,7 @@ func TestSends_LeaveOnlyWithASave(t *testing.T) {
 			{"change send:a save send:b fail", []string{"a"}},
 			{"change send:a ask:b send:c", []string{"a", "b", "c"}},
 			{"change send:a ask:b send:c fail", []string{"a", "b"}},
-			{"flood:a fail", nil},                               // its reservations are given up
+			{"flood:a fail", nil},                               // it leaves nothing behind
 			{"change flood:a", slices.Repeat([]string{"a"}, 5)}, // it exceeds the receiver's room by itself
 		} {
 			fails := strings.HasSuffix(row.script, "fail") || strings.HasSuffix(row.script, "panic")
@@ -158,6 +158,21 @@ func TestSends_LeaveOnceInAnOutage(t *testing.T) {
 		require.NoError(t, s.ask(t.Context(), "change send:a"))
 		testkit.Advance(time.Second)
 		assert.Equal(t, []string{"a"}, s.take())
+	}, nil)
+}
+
+func TestSends_ThatWaitForASaveBlockNoOtherSender(t *testing.T) {
+	withScriptedSender(t, func(t *testing.T, s *scriptedSender) {
+		s.store.Down(errors.New("the database is down"))
+		require.NoError(t, cluster.Send(t.Context(), s.node, s.from, "change flood:a"))
+		testkit.Advance(time.Second)
+		require.NoError(t, cluster.Send(t.Context(), s.node, s.to, strings.Repeat(" ", 2000)+"b"))
+		testkit.Advance(time.Second)
+		assert.Equal(t, []string{"b"}, s.take())
+
+		s.store.Up()
+		testkit.Advance(10 * time.Second)
+		assert.Len(t, s.take(), 5)
 	}, nil)
 }
 

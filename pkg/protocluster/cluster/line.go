@@ -1,0 +1,82 @@
+package cluster
+
+import (
+	"container/list"
+	"errors"
+	"sync"
+	"sync/atomic"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+)
+
+// lines makes the calls of Send that wait for a full grain on this member take turns. Only the first in each line tries the grain's
+// mailbox. Otherwise a busy sender would take all the room that appears between the others' attempts. The zero value is empty.
+type lines struct {
+	count atomic.Int32 // len(byGrain), which spares most calls the lock
+
+	mu      sync.Mutex
+	byGrain map[Identity]*line // none is empty
+}
+
+type line struct {
+	places list.List // of *place
+	full   error     // the latest refusal
+}
+
+// A place is the position of one call in a line.
+type place struct {
+	element *list.Element
+	turn    chan struct{} // receives once the call is first
+}
+
+// ahead returns the grain's latest refusal if other calls are ahead of d. A call that doesn't wait ignores them.
+func (ls *lines) ahead(d *delivery) error {
+	if ls.count.Load() == 0 || d.call.noWait {
+		return nil
+	}
+	ls.mu.Lock()
+	defer ls.mu.Unlock()
+	if l := ls.byGrain[d.id]; l != nil && l.places.Front().Value != d.place {
+		return l.full
+	}
+	return nil
+}
+
+// join gives d a place, unless it has one, if its attempt has failed because the grain is full.
+func (ls *lines) join(d *delivery, err error) {
+	if rejected, ok := errors.AsType[*actor.RejectedError](err); !ok || !errors.Is(rejected, actor.ErrMailboxFull) {
+		return
+	}
+	ls.mu.Lock()
+	defer ls.mu.Unlock()
+	if ls.byGrain == nil {
+		ls.byGrain = make(map[Identity]*line)
+	}
+	if ls.byGrain[d.id] == nil {
+		ls.byGrain[d.id] = new(line)
+		ls.count.Add(1)
+	}
+
+	l := ls.byGrain[d.id]
+	l.full = err
+	if d.place == nil {
+		d.place = &place{turn: make(chan struct{}, 1)}
+		d.place.element = l.places.PushBack(d.place)
+	}
+}
+
+// leave gives up the place of d.
+func (ls *lines) leave(d *delivery) {
+	ls.mu.Lock()
+	defer ls.mu.Unlock()
+	l := ls.byGrain[d.id]
+	wasFirst := l.places.Front() == d.place.element
+	l.places.Remove(d.place.element)
+
+	if l.places.Len() == 0 {
+		delete(ls.byGrain, d.id)
+		ls.count.Add(-1)
+	} else if wasFirst {
+		l.places.Front().Value.(*place).turn <- struct{}{}
+	}
+}
