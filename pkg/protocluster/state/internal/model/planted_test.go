@@ -24,6 +24,6 @@ var mutations = []mutation{
 	{"a reminder is completed after its changes", "internal/stored/finish.go", "sf.completeReminder(plan, &e.changes)", ""},
 	{"a reminder that has saved changes runs again", machine, " || m.arrival == Reminder && !m.policy.Manual", ""},
 	{"every call is safe to repeat", "internal/dedupe/nested.go", "n.unsafeToRepeat = true", ""},
-	{"a derived key ignores the identity", "internal/dedupe/request.go", "r.nested.id = id", ""},
+	{"a derived key ignores the identity", "internal/dedupe/request.go", "r.nested.id = client.ID()", ""},
 	{"a posted message overtakes an unfinished one", "internal/outbox/inbox.go", "in.findAndMarkBlocker(&p.Message) == nil", "true"},
 }
