@@ -27,6 +27,7 @@ type line struct {
 type place struct {
 	element *list.Element
 	turn    chan struct{} // receives once the call is first
+	tries   int           // attempts since then; only the call uses it
 }
 
 // ahead returns the grain's latest refusal if other calls are ahead of d. A call that doesn't wait ignores them.
@@ -38,6 +39,9 @@ func (ls *lines) ahead(d *delivery) error {
 	defer ls.mu.Unlock()
 	if l := ls.byGrain[d.id]; l != nil && l.places.Front().Value != d.place {
 		return l.full
+	}
+	if d.place != nil {
+		d.place.tries++
 	}
 	return nil
 }

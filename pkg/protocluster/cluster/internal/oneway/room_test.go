@@ -48,6 +48,20 @@ func TestRoom_AMessageWeighsTheSameInAnyMailbox(t *testing.T) {
 	}
 }
 
+func TestRoom_ALongLineKeepsAFastGrainBusy(t *testing.T) {
+	const senders = 500
+	kind := cluster.NewKind("sensor", actor.PropsFromFunc(func(actor.Context) { <-time.After(time.Millisecond) }, actor.WithMailboxLimit(8)))
+	run(t, 1, []cluster.Kind{kind}, func(t *testing.T, c *testkit.Cluster) {
+		var all sync.WaitGroup
+		for range senders {
+			all.Go(func() { assert.NoError(t, cluster.Send(t.Context(), c.Node(0).Cluster, kind.ID("a"), "reading")) })
+		}
+		began := time.Now()
+		all.Wait()
+		assert.Less(t, time.Since(began), 2*senders*time.Millisecond)
+	})
+}
+
 func TestRoom_FailedStartsLeaveRoomForHealthyGrains_Slow(t *testing.T) {
 	// Together, these exceed the room of the kind and the window of the client.
 	const unknown, size = 400, 1 << 20
