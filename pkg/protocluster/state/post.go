@@ -29,7 +29,7 @@ func After(d time.Duration) PostOption { return func(p *grains.Post) { p.Delay =
 // A message that fails or is interrupted after it has saved changes, through [Save] or before a
 // continuation, is parked immediately.
 //
-// The receiver must keep its state in the same database, and the post fails if it is known not to. The message must be of a type that can be
+// The receiver must keep its state in the same database, and the post fails if it is known not to. The message must have a type that can be
 // sent to another node, and at most 1 MiB when encoded. If it cannot be posted, the caller receives
 // an error regardless of the handler's reply. Post panics if ctx is not derived from a handler's context,
 // and so do [Remind], [Forget], [Raise] and [Erase].

@@ -217,7 +217,7 @@ func (s *Sharing) answer(ctx context.Context, m *clusterpb.ContractRequest) *clu
 // Known returns the result of the last survey. It doesn't block.
 func (s *Sharing) Known() grains.StoreIDs { return s.known.Load().ids }
 
-// Survey returns the stores of the view's kinds, as far as it can learn them. It asks once for each view. If this member hosts all the kinds
+// Survey returns the stores of the view's kinds, as far as it can learn them. It asks once for each view. If this member hosts all kinds
 // and has only one store, there is nothing to tell apart, and the result is empty.
 func (s *Sharing) Survey(ctx context.Context) grains.StoreIDs {
 	select {
