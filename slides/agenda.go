@@ -140,7 +140,8 @@ func (a *agenda) schedule(s Slide, from, until int) Slide {
 
 // checkLab reports an exercise that way follows with a lab, unless one of the later rows gives the lab time before the next exercise.
 func (a *agenda) checkLab(way *route.Route, row *route.Row, later []route.Row) {
-	if row.Exercise == nil || !row.Exercise.LeadsToLab() || !way.LeadsTo(way.At(row.Exercise.Lab.Page)) {
+	isItsLab := func(s *route.Stop) bool { return s.Kind == route.Lab && s.Exercise == row.Exercise }
+	if !slices.ContainsFunc(way.Stops(), isItsLab) {
 		return
 	}
 	if i := slices.IndexFunc(later, func(r route.Row) bool { return r.Lab || r.Exercise != nil }); i < 0 || !later[i].Lab {

@@ -68,10 +68,10 @@ var testedElsewhere = map[string][]string{
 	"the tests of cmd/workshop": {
 		"go tool workshop demo", "go tool workshop hand",
 		"go tool workshop hint", "go tool workshop join cedar47 192.168.1.5", "go tool workshop leave", "go tool workshop price",
-		"go tool workshop room -agenda one-day", "go tool workshop room -new", "go tool workshop room -rehearse 30",
+		"go tool workshop room -agenda cluster-day", "go tool workshop room -new", "go tool workshop room -rehearse 30",
 		"go tool workshop start", "go tool workshop start -agenda NAME",
-		"go tool workshop start -agenda one-day", "go tool workshop watch", "go tool workshop list -all",
-		"go tool workshop start -all -agenda one-day", "go tool workshop book", "go tool workshop book adversary", "go tool workshop update",
+		"go tool workshop start -agenda cluster-day", "go tool workshop watch", "go tool workshop list -all",
+		"go tool workshop start -all -agenda cluster-day", "go tool workshop book", "go tool workshop book adversary", "go tool workshop update",
 		"go tool workshop catchup balance", "go tool workshop catchup wallet-lab", "go tool workshop catchup holds", "go tool workshop join",
 	},
 }

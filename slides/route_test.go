@@ -34,10 +34,11 @@ func TestRoute_BookAndDecksAgree(t *testing.T) {
 	for name, ids := range agendas {
 		t.Run(name, func(t *testing.T) {
 			var pages, commands []string
-			for _, s := range route.New(c, route.Learner{Agenda: ids}).Stops()[1:] {
+			way := route.New(c, route.Learner{Agenda: ids})
+			for _, s := range way.Stops()[1:] {
 				pages = append(pages, book.Address(s.Page))
 				if s.Kind == route.Lab {
-					commands = append(commands, "lab "+s.Exercise.Lab.Command)
+					commands = append(commands, "lab "+way.LabAfter(s.Exercise).Command)
 				} else if s.Exercise != nil {
 					commands = append(commands, "test "+s.Exercise.Name())
 				}
@@ -56,15 +57,20 @@ func TestRoute_BookAndDecksAgree(t *testing.T) {
 }
 
 func TestRoute_ChapterDecksFollowTheCourse(t *testing.T) {
-	decks := readAll(t)
-	for i, c := range course(t).Chapters {
-		var want []string
+	decks, whole := readAll(t), course(t)
+	way := route.New(whole, route.Learner{})
+	for i, c := range whole.Chapters {
+		var want, appendix []string
 		for _, e := range c.Exercises {
-			if want = append(want, "test "+e.Name()); e.LeadsToLab() {
-				want = append(want, "lab "+e.Lab.Command)
+			want = append(want, "test "+e.Name())
+			if lab := way.LabAfter(e); lab != nil && lab.Page != e.Page() {
+				want = append(want, "lab "+lab.Command)
+			}
+			if e.Lab != nil && e.Lab.Unless != "" { // only some agendas have this run
+				appendix = append(appendix, "lab "+e.Lab.Command)
 			}
 		}
-		same(t, decks[i].File, commandsOf(decks[i].Slides), want)
+		same(t, decks[i].File, commandsOf(decks[i].Slides), append(want, appendix...))
 	}
 }
 
@@ -153,7 +159,7 @@ func bookOn(t *testing.T, c *route.Course, agenda []string) http.Handler {
 	for _, chapter := range c.Chapters {
 		names = append(names, path.Join("chapters", chapter.Dir, "exercises.json"))
 	}
-	for _, s := range route.New(c, route.Learner{}).All() {
+	for _, s := range route.New(c, route.Learner{Agenda: agenda}).All() {
 		names = append(names, s.Page)
 	}
 	for _, name := range names {

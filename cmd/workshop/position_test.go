@@ -96,10 +96,10 @@ func TestList_ShowsTheAgendaAndTheParts(t *testing.T) {
 	const manifest = "chapters/chapter9/exercises.json"
 	l.replace(manifest, `"id": "9",`, `"id": "9", "sections": [{"first": "9.1", "title": "Early"}, {"first": "9.2", "title": "Late"}],`)
 	fixture.Write(t, l.root, manifest, strings.ReplaceAll(fixture.Read(t, l.root, manifest), `"core"`, `"stretch"`))
-	l.run(0, "", "list").Has("Part 1: Early", "Part 2: Late", "two  ", "optional")
-	l.run(0, "", "test", "chapter9").Has("Part 1: Early", "Part 2: Late")
-	l.run(0, "", "start", "-agenda=short").Has("Part 1: Early")
-	l.run(0, "", "list").Has("Your agenda is short", "Part 2: Late", "three  ", "list -all").Excludes("two  ", "optional")
+	l.run(0, "", "list").Has("Early", "Late", "two  ", "optional")
+	l.run(0, "", "test", "chapter9").Has("Early", "Late")
+	l.run(0, "", "start", "-agenda=short").Has("Early")
+	l.run(0, "", "list").Has("Your agenda is short", "Late", "three  ", "list -all").Excludes("two  ", "optional")
 	l.run(0, "", "list", "-all").Has("two  ", "optional")
 }
 

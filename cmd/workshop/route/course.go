@@ -15,7 +15,7 @@ type (
 	Course = course.Course
 	// Chapter is a sequence of exercises on one topic.
 	Chapter = course.Chapter
-	// Section is a part or a track of a chapter.
+	// Section is a run of a chapter's exercises.
 	Section = course.Section
 	// Exercise is one task for the learner.
 	Exercise = course.Exercise

@@ -1,6 +1,7 @@
 package route
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 )
@@ -28,6 +29,7 @@ const (
 	wiring       = "4.20"
 	dockerLab    = "4.11"
 	wallet       = "4.16"
+	balance      = "4.17"
 	wholeCluster = "4.19"
 )
 
@@ -86,7 +88,11 @@ func (r *Route) ending(heading string) *Ending {
 		}
 	}
 	exercises := r.Exercises()
-	switch exercises[len(exercises)-1].ID {
+	last := exercises[len(exercises)-1].ID
+	if last == wallet && slices.Contains(r.learner.Agenda, wiring) { // other agendas end with Wallet too, but build no cluster
+		last = wiring
+	}
+	switch last {
 	case wholeCluster:
 		end.Built = "You built a cluster without a library. It starts actors on demand, routes calls to them and evicts the idle ones, " +
 			"and it keeps each on one member through joins, crashes and partitions."
@@ -100,11 +106,7 @@ func (r *Route) ending(heading string) *Ending {
 			Command: "go tool workshop start -agenda cluster-day",
 		})
 	case eviction, wiring, dockerLab:
-		end.Built = "You built kinds, placement, lookup, a lease, failover and eviction"
-		if _, isWired := r.learner.Passes[wiring]; isWired {
-			end.Built += ", and wired them into a member"
-		}
-		end.Built += ". Together they find or start an actor, move it when its member fails, and stop it when it is idle."
+		end.Built = r.describeParts()
 		if r.skippedLab(r.lastPart()) {
 			end.Next = append(end.Next, Suggestion{
 				Text:    "Run a cluster of nothing but those parts. It needs no Docker:",
@@ -115,13 +117,19 @@ func (r *Route) ending(heading string) *Ending {
 			Text:    "Connect them into a member yourself:",
 			Command: "go tool workshop watch wiring",
 		})
-		suggest([]string{dockerLab}, Suggestion{
-			Text:    "If you have Docker, run them in containers, and kill and pause the members:",
-			Command: "go tool workshop watch docker-lab",
-		})
 		suggest([]string{wallet}, Suggestion{
-			Text:    "Your parts save no state. In Wallet, an actor's state survives:",
+			Text:    "Add a wallet, whose money survives a kill and a pause:",
 			Command: "go tool workshop watch wallet",
+		})
+		if _, hasWallet := r.learner.Passes[wallet]; hasWallet {
+			suggest([]string{balance}, Suggestion{
+				Text:    "Your deposits are safe. Make reads from memory safe too:",
+				Command: "go tool workshop watch balance",
+			})
+		}
+		suggest([]string{dockerLab}, Suggestion{
+			Text:    "If you have Docker, run your parts in containers, and kill and pause the members:",
+			Command: "go tool workshop watch docker-lab",
 		})
 		suggest([]string{wholeCluster}, Suggestion{
 			Text:    "Write a whole member without the library:",
@@ -133,13 +141,26 @@ func (r *Route) ending(heading string) *Ending {
 	return end
 }
 
+// describeParts says what a learner has built who has finished the parts of the cluster day.
+func (r *Route) describeParts() string {
+	text := "You built kinds, placement, lookup, a lease, failover and eviction"
+	if _, isWired := r.learner.Passes[wiring]; isWired {
+		text += ", and wired them into a member"
+	}
+	text += ". Together they find or start an actor, move it when its member fails, and stop it when it is idle."
+	if _, hasWallet := r.learner.Passes[wallet]; hasWallet {
+		text += " Your wallet counts every acknowledged deposit once."
+	}
+	return text
+}
+
 // lastPart returns the exercise that the last run of the parts lab follows.
 func (r *Route) lastPart() *Exercise {
-	e, _ := r.course.Exercise(wiring)
-	if e != nil && r.Bypasses(e) {
-		e, _ = r.course.Exercise(e.Lab.OrAfter)
+	e := r.find(wiring)
+	if e == nil {
+		return nil
 	}
-	return e
+	return cmp.Or(r.find(r.movesLabTo(e)), e)
 }
 
 // owesPartsLab reports whether the agenda includes the last run of the parts lab, and the learner has yet to make it.

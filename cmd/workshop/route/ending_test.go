@@ -16,7 +16,7 @@ func TestEnding_SuggestsWhatIsStillOpen(t *testing.T) {
 	require.NoError(t, err)
 	for name, suggestions := range map[string][]string{
 		"whole-cluster": {"Wallet", "Kinds"},
-		"cluster-day":   {"Docker lab", "Wallet", "Whole cluster"},
+		"cluster-day":   {"Balance", "Docker lab", "Whole cluster"},
 	} {
 		a, err := agenda.Load(c, name)
 		require.NoError(t, err)
@@ -57,8 +57,9 @@ func TestEnding_WaitsForThePartsLabAfterEviction(t *testing.T) {
 
 func TestEnding_SuggestsTheDockerLabUntilItHasRun(t *testing.T) {
 	c := readCourse(t)
-	for ranLab, want := range map[bool]string{false: "Docker lab", true: "Wallet"} {
-		l := route.Learner{Agenda: []string{"4.20"}, Passes: map[string]route.Pass{"4.20": {RanLab: true}, "4.11": {RanLab: ranLab}}}
+	for ranLab, want := range map[bool]string{false: "Docker lab", true: "Whole cluster"} {
+		passes := map[string]route.Pass{"4.20": {RanLab: true}, "4.16": {}, "4.17": {}, "4.11": {RanLab: ranLab}}
+		l := route.Learner{Agenda: []string{"4.20"}, Passes: passes}
 		assert.Equal(t, want, route.New(c, l).Ending().Next[0].Lesson.Title)
 	}
 }

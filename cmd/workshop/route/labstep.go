@@ -44,19 +44,74 @@ func (r *Route) LabSteps() []LabStep {
 	return steps
 }
 
-// LabAfter returns the lab that follows e on r, or nil. That is e's own, or that of a later exercise that r bypasses.
+// LabAfter returns the lab that follows e on r, or nil. That is e's own, or one that r has moved there.
 func (r *Route) LabAfter(e *Exercise) *course.LabStep {
-	for _, later := range e.Chapter().Exercises {
-		if r.Bypasses(later) && later.Lab.OrAfter == e.ID {
-			return later.Lab
+	for _, other := range e.Chapter().Exercises {
+		if other.Lab != nil && r.movesLabTo(other) == e.ID {
+			return other.Lab
 		}
+	}
+
+	switch {
+	case e.Lab == nil, r.extensionOf(e) != nil:
+		return nil
+	case e.Lab.Unless != "" && (!r.onAgenda || slices.Contains(r.learner.Agenda, e.Lab.Unless)):
+		return nil
 	}
 	return e.Lab
 }
 
-// Bypasses reports whether the learner reaches e's lab without e. The lab then follows the exercise that its OrAfter names.
+// movesLabTo returns the ID of the exercise that e's lab follows on r, or "" if that is e itself.
+func (r *Route) movesLabTo(e *Exercise) string {
+	if extension := r.extensionOf(e); extension != nil {
+		return extension.ID
+	}
+	if r.Bypasses(e) {
+		return e.Lab.OrAfter
+	}
+	return ""
+}
+
+// extensionOf returns the exercise that comes between e and its lab on r, or nil. A learner who has put that exercise behind them on
+// another route runs the lab right after e.
+func (r *Route) extensionOf(e *Exercise) *Exercise {
+	i := slices.IndexFunc(e.Chapter().Exercises, func(later *Exercise) bool { return later.Extends == e.ID })
+	if i < 0 {
+		return nil
+	}
+	extension := e.Chapter().Exercises[i]
+
+	followsOnRoute := r.Requires(e) && r.Requires(extension)
+	if r.onAgenda {
+		at := slices.Index(r.learner.Agenda, e.ID)
+		followsOnRoute = at >= 0 && slices.Contains(r.learner.Agenda[at:], extension.ID)
+	}
+	pass, passed := r.learner.Passes[extension.ID]
+	ranAnotherLab := pass.RanLab && !r.learner.Passes[e.ID].RanLab
+	if !followsOnRoute || passed && (pass.Edition < extension.ExtendsSince || ranAnotherLab) {
+		return nil
+	}
+	return extension
+}
+
+// Extended returns the exercise whose lab has moved to follow e on r, because e extends it, or nil. A run of that lab counts for both.
+func (r *Route) Extended(e *Exercise) *Exercise {
+	if extended := r.find(e.Extends); extended != nil && r.extensionOf(extended) == e {
+		return extended
+	}
+	return nil
+}
+
+// Bypasses reports whether r leads to the lab that runs e's code, but not to e. If that lab is e's own, it then follows the exercise
+// that its OrAfter names.
 func (r *Route) Bypasses(e *Exercise) bool {
-	if e.Lab == nil || e.Lab.OrAfter == "" || slices.Contains(r.learner.Agenda, e.ID) {
+	if slices.Contains(r.learner.Agenda, e.ID) {
+		return false
+	}
+	if extended := r.find(e.Extends); extended != nil {
+		return r.Waives(e) || slices.Contains(r.learner.Agenda, extended.ID) || r.onAgenda && r.Bypasses(extended)
+	}
+	if e.Lab == nil || e.Lab.OrAfter == "" {
 		return false
 	}
 	return r.Waives(e) || slices.Contains(r.learner.Agenda, e.Lab.OrAfter)

@@ -21,8 +21,8 @@ func TestRoute_PartsLabFollowsEvictionWithoutWiring(t *testing.T) {
 		isDue        bool
 	}{
 		{"an agenda without Wiring", "4.0 4.7", current, "First cluster; The parts lab, first run; Eviction; The parts lab", true},
-		{"a course that waives Wiring", "", released, "Eviction; The parts lab; Docker lab", true},
-		{"a course that requires Wiring", "", current, "Eviction; Wiring; The parts lab; Docker lab", false},
+		{"a course that waives Wiring", "", released, "Eviction; The parts lab; Wallet; Balance", true},
+		{"a course that requires Wiring", "", current, "Eviction; Wiring; Wallet; The parts lab; Balance", false},
 		{"a class that takes a waived Wiring", "4.7 4.20", released, "Eviction; Wiring; The parts lab", false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -40,4 +40,25 @@ func TestRoute_PartsLabFollowsEvictionWithoutWiring(t *testing.T) {
 			assert.Nil(t, r.DueLab())
 		})
 	}
+}
+
+func TestRoute_PartsLabFollowsWiringOnceWalletIsBehind(t *testing.T) {
+	c := readCourse(t)
+	for name, wallet := range map[string]route.Pass{
+		"in the order of v0.17.0": {Recent: true, Edition: 1},
+		"with the half day's lab": {Recent: true, Edition: course.Edition, RanLab: true},
+	} {
+		passes := map[string]route.Pass{"4.16": wallet, "4.20": {Recent: true, Edition: course.Edition}}
+		r := route.New(c, route.Learner{Tested: "4.20", Passes: passes})
+		assert.Equal(t, "The parts lab", r.Resume().Title, name)
+	}
+}
+
+// In v0.17.0, Wallet and Balance came before Failover.
+func TestRoute_ReturnsToThePartsThatTheDockerLabRuns(t *testing.T) {
+	l := route.Learner{Tested: "4.17", Passes: map[string]route.Pass{}}
+	for id := range strings.FieldsSeq("4.0 4.1 4.3 4.4 4.14 4.15 4.16 4.17") {
+		l.Passes[id] = route.Pass{Recent: true, Edition: 1, RanLab: true}
+	}
+	assert.Equal(t, "Failover", route.New(readCourse(t), l).Resume().Title)
 }

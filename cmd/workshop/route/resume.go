@@ -123,10 +123,10 @@ func (r *Route) FirstOpen(exercises []*Exercise, from int) *Exercise {
 	return exercises[len(exercises)-1]
 }
 
-// firstNeed returns e, unless e is the lab that ends a track and runs the code of one of exercises that is still open.
+// firstNeed returns e, unless e is a lab that runs the code of one of exercises that is still open.
 // Then it returns that exercise.
 func (r *Route) firstNeed(e *Exercise, exercises []*Exercise) *Exercise {
-	if e.InTrack() && !e.HasCode() && !r.onAgenda {
+	if !e.HasCode() && !r.onAgenda {
 		for _, need := range exercises {
 			if r.learner.isOpen(need) && slices.Contains(e.Needs, need.ID) {
 				return need

@@ -42,7 +42,7 @@ func New(c *Course, l Learner) *Route {
 // what the exercises before its later runs repair, so it is pointless on an agenda that has none of them.
 func (r *Route) OmitsLab(e *Exercise) bool {
 	agenda := lookUp(r.course, r.learner.Agenda)
-	if !slices.Contains(agenda, e) || !e.LeadsToLab() {
+	if !slices.Contains(agenda, e) || !e.LeadsToLab() || r.LabAfter(e) != e.Lab {
 		return false
 	}
 	runs := slices.DeleteFunc(slices.Clone(e.Chapter().Exercises), func(other *Exercise) bool {
@@ -63,6 +63,16 @@ func lookUp(c *Course, ids []string) []*Exercise {
 		}
 	}
 	return exercises
+}
+
+// find returns the exercise with the given ID, or nil.
+func (r *Route) find(id string) *Exercise {
+	for _, c := range r.course.Chapters {
+		if i := slices.IndexFunc(c.Exercises, func(e *Exercise) bool { return e.ID == id }); i >= 0 {
+			return c.Exercises[i]
+		}
+	}
+	return nil
 }
 
 // followsTrackOf reports whether the learner has begun the track of c, and has not left it for a later chapter.

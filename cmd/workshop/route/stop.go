@@ -14,7 +14,7 @@ type Stop struct {
 	Title    string
 	Page     string    // a Markdown file, relative to the course root
 	Chapter  *Chapter  // nil for the welcome page
-	Section  *Section  // nil outside parts and tracks
+	Section  *Section  // nil outside sections
 	Exercise *Exercise // that of a lesson, or the one that a lab follows; otherwise nil
 }
 
@@ -24,7 +24,7 @@ type Kind int
 // The kinds of stop.
 const (
 	Welcome      Kind = iota
-	Introduction      // to a chapter, a part or a track
+	Introduction      // to a chapter or a section
 	Lesson
 	Lab
 )
@@ -42,10 +42,10 @@ func (r *Route) layOut() []*Stop {
 			all = append(all, &Stop{Kind: kind, Title: title, Page: page, Chapter: chapter, Section: section, Exercise: e})
 		}
 		if section != nil && previous.Section != section && section.Page != "" {
-			add(Introduction, section.Heading(), path.Join(dir, section.Page), nil)
+			add(Introduction, section.Title, path.Join(dir, section.Page), nil)
 		}
 		add(Lesson, e.Title, e.Page(), e)
-		if lab := r.LabAfter(e); lab != nil && lab.Page != e.Page() && !r.Bypasses(e) {
+		if lab := r.LabAfter(e); lab != nil && lab.Page != e.Page() && (lab != e.Lab || !r.Bypasses(e)) {
 			add(Lab, lab.Title, lab.Page, e)
 		}
 	}

@@ -43,5 +43,5 @@ func TestClusterDay_NeedsNothingThatItSkips(t *testing.T) {
 		assert.Subset(t, a.IDs[:i], e.Runs, e.Title)
 		assert.Subset(t, a.IDs[:i], e.Parts, e.Title)
 	}
-	assert.Equal(t, "4.20", a.IDs[len(a.IDs)-1], "it ends with Wiring")
+	assert.Equal(t, "4.16", a.IDs[len(a.IDs)-1], "it ends with Wallet")
 }

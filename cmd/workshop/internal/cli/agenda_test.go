@@ -1,6 +1,7 @@
 package cli_test
 
 import (
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -61,4 +62,58 @@ func TestRefreshAgenda_AFinishedDayStaysFinished(t *testing.T) {
 		assert.Equal(t, tt.isFinished, way.Ending() != nil, tt.name)
 		assert.Equal(t, !tt.isFinished, way.Requires(e), tt.name)
 	}
+}
+
+func TestRefreshAgenda_AddsWalletOnlyToAnUnfinishedDay(t *testing.T) {
+	const wallet = "4.16"
+	withWiring := strings.Fields("1.1 4.0 4.1 4.3 4.4 4.14 4.15 4.6 4.7 4.20") // the default agenda of v0.17.0
+	tooltest.CopyOfCourse(t, "slides")
+
+	for _, tt := range []struct {
+		name            string
+		agenda          []string
+		passed, edition int
+		isFinished      bool
+	}{
+		{"halfway", withWiring, 5, 1, false},
+		{"all but Wiring", withWiring, 9, 1, false},
+		{"finished", withWiring, 10, 1, true},
+		{"finished before Wiring existed", withWiring[:9], 9, 0, true},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			a := clitest.App(t)
+			records := map[string]progress.Record{}
+			for _, id := range tt.agenda[:tt.passed] {
+				records[id] = progress.Record{Passed: "fingerprint", Revision: 1, Recent: true, Edition: tt.edition, RanLab: true}
+			}
+			require.NoError(t, a.Tracker.Store.Change(func(p *progress.Progress) {
+				p.Agenda = agenda.Agenda{Name: "cluster-day", IDs: tt.agenda, Table: "released", Prelude: "1.1"}
+				p.Exercises = records
+				p.MoveTo(tt.agenda[tt.passed-1])
+			}))
+			check := func(after string) {
+				p, err := a.Tracker.Progress()
+				require.NoError(t, err)
+				assert.Equal(t, records, p.Exercises, after)
+				assert.Equal(t, !tt.isFinished, slices.Contains(p.Agenda.IDs, wallet), after)
+
+				way := learner.NewPosition(a.Course, p, nil).Way
+				assert.Equal(t, tt.isFinished, way.Ending() != nil && way.Resume() == nil, after)
+			}
+
+			a.RefreshAgenda(a.Course)
+			check("an update")
+			require.NoError(t, a.Tracker.Choose(agenda.Default(a.Course)))
+			check("choosing the day again")
+		})
+	}
+}
+
+// The update command of v0.17.0 refreshes the agenda itself if it can read the new manifests, and would add Wallet to a finished day.
+// It can't read one that has a field that it doesn't know, and then leaves the refresh to the new tool.
+func TestRefreshAgenda_IsLeftToTheNewTool(t *testing.T) {
+	tooltest.CopyOfCourse(t)
+	manifest, err := os.ReadFile("chapters/chapter4/exercises.json")
+	require.NoError(t, err)
+	assert.Contains(t, string(manifest), `"extends"`)
 }

@@ -1,35 +1,22 @@
 package course
 
-import (
-	"fmt"
-	"slices"
-)
+import "fmt"
 
-// A Section is a run of a chapter's exercises. Learners know it as a part or a track; it is unrelated to [Exercise.Parts].
+// A Section is a run of a chapter's exercises. An optional one is a track.
 type Section struct {
 	First string // the ID of its first exercise
 	Title string
 	Goal  string // one sentence: what it ends with
 	Page  string // its introduction, relative to the chapter's directory; empty if the chapter's README introduces it
 	Track bool   // it is optional as a whole, and ends the chapter
-
-	number int // from 1
 }
 
-// Heading returns the section's title, preceded by its number unless it is a track.
-func (s *Section) Heading() string {
-	if s.Track {
-		return s.Title
-	}
-	return fmt.Sprintf("Part %d: %s", s.number, s.Title)
-}
-
-// Caption is like [Section.Heading], but marks a track as optional. It precedes the section's exercises in a list.
+// Caption returns the title, and marks a track as optional. It precedes the section's exercises in a list.
 func (s *Section) Caption() string {
 	if s.Track {
 		return "Optional track: " + s.Title
 	}
-	return s.Heading()
+	return s.Title
 }
 
 // InTrack reports whether e belongs to a track.
@@ -45,7 +32,6 @@ func (c *Chapter) divide() error {
 	for _, e := range c.Exercises {
 		if len(rest) > 0 && rest[0].First == e.ID {
 			current, rest = rest[0], rest[1:]
-			current.number = 1 + slices.Index(c.Sections, current)
 		}
 		e.section = current
 	}

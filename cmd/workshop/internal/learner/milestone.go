@@ -7,8 +7,8 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 )
 
-// Milestone returns the learner's next goal, and the minutes of exercises until then. The goal is the end of the current part or
-// track, or else the main chapter if that lies ahead, or else the end of the chapter.
+// Milestone returns the learner's next goal, and the minutes of exercises until then. The goal is the end of the current
+// section, or else the main chapter if that lies ahead, or else the end of the chapter.
 func (at *Position) Milestone() (goal string, minutes int) {
 	ahead := at.Planned[slices.Index(at.Planned, at.Way.Ahead()):]
 	chapter, section := ahead[0].Chapter(), ahead[0].Section()

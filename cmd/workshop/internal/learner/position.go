@@ -180,12 +180,17 @@ func (at *Position) LeadsTo(e *course.Exercise) bool { return at.Way.LeadsTo(at.
 // IsOptional reports whether the learner's route is complete without e.
 func (at *Position) IsOptional(e *course.Exercise) bool { return at.Way.Optional(e) }
 
-// WithoutWaived returns the IDs of an agenda without the exercises that are new to the learner's agenda, and that another of the IDs
-// has waived. So a finished day stays finished.
+// WithoutWaived returns the IDs of an agenda without the exercises that are new to the learner's agenda, and that were appended to it
+// after the learner had reached its end. So a finished day stays finished.
 func (at *Position) WithoutWaived(ids []string) []string {
 	kept := slices.Clone(ids)
 	for _, e := range at.All {
-		if at.Way.Waives(e) && slices.Contains(ids, e.WaivedBy) && !slices.Contains(at.Agenda.IDs, e.ID) {
+		isWaived := at.Way.Waives(e) && slices.Contains(ids, e.WaivedBy)
+		if slices.Contains(ids, e.Extends) {
+			last := at.Exercises[e.Extends]
+			isWaived = !slices.Contains(kept, e.Extends) || last.Passed != "" && last.Edition < e.ExtendsSince
+		}
+		if isWaived && !slices.Contains(at.Agenda.IDs, e.ID) {
 			kept = slices.DeleteFunc(kept, func(id string) bool { return id == e.ID })
 		}
 	}

@@ -247,15 +247,25 @@ func (tr *Tracker) RecordLabRun(command string) {
 	err := tr.Store.Change(func(p *progress.Progress) {
 		way := NewPosition(tr.course, *p, nil).Way
 		for _, e := range tr.course.Exercises() {
-			r, lab := p.Exercises[e.ID], way.LabAfter(e)
-			if hasPassed := r.Passed != "" || tr.IsPresumed(e); hasPassed && lab != nil && lab.Command == command {
-				r.RanLab = true
-				p.Exercises[e.ID] = r
+			if lab := way.LabAfter(e); lab == nil || lab.Command != command {
+				continue
+			}
+			tr.markRanLab(p, e)
+			if extended := way.Extended(e); extended != nil {
+				tr.markRanLab(p, extended)
 			}
 		}
 	})
 	if err != nil {
 		fmt.Fprintln(tr.stderr, err)
+	}
+}
+
+// markRanLab notes in p that the lab after e has run, if e has passed.
+func (tr *Tracker) markRanLab(p *progress.Progress, e *course.Exercise) {
+	if r := p.Exercises[e.ID]; r.Passed != "" || tr.IsPresumed(e) {
+		r.RanLab = true
+		p.Exercises[e.ID] = r
 	}
 }
 

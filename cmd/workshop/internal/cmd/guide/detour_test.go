@@ -58,7 +58,7 @@ func detoursOf(c *course.Chapter) (detours [][]*course.Exercise) {
 
 // The book writes its Next link when the page is opened, which is before the first test.
 func TestDetour_FromScratchAfterTheWalletLab(t *testing.T) {
-	for want, agenda := range map[string][]string{"Part 3: Run a real cluster": nil, "Failover": {"4.17", "4.6", "5.1"}} {
+	for _, agenda := range [][]string{nil, {"4.17", "4.6", "5.1"}} {
 		w := newWalker(t)
 		w.progress.Agenda.IDs = agenda
 		for id := range strings.FieldsSeq("4.0 4.1 4.3 4.4 4.14 4.15 4.16 4.17") {
@@ -66,7 +66,7 @@ func TestDetour_FromScratchAfterTheWalletLab(t *testing.T) {
 		}
 		at, _ := w.next()
 		lesson := at.Way.At("chapters/chapter4/18_scratch/README.md")
-		assert.Equal(t, want, at.Way.Next(lesson).Title)
+		assert.Equal(t, "Failover", at.Way.Next(lesson).Title)
 		assert.Empty(t, at.Way.Offers(lesson))
 
 		w.progress.MoveTo(lesson.Exercise.ID)

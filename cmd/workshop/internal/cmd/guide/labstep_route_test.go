@@ -30,7 +30,7 @@ func upToDockerLab(t *testing.T, ranPartsLab bool) *walker {
 func TestNext_ClusterDayEndsWithThePartsLab(t *testing.T) {
 	for ranLab, want := range map[bool][]string{
 		false: {"Next, run the parts lab."},
-		true:  {"11 of 11 required steps done", "You've finished the agenda cluster-day!", "watch docker-lab"},
+		true:  {"12 of 12 required steps done", "You've finished the agenda cluster-day!", "watch docker-lab"},
 	} {
 		w := upToDockerLab(t, ranLab)
 		w.progress.Agenda.IDs = slices.DeleteFunc(w.progress.Agenda.IDs, func(id string) bool { return id == "4.11" })
@@ -43,15 +43,15 @@ func TestNext_CountsTheDockerLabOnceItHasRun(t *testing.T) {
 	w := upToDockerLab(t, true)
 	w.pass("4.11", false)
 	_, printed := w.next()
-	printed.Has("11 of 12 required steps done", "lab up -code mine")
+	printed.Has("12 of 13 required steps done", "lab up -code mine")
 
 	w.progress.Tested = "4.16"
 	_, printed = w.next()
-	printed.Has("11 of 11 required steps done", "without")
+	printed.Has("12 of 12 required steps done", "without")
 
 	w.pass("4.11", true)
 	_, printed = w.next()
-	printed.Has("12 of 12 required steps done", "You've finished the agenda cluster-day!").Excludes("without the Docker lab")
+	printed.Has("13 of 13 required steps done", "You've finished the agenda cluster-day!").Excludes("without the Docker lab")
 }
 
 func TestNext_ClusterDayEndsWithoutDocker(t *testing.T) {
@@ -74,7 +74,7 @@ func TestNext_ThePartsLabDoesNotReopenAnAgenda(t *testing.T) {
 	for _, id := range w.progress.Agenda.IDs {
 		w.progress.Tested = id
 		_, printed := w.next()
-		printed.Has("10 of 10 required steps done", "You've finished the agenda cluster-day!", "go tool workshop lab parts\n")
+		printed.Has("11 of 11 required steps done", "You've finished the agenda cluster-day!", "go tool workshop lab parts\n")
 	}
 }
 

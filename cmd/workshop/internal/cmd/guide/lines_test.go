@@ -27,7 +27,7 @@ func TestList_ShowsALineUntilItsCodeChanges(t *testing.T) {
 	}
 
 	list, row := show()
-	list.Has("First actor", "The parts lab     3 min", "The parts lab     5 min", "wiring     not played")
+	list.Has("First actor", "The parts lab     3 min", "The parts lab    10 min", "wiring     not played")
 	assert.Empty(t, row)
 
 	kinds, err := a.Course.Exercise("kinds")

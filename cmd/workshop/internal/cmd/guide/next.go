@@ -176,7 +176,7 @@ func printCompletion(term *terminal.Terminal) {
 	fmt.Fprint(term.Out, "  run      go tool workshop lab up -code mine\n           go run "+
 		"./chapters/chapter3/07_processes/pingpong\n  compare  go tool workshop diff mailbox (or any other exercise)\n  "+
 		"break    chapters/chapter5/README.md#several-members\n  read     "+
-		"chapters/chapter4/PART3.md#what-is-not-guaranteed\n  build    pkg/protocluster/README.md (use the library "+
+		"chapters/chapter4/README.md#what-is-not-guaranteed\n  build    pkg/protocluster/README.md (use the library "+
 		"in your own programs)\n")
 }
 
@@ -186,11 +186,10 @@ func introduce(a *cli.App, e *course.Exercise, at *learner.Position) {
 	if opens && c.Piece != "" {
 		a.Term.Printf("%s\n%s\n\n", a.Term.Paint(terminal.Bold, c.Heading()), a.Term.Wrap(c.Piece, ""))
 	}
-	part := at.OpensSection(e, at.Planned)
-	if part != nil {
-		a.Term.Println(a.Term.Paint(terminal.Bold, part.Heading()))
+	if section := at.OpensSection(e, at.Planned); section != nil {
+		a.Term.Println(a.Term.Paint(terminal.Bold, section.Title))
 		if at.Agenda.IsZero() { // an agenda may stop short of the goal
-			a.Term.Println(a.Term.Wrap(part.Goal, ""))
+			a.Term.Println(a.Term.Wrap(section.Goal, ""))
 		}
 		a.Term.Println()
 	}

@@ -9,12 +9,12 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 )
 
-// PrintOverview is like [List], but fits on one screen. It omits the objectives and the reading and, if
+// PrintOverview is like [List], but fits on one screen. It omits the objectives, the reading and an agenda's chapters and, if
 // that is not enough, keeps only the rows around the learner's place.
 func PrintOverview(a *cli.App, at *learner.Position, exercises []*course.Exercise) {
 	steps, _ := a.Term.Capture(func() error {
 		for i, e := range exercises {
-			if i == 0 || exercises[i-1].Chapter() != e.Chapter() {
+			if isFirst := i == 0 || exercises[i-1].Chapter() != e.Chapter(); isFirst && at.Agenda.IsZero() {
 				a.Term.Println(e.Chapter().Heading())
 			}
 			printSteps(a, at, e, "")

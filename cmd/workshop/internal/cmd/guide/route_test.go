@@ -108,7 +108,7 @@ func TestNext_TracksAndMilestones(t *testing.T) {
 		{"second branch", toCluster, "First cluster", "Optional track: Build remoting"},
 		{"after the game", "4.14 1.1 1.2 1.3 1.4", "Bank", "until chapter 4"},
 		{"back from chapter 4", "4.0 4.1 " + toBank, "Remote greeter", "until chapter 4"},
-		{"in a part", toCluster + "4.0 4.1 4.3", "Lookup", `About 35 minutes of exercises until the end of "Find the actor".`},
+		{"in a part", toCluster + "4.0 4.1 4.3", "Lookup", `About 3 hours 20 minutes of exercises until the end of "Build the cluster".`},
 		{"in a track", toBank + "2.1 2.2", "Supervision", `1 hour 35 minutes of exercises until the end of "Build an actor system"`},
 		{"optional in a track", toBank + "2.1 2.2 2.3 2.4 2.5", "Actor system", "watch observe"},
 		{"track left", toBank + "2.1 3.0", "Remote ask", "55 minutes of exercises until chapter 4"},

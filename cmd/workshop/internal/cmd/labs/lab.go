@@ -75,8 +75,8 @@ func currentLab(at *learner.Position) string {
 		return "scratch"
 	case e.ID == report.WholeClusterID:
 		return "whole"
-	case e.Lab != nil && !at.Way.OmitsLab(e):
-		return e.Lab.Command
+	case at.Way.LabAfter(e) != nil && !at.Way.OmitsLab(e):
+		return at.Way.LabAfter(e).Command
 	}
 	return "parts"
 }

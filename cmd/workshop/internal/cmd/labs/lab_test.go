@@ -21,8 +21,9 @@ func TestCurrentLab(t *testing.T) {
 	}{
 		{name: "a newcomer", want: "parts"},
 		{name: "a part", tested: "4.4", want: "parts"},
-		{name: "on Wallet", tested: "4.16", want: "wallet"},
-		{name: "after Adversary", tested: "4.14", passed: true, want: "wallet"},
+		{name: "on Wallet", tested: "4.16", want: "parts"},
+		{name: "on Wallet, without Wiring", agenda: "4.14 4.16", tested: "4.16", want: "wallet"},
+		{name: "after Adversary", agenda: "4.14 4.16", tested: "4.14", passed: true, want: "wallet"},
 		{name: "on Adversary, without Wallet", agenda: "4.14 4.15", tested: "4.14", want: "parts"},
 		{name: "after Wiring", tested: "4.20", passed: true, want: "parts"},
 		{name: "on the Docker lab", tested: "4.11", passed: true, want: "up -code mine"},

@@ -35,7 +35,7 @@ func TestChapterRun_ListsOnlyTheAgendaAndWhatIsStarted(t *testing.T) {
 	const wallet = "chapters/chapter4/16_wallet/wallet.go"
 	fixture.Write(t, root, wallet, fixture.Read(t, root, wallet)+"\nvar more int\n")
 	run := runOfChapter4(t, clitest.App(t), "4.1", "4.20")
-	assert.Equal(t, []string{"Kinds", "Wallet", "Wiring"}, course.Titles(slices.DeleteFunc(slices.Clone(run.exercises), run.leavesOut)))
+	assert.Equal(t, []string{"Kinds", "Wiring", "Wallet"}, course.Titles(slices.DeleteFunc(slices.Clone(run.exercises), run.leavesOut)))
 }
 
 func TestConcludeChapter_LeadsOnlyToALabOnTheRoute(t *testing.T) {
