@@ -144,3 +144,52 @@ func TestZeroState_AnUpgradeAddsItsKeysWithoutABlock(t *testing.T) {
 		assert.Equal(t, []string{"tea"}, w.lowStock(t))
 	})
 }
+
+type Shelf struct {
+	Counts map[string]int
+	Notes  map[string]string `json:",omitempty"`
+}
+
+func TestZeroState_MakingItsMapsDoesNotCreateAnIdentity(t *testing.T) {
+	bySize := state.Index[Shelf, int]{Kind: "account", Name: "size", Keys: func(s *Shelf) []int { return []int{len(s.Counts)} }}
+	allocate := func(ctx actor.Context) {
+		if s := state.Of[Shelf](ctx); s.Counts == nil {
+			*s = Shelf{Counts: map[string]int{}, Notes: map[string]string{}}
+		}
+	}
+	onStart := func(ctx actor.Context) {
+		if _, ok := ctx.Message().(*actor.Started); ok {
+			allocate(ctx)
+		}
+	}
+	read := func(ctx actor.Context) { state.ReadOnly(ctx); allocate(ctx) }
+	add := func(ctx actor.Context) { state.Of[Shelf](ctx).Counts["tea"]++ }
+	empty := func(ctx actor.Context) { clear(state.Of[Shelf](ctx).Counts) }
+
+	for name, tt := range map[string]struct {
+		onStart statefixture.Step
+		calls   []statefixture.Step
+		want    int
+	}{
+		"at a start":            {onStart, []statefixture.Step{func(actor.Context) {}}, 0},
+		"in a read":             {nil, []statefixture.Step{read}, 0},
+		"at a start, if erased": {onStart, []statefixture.Step{add, func(ctx actor.Context) { state.Erase(ctx) }}, 0},
+		"after Erase":           {onStart, []statefixture.Step{add, func(ctx actor.Context) { state.Erase(ctx); allocate(ctx) }}, 0},
+		"unlike a change":       {nil, []statefixture.Step{allocate}, 1},
+		"unlike selling out":    {onStart, []statefixture.Step{add, empty}, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			store := memory.New()
+			statefixture.RunScript(t, func(s statefixture.Script) {
+				for _, call := range append(tt.calls, read, read) {
+					s.Do(call)
+					s.Deactivate()
+				}
+				page, err := bySize.Find(s.Context(), store, 0, state.Paging{})
+				require.NoError(s, err)
+				assert.Len(s, page.Items, tt.want)
+				assert.Equal(s, tt.want > 0, statefixture.Record(s.T, store, statefixture.Ada()).State.JSON != nil, "it has a stored state")
+			}, statefixture.Scripted(tt.onStart, state.Durable(store, state.Type[Shelf]{}), state.WithIndex(bySize)))
+		})
+	}
+}

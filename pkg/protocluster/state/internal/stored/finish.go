@@ -177,7 +177,7 @@ func (sf *stepFinisher) applyPlan(e *batchEntry, plan commit.Plan) error {
 	case sf.unstorableErr != nil:
 		return sf.unstorableErr
 	case savesState:
-		e.changes, err = w.changesToSave(sf.encoded)
+		e.changes, err = w.changesToSave(s, sf.encoded)
 		if err == nil {
 			err = sf.addIndexKeys(&e.changes)
 		}
@@ -200,7 +200,7 @@ func (sf *stepFinisher) applyPlan(e *batchEntry, plan commit.Plan) error {
 
 	// Nothing can fail from here on.
 	if savesState {
-		w.accept(sf.encoded, e.indexKeys, version)
+		w.accept(sf.encoded, &e.changes, version)
 	}
 	posted.SetPlaceholder(placeholder)
 	if posted != s.posted {

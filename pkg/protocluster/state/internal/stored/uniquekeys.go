@@ -30,7 +30,7 @@ func (sf *stepFinisher) computeIndexKeys() {
 		return
 	}
 
-	exists := !w.draft.erase || len(w.draft.events) > 0
+	exists := len(w.draft.events) > 0 || !w.draft.erase && !w.staysUnsaved(s)
 	sf.indexKeys, sf.unstorableErr = w.index.KeysWithClaims(w.value, sf.encoded.data, exists)
 	if !index.HasClaims(sf.indexKeys) {
 		return
