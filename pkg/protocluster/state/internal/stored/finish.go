@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/dedupe"
@@ -261,7 +260,7 @@ func (sf *stepFinisher) addResults(e *batchEntry, plan commit.Plan) {
 	if sends := sf.replier.takeSends(s); plan.KeepChanges && !refusedToStart {
 		e.sends = sends
 	} else {
-		sf.replier.endSends(sends, func(m grains.HeldSend) { m.Drop(nil) })
+		sf.replier.endSends(sends, dropSend)
 	}
 
 	ownResult := result{request: s.request, outcome: plan.Outcome, cause: sf.recordFailure()}

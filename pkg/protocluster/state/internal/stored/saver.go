@@ -50,6 +50,7 @@ type saver struct {
 	unconfirmed *transaction
 
 	lastDuration time.Duration // of the latest save
+	lastWriter   uint64        // likewise, or zero if it has failed before it was sent
 }
 
 // A transaction is a save that is ready to be sent. Sending it again has no further effect.
@@ -100,6 +101,7 @@ func (sv *saver) resumeFrom(stored driver.Record, history *journal.History, inde
 
 // save writes c to the store. After an error other than ErrRefused, the stored version is unknown, and nothing more may be saved.
 func (sv *saver) save(ctx context.Context, c *changes, pacing storecall.Pacing) error {
+	sv.lastWriter = 0
 	if earlier := sv.unconfirmed; earlier != nil {
 		sv.unconfirmed = nil
 		earlier.singleAttempt = false
@@ -107,7 +109,10 @@ func (sv *saver) save(ctx context.Context, c *changes, pacing storecall.Pacing) 
 			return err
 		}
 	}
-	return sv.write(ctx, sv.prepare(c), pacing)
+
+	tx := sv.prepare(c)
+	sv.lastWriter = tx.change.Writer
+	return sv.write(ctx, tx, pacing)
 }
 
 // trySnapshot makes one attempt to save a journal's snapshot. A failure doesn't stop the activation, since the state is the

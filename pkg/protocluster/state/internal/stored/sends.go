@@ -180,6 +180,8 @@ func (rp *replier) dropSendsAfter(s *step, n int) {
 	}
 }
 
+func dropSend(m grains.HeldSend) { m.Drop(nil) }
+
 // takeSends removes and returns the messages of s, which the caller must pass to endSends. The result may be nil.
 func (rp *replier) takeSends(s *step) (sends *stepSends) {
 	rp.mu.Lock()

@@ -161,6 +161,44 @@ func TestSends_LeaveOnceInAnOutage(t *testing.T) {
 	}, nil)
 }
 
+func TestSends_LeaveOnceIfTheAnswerToTheirSaveIsLost(t *testing.T) {
+	loseAnswer := func(s *scriptedSender, outage time.Duration) {
+		s.store.LoseAnswers(1)
+		time.AfterFunc(time.Nanosecond, func() { s.store.Down(errors.New("the database is down")) })
+		time.AfterFunc(outage, s.store.Up)
+	}
+	t.Run("the caller retries", func(t *testing.T) {
+		withScriptedSender(t, func(t *testing.T, s *scriptedSender) {
+			loseAnswer(s, 9*time.Second)
+			require.NoError(t, s.ask(t.Context(), "change send:a"))
+			require.NoError(t, s.ask(t.Context(), "change send:b"))
+			testkit.Advance(time.Minute)
+			assert.Equal(t, []string{"a", "b"}, s.take())
+		}, nil)
+	})
+	t.Run("the caller gives up", func(t *testing.T) {
+		withScriptedSender(t, func(t *testing.T, s *scriptedSender) {
+			loseAnswer(s, 10*time.Minute)
+			require.Error(t, s.ask(t.Context(), "change send:a"))
+			assert.Empty(t, s.take())
+			testkit.Advance(11 * time.Minute)
+			assert.Equal(t, []string{"a"}, s.take())
+		}, nil)
+	})
+}
+
+func TestSends_AreDroppedIfTheirSaveWasNeverApplied(t *testing.T) {
+	withScriptedSender(t, func(t *testing.T, s *scriptedSender) {
+		s.store.Down(errors.New("the database is down"))
+		require.Error(t, s.ask(t.Context(), "change send:a"))
+		s.store.Up()
+		testkit.Advance(5 * time.Minute)
+		require.NoError(t, s.ask(t.Context(), "change send:b"))
+		testkit.Advance(time.Minute)
+		assert.Equal(t, []string{"b"}, s.take())
+	}, nil)
+}
+
 func TestSends_ThatWaitForASaveBlockNoOtherSender(t *testing.T) {
 	withScriptedSender(t, func(t *testing.T, s *scriptedSender) {
 		s.store.Down(errors.New("the database is down"))
