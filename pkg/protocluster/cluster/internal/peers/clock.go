@@ -33,7 +33,7 @@ const (
 //
 // Handlers read the wall clock too, so a member that loses steps aside if the winners can take over its kinds.
 //
-// Invariant: once a vote has been decided, [Clock.Now] follows the clock that won the last one. It ignores any jump since.
+// Invariant: once a vote has been decided, [Clock.Now] follows the clock that won the last one. After a jump, it waits for the next.
 type Clock struct {
 	Config
 
@@ -41,16 +41,19 @@ type Clock struct {
 	began  time.Time
 	skew   atomic.Pointer[func() time.Duration] // added to the wall clock; nil until Enable
 	state  *latest.Value[clockState]            // only holdVote replaces it
+	jumped chan struct{}                        // asks for the vote after a jump
+	ended  chan struct{}                        // closed once no more votes are held
 	warned logs.Throttle
 }
 
 // A clockState is the result of the comparisons so far. A witness is a member or database that takes part in one.
 type clockState struct {
-	origin   time.Time // what the wall clock would have shown at Clock.began; a jump changes it
-	winner   time.Time // the origin of the clock that has won; zero until a vote has been decided
-	lastJump time.Time // when the wall clock last jumped, or Clock.began
-	status   clockStatus
-	reason   error // why the wall clock is wrong, or why it is undecided, if that is known
+	origin    time.Time // what the wall clock would have shown at Clock.began; a jump changes it
+	winner    time.Time // the origin of the clock that has won; zero until a vote has been decided
+	lastJump  time.Time // when the wall clock last jumped, or Clock.began
+	voteIsDue bool      // no vote has ended since that jump
+	status    clockStatus
+	reason    error // why the wall clock is wrong, or why it is undecided, if that is known
 }
 
 type clockStatus uint8
@@ -63,7 +66,8 @@ const (
 )
 
 func newClock(c Config, stores []store) *Clock {
-	return &Clock{Config: c, stores: stores, began: time.Now(), state: latest.New(clockState{})}
+	return &Clock{Config: c, stores: stores, began: time.Now(), state: latest.New(clockState{}),
+		jumped: make(chan struct{}, 1), ended: make(chan struct{})}
 }
 
 // Enable must precede the other methods, and reports whether the member has to use them. It doesn't if it has no store, or
@@ -94,10 +98,44 @@ func (c *Clock) hasJumped(s clockState, now time.Time) bool {
 func (c *Clock) Now() time.Time {
 	now := time.Now()
 	s, _ := c.state.Load()
+	if c.awaitsVote(s, now) {
+		s = c.awaitVote()
+		now = time.Now()
+	}
+
 	if s.winner.IsZero() || s.status == clockTrusted && !c.hasJumped(s, now) {
 		return now.Add((*c.skew.Load())())
 	}
 	return s.winner.Add(now.Sub(c.began))
+}
+
+// awaitsVote reports whether the wall clock has jumped since the last vote. The last winner may then be wrong too, because the
+// monotonic clock stands still while a machine sleeps.
+func (c *Clock) awaitsVote(s clockState, now time.Time) bool {
+	return !s.winner.IsZero() && (s.voteIsDue || c.hasJumped(s, now))
+}
+
+// awaitVote returns the state after the vote about a jump, or after the longest time that such a vote takes.
+func (c *Clock) awaitVote() clockState {
+	select {
+	case c.jumped <- struct{}{}:
+	default:
+	}
+
+	overdue := time.After(2 * askTimeout) // an earlier vote may be in progress
+	for {
+		s, changed := c.state.Load()
+		if !c.awaitsVote(s, time.Now()) {
+			return s
+		}
+		select {
+		case <-changed:
+		case <-c.ended:
+			return s
+		case <-overdue:
+			return s
+		}
+	}
 }
 
 // Wrong returns why this member has to step aside, or nil.
@@ -141,11 +179,13 @@ func (c *Clock) Start(ctx context.Context) error {
 
 // watch repeats the vote until ctx is done. The last vote was among members.
 func (c *Clock) watch(ctx context.Context, members []roster.Member) {
+	defer close(c.ended)
 	tick := time.NewTicker(checkEvery)
 	defer tick.Stop()
 	for compared := time.Now(); ; {
 		select {
 		case <-tick.C:
+		case <-c.jumped:
 		case <-ctx.Done():
 			return
 		}
@@ -169,6 +209,7 @@ func (c *Clock) holdVote(ctx context.Context, members []roster.Member) {
 	s, _ := c.state.Load()
 	if c.hasJumped(s, time.Now()) {
 		s.origin, s.lastJump = c.origin(time.Now()), time.Now()
+		s.voteIsDue = true
 		if s.status == clockTrusted { // a wrong clock stays so until it wins a vote
 			s.status, s.reason = clockUndecided, nil
 		}
@@ -182,6 +223,7 @@ func (c *Clock) holdVote(ctx context.Context, members []roster.Member) {
 	}
 
 	s.origin = c.origin(time.Now())
+	s.voteIsDue = false
 	noWitnessAnswered := len(v.readings) == 0 && len(v.silent) > 0
 	if s.status != clockTrusted && noWitnessAnswered {
 		// A member that has stepped aside returns, since its view may be too old to name a witness.

@@ -16,8 +16,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 )
 
-// rowTimeout bounds one update of a store's row.
-const rowTimeout = 3 * time.Second
+const (
+	rowTimeout  = 3 * time.Second // for one update of a store's row
+	surveyEvery = time.Minute     // while the view stays the same, because the last survey may have missed an answer
+)
 
 // Sharing keeps a member from joining unless each of its kinds has one store, and no other running cluster in that store (rivals.go).
 // It refuses only on proof. A store or a member that doesn't answer proves nothing, and neither does a member of v0.17.0.
@@ -39,8 +41,9 @@ type Sharing struct {
 
 // A survey is what a node has learned about the stores of the kinds in one view.
 type survey struct {
-	view *roster.View
-	ids  grains.StoreIDs
+	view  *roster.View
+	ended time.Time
+	ids   grains.StoreIDs
 }
 
 // NewSharing returns the Sharing of a node of the named cluster. It takes the kinds with state, and the other kinds that use stores.
@@ -63,12 +66,20 @@ func (s *Sharing) Start(ctx context.Context) error {
 	for _, st := range s.shareable() {
 		s.Tasks.Go("claims", func(ctx context.Context) { s.defend(ctx, st) })
 	}
-	s.Tasks.Go("stores", func(ctx context.Context) {
-		for range s.Roster.Watch(ctx) {
-			s.Survey(ctx)
-		}
-	})
+	s.Tasks.Go("stores", s.keepSurveying)
 	return nil
+}
+
+func (s *Sharing) keepSurveying(ctx context.Context) {
+	for ctx.Err() == nil {
+		_, viewChanged := s.Roster.Views.Load()
+		s.Survey(ctx)
+		select {
+		case <-viewChanged:
+		case <-time.After(surveyEvery):
+		case <-ctx.Done():
+		}
+	}
 }
 
 // Accepted reports whether Start has succeeded.
@@ -217,8 +228,8 @@ func (s *Sharing) answer(ctx context.Context, m *clusterpb.ContractRequest) *clu
 // Known returns the result of the last survey. It doesn't block.
 func (s *Sharing) Known() grains.StoreIDs { return s.known.Load().ids }
 
-// Survey returns the stores of the view's kinds, as far as it can learn them. It asks once for each view. If this member hosts all kinds
-// and has only one store, there is nothing to tell apart, and the result is empty.
+// Survey returns the stores of the view's kinds, as far as it can learn them. It asks once for each view and minute. If this member hosts
+// all kinds and has only one store, there is nothing to tell apart, and the result is empty.
 func (s *Sharing) Survey(ctx context.Context) grains.StoreIDs {
 	select {
 	case s.surveying <- struct{}{}:
@@ -227,7 +238,7 @@ func (s *Sharing) Survey(ctx context.Context) grains.StoreIDs {
 		return s.Known()
 	}
 	view := s.Roster.View()
-	if s.known.Load().view == view {
+	if last := s.known.Load(); last.view == view && time.Since(last.ended) < surveyEvery {
 		return s.Known()
 	}
 
@@ -243,7 +254,7 @@ func (s *Sharing) Survey(ctx context.Context) grains.StoreIDs {
 		maps.Copy(ids, own)
 	}
 	if ctx.Err() == nil {
-		s.known.Store(&survey{view, ids})
+		s.known.Store(&survey{view, time.Now(), ids})
 	}
 	return ids
 }

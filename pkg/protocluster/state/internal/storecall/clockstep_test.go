@@ -19,6 +19,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/statefixture"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -227,5 +228,24 @@ func TestClock_LimitsAndRetriesFollowTheWinner_Slow(t *testing.T) {
 			}
 		}
 		s.runWithCorrection(t, kind, start, map[string][]time.Duration{"charge": seconds(0, 10, 20, 40)})
+	}
+}
+
+// While a machine sleeps, the database's clock goes on, and the member's monotonic clock doesn't.
+func TestClock_TellsTheNewTimeRightAfterASleep(t *testing.T) {
+	for _, newStore := range []func() driver.Store{withClock, withoutClock} {
+		runSite(t, newStore, func(t *testing.T, s site) {
+			all := s.start(2)
+			for _, m := range all {
+				m.set(day)
+			}
+			if database, hasClock := s.store.(*server); hasClock {
+				database.skew.Store(int64(day))
+			}
+
+			for _, m := range all {
+				assert.WithinDuration(t, time.Now().Add(day), inspect.Of(m.Cluster).Now(), 5*time.Second)
+			}
+		})
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
@@ -224,6 +225,22 @@ func noRival(s site) {
 	} {
 		assert.Less(s, s.joinTime(s.cluster(name), option), 4*time.Second, name)
 	}
+}
+
+func TestPost_LearnsOfAStoreThatWasDownAtTheLastSurvey(t *testing.T) {
+	d := sqliteFile{t, filepath.Join(t.TempDir(), "shop.db")}
+	testkit.Run(t, 0, func(t *testing.T, c *testkit.Cluster) {
+		far := wrapper{open(t, sqliteFile{t, filepath.Join(t.TempDir(), "far.db")}), new(atomic.Bool)}
+		c.Add(cluster.WithKinds(counterIn("far", far)))
+		far.down.Store(true)
+		node := c.Add(cluster.WithKinds(counterIn("near", open(t, d))))
+		testkit.Advance(10 * time.Second)
+		require.Empty(t, node.Internal(bridge.Key{}).KnownStores()["far"])
+
+		far.down.Store(false)
+		testkit.Advance(time.Minute)
+		assert.NotEmpty(t, node.Internal(bridge.Key{}).KnownStores()["far"])
+	})
 }
 
 func TestPost_FailsIfTheReceiverHasAnotherStore(t *testing.T) {
