@@ -84,22 +84,20 @@ func (c *cell) claim(access grains.Access) grains.Claim {
 	return claim
 }
 
-// CheckRoom returns an error if the virtual actor with the given ID has no room for a one-way message. It also reports whether that
-// actor exists.
-func (i internals) CheckRoom(id string, access grains.Access, unsaved grains.Unsaved) (found bool, err error) {
+// Claim returns the claim of an ordinary one-way message on the virtual actor with the given ID, and reports whether that exists.
+func (i internals) Claim(id string) (claim grains.Claim, found bool) {
 	c := cellOf(i.s.registry.Get(id))
 	if c == nil {
-		return false, nil
+		return claim, false
 	}
 
-	claim := c.claim(access)
-	claim.Unsaved = unsaved
+	claim = c.claim(grains.Ordinary)
 	if c.limit > 0 {
 		claim.Queued, claim.MailboxLimit = int(c.waiting.Load()), int(c.limit)
 	} else {
 		claim.Queued, claim.MailboxLimit = c.user.Len(), defaultMailboxLimit
 	}
-	return true, noRoom(c.props.shedding, claim)
+	return claim, true
 }
 
 // postPromised is like post for a one-way message to a virtual actor, to which no limit applies.

@@ -56,11 +56,11 @@ func addAttempt(before []Attempt, member, address string, after time.Duration, e
 	return append(before[max(0, len(before)+1-maxAttempts):], a)
 }
 
-// backOff backs off before the next attempt, given the number of attempts so far and
-// the last error. Closing sooner cuts the wait short. It returns an error if ctx is done
-// or the deadline passes. A zero deadline means none.
-func backOff(ctx context.Context, until time.Time, tries int, err error, sooner <-chan struct{}) error {
-	pause := backoff.Half(backoff.Delay(tries, minBackoff, maxBackoff))
+// backOff backs off before the next attempt, given the number of attempts so far and the last error. Unless that error asks for more, it
+// waits at most limit. Closing sooner cuts the wait short. It returns an error if ctx is done or the deadline passes. A zero deadline
+// means none.
+func backOff(ctx context.Context, until time.Time, tries int, limit time.Duration, err error, sooner <-chan struct{}) error {
+	pause := backoff.Half(backoff.Delay(tries, minBackoff, limit))
 	if busy, ok := errors.AsType[*actor.RejectedError](err); ok && busy.RetryAfter > 0 {
 		pause, sooner = max(pause, busy.RetryAfter), nil
 	}

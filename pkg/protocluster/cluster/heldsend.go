@@ -32,7 +32,7 @@ func (c *Call) waitsForSave() bool { return c.OneWay && !c.resumed && !isTick(c.
 // of earlier steps leave first, if that may help.
 func (d *delivery) checkRoomAfterSave(ctx context.Context) error {
 	unsaved := d.unsaved(ctx)
-	full := d.node.table.Parking.CheckRoom(d.id.internal(), grains.Ordinary, unsaved)
+	full := d.node.table.Parking.CheckRoom(d.id.internal(), unsaved)
 	if full == nil || !unsaved.Earlier {
 		return full
 	}
@@ -87,7 +87,7 @@ func (h *heldSend) Receiver() (kind, identity string) { return h.id.Kind, h.id.I
 // Size implements [grains.HeldSend].
 func (h *heldSend) Size() int {
 	if h.local {
-		return max(h.node.sizeOf(h.envelope.Message), grains.MessageCost)
+		return h.node.weightOf(h.envelope)
 	}
 	return h.packed.Size()
 }

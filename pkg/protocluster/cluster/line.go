@@ -2,11 +2,13 @@ package cluster
 
 import (
 	"container/list"
+	"context"
 	"errors"
 	"sync"
 	"sync/atomic"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/oneway"
 )
 
 // lines makes the calls of Send that wait for a full grain on this member take turns. Only the first in each line tries the grain's
@@ -67,6 +69,15 @@ func (ls *lines) join(d *delivery, err error) {
 		d.place = &place{turn: make(chan struct{}, 1)}
 		d.place.element = l.places.PushBack(d.place)
 	}
+}
+
+// pause waits before the next attempt of d, which has a place.
+func (ls *lines) pause(ctx context.Context, d *delivery) error {
+	if d.place.tries == 0 {
+		return backOff(ctx, d.until, d.failed.Tries, maxBackoff, nil, d.place.turn)
+	}
+	// The first in line starts its backoff over, or the grain would be idle meanwhile.
+	return backOff(ctx, d.until, d.place.tries, oneway.FullPause(int(ls.count.Load())), nil, nil)
 }
 
 // leave gives up the place of d.

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -148,7 +149,7 @@ func (d *delivery) sendLocally(ctx context.Context, pid *actor.PID, located bool
 		return err
 	}
 
-	if err := d.useReserve(ctx, err); err != nil {
+	if err := d.overdraw(ctx, e, err); err != nil {
 		d.node.lines.join(d, err)
 		return err
 	}
@@ -158,7 +159,7 @@ func (d *delivery) sendLocally(ctx context.Context, pid *actor.PID, located bool
 	return d.node.table.Parking.AcceptPromised(pid.ID, e)
 }
 
-// tryLocally is like sendLocally, for a message that is first in line, and uses no reserve.
+// tryLocally is like sendLocally, for a message that is first in line, and needs no overdraft.
 func (d *delivery) tryLocally(ctx context.Context, pid *actor.PID, located bool, e actor.Envelope) error {
 	switch {
 	case d.steps != nil:
@@ -172,41 +173,38 @@ func (d *delivery) tryLocally(ctx context.Context, pid *actor.PID, located bool,
 	return d.node.table.Parking.Accept(pid.ID, e)
 }
 
-// useReserve returns nil if the sender is in a cycle, and its receiver on this member has room in its reserve. Otherwise it returns the
+// overdraw returns nil if e may exceed the limits of its receiver on this member, to break a deadlock. Otherwise it returns the
 // attempt's error, which is usually full.
-func (d *delivery) useReserve(ctx context.Context, full error) error {
-	from, to := activation.Of(ctx), d.id.internal()
+func (d *delivery) overdraw(ctx context.Context, e actor.Envelope, full error) error {
+	from := activation.Of(ctx)
 	if from == nil {
 		return full
 	}
-	if d.steps != nil { // the reserve doesn't count unsaved messages, so a batch must not collect them
-		if err := d.steps.AwaitEarlierSends(ctx, d.until, to.Kind, to.Identity); err != nil {
+	if d.steps != nil { // the receiver's backlog must show the earlier overdrafts
+		if err := d.steps.AwaitEarlierSends(ctx, d.until, d.id.Kind, d.id.Identity); err != nil {
 			return err
 		}
 	}
-	if from.InCycle() && d.node.table.UseReserve(to) == nil {
-		return nil
-	}
 
 	d.waiting = from
-	wasInCycle := from.InCycle()
 	ctx, cancel := timers.Bound(ctx, d.until)
 	defer cancel()
-	if err := d.node.sends.NoteWait(ctx, from, to); err != nil {
-		return err
+	overdraws, err := d.node.sends.Overdraw(ctx, from.ID, d.id.internal(), d.node.weightOf(e))
+	if overdraws {
+		return nil
 	}
-	if !wasInCycle && from.InCycle() {
-		return d.useReserve(ctx, full)
-	}
-	return full
+	return cmp.Or(err, full)
 }
+
+// weightOf returns the bytes that e counts while it waits on this member.
+func (n *node) weightOf(e actor.Envelope) int { return max(n.sizeOf(e.Message), grains.MessageCost) }
 
 func (d *delivery) endWait() {
 	if d.place != nil {
 		d.node.lines.leave(d)
 	}
 	if d.waiting != nil {
-		d.node.sends.EndWait(d.waiting)
+		d.node.sends.EndWait(d.waiting.ID)
 	}
 }
 
@@ -230,9 +228,7 @@ func (n *node) newSender(ctx context.Context) *oneway.Sender {
 		},
 		Uncache:    func(id activation.Identity) { n.uncache(inspect.Identity(id)) },
 		IsOwnFault: func(err error) bool { return n.table.IsOwnFault(err) },
-		CheckRoom: func(id activation.Identity, access grains.Access, unsaved grains.Unsaved) error {
-			return n.table.Parking.CheckRoom(id, access, unsaved)
-		},
+		Backlog:    func(id activation.Identity) (int64, float64) { return n.table.Parking.Backlog(id) },
 	})
 }
 

@@ -13,43 +13,37 @@ import (
 // failedPart is the part of a kind's limit that the identities whose own start has failed may hold, beside the others.
 const failedPart = 4
 
-// CheckRoom returns an error that matches [actor.ErrMailboxFull] if id is full.
-func (p *Parking) CheckRoom(id Identity, access grains.Access, unsaved grains.Unsaved) error {
-	found, err := p.System.Internal(bridge.Key{}).CheckRoom(id.Grain(), access, unsaved)
-	if found {
-		return err
-	}
-
-	var parked backlog
-	p.with(id, func(w *queue) { parked = w.messages }) // only its counts are read
-	return p.checkParked(id, &parked, access, unsaved)
-}
-
-// checkParked is like CheckRoom for an identity that is not active, and has the given messages.
-func (p *Parking) checkParked(id Identity, parked *backlog, access grains.Access, unsaved grains.Unsaved) error {
-	policy, mailboxLimit := p.limits(id.Kind)
-	claim := grains.Claim{Access: access, Held: parked.Bytes(), Queued: parked.Len(), MailboxLimit: mailboxLimit, Unsaved: unsaved}
+// CheckRoom returns an error that matches [actor.ErrMailboxFull] if id is full for a sender with the given unsaved messages.
+func (p *Parking) CheckRoom(id Identity, unsaved grains.Unsaved) error {
+	policy, _ := p.limits(id.Kind)
+	claim := p.claim(id)
+	claim.Unsaved = unsaved
 	return actor.Internal(bridge.Key{}).NoRoom(policy, claim)
 }
 
-// UseReserve is like CheckRoom, for a sender that is in a cycle. If id has room, it joins that cycle, so that it can pass the
-// excess on.
-func (t *Table) UseReserve(id Identity) error {
-	if err := t.Parking.CheckRoom(id, grains.InCycle, grains.Unsaved{}); err != nil {
-		return err
-	}
-	if a := t.get(id); a != nil {
-		a.JoinCycle()
-	}
-	return nil
+// Backlog returns the bytes of the one-way messages that wait for id, and its [grains.Room.Fill].
+func (p *Parking) Backlog(id Identity) (bytes int64, fill float64) {
+	policy, _ := p.limits(id.Kind)
+	claim := p.claim(id)
+	return claim.Held, policy.Room.Fill(claim)
 }
 
-// InCycle reports whether a full grain has been waiting for a, while a was waiting for that grain's room. From then on, the messages of a
-// may use the reserves of their receivers; see [grains.InCycle].
-func (a *Activation) InCycle() bool { return a.inCycle.Load() }
+// claim returns the claim of an ordinary message on id.
+func (p *Parking) claim(id Identity) grains.Claim {
+	claim, isActive := p.System.Internal(bridge.Key{}).Claim(id.Grain())
+	if !isActive {
+		p.with(id, func(w *queue) { claim.Held, claim.Queued = w.messages.Bytes(), w.messages.Len() })
+		_, claim.MailboxLimit = p.limits(id.Kind)
+	}
+	return claim
+}
 
-// JoinCycle makes InCycle report true.
-func (a *Activation) JoinCycle() { a.inCycle.Store(true) }
+// checkParked is like CheckRoom for an identity that is not active, and has the given messages.
+func (p *Parking) checkParked(id Identity, parked *backlog, access grains.Access) error {
+	policy, mailboxLimit := p.limits(id.Kind)
+	claim := grains.Claim{Access: access, Held: parked.Bytes(), Queued: parked.Len(), MailboxLimit: mailboxLimit}
+	return actor.Internal(bridge.Key{}).NoRoom(policy, claim)
+}
 
 // NeedsStart reports whether id must start before this member takes new one-way messages for it. That is so while failed starts have
 // used up their part of the kind's memory, because a message that has been accepted is never dropped.

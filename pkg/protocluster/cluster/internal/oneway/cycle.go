@@ -3,7 +3,6 @@ package oneway
 import (
 	"context"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -15,14 +14,18 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 )
 
-// This file keeps a handler from waiting for room that only it can make. A full grain that finds its receiver full asks which grain that
-// one is waiting for, and so on. If the answers lead back to it, it is in a cycle, and may use the reserves of its receivers. If they
-// lead back although those are full too, the cycle is growing, and the send fails. All other senders only wait.
+// This file keeps a handler from waiting for room that only it can make. A handler that finds no room asks whose room its receiver is
+// waiting for, and so on. If the answers lead back to it, those grains are deadlocked. The fullest of them then gets an overdraft: it
+// sends a few messages although its receiver is full. That only evens out their backlogs, and no other sender adds to a full one, so
+// they stay near their limits unless the cycle itself multiplies its messages.
 
 const (
 	maxCycle     = 256         // the most grains that a search visits
 	queryTimeout = time.Second // for each answer
-	overflowFor  = time.Second // how long the sends of a growing cycle fail without another search
+
+	maxFill       = 2           // a receiver that is this many times full gets no overdraft
+	overdraftPart = 16          // an overdraft is this part of the receiver's backlog, or one message
+	overdraftFor  = time.Second // what is left of it then expires
 )
 
 // ErrCycleGrows is the error of a send for which no wait can make room.
@@ -31,48 +34,76 @@ var ErrCycleGrows = fmt.Errorf("%w: the receiver is full, and is waiting for the
 
 // cycles records the grains of this node that have found no room. Sender.mu guards it.
 type cycles struct {
-	waits     map[identity]identity // the receiver that each is waiting for
-	overflows map[identity]bool     // those whose cycles have been found to grow, until overflowFor has passed
+	waits      map[identity]identity // the receiver that each is waiting for
+	overdrafts map[edge]int          // the bytes that are left
 }
 
-// NoteWait records that a handler of from is waiting for room in to, until [Sender.EndWait]. Call it again now and then. It may put from in
-// a cycle, and returns [ErrCycleGrows] if the handler must stop waiting.
-func (s *Sender) NoteWait(ctx context.Context, from *activation.Activation, to identity) error {
-	s.mu.Lock()
-	s.cycles.waits[from.ID] = to
-	overflows := s.cycles.overflows[from.ID]
-	s.mu.Unlock()
+type edge struct{ from, to identity }
 
+// breakDeadlock reports whether a handler may exceed the limits of its receiver, which is waiting for it. It takes how full the two are,
+// and the fullest grain that could break the same deadlock; see [grains.Room.Fill].
+func breakDeadlock(sender, receiver, fullest float64) (overdraws bool, err error) {
 	switch {
-	case overflows:
-		return ErrCycleGrows
-	case !from.InCycle():
-		if isCaller(ctx, to) || s.leadsBack(ctx, from.ID, false) {
-			from.JoinCycle()
-		}
-	case s.leadsBack(ctx, from.ID, true):
-		s.noteOverflow(from.ID)
-		return ErrCycleGrows
+	case sender < fullest:
+		return false, nil
+	case receiver >= maxFill:
+		return false, ErrCycleGrows
 	}
-	return nil
+	return true, nil
+}
+
+// Overdraw reports whether a handler of from, which has found no room in to, may send its message of the given size anyway. Otherwise
+// the handler counts as waiting until [Sender.EndWait], and must call Overdraw again now and then. The error is [ErrCycleGrows].
+func (s *Sender) Overdraw(ctx context.Context, from, to identity, size int) (bool, error) {
+	e := edge{from, to}
+	s.mu.Lock()
+	if s.cycles.overdrafts[e] > 0 {
+		s.cycles.overdrafts[e] -= size
+		s.mu.Unlock()
+		return true, nil
+	}
+	s.cycles.waits[from] = to
+	onItsWay := s.window.IsOverdrawn(key{id: to}) // the receiver's backlog doesn't show the last overdraft yet
+	s.mu.Unlock()
+	if onItsWay {
+		return false, nil
+	}
+
+	own := s.WaitOf(from.Grain())
+	receiver := s.askWaitOf(ctx, to.Grain())
+	fullest := own.GetFill()
+	if !isCaller(ctx, to) { // a caller can't break the deadlock
+		var deadlocked bool
+		if fullest, deadlocked = s.followWaits(ctx, from, receiver); !deadlocked {
+			return false, nil
+		}
+	}
+
+	overdraws, err := breakDeadlock(own.GetFill(), receiver.GetFill(), fullest)
+	if overdraws {
+		s.grantOverdraft(e, int(receiver.GetBytes())/overdraftPart-size)
+	}
+	return overdraws, err
 }
 
 // EndWait records that from is no longer waiting.
-func (s *Sender) EndWait(from *activation.Activation) {
+func (s *Sender) EndWait(from identity) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.cycles.waits, from.ID)
+	delete(s.cycles.waits, from)
 }
 
-func (s *Sender) noteOverflow(id identity) {
+func (s *Sender) grantOverdraft(e edge, bytes int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.cycles.overflows[id] = true
-	time.AfterFunc(overflowFor, func() {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		delete(s.cycles.overflows, id)
-	})
+	if _, expires := s.cycles.overdrafts[e]; !expires {
+		time.AfterFunc(overdraftFor, func() {
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			delete(s.cycles.overdrafts, e)
+		})
+	}
+	s.cycles.overdrafts[e] = bytes
 }
 
 // isCaller reports whether id is waiting for a reply from the handler of ctx.
@@ -81,49 +112,49 @@ func isCaller(ctx context.Context, id identity) bool {
 	return strings.Contains(callers+"\n", "/"+id.Grain()+"\n")
 }
 
-// leadsBack reports whether start is one of a cycle of full grains, each of which is waiting for the next.
-func (s *Sender) leadsBack(ctx context.Context, start identity, reserveFull bool) bool {
-	path := []string{start.Grain()}
-	next := s.WaitOf(path[0], reserveFull)
-	for next != "" && len(path) < maxCycle && !slices.Contains(path, next) {
+// followWaits reports whether w, the wait of start's receiver, leads back to start. It also returns how full the fullest grain on the
+// way is, apart from start.
+func (s *Sender) followWaits(ctx context.Context, start identity, w *clusterpb.Wait) (fullest float64, leadsBack bool) {
+	var path []string
+	for next := w.GetReceiver(); next != "" && len(path) < maxCycle && !slices.Contains(path, next); next = w.GetReceiver() {
+		fullest = max(fullest, w.GetFill())
+		if next == start.Grain() {
+			return fullest, true
+		}
 		path = append(path, next)
-		next = s.askWaitOf(ctx, next, reserveFull)
+		w = s.askWaitOf(ctx, next)
 	}
-	return next == path[0]
+	return 0, false
 }
 
-// askWaitOf is like WaitOf for a grain on any member. It returns "" if there is no answer.
-func (s *Sender) askWaitOf(ctx context.Context, grain string, reserveFull bool) string {
+// askWaitOf is like WaitOf for a grain on any member. It returns nil if there is no answer.
+func (s *Sender) askWaitOf(ctx context.Context, grain string) *clusterpb.Wait {
 	id, ok := activation.ParseGrain(grain)
 	if !ok {
-		return ""
+		return nil
 	}
 	address := s.Route(ctx, id)
 	if address == "" || address == s.System.Address() {
-		return s.WaitOf(grain, reserveFull)
+		return s.WaitOf(grain)
 	}
 
-	request := &clusterpb.ContractRequest{WaitOf: grain, ReserveFull: reserveFull}
+	request := &clusterpb.ContractRequest{WaitOf: grain}
 	answer, _ := s.System.RequestFuture(roster.Endpoint(address), request, queryTimeout).Wait(ctx)
 	reply, _ := answer.(*clusterpb.ContractReply)
-	return reply.GetWaitsFor()
+	return reply.GetWait()
 }
 
-// WaitOf returns the actor ID of the grain whose room the given one is waiting for on this node. It returns "" unless that one is
-// full itself, and also has a full reserve if reserveFull is set.
-func (s *Sender) WaitOf(grain string, reserveFull bool) string {
+// WaitOf returns the backlog of a grain on this node, and whose room it is waiting for. The second is empty unless the grain is at least
+// half full. Otherwise whoever waits for it needs only time, even with the most unsaved messages that count; see [grains.Unsaved].
+func (s *Sender) WaitOf(grain string) *clusterpb.Wait {
 	id, _ := activation.ParseGrain(grain)
-	s.mu.Lock()
-	to, waits := s.cycles.waits[id]
-	s.mu.Unlock()
+	bytes, fill := s.Backlog(id)
+	w := &clusterpb.Wait{Fill: fill, Bytes: uint64(max(bytes, 0))}
 
-	// It counts as full once it is for a sender with many unsaved messages, which only the ordinary limit considers.
-	access, unsaved := grains.Ordinary, grains.Unsaved{Messages: math.MaxInt, Bytes: math.MaxInt}
-	if reserveFull {
-		access, unsaved = grains.InCycle, grains.Unsaved{}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if to, waits := s.cycles.waits[id]; waits && fill >= 0.5 {
+		w.Receiver = to.Grain()
 	}
-	if !waits || s.CheckRoom(id, access, unsaved) == nil {
-		return ""
-	}
-	return to.Grain()
+	return w
 }

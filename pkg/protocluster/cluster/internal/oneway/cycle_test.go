@@ -23,6 +23,9 @@ type web struct {
 	next  map[cluster.Identity][]cluster.Identity // each gets a copy
 	delay map[cluster.Identity]time.Duration      // beyond a millisecond for each page
 
+	takesTurns bool // each page goes to only one of next
+	turns      atomic.Int64
+
 	sent, handled, failed atomic.Int64
 	longestFailure        atomic.Int64
 	lastError             atomic.Pointer[error]
@@ -48,7 +51,11 @@ func (w *web) receive(ctx actor.Context) {
 		return
 	}
 
-	for _, to := range w.next[self] {
+	receivers := w.next[self]
+	if w.takesTurns && len(receivers) > 1 {
+		receivers = receivers[int(w.turns.Add(1))%len(receivers):][:1]
+	}
+	for _, to := range receivers {
 		began := time.Now()
 		if err := cluster.Send(ctx, cluster.FromContext(ctx), to, page(p.GetValue()[0]-1)); err != nil {
 			w.failed.Add(1)
@@ -130,7 +137,20 @@ func TestCycle_Drains_Slow(t *testing.T) {
 	}
 }
 
-// The grains that feed the cycle are full too, but must leave its reserve alone.
+// Each spoke is in a cycle with the hub, and also feeds the others' cycles.
+func TestCycle_StarDrains_Slow(t *testing.T) {
+	forEachWeb(t, func(t *testing.T, c *testkit.Cluster, w *web, members int) {
+		ids := spread(c, "web", 9, members)
+		w.takesTurns, w.next[ids[0]] = true, ids[1:]
+		for _, spoke := range ids[1:] {
+			w.next[spoke] = ids[:1]
+		}
+		w.flood(t, c.Node(0).Cluster, ids, 60, 5)
+		w.requireNoFailure(t)
+	})
+}
+
+// The grains that feed the cycle are full too, but must get no overdraft.
 func TestCycle_DrainsBehindFullGrains(t *testing.T) {
 	forEachWeb(t, func(t *testing.T, c *testkit.Cluster, w *web, members int) {
 		ids := spread(c, "web", 4, members)
@@ -179,9 +199,9 @@ func TestPipeline_IsSlowedByItsLastStage_Slow(t *testing.T) {
 	})
 }
 
-func TestPipeline_SendersOnOneNodeTakeTurns_Slow(t *testing.T) {
-	forEachWeb(t, func(t *testing.T, c *testkit.Cluster, w *web, _ int) {
-		ids := spread(c, "web", 12, 1)
+func TestPipeline_SendersTakeTurns_Slow(t *testing.T) {
+	forEachWeb(t, func(t *testing.T, c *testkit.Cluster, w *web, members int) {
+		ids := spread(c, "web", 12, members)
 		feeders, middle, last := ids[2:], ids[0], ids[1]
 		for _, id := range feeders {
 			w.next[id] = []cluster.Identity{middle}

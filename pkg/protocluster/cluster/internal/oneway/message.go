@@ -23,8 +23,6 @@ type Message struct {
 	author *identity // nil unless a move must wait for it
 	claim  window.Claim[key]
 
-	// Sender.mu guards these.
-	fit      window.Fit
 	reserves bool // once it has room, it waits for a call of Sender.Add
 }
 
@@ -41,10 +39,9 @@ func (s *Sender) pack(ctx context.Context, k key, to *actor.PID, e actor.Envelop
 	}
 	p.Term = termOf(ctx, e)
 
-	from := activation.Of(ctx)
-	claim := window.Claim[key]{Grain: k, Size: p.Size() + grains.MessageCost, InCycle: from != nil && from.InCycle(),
+	claim := window.Claim[key]{Grain: k, Size: p.Size() + grains.MessageCost,
 		To: window.Destination{Kind: k.id.Kind, Host: to.Address, Forwarded: k.forwarded}}
-	return Message{parcel: p, author: authorOf(from, k, e), claim: claim}, nil
+	return Message{parcel: p, author: authorOf(activation.Of(ctx), k, e), claim: claim}, nil
 }
 
 // Size returns the size of m in bytes.
@@ -76,13 +73,13 @@ func (s *Sender) Reserve(ctx context.Context, until time.Time, m *Message, unsav
 	return s.admit(ctx, until, m)
 }
 
-// HasRoom reports whether Reserve would find ordinary room at once, even if it counted all of unsaved.
+// HasRoom reports whether Reserve would find room at once, even if it counted all of unsaved.
 func (s *Sender) HasRoom(m *Message, unsaved int) bool {
 	claim := m.claim
 	claim.Unsaved = unsaved
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return unsaved < maxQueue/2 && s.window.Fit(claim) == window.InRoom
+	return unsaved < maxQueue/2 && s.window.HasRoom(claim)
 }
 
 // Add accepts m, whether or not there is room. It fails only if the sender has stopped.
@@ -99,10 +96,9 @@ func (s *Sender) Add(m *Message) error {
 // admit adds or reserves m once there is room.
 func (s *Sender) admit(ctx context.Context, until time.Time, m *Message) error {
 	s.mu.Lock()
-	fit := s.window.Fit(m.claim)
-	if fit != window.NoRoom || s.stopped {
+	if s.window.HasRoom(m.claim) || s.stopped {
 		defer s.mu.Unlock()
-		return s.enter(m, fit)
+		return s.enter(m)
 	}
 	if _, _, expired := timers.EffectiveDeadline(ctx, until); expired != nil {
 		s.mu.Unlock()
@@ -113,28 +109,31 @@ func (s *Sender) admit(ctx context.Context, until time.Time, m *Message) error {
 	defer endWait()
 	waiting := *m // so that m stays on the stack of a sender that doesn't wait
 	var entered error
-	w := &window.Waiter[key]{Claim: m.claim, Admit: func(fit window.Fit) {
-		entered = s.enter(&waiting, fit)
+	w := &window.Waiter[key]{Claim: m.claim, Admit: func() {
+		entered = s.enter(&waiting)
 		endWait()
 	}}
 	s.window.Wait(w)
 	s.mu.Unlock()
 
-	err := s.waitForRoom(ctx, until, w)
+	err := s.waitForRoom(ctx, until, m.claim)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.window.Cancel(w) {
-		s.window.Wake()
+	if wasAdmitted := !s.window.Cancel(w); wasAdmitted {
+		return entered
+	}
+	s.window.Wake()
+	if err != nil {
 		return err
 	}
-	*m = waiting
-	return entered
+	m.claim.Overdraft = true
+	return s.enter(m)
 }
 
-// waitForRoom waits until ctx is done or until passes, and returns the error for w in case it is still waiting then. Meanwhile, a
-// handler looks for a cycle, and other actors may use its worker.
-func (s *Sender) waitForRoom(ctx context.Context, until time.Time, w *window.Waiter[key]) error {
+// waitForRoom waits until ctx is done or until passes, and returns the error for c in case it still has no room then. It returns nil if
+// the caller is a handler that gets an overdraft first. Other actors may use that handler's worker meanwhile.
+func (s *Sender) waitForRoom(ctx context.Context, until time.Time, c window.Claim[key]) error {
 	ctx, cancel := timers.Bound(ctx, until)
 	defer cancel()
 	defer s.System.Internal(bridge.Key{}).Yield(ctx)()
@@ -145,32 +144,17 @@ func (s *Sender) waitForRoom(ctx context.Context, until time.Time, w *window.Wai
 		return errNoRoom
 	}
 
-	defer s.EndWait(from)
-	for checks := 0; pause(ctx, checks, maxPause); checks++ {
-		if err := s.NoteWait(ctx, from, w.Grain.id); err != nil {
+	defer s.EndWait(from.ID)
+	for checks := 0; pause(ctx, checks, s.fullPause()); checks++ {
+		if overdraws, err := s.Overdraw(ctx, from.ID, c.Grain.id, c.Size); overdraws || err != nil {
 			return err
-		}
-		if from.InCycle() && !w.InCycle {
-			s.joinCycle(w)
 		}
 	}
 	return errNoRoom
 }
 
-// joinCycle lets w use the reserve of its grain.
-func (s *Sender) joinCycle(w *window.Waiter[key]) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.window.Cancel(w) {
-		w.InCycle = true
-		s.window.Wait(w)
-		s.window.Wake()
-	}
-}
-
 // enter adds or reserves m, which has room. s.mu must be held.
-func (s *Sender) enter(m *Message, fit window.Fit) error {
-	m.fit = fit
+func (s *Sender) enter(m *Message) error {
 	if s.stopped {
 		return errStopped
 	}
@@ -183,7 +167,7 @@ func (s *Sender) enter(m *Message, fit window.Fit) error {
 // add adds m to the window. s.mu must be held, and s not stopped.
 func (s *Sender) add(m *Message) {
 	k := m.claim.Grain
-	opened, host := s.window.Add(m.claim, m.fit, m.parcel)
+	opened, host := s.window.Add(m.claim, m.parcel)
 	if opened {
 		s.filter.add(k.id, 1)
 	}

@@ -133,7 +133,7 @@ func (r *Receiver) answer(from string, sends *clusterpb.Sends, reader *wire.Read
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	in := intake{Receiver: r, from: from, pushed: sends.GetPushed(), removed: r.Roster.Excludes(sends.GetMember())}
+	in := intake{Receiver: r, from: from, overdrawn: sends.GetOverdrawn(), removed: r.Roster.Excludes(sends.GetMember())}
 	verdict, ok := s.Receive(window.Header{Number: sends.GetNumber(), Floor: sends.GetFloor()}, arrivals, in.take)
 	if !ok {
 		return &clusterpb.SendsReply{Outcome: clusterpb.SendsReply_OUT_OF_ORDER}
@@ -144,11 +144,10 @@ func (r *Receiver) answer(from string, sends *clusterpb.Sends, reader *wire.Read
 // intake queues the messages of one batch.
 type intake struct {
 	*Receiver
-	from     string
-	removed  bool     // the sender has lost its topics, or has only just joined
-	pushed   []string // the targets whose reserves it may use
-	admitted string   // the target of the previous message, if Takes has allowed it
-	id       identity // of that target
+	from      string
+	removed   bool     // the sender has lost its topics, or has only just joined
+	overdrawn []string // the targets whose limits it may exceed
+	admitted  string   // the target of the previous message, if Takes has allowed it
 }
 
 // take queues a message. It returns nil, one of the window's refusals, or a permanent error.
@@ -186,16 +185,15 @@ func (in *intake) queue(a arrival) error {
 		if !in.Takes(id, forwarded) || !forwarded && in.Table.NeedsStart(id) { // the sender then looks it up, which starts it
 			return window.ErrElsewhere
 		}
-		in.admitted, in.id = a.To, id
+		in.admitted = a.To
 	}
 
 	a.To = grain
 	if wire.IsStop(a.Envelope.Message) {
 		return in.Remote.Internal(bridge.Key{}).Receive(in.from, a.Message)
 	}
-	err := in.Table.Parking.Accept(grain, a.Envelope)
-	if errors.Is(err, actor.ErrMailboxFull) && slices.Contains(in.pushed, grain) && in.Table.UseReserve(in.id) == nil {
+	if slices.Contains(in.overdrawn, grain) {
 		return in.Table.Parking.AcceptPromised(grain, a.Envelope)
 	}
-	return err
+	return in.Table.Parking.Accept(grain, a.Envelope)
 }

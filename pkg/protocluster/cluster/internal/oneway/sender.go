@@ -15,7 +15,6 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/window"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
@@ -66,8 +65,8 @@ type Config struct {
 	Uncache func(id identity)
 	// IsOwnFault is [activation.Config.IsOwnFault].
 	IsOwnFault func(err error) bool
-	// CheckRoom is [activation.Parking.CheckRoom].
-	CheckRoom func(id identity, access grains.Access, unsaved grains.Unsaved) error
+	// Backlog is [activation.Parking.Backlog].
+	Backlog func(id identity) (bytes int64, fill float64)
 }
 
 // A Sender holds a node's one-way messages until their hosts have confirmed them. It is safe for concurrent use.
@@ -99,7 +98,7 @@ func NewSender(ctx context.Context, config Config) *Sender {
 	return &Sender{Config: config, tasks: background.NewTasks(ctx), filter: filter{seed: maphash.MakeSeed()},
 		authors: authors{byID: make(map[identity]*author), spans: make(map[key][]span)},
 		window:  window.NewSender[key, *wire.Parcel](limits), channels: make(map[string]*channel), watchers: make(map[key]chan struct{}),
-		cycles:   cycles{waits: make(map[identity]identity), overflows: make(map[identity]bool)},
+		cycles:   cycles{waits: make(map[identity]identity), overdrafts: make(map[edge]int)},
 		unhosted: make(map[string][]window.Stray[key])}
 }
 

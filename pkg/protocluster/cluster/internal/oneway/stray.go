@@ -18,7 +18,6 @@ import (
 
 const (
 	minPause, maxPause = 5 * time.Millisecond, 250 * time.Millisecond
-	maxFullPause       = time.Second // a whole kind can be full for long
 	maxFailingPause    = time.Minute // a start may be costly or have side effects
 
 	warnAfter    = 25 // failures in a row, which take a few seconds
@@ -31,6 +30,19 @@ func pause(ctx context.Context, failures int, limit time.Duration) bool {
 		return ctx.Err() == nil
 	}
 	return background.Sleep(ctx, backoff.Half(backoff.Delay(failures, minPause, limit)))
+}
+
+// FullPause returns the longest pause between two attempts to find room, on a node that makes them for n grains. It is short while n is
+// small, or the node that has just found room would take all that appears before another node's next attempt.
+func FullPause(n int) time.Duration {
+	return min(max(time.Duration(n)*time.Millisecond, 20*time.Millisecond), time.Second)
+}
+
+// fullPause returns the FullPause for the window's queues and the handlers that wait for them.
+func (s *Sender) fullPause() time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return FullPause(s.window.Len() + len(s.cycles.waits))
 }
 
 // adopt starts the goroutine that routes or drops a stray, unless the sender has stopped. s.mu must be held.
@@ -53,12 +65,14 @@ func (s *Sender) adopt(stray window.Stray[key]) bool {
 // findHost returns the address to which the messages of stray should go next. They must be given up if it fails, unless
 // the error is errUnhosted.
 func (s *Sender) findHost(ctx context.Context, stray window.Stray[key]) (string, error) {
-	k, failures, limit := stray.Grain, stray.Refusals, maxFullPause
+	k, failures, limit := stray.Grain, stray.Refusals, maxPause
 	needsLookup := false
 	if errors.Is(stray.Refusal, window.ErrElsewhere) {
 		s.Uncache(k.id)
 		needsLookup = !k.forwarded // the new owner would answer only once it has the forwarded messages
-		failures, limit = failures-1, maxPause
+		failures--
+	} else if errors.Is(stray.Refusal, window.ErrFull) {
+		limit = s.fullPause()
 	}
 
 	for ; pause(ctx, failures, limit); failures++ {

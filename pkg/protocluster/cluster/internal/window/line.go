@@ -29,9 +29,9 @@ type Batch[K comparable, M any] struct {
 
 // run is the part of a batch that is for one grain.
 type run[K comparable, M any] struct {
-	queue   *queue[K, M]
-	entries []entry[M]
-	pushed  bool // its entries may use the grain's reserve
+	queue     *queue[K, M]
+	entries   []entry[M]
+	overdrawn bool // its entries may exceed the grain's limits
 }
 
 type stage uint8
@@ -55,11 +55,11 @@ func (b *Batch[K, M]) All() iter.Seq2[K, M] {
 	}
 }
 
-// Pushed yields the grains whose messages in b may use their reserves, each with one of those messages.
-func (b *Batch[K, M]) Pushed() iter.Seq2[K, M] {
+// Overdrawn yields the grains whose limits the messages in b may exceed, each with one of those messages.
+func (b *Batch[K, M]) Overdrawn() iter.Seq2[K, M] {
 	return func(yield func(K, M) bool) {
 		for _, r := range b.runs {
-			if r.pushed && !yield(r.queue.grain, r.entries[0].message) {
+			if r.overdrawn && !yield(r.queue.grain, r.entries[0].message) {
 				return
 			}
 		}
@@ -91,8 +91,8 @@ func (l *line[K, M]) sendable(q *queue[K, M]) []entry[M] {
 	if q.credit > 0 {
 		end = min(end, q.credit)
 	}
-	if q.pushed > 0 { // a batch says so for all of a grain's messages or for none
-		end = min(end, q.pushed)
+	if q.overdrafts > 0 { // a batch says so for all of a grain's messages or for none
+		end = min(end, q.overdrafts)
 	}
 	return q.entries[q.inFlight:max(end, q.inFlight)]
 }
@@ -140,7 +140,7 @@ func (l *line[K, M]) fill(b *Batch[K, M], limit int) {
 			q.listed = nil
 		}
 		if n > 0 {
-			b.runs = append(b.runs, run[K, M]{q, entries[:n], q.pushed > 0})
+			b.runs = append(b.runs, run[K, M]{q, entries[:n], q.overdrafts > 0})
 			q.inFlight += n
 		}
 		if n < len(entries) {

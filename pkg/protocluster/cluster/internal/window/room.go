@@ -10,49 +10,31 @@ type Claim[K comparable] struct {
 	To    Destination // matters only if the grain has no queue
 	Size  int
 
-	InCycle bool // its sender may use the grain's reserve
+	Overdraft bool // it has no room, and lets one message exceed the grain's limits on its host too
 	// Unsaved is the size of its sender's earlier messages for the grain, which have found room but have yet to be added. They
 	// count for up to half of the grain's share, because they can't leave while their sender waits.
 	Unsaved int
 }
 
-// A Fit says whether there is room for a message.
-type Fit uint8
-
-// The results of [Sender.Fit].
-const (
-	NoRoom Fit = iota
-	InRoom
-	InReserve // beyond the limits; only a claim with InCycle gets it
-)
-
-// Fit returns whether there is room for c, behind any waiters.
-func (s *Sender[K, M]) Fit(c Claim[K]) Fit {
-	if len(s.waiting) > 0 && !c.InCycle && s.waiting[s.placeOf(c)] != nil {
-		return NoRoom
-	}
-	return s.fit(c)
+// HasRoom reports whether there is room for c, behind any waiters.
+func (s *Sender[K, M]) HasRoom(c Claim[K]) bool {
+	othersWait := len(s.waiting) > 0 && s.waiting[s.placeOf(c)] != nil
+	return !othersWait && s.fits(c)
 }
 
-func (s *Sender[K, M]) fit(c Claim[K]) Fit {
-	var pool, pushed int
-	var hasRoom bool
-	if q := s.queues[c.Grain]; q == nil {
-		pool = s.poolSize(c.To)
-		hasRoom = pool < s.limits.Pool
-	} else {
-		pool, pushed = q.pool.size, q.pushed
-		share := s.limits.share(pool)
-		hasRoom = !q.full && q.size+min(c.Unsaved, share/2) < share
+func (s *Sender[K, M]) fits(c Claim[K]) bool {
+	q := s.queues[c.Grain]
+	if q == nil {
+		return s.poolSize(c.To) < s.limits.Pool
 	}
+	share := s.limits.share(q.pool.size)
+	return !q.full && q.size+min(c.Unsaved, share/2) < share
+}
 
-	switch {
-	case hasRoom:
-		return InRoom
-	case c.InCycle && pushed*c.Size < s.limits.reserve(pool):
-		return InReserve
-	}
-	return NoRoom
+// IsOverdrawn reports whether the host of grain has yet to take an overdraft.
+func (s *Sender[K, M]) IsOverdrawn(grain K) bool {
+	q := s.queues[grain]
+	return q != nil && q.overdrafts > 0
 }
 
 func (s *Sender[K, M]) poolSize(to Destination) int {
@@ -74,9 +56,6 @@ func (l Limits) share(pool int) int {
 	return min((l.Pool*3/4-pool)/shareParts, l.Queue)
 }
 
-// reserve returns the size by which a queue may exceed its share in a pool of the given size. The pool may double that way.
-func (l Limits) reserve(pool int) int { return min((2*l.Pool-pool)/shareParts, l.Batch) }
-
 // MarkFailing moves the queue of grain, which can't start, to a pool for all such grains of its kind. It leaves its room to the others.
 func (s *Sender[K, M]) MarkFailing(grain K) {
 	q := s.queues[grain]
@@ -94,7 +73,7 @@ func (s *Sender[K, M]) Failing(kind string) int {
 type Waiter[K comparable] struct {
 	Claim[K]
 	// Admit is called once there is room, unless the waiter is canceled first. It may call Add.
-	Admit func(Fit)
+	Admit func()
 
 	place   place[K]
 	element *list.Element // nil unless it is waiting
@@ -115,19 +94,13 @@ func (s *Sender[K, M]) placeOf(c Claim[K]) place[K] {
 	return place[K]{grain: c.Grain}
 }
 
-// Wait makes w wait behind the earlier waiters. It goes ahead of them if they may be waiting for its sender.
+// Wait makes w wait behind the earlier waiters.
 func (s *Sender[K, M]) Wait(w *Waiter[K]) {
 	w.place = s.placeOf(w.Claim)
 	if s.waiting[w.place] == nil {
 		s.waiting[w.place] = list.New()
 	}
-
-	if w.InCycle {
-		w.element = s.waiting[w.place].PushFront(w)
-		s.noteChange(w.place)
-	} else {
-		w.element = s.waiting[w.place].PushBack(w)
-	}
+	w.element = s.waiting[w.place].PushBack(w)
 }
 
 // Cancel ends the wait of w, and reports whether it was still waiting.
@@ -162,16 +135,16 @@ func (s *Sender[K, M]) Wake() {
 func (s *Sender[K, M]) wakeAt(p place[K]) {
 	for s.waiting[p] != nil {
 		w := s.waiting[p].Front().Value.(*Waiter[K])
-		fit := s.fit(w.Claim)
-		if fit == NoRoom && s.placeOf(w.Claim) == p {
+		fits := s.fits(w.Claim)
+		if !fits && s.placeOf(w.Claim) == p {
 			return
 		}
 
 		s.dequeue(w)
-		if fit == NoRoom {
-			s.Wait(w)
+		if fits {
+			w.Admit()
 		} else {
-			w.Admit(fit)
+			s.Wait(w)
 		}
 	}
 }

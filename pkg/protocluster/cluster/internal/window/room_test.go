@@ -12,17 +12,17 @@ import (
 )
 
 // A crowd has several senders with one message each, which compete for a window that holds one message for each of two grains.
-// A sender is a word: its grain, followed by "r" if it adds its message only after a save, or "c" if it is in a cycle.
+// A sender is a word: its grain, followed by "r" if it adds its message only after a save, or "c" if it may get an overdraft while it waits.
 type crowd struct {
-	sender  *Sender[string, int]
-	words   []string
-	states  []byte // for each sender
-	fits    []Fit
-	waiters []*Waiter[string]
-	queue   []int // the senders that are waiting, in the order of their arrival
-	strays  map[string]bool
-	faults  int
-	problem string
+	sender    *Sender[string, int]
+	words     []string
+	states    []byte // for each sender
+	overdrawn []bool
+	waiters   []*Waiter[string]
+	queue     []int // the senders that are waiting, in the order of their arrival
+	strays    map[string]bool
+	faults    int
+	problem   string
 }
 
 const (
@@ -36,12 +36,12 @@ func newCrowd(words string, faults int) *crowd {
 	c := &crowd{sender: NewSender[string, int](Limits{Queue: 1000, Pool: 2000, Batch: 1000, Flight: 1000}),
 		words: strings.Fields(words), strays: map[string]bool{}, faults: faults}
 	n := len(c.words)
-	c.states, c.fits, c.waiters = slices.Repeat([]byte{absent}, n), make([]Fit, n), make([]*Waiter[string], n)
+	c.states, c.overdrawn, c.waiters = slices.Repeat([]byte{absent}, n), make([]bool, n), make([]*Waiter[string], n)
 	return c
 }
 
 func (c *crowd) claim(i int) Claim[string] {
-	return Claim[string]{Grain: c.words[i][:1], To: Destination{Host: "A"}, Size: 1000, InCycle: strings.HasSuffix(c.words[i][1:], "c")}
+	return Claim[string]{Grain: c.words[i][:1], To: Destination{Host: "A"}, Size: 1000, Overdraft: c.overdrawn[i]}
 }
 
 func (c *crowd) steps() (steps []step) {
@@ -57,6 +57,9 @@ func (c *crowd) steps() (steps []step) {
 			add(fmt.Sprint("send ", i), func() { c.send(i) })
 		case waiting:
 			fault(fmt.Sprint("give up ", i), func() { c.giveUp(i) })
+			if strings.HasSuffix(c.words[i][1:], "c") {
+				add(fmt.Sprint("overdraw ", i), func() { c.overdraw(i) })
+			}
 		case reserved:
 			add(fmt.Sprint("save ", i), func() { c.endReservation(i, true) })
 			fault(fmt.Sprint("discard ", i), func() { c.endReservation(i, false) })
@@ -81,36 +84,47 @@ func (c *crowd) take(s step) {
 }
 
 func (c *crowd) send(i int) {
-	if fit := c.sender.Fit(c.claim(i)); fit != NoRoom {
-		c.enter(i, fit)
+	if c.sender.HasRoom(c.claim(i)) {
+		c.enter(i)
 		return
 	}
 	c.states[i], c.queue = waiting, append(c.queue, i)
-	c.waiters[i] = &Waiter[string]{Claim: c.claim(i), Admit: func(fit Fit) { c.enter(i, fit) }}
+	c.waiters[i] = &Waiter[string]{Claim: c.claim(i), Admit: func() { c.enter(i) }}
 	c.sender.Wait(c.waiters[i])
 }
 
-func (c *crowd) enter(i int, fit Fit) {
+func (c *crowd) enter(i int) {
 	claim := c.claim(i)
-	if fit == NoRoom || fit != c.sender.fit(claim) || c.states[i] != absent && c.states[i] != waiting {
+	if !c.sender.fits(claim) || c.states[i] != absent && c.states[i] != waiting {
 		c.problem = fmt.Sprintf("sender %d was admitted without room, or twice", i)
 	}
 	for _, earlier := range c.queue {
 		if earlier == i {
 			break
 		}
-		if !claim.InCycle && c.claim(earlier).Grain == claim.Grain && (c.waiters[i] == nil || c.waiters[i].place == c.waiters[earlier].place) {
+		if c.claim(earlier).Grain == claim.Grain && (c.waiters[i] == nil || c.waiters[i].place == c.waiters[earlier].place) {
 			c.problem = fmt.Sprintf("sender %d has overtaken %d", i, earlier)
 		}
 	}
 
 	c.queue = slices.DeleteFunc(c.queue, func(other int) bool { return other == i })
+	c.addOrReserve(i)
+}
+
+func (c *crowd) addOrReserve(i int) {
 	if strings.Contains(c.words[i][1:], "r") {
-		c.states[i], c.fits[i] = reserved, fit
+		c.states[i] = reserved
 		return
 	}
 	c.states[i] = done
-	c.sender.Add(claim, fit, i)
+	c.sender.Add(c.claim(i), i)
+}
+
+func (c *crowd) overdraw(i int) {
+	c.giveUp(i)
+	c.sender.Wake()
+	c.overdrawn[i] = true
+	c.addOrReserve(i)
 }
 
 func (c *crowd) giveUp(i int) {
@@ -122,7 +136,7 @@ func (c *crowd) giveUp(i int) {
 
 func (c *crowd) endReservation(i int, saved bool) {
 	if saved {
-		c.sender.Add(c.claim(i), c.fits[i], i)
+		c.sender.Add(c.claim(i), i)
 	}
 	c.states[i] = done
 }
@@ -151,7 +165,7 @@ func (c *crowd) check() {
 		}
 	}
 	for _, i := range c.queue {
-		if claim := c.claim(i); !claim.InCycle && c.sender.queues[claim.Grain] == nil && c.sender.fit(claim) != NoRoom {
+		if claim := c.claim(i); c.sender.queues[claim.Grain] == nil && c.sender.fits(claim) {
 			c.problem = fmt.Sprintf("sender %d waits although it has room", i)
 		}
 	}
@@ -175,13 +189,13 @@ func (c *crowd) fault() string { return c.problem }
 
 func (c *crowd) String() string {
 	var s strings.Builder
-	fmt.Fprintf(&s, "%s %v %v %v %d", c.states, c.fits, c.queue, c.strays, c.faults)
+	fmt.Fprintf(&s, "%s %v %v %v %d", c.states, c.overdrawn, c.queue, c.strays, c.faults)
 	for _, i := range c.queue {
 		fmt.Fprint(&s, c.waiters[i].place, c.waiters[i].element.Prev() == nil)
 	}
 	for _, g := range slices.Sorted(maps.Keys(c.sender.queues)) {
 		q := c.sender.queues[g]
-		fmt.Fprint(&s, g, len(q.entries), q.full, q.credit, q.pushed, q.pool.key)
+		fmt.Fprint(&s, g, len(q.entries), q.full, q.credit, q.overdrafts, q.pool.key)
 	}
 	if l := c.sender.lines["A"]; l != nil {
 		for _, q := range l.ready {

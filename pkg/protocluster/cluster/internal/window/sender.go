@@ -58,9 +58,9 @@ type queue[K comparable, M any] struct {
 	// credit limits inFlight once the grain has been full, and is zero until then. It starts at one and grows by the messages
 	// that are taken, like TCP's slow start, so the host refuses hardly more than it takes.
 	credit int
-	// pushed is the number of entries that may use the grain's reserve. Each message that is added with [InReserve] gives that right to the
-	// first entry without it, so the messages keep their order. It is at most len(entries).
-	pushed int
+	// overdrafts is the number of entries that may exceed the grain's limits. Each message that is added as an overdraft gives that
+	// right to the first entry without it, so the messages keep their order. It is at most len(entries).
+	overdrafts int
 }
 
 type entry[M any] struct {
@@ -97,9 +97,9 @@ func NewSender[K comparable, M any](limits Limits) *Sender[K, M] {
 		pools: make(map[Destination]*pool), waiting: make(map[place[K]]*list.List)}
 }
 
-// Add appends m to the queue of its grain, whatever the limits are. The argument fit is an earlier result of [Sender.Fit] for c.
+// Add appends m to the queue of its grain, whatever the limits are.
 // Add reports whether it has opened that queue, and returns the queue's host, which is empty for a stray.
-func (s *Sender[K, M]) Add(c Claim[K], fit Fit, m M) (opened bool, host string) {
+func (s *Sender[K, M]) Add(c Claim[K], m M) (opened bool, host string) {
 	q := s.queues[c.Grain]
 	if opened = q == nil; opened {
 		q = s.open(c.Grain, c.To)
@@ -109,8 +109,8 @@ func (s *Sender[K, M]) Add(c Claim[K], fit Fit, m M) (opened bool, host string) 
 	q.entries = append(q.entries, entry[M]{m, c.Size, s.serial})
 	q.size += c.Size
 	q.pool.size += c.Size
-	if fit == InReserve {
-		q.pushed++
+	if c.Overdraft {
+		q.overdrafts++
 	}
 
 	if q.line == nil {
@@ -149,7 +149,7 @@ func (s *Sender[K, M]) leavePool(q *queue[K, M]) {
 func (s *Sender[K, M]) remove(q *queue[K, M], n int, report *Report[K, M]) {
 	report.Advanced = append(report.Advanced, q.grain)
 	s.noteRoom(q)
-	q.pushed = max(q.pushed-n, 0)
+	q.overdrafts = max(q.overdrafts-n, 0)
 	for _, e := range q.entries[:n] {
 		q.size -= e.size
 		q.pool.size -= e.size

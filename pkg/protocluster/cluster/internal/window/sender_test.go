@@ -11,8 +11,8 @@ import (
 
 // fill adds messages like c until there is no room, and returns their number.
 func fill[K comparable](s *window.Sender[K, int], c window.Claim[K]) (added int) {
-	for fit := s.Fit(c); fit != window.NoRoom; fit = s.Fit(c) {
-		s.Add(c, fit, 0)
+	for s.HasRoom(c) {
+		s.Add(c, 0)
 		added++
 	}
 	return added
@@ -56,12 +56,12 @@ func TestSender_StartsSlowlyAfterAGrainWasFull(t *testing.T) {
 	}
 	claim := window.Claim[string]{Grain: "a", To: window.Destination{Host: "A"}, Size: 1}
 	for m := range 10 {
-		s.Add(claim, window.InRoom, m)
+		s.Add(claim, m)
 	}
 	b, _ := next()
 	report := s.Confirm("A", b, window.Verdict{{Index: 1, Err: window.ErrFull}})
 	assert.Equal(t, []window.Stray[string]{{Grain: "a", Refusal: window.ErrFull, Refusals: 1}}, report.Strays)
-	assert.Equal(t, window.NoRoom, s.Fit(claim))
+	assert.False(t, s.HasRoom(claim))
 
 	s.Route("a", "A")
 	for _, want := range [][]int{{1}, {2, 3}, {4, 5, 6, 7}, {8, 9}} {
@@ -86,17 +86,6 @@ func TestSender_UnsavedMessagesUseAtMostHalfOfAQueue(t *testing.T) {
 		s := window.NewSender[string, int](window.Limits{Queue: 10, Pool: 100})
 		assert.Equal(t, want, fill(s, window.Claim[string]{Grain: "a", Size: 1, Unsaved: unsaved}), unsaved)
 	}
-}
-
-func TestSender_CyclesCanAtMostDoubleAPool(t *testing.T) {
-	const pool, size = 64 << 20, 16 << 10
-	s := window.NewSender[int, int](window.Limits{Queue: 4 << 20, Pool: pool, QueueCost: 4 << 10, Batch: 64 << 10})
-	total := 0
-	for grain := range 20_000 {
-		total += size * fill(s, window.Claim[int]{Grain: grain, To: window.Destination{Host: "A"}, Size: size, InCycle: true})
-	}
-	assert.Greater(t, total, pool)
-	assert.Less(t, total, 2*pool)
 }
 
 func TestSession_RemembersNoMoreThanMaxBatches(t *testing.T) {

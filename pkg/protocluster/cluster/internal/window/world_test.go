@@ -51,7 +51,7 @@ type attempt struct {
 	batch         *Batch[string, int]
 	header        Header
 	messages      []int
-	pushed        []string
+	overdrawn     []string
 
 	arrived, answered, forgotten bool
 	verdict                      Verdict
@@ -84,8 +84,8 @@ func (w *world) steps() (steps []step) {
 	fault := func(name string, do func()) { steps = append(steps, step{name, true, do}) }
 	if w.added < len(w.script) {
 		add("add", func() { w.add(false) })
-		if w.sender.Fit(w.claim(false)) == NoRoom {
-			add("add in a cycle", func() { w.add(true) })
+		if !w.sender.HasRoom(w.claim(false)) {
+			add("overdraw", func() { w.add(true) })
 		}
 	}
 	for h := range w.hosts {
@@ -139,24 +139,23 @@ func (w *world) take(s step) {
 	s.do()
 }
 
-func (w *world) claim(inCycle bool) Claim[string] {
+func (w *world) claim(overdraft bool) Claim[string] {
 	g := w.grain(w.added)
-	return Claim[string]{Grain: g, To: Destination{Host: hostName(w.owner[g])}, Size: 1, InCycle: inCycle}
+	return Claim[string]{Grain: g, To: Destination{Host: hostName(w.owner[g])}, Size: 1, Overdraft: overdraft}
 }
 
-func (w *world) add(inCycle bool) {
-	c := w.claim(inCycle)
-	fit := w.sender.Fit(c)
-	if fit == NoRoom {
+func (w *world) add(overdraft bool) {
+	c := w.claim(overdraft)
+	if !overdraft && !w.sender.HasRoom(c) {
 		if !w.sender.Holds(c.Grain, w.sender.Mark()) {
 			w.problem = "refused a message because of another grain"
 		}
 		return
 	}
 
-	w.sender.Add(c, fit, w.added)
+	w.sender.Add(c, w.added)
 	w.added++
-	if fit == InReserve {
+	if overdraft {
 		w.pushes++
 	}
 }
@@ -178,8 +177,8 @@ func (w *world) send(h int) {
 	for _, m := range b.All() {
 		a.messages = append(a.messages, m)
 	}
-	for g := range b.Pushed() {
-		a.pushed = append(a.pushed, g)
+	for g := range b.Overdrawn() {
+		a.overdrawn = append(a.overdrawn, g)
 	}
 	w.attempts = append(w.attempts, a)
 }
@@ -203,7 +202,7 @@ func (w *world) arrive(a *attempt) {
 			return errSpoiled
 		case w.owner[g] != a.host:
 			return ErrElsewhere
-		case w.full[g] && !slices.Contains(a.pushed, g):
+		case w.full[g] && !slices.Contains(a.overdrawn, g):
 			return ErrFull
 		case w.full[g]:
 			if w.pushes--; w.pushes < 0 {
@@ -370,14 +369,14 @@ func (w *world) String() string {
 	for _, group := range [][]*attempt{w.attempts, w.late} {
 		var all []string
 		for _, a := range group {
-			all = append(all, fmt.Sprint(a.host, a.session, a.header, a.messages, a.pushed, a.arrived, a.answered, a.forgotten, a.verdict))
+			all = append(all, fmt.Sprint(a.host, a.session, a.header, a.messages, a.overdrawn, a.arrived, a.answered, a.forgotten, a.verdict))
 		}
 		slices.Sort(all)
 		fmt.Fprint(&s, all)
 	}
 	for _, g := range slices.Sorted(maps.Keys(w.sender.queues)) {
 		q := w.sender.queues[g]
-		fmt.Fprint(&s, g, q.entries, q.inFlight, q.refusal, q.full, q.credit, q.pushed, hostOf(q.line), hostOf(q.listed))
+		fmt.Fprint(&s, g, q.entries, q.inFlight, q.refusal, q.full, q.credit, q.overdrafts, hostOf(q.line), hostOf(q.listed))
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.sender.lines)) {
 		l := w.sender.lines[name]
@@ -388,7 +387,7 @@ func (w *world) String() string {
 		for _, b := range l.batches {
 			fmt.Fprint(&s, b.Header, b.stage, b.reached, b.verdict)
 			for _, r := range b.runs {
-				fmt.Fprint(&s, r.entries, r.pushed)
+				fmt.Fprint(&s, r.entries, r.overdrawn)
 			}
 		}
 	}
