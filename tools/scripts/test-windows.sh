@@ -79,10 +79,10 @@ expect 0 'You are on Whole cluster' go tool workshop next
 follow
 expect 0 'No zombie' go tool workshop lab whole -consul fake
 
-for part in 01_kinds 03_placement 04_lookup 15_lease 06_failover 07_eviction 20_wiring; do
+for part in 01_kinds 03_placement 04_lookup 15_lease 06_failover 07_eviction 20_wiring 16_wallet; do
 	solve "chapter4/$part"
 done
-expect 0 'All seven parts are yours' go tool workshop lab parts -consul fake
+expect 0 'All eight parts are yours' go tool workshop lab parts -consul fake
 
 expect 0 ok go test -vet=off -short -run 'TestExamine|TestStore$|TestWindows' ./exercises_test/internal/hang \
 	./pkg/protocluster/state/sqlite ./pkg/protocluster/testkit/internal/explore

@@ -1,5 +1,5 @@
 // Package parts is a cluster member that is made of seven exercises: Kinds, Placement, Lookup, Lease, Failover, Eviction and Wiring.
-// "go tool workshop lab parts" runs it.
+// "go tool workshop lab parts" runs it, with the eighth part, Wallet, as one of its actors.
 //
 // The package only hosts the parts. They make every decision, and it never repairs their mistakes. It borrows some types
 // from the library, but none of its cluster, and meets the contract of the exercise Whole cluster up to round 5.

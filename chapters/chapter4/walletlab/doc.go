@@ -6,5 +6,5 @@
 //
 // [Node.Run] starts two goroutines, and waits for them before it returns.
 //
-// Start reading at registry.go, then store.go, node.go and parts.go.
+// Start reading at registry.go, then package consulstore, node.go and parts.go.
 package walletlab

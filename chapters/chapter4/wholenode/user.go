@@ -27,24 +27,24 @@ func (e *env) startUser(id whole.Identity) whole.Actor {
 
 func (u *user) Receive(message string) string {
 	u.count++
-	u.host.lab.report(wholewire.Event{Kind: wholewire.Answered, Activation: u.activation, Count: u.count})
+	u.host.lab.Report(wholewire.Event{Kind: wholewire.Answered, Activation: u.activation, Count: u.count})
 	return fmt.Sprintf("%s on %s: %s %d", u.id, u.host.Self(), message, u.count)
 }
 
 func (u *user) Stop() {
-	u.host.pauser.work.pass()
+	u.host.lab.Work.Pass()
 	log.Printf("%s stops here", u.id)
 }
 
 // visit calls id once a second. It returns only if Call is still a stub.
 func (e *env) visit(ctx context.Context, member *whole.Member, id whole.Identity) error {
 	timeout := 15 * time.Second
-	if e.lab != nil {
+	if e.lab.Name != "" {
 		timeout = 2 * time.Second // the lab waits for a resumed member's calls to end
 	}
 
 	for ticks := time.Tick(time.Second); ; <-ticks {
-		e.pauser.work.pass()
+		e.lab.Work.Pass()
 		attempt, cancel := context.WithTimeout(ctx, timeout)
 		reply, err := member.Call(attempt, id, "visit")
 		cancel()
@@ -54,10 +54,10 @@ func (e *env) visit(ctx context.Context, member *whole.Member, id whole.Identity
 			return err
 		case err != nil:
 			log.Printf("the call to %s failed: %v", id, err)
-			e.lab.report(wholewire.Event{Kind: wholewire.Called, Error: fmt.Sprintf("%.100q", err)})
+			e.lab.Report(wholewire.Event{Kind: wholewire.Called, Error: fmt.Sprintf("%.100q", err)})
 		default:
 			log.Print(reply)
-			e.lab.report(wholewire.Event{Kind: wholewire.Called})
+			e.lab.Report(wholewire.Event{Kind: wholewire.Called})
 		}
 	}
 }

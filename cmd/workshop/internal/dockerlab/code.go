@@ -58,7 +58,7 @@ From the library and the lab's ledger:
 The library removes a silent member only after its lease has expired, so here
 the gate only adds a wait. The lines on double activations, stale replies and
 lost writes can be ok even if Lookup or Failover is wrong. For a cluster that
-only the seven parts protect, run:
+only your parts protect, run:
   go tool workshop lab parts`
 }
 

@@ -44,13 +44,12 @@ type Member[E any] struct {
 	lines   lineWriter
 	end     End
 	heading string // the latest line that looks like the start of a report; it becomes end.Report if a stack trace follows
-	hasHung bool
 }
 
 // An End describes how a member's process has ended.
 type End struct {
 	Cause    Cause
-	Report   string // the report of a hang, or the first line of the latest panic or fatal error; see [End.IsCrash]
+	Report   string // the first line of the latest panic or fatal error; see [End.IsCrash]
 	Place    string // the innermost frame of the learner's code after Report
 	LastLine string
 	Status   string // such as "exit status 1"
@@ -59,12 +58,11 @@ type End struct {
 // A Cause is the reason why a process has ended.
 type Cause int
 
-// The causes. The learner's code is to blame for the first three.
+// The causes. The learner's code is to blame for the first two.
 const (
 	Crashed       Cause = iota + 1 // at Place
-	Hung                           // at Place
 	Exited                         // as by os.Exit or log.Fatal
-	FailedOutside                  // it crashed or hung without a frame of the learner's code
+	FailedOutside                  // it crashed without a frame of the learner's code
 	Signaled
 )
 
@@ -94,12 +92,6 @@ func (m *Member[E]) Start(cmd *exec.Cmd) (err error) {
 // Send sends a command as JSON. It ignores a process that has ended, which [Member.End] explains.
 func (m *Member[E]) Send(command any) { _ = json.NewEncoder(m.Input).Encode(command) }
 
-// NoteHang records that the member has reported a hang, and is about to print its stacks and exit. Only OnEvent may call it.
-func (m *Member[E]) NoteHang(report string) {
-	m.hasHung, m.heading = true, ""
-	m.end.Report, m.end.Place = report, ""
-}
-
 func (m *Member[E]) read(line string) {
 	printed, encoded := m.split(line)
 	if printed != "" {
@@ -124,7 +116,7 @@ func (m *Member[E]) readPrinted(line string) {
 	m.end.LastLine = line
 	isHeading := crashReport.MatchString(line) || strings.Contains(line, handlerPanic)
 	switch {
-	case isHeading && !m.hasHung:
+	case isHeading:
 		m.heading = line
 	case m.heading == "" && m.end.Report == "" && m.OnPrint != nil:
 		m.OnPrint(line)
@@ -167,18 +159,16 @@ func (m *Member[E]) End() End {
 	}
 
 	isRuntimeCrash := hasFailed && exit.ExitCode() == crashStatus && crashReport.MatchString(end.Report) &&
-		!strings.Contains(end.Report, handlerPanic) && !m.hasHung
+		!strings.Contains(end.Report, handlerPanic)
 	if isRuntimeCrash {
 		end.Report = crashReport.FindString(end.Report)
 	}
 	endsInItsTrace := end.Place != "" && framePosition.MatchString(end.LastLine) // a kill or a wrapper may have changed the status
 	hasCrashed := isRuntimeCrash || endsInItsTrace
 	switch {
-	case end.Place != "" && m.hasHung:
-		end.Cause = Hung
 	case end.Place != "" && hasCrashed:
 		end.Cause = Crashed
-	case m.hasHung || hasCrashed:
+	case hasCrashed:
 		end.Cause = FailedOutside
 	case hasFailed && !exit.Exited():
 		end.Cause = Signaled

@@ -56,18 +56,13 @@ func TestMember_ExplainsItsEnd(t *testing.T) {
 		{"a panic beside other output", "panic: oops\n" + stack + "hello\n", "crash", labproc.Crashed, "mine.go:7", nil},
 		{"a panic in a wrapper", "panic: oops\n" + stack, "fatal", labproc.Crashed, "mine.go:7", nil},
 		{"a panic elsewhere", "panic: oops\n\tlibrary.go:1\n", "crash", labproc.FailedOutside, "", nil},
-		{"a hang", `@"hung"` + "\n" + stack, "fatal", labproc.Hung, "mine.go:7", nil},
 		{"a signal", "", "killed", labproc.Signaled, "", nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var prints []string
 			m := &labproc.Member[string]{Marker: "@", Places: regexp.MustCompile(`mine\.go:\d+`)}
 			m.OnPrint = func(line string) { prints = append(prints, line) }
-			m.OnEvent = func(event string) {
-				if event == "hung" {
-					m.NoteHang(event)
-				}
-			}
+			m.OnEvent = func(string) {}
 			require.NoError(t, m.Start(command(t, c.output, c.exit)))
 
 			end := m.End()

@@ -113,7 +113,7 @@ func TestLab_ReportsThatConsulStopped(t *testing.T) {
 	require.NoError(t, os.WriteFile(wrapper, []byte("#!/bin/sh\n"+`echo $$ >"$0.pid"; exec "$WRAPPED" "$@"`), 0o700))
 	t.Setenv("WRAPPED", consul)
 	t.Setenv("CONSUL_BIN", wrapper)
-	lab, err := build(t, code{}).Start(t.Context(), wallet.Options{Consul: labproc.Installed, Scenarios: wallet.Scenarios, Expire: true, TraceDir: t.TempDir()})
+	lab, err := build(t, code{}).StartWallet(t.Context(), wallet.Options{Consul: labproc.Installed, Scenarios: wallet.Scenarios, Expire: true, TraceDir: t.TempDir()})
 	require.NoError(t, err)
 	defer lab.Close()
 	require.NoError(t, exec.Command("sh", "-c", `kill -9 $(cat "$0.pid")`, wrapper).Run())
@@ -127,7 +127,7 @@ func TestLab_KeepsConsulUntilItIsClosed(t *testing.T) {
 	for _, source := range []labproc.Source{labproc.Installed, labproc.Fake} {
 		t.Run(string(source), func(t *testing.T) {
 			parallel(t)
-			lab, err := programs.Start(t.Context(), wallet.Options{Consul: source, Scenarios: []wallet.Scenario{wallet.Kill}, TraceDir: t.TempDir()})
+			lab, err := programs.StartWallet(t.Context(), wallet.Options{Consul: source, Scenarios: []wallet.Scenario{wallet.Kill}, TraceDir: t.TempDir()})
 			require.NoError(t, err)
 			defer lab.Close()
 			_, err = lab.Next(t.Context())
@@ -154,7 +154,7 @@ func TestLab_StopsConsulWhenInterrupted(t *testing.T) {
 	parallel(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	lab, err := build(t, code{}).Start(ctx, wallet.Options{Consul: labproc.Installed, Scenarios: wallet.Scenarios, TraceDir: t.TempDir()})
+	lab, err := build(t, code{}).StartWallet(ctx, wallet.Options{Consul: labproc.Installed, Scenarios: wallet.Scenarios, TraceDir: t.TempDir()})
 	require.NoError(t, err)
 	defer lab.Close()
 	cancel()

@@ -13,6 +13,13 @@ type Result struct {
 	Unjudged string    // why the scenario has no verdict; if set, there are no findings
 	Success  string    // what happened to the money, if the scenario passed
 	Trace    string    // the path of the trace; empty if traces are disabled
+	Money    Money
+}
+
+// Money is what has become of Ada's deposits, in dollars.
+type Money struct {
+	Acknowledged  int64
+	Lost, Doubled int64 // the most that any balance has shown
 }
 
 // Outcome returns the outcome of [Result.Line].

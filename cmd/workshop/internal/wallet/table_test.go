@@ -15,6 +15,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
+	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 	"github.com/protocluster/workshop/internal/trace"
 )
 
@@ -75,7 +76,7 @@ func checkRows(t *testing.T, source labproc.Source, rows ...row) {
 }
 
 // check runs the lab, and checks the outcomes and their traces. It repeats only the scenarios that weren't judged.
-func check(t *testing.T, programs wallet.Programs, o wallet.Options, want ...string) []wallet.Result {
+func check(t *testing.T, programs wholelab.Programs, o wallet.Options, want ...string) []wallet.Result {
 	t.Helper()
 	o.TraceDir = t.TempDir()
 	results := run(t, programs, o)
@@ -99,9 +100,9 @@ func check(t *testing.T, programs wallet.Programs, o wallet.Options, want ...str
 	return results
 }
 
-func run(t *testing.T, programs wallet.Programs, o wallet.Options) []wallet.Result {
+func run(t *testing.T, programs wholelab.Programs, o wallet.Options) []wallet.Result {
 	t.Helper()
-	lab, err := programs.Start(t.Context(), o)
+	lab, err := programs.StartWallet(t.Context(), o)
 	require.NoError(t, err)
 	defer lab.Close()
 	require.Equal(t, o.Consul, lab.Server.Source)
@@ -159,7 +160,7 @@ func exercise(t *testing.T, id string) *course.Exercise {
 	return e
 }
 
-func build(t *testing.T, c code) wallet.Programs {
+func build(t *testing.T, c code) wholelab.Programs {
 	t.Helper()
 	var plan variant.Plan
 	for _, id := range wallet.Exercises {
@@ -173,11 +174,11 @@ func build(t *testing.T, c code) wallet.Programs {
 	require.NoError(t, err)
 	root := exercise(t, wallet.WalletExercise).Path()
 	// A cached result of go test depends only on the files that the test itself has looked at.
-	for _, dir := range []string{"auditor", "member", "wire", filepath.Join(root, "chapters/chapter4/walletlab")} {
+	for _, dir := range []string{"../wholelab/director", "member", root + "/internal/labmember", root + "/chapters/chapter4/walletlab"} {
 		_, err := os.ReadDir(dir)
 		require.NoError(t, err)
 	}
-	programs := wallet.Programs(t.TempDir())
-	require.NoError(t, programs.Build(t.Context(), nil, root, overlay))
+	programs := wholelab.Programs(t.TempDir())
+	require.NoError(t, programs.BuildWallet(t.Context(), nil, root, overlay))
 	return programs
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 	"github.com/protocluster/workshop/internal/wholewire"
 )
 
@@ -20,6 +21,7 @@ var measures = map[Part]func(Record) finding{
 	Failover:  measureFailover,
 	Eviction:  measureEviction,
 	Wiring:    measureWiring,
+	Wallet:    measureWallet,
 	Request:   func(Record) finding { return finding{Outcome: labproc.Passed, isCertain: true} },
 }
 
@@ -221,6 +223,31 @@ func measureWiring(r Record) finding {
 	// A call that is still under way may yet be retried.
 	allEnded := len(trial.Of(wholewire.Called)) == len(trial.Of(wholewire.Calling))
 	return line.certainIf(interrupted > 0 && allEnded)
+}
+
+// measureWallet adds up the scenarios. Each of their steps waits for the one before, so no delay can cause or hide harm.
+func measureWallet(r Record) finding {
+	var sum wallet.Money
+	for _, audit := range r.Audits {
+		sum.Acknowledged += audit.Money.Acknowledged
+		sum.Lost += audit.Money.Lost
+		sum.Doubled += audit.Money.Doubled
+	}
+	line := MoneyLine(sum)
+
+	i := slices.IndexFunc(r.Audits, func(audit wallet.Result) bool { return len(audit.Findings) > 0 })
+	if i < 0 {
+		return finding{Line: line, isCertain: true}
+	}
+	first := r.Audits[i].Findings[0]
+	if line.Outcome != labproc.Failed {
+		line = failure("%s", first.Summary).Line
+	}
+	line.Detail = r.Audits[i].Scenario.Story() + " " + first.Detail
+	if len(first.Tasks) > 0 && first.Tasks[0].Round > 0 {
+		line.Detail += fmt.Sprintf(" See round %d.", first.Tasks[0].Round)
+	}
+	return finding{Line: line, isCertain: true}
 }
 
 // A Step is something that a function of a part did for a request.

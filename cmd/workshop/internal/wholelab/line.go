@@ -65,6 +65,7 @@ func measure(part Part, r Record) finding {
 	case failed > 0:
 		found = failure("%d of %d calls failed", failed, len(r.Events.Of(wholewire.Calling).Required())).certainIf(r.callsHadTime())
 		found.Detail = reason
+	case part == Wallet: // only the money counts, because a pause in the middle of a message exceeds MaxStep
 	default:
 		if unsafe, ok := findUnsafe(r.Events); ok {
 			return unsafe

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 	"github.com/protocluster/workshop/internal/wholewire"
 )
@@ -127,6 +128,21 @@ func TestJudgePart_MeasuresTheHarm(t *testing.T) {
 		line := wholelab.JudgePart(c.part, c.record)
 		assert.Equal(t, c.want, string(line.Outcome)+" "+line.Summary)
 	}
+}
+
+func TestJudgePart_JudgesOnlyTheMoneyOfWallet(t *testing.T) {
+	r := scene(life("n1", wholewire.Wallet, 0, 11, 18), life("n2", wholewire.Wallet, 0, 16), stall("n1", 11, 12))
+	r.Audits = []wallet.Result{{Money: wallet.Money{Acknowledged: 111}}, {Scenario: wallet.LateWrite, Money: wallet.Money{Acknowledged: 111}}}
+	assert.Equal(t, labproc.Line{Outcome: labproc.Passed, Summary: "0 of $222 lost, and nothing doubled"}, wholelab.JudgePart(wholelab.Wallet, r))
+
+	r.Audits[1].Findings = []wallet.Finding{{Summary: "never serves", Detail: "Oh.", Tasks: []wallet.Task{{Round: 3}}}}
+	assert.Equal(t, "never serves", wholelab.JudgePart(wholelab.Wallet, r).Summary)
+
+	r.Audits[1].Money.Lost = 100
+	want := labproc.Line{
+		Outcome: labproc.Failed, Summary: "$100 of $222 lost, and $0 doubled", Detail: wallet.LateWrite.Story() + " Oh. See round 3.",
+	}
+	assert.Equal(t, want, wholelab.JudgePart(wholelab.Wallet, r))
 }
 
 func TestJudgePart_QuotesTheErrorThatSaysMost(t *testing.T) {

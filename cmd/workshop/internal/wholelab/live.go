@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 	"github.com/protocluster/workshop/internal/wholewire"
 )
 
@@ -15,7 +16,7 @@ type Action string
 
 // The actions.
 const (
-	KillHost  Action = "kill"       // kill the host of user/123, in the middle of a message
+	KillHost  Action = "kill"       // kill the host of the wallet, in the middle of a message
 	PauseHost Action = "pause"      // pause it until BringBack
 	BringBack Action = "bring back" // restart the killed members, and wake the paused ones
 )
@@ -43,12 +44,15 @@ const (
 // A Board is what the learner sees of the live cluster.
 type Board struct {
 	Rows    []Row        // in the order of [Members]
-	Host    string       // the member that answers for user/123, or "" during a takeover
+	Host    string       // the member that answers for the wallet, or "" during a takeover
 	Safety  labproc.Line // it never passes again after harm, even if a delay explains that
 	Entries []Entry      // the latest, in the order in which they happened
+
+	Balance int64        // that a new activation has last found in Consul
+	Money   wallet.Money // as of that moment
 }
 
-// A Row describes a member, and counts the calls that it has made to user/123.
+// A Row describes a member, and counts the calls that it has made to the wallet.
 type Row struct {
 	Name  string
 	State State
@@ -68,6 +72,7 @@ type Live struct {
 	Board
 
 	began    time.Time
+	ledger   ledger
 	record   Record          // has the addresses, and the recent answers and delays
 	view     wholewire.Event // the report of the newest view
 	answer   wholewire.Event // the latest answer
@@ -76,7 +81,7 @@ type Live struct {
 
 // NewLive returns the state of a cluster that is about to start. Its members have the given addresses, by name.
 func NewLive(began time.Time, addresses map[string]string) *Live {
-	l := &Live{began: began, record: Record{Addresses: addresses}}
+	l := &Live{began: began, record: Record{Addresses: addresses}, ledger: ledger{reloads: map[int]int64{}}}
 	l.Safety = success("one host at a time, and no message was handled twice").Line
 	for _, name := range Members {
 		l.Rows = append(l.Rows, Row{Name: name, State: Starting})
@@ -100,16 +105,17 @@ func (l *Live) Tell(at time.Time, format string, args ...any) {
 // Note updates the board after a member's event.
 func (l *Live) Note(e wholewire.Event) {
 	l.checkSafety(e)
+	if e.Kind == wholewire.Deposited { // counts even if the member has been killed since
+		l.ledger.noteAccepted(e.Text)
+	}
 	row := l.Row(e.Member)
 	if row.State == Killed && e.Kind != wholewire.Launched {
 		return // the event was on its way
 	}
 
 	switch e.Kind {
-	case wholewire.Calling:
-		row.Waiting++
-	case wholewire.Called:
-		l.noteResult(row, e)
+	case wholewire.Replied:
+		l.noteReply(row, e)
 	case wholewire.Answered:
 		l.noteAnswer(row, e)
 	case wholewire.Viewed:
@@ -124,25 +130,6 @@ func (l *Live) Note(e wholewire.Event) {
 	l.Host = ""
 	if l.isActive && l.Row(l.answer.Member).State == Running {
 		l.Host = l.answer.Member
-	}
-}
-
-func (l *Live) noteResult(row *Row, e wholewire.Event) {
-	row.Waiting--
-	switch {
-	case e.Error == "":
-		row.Answered++
-	case e.Unknown:
-		row.Unknown++
-		truth := "never saw"
-		if slices.ContainsFunc(l.record.Events, func(answer wholewire.Event) bool { return answer.Text == e.Text }) {
-			truth = "had seen"
-		}
-		l.Tell(e.At, "A call of %s has an unknown outcome, so Wiring doesn't retry it. The actor %s the message, but %[1]s can't tell.",
-			e.Member, truth)
-	default:
-		row.Failed++
-		l.Tell(e.At, "A call of %s failed with %.80q.", e.Member, l.record.withNames(e.Error))
 	}
 }
 
@@ -178,10 +165,10 @@ func (l *Live) noteView(row *Row, e wholewire.Event) {
 		switch {
 		case was && !is:
 			l.Tell(e.At, "The registry drops the silent %s. Its lease may still be valid, "+
-				"so the gate of its users' next host waits for %.0f s.",
+				"so the gate of the next host waits for %.0f s.",
 				name, gateWait.Seconds())
 		case is && !was && l.answer.Member != "":
-			l.Tell(e.At, "%s is back in the view. Placement returns its users to it, once its gate admits them.", name)
+			l.Tell(e.At, "%s is back in the view. Placement returns its actors to it, once its gate admits them.", name)
 		}
 	}
 }
@@ -190,8 +177,10 @@ func (l *Live) noteFault(row *Row, e wholewire.Event) {
 	switch e.Kind {
 	case wholewire.Killed:
 		row.State, row.View, row.Waiting = Killed, nil, 0 // its calls have died with it
+		l.ledger.abandon(e.Member)
 		l.isActive = l.isActive && e.Member != l.answer.Member
-		l.Tell(e.At, "You kill %s in the middle of a message. New calls are not delivered, so Wiring keeps retrying them.", e.Member)
+		l.Tell(e.At, "You kill %s after a save, but before the reply. New calls are not delivered, so Wiring keeps retrying them.",
+			e.Member)
 	case wholewire.Launched:
 		row.State = Starting
 		l.Tell(e.At, "You restart %s. It remembers nothing, so its gate waits for %.0f s.", e.Member, gateWait.Seconds())

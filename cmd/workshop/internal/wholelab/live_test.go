@@ -5,8 +5,10 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
+	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 	"github.com/protocluster/workshop/internal/wholewire"
 )
@@ -33,37 +35,94 @@ func viewed(member string, second, epoch int, addresses string) events {
 
 func lastEntry(l *wholelab.Live) string { return l.Entries[len(l.Entries)-1].Text }
 
-func TestLive_FollowsATakeover(t *testing.T) {
-	first := life("n1", watched, 0, 6, 7)
-	unknown := func(message string) events {
-		result := call(watched, 8, "EOF")
-		result[1].Unknown, result[1].Text = true, message
-		return result
-	}
+// deposit makes Ada's next attempt through caller.
+func deposit(t *testing.T, l *wholelab.Live, caller string) wholewire.Command {
+	t.Helper()
+	c, ok := l.Deposit(caller)
+	require.True(t, ok)
+	return c
+}
 
-	l := live(first, call(watched, 6, ""), event("n1", wholewire.Calling, 7))
+func reply(member string, to wholewire.Command, e wholewire.Event) events {
+	e.Kind, e.Member, e.Request = wholewire.Replied, member, to.Request
+	return events{e}
+}
+
+func accepted(member string, c wholewire.Command) events {
+	return events{{Kind: wholewire.Deposited, Member: member, Text: c.DepositID}}
+}
+
+func reload(l *wholelab.Live, balance int64) {
+	note(l, reply("n2", l.Reload(), wholewire.Event{Balance: balance}))
+}
+
+func TestLive_FollowsATakeover(t *testing.T) {
+	unknown := wholewire.Event{Error: "EOF", Unknown: true}
+	l := live(life("n1", wholewire.Wallet, 0, 6, 7))
 	assert.Equal(t, "n1", l.Host)
 
-	note(l, event("n1", wholewire.Killed, 8), event("n1", wholewire.Calling, 8), unknown(first.Last().Text))
+	saved, queued, own := deposit(t, l, "n2"), deposit(t, l, "n2"), deposit(t, l, "n1")
+	note(l, event("n1", wholewire.Killed, 8), accepted("n1", saved), reply("n2", saved, unknown))
 	assert.Empty(t, l.Host)
 	assert.Equal(t, wholelab.Row{Name: "n1", State: wholelab.Killed}, *l.Row("n1"))
-	assert.Contains(t, lastEntry(l), "had seen")
-	note(l, unknown("still in the mailbox"))
-	assert.Contains(t, lastEntry(l), "never saw")
+	assert.Contains(t, lastEntry(l), "d1 has an unknown outcome")
 
-	note(l, event("n2", wholewire.Calling, 9), call(watched, 9, "no"), viewed("n2", 11, 4, "a:2 a:3"))
-	want := wholelab.Row{Name: "n2", State: wholelab.Running, View: []string{"n2", "n3"}, Answered: 1, Waiting: 1, Unknown: 2, Failed: 1}
+	reload(l, 10)
+	assert.Equal(t, wallet.Money{}, l.Money, "a saved deposit may await its acknowledgment")
+
+	note(l, reply("n2", queued, wholewire.Event{Error: "no"}), viewed("n2", 11, 4, "a:2 a:3"))
+	retries := []wholewire.Command{deposit(t, l, "n2"), deposit(t, l, "n2"), deposit(t, l, "n2")}
+	for i, first := range []wholewire.Command{saved, queued, own} {
+		assert.Equal(t, first.DepositID, retries[i].DepositID)
+		assert.NotEqual(t, first.Request, retries[i].Request)
+	}
+	want := wholelab.Row{Name: "n2", State: wholelab.Running, View: []string{"n2", "n3"}, Waiting: 3, Unknown: 1, Failed: 1}
 	assert.Equal(t, want, *l.Row("n2"))
 	assert.Contains(t, lastEntry(l), "drops the silent n1")
 
-	note(l, life("n3", watched, 0, 17))
+	note(l, life("n3", wholewire.Wallet, 0, 17))
 	assert.Equal(t, "n3", l.Host)
 	assert.Contains(t, lastEntry(l), "n3 takes over after 10.0 s")
+
+	for i, story := range []string{"had saved d1 before its retry", "got d2 only from its retry"} {
+		note(l, accepted("n3", retries[i]), reply("n2", retries[i], wholewire.Event{}))
+		reload(l, int64(10*(i+1)))
+		assert.Contains(t, lastEntry(l), story)
+	}
+	assert.Equal(t, "0 of $20 lost, and nothing doubled", wholelab.MoneyLine(l.Money).Summary)
 
 	note(l, event("n1", wholewire.Launched, 18), viewed("n1", 18, 5, "a:1 a:2 a:3"))
 	assert.Equal(t, wholelab.Running, l.Row("n1").State)
 	assert.Contains(t, lastEntry(l), "n1 is back")
 	assert.Equal(t, labproc.Passed, l.Safety.Outcome)
+}
+
+func TestLive_CountsLostAndDoubledDollarsForGood(t *testing.T) {
+	l := live()
+	early := l.Reload()
+	note(l, reply("n1", deposit(t, l, "n1"), wholewire.Event{}), reply("n2", early, wholewire.Event{}))
+	note(l, reply("n2", l.Reload(), wholewire.Event{Error: "no"}))
+	assert.Equal(t, wallet.Money{}, l.Money, "neither a slow reload nor a failed one is a loss")
+
+	for _, balance := range []int64{0, 30, 10} {
+		reload(l, balance)
+	}
+	assert.Equal(t, labproc.Line{Outcome: labproc.Failed, Summary: "$10 of $10 lost, and $20 doubled"}, wholelab.MoneyLine(l.Money))
+}
+
+// The lesson of Wallet promises that at most 50 other deposits come between a deposit and its retry.
+func TestLive_WaitsForAnOldDeposit(t *testing.T) {
+	l := live()
+	oldest := deposit(t, l, "n1")
+	others := 0
+	for c, ok := l.Deposit("n2"); ok; c, ok = l.Deposit("n2") {
+		note(l, reply("n2", c, wholewire.Event{}))
+		others++
+		require.Less(t, others, 25)
+	}
+
+	note(l, reply("n1", oldest, wholewire.Event{}))
+	deposit(t, l, "n2")
 }
 
 func TestLive_AStoppingZombieLeavesTheHostAlone(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 // PartsDir holds the member that is made of the parts, the page of its lab, and the stand-ins.
 const PartsDir = "chapters/chapter4/parts"
 
-// A Part is an exercise that the member is made of, by its name. It also names a scene, and that scene's line.
+// A Part is an exercise that the member is made of or hosts, by its name. It also names a scene, and that scene's line.
 type Part string
 
 // The parts.
@@ -23,10 +23,11 @@ const (
 	Failover  Part = "failover"
 	Eviction  Part = "eviction"
 	Wiring    Part = "wiring"
+	Wallet    Part = "wallet"
 )
 
 // Parts lists the parts in the order of the course.
-var Parts = []Part{Kinds, Placement, Lookup, Lease, Failover, Eviction, Wiring}
+var Parts = []Part{Kinds, Placement, Lookup, Lease, Failover, Eviction, Wiring, Wallet}
 
 // Request is no part, but the scene that follows one request through all of them.
 const Request Part = "request"

@@ -18,6 +18,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
+	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 )
 
@@ -35,6 +36,7 @@ func TestParts(t *testing.T) {
 	t.Run("live", lab.testLive)
 	t.Run("stand-in", lab.testStandIns)
 	t.Run("correct", lab.testCorrect)
+	t.Run("rounds", lab.testWalletRounds)
 	t.Run("broken", lab.testBroken)
 	t.Run("incorrect", lab.testIncorrect)
 }
@@ -49,10 +51,14 @@ func (l *partsLab) testLive(t *testing.T) {
 	defer lab.Close()
 
 	var board wholelab.Board
+	wasCountedOnce := false
 	awaitHost := func(isWanted func(host string) bool) string {
 		for {
 			next, err := lab.Next(ctx)
 			require.NoError(t, err, "the last board was %+v", board)
+			for _, entry := range next.Entries {
+				wasCountedOnce = wasCountedOnce || strings.Contains(entry.Text, "before its retry, and counts it once")
+			}
 			if board = next; board.Host != "" && isWanted(board.Host) {
 				return board.Host
 			}
@@ -67,6 +73,10 @@ func (l *partsLab) testLive(t *testing.T) {
 		lab.Send(wholelab.BringBack) // a key may be pressed twice
 		awaitHost(func(host string) bool { return host == first })
 	}
+
+	assert.Positive(t, board.Money.Acknowledged)
+	assert.Equal(t, wallet.Money{Acknowledged: board.Money.Acknowledged}, board.Money)
+	assert.True(t, wasCountedOnce, "no deposit was saved, retried and counted once")
 
 	unknown := 0
 	for _, row := range board.Rows {
@@ -90,6 +100,7 @@ func (l *partsLab) testStandIns(t *testing.T) {
 		wholelab.Failover:  `two hosts answered at once`,
 		wholelab.Eviction:  `30 of 30 idle users stayed in memory`,
 		wholelab.Wiring:    `5 of 5 interrupted messages were handled twice`,
+		wholelab.Wallet:    `\$133 of \$333 lost, and \$10 doubled`,
 	} {
 		t.Run(string(part), func(t *testing.T) {
 			t.Parallel()
@@ -98,8 +109,11 @@ func (l *partsLab) testStandIns(t *testing.T) {
 		})
 	}
 
-	// The member repairs none of their mistakes, so each also fails Whole cluster's tests.
+	// The member repairs none of their mistakes, so each also fails Whole cluster's tests. Those have no wallet.
 	for _, part := range wholelab.Parts {
+		if part == wholelab.Wallet {
+			continue
+		}
 		cast := referenceCast()
 		cast[part] = wholelab.StandIn
 		output, _ := judgeAsWholeCluster(t, cast, "-failfast")
@@ -121,6 +135,25 @@ func (l *partsLab) testCorrect(t *testing.T) {
 			t.Run(string(part)+"/"+name, func(t *testing.T) {
 				t.Parallel()
 				assert.Regexp(t, "^passed: ", l.play(t, part, alternative(name), labproc.Fake))
+			})
+		}
+	}
+}
+
+// testWalletRounds takes each round of Wallet away, and leaves the other two.
+func (l *partsLab) testWalletRounds(t *testing.T) {
+	for name, c := range map[string]struct {
+		code func(*testing.T) code
+		want string
+	}{
+		"without round 1": {edit("w.store.Save(ctx, w.state)", "nil"), `^failed: \$133 of \$333 lost, and \$0 doubled.*round 1`},
+		"without round 2": {edit("if slices", "if false && slices"), `^failed: \$0 of \$333 lost, and \$110 doubled.*round 2`},
+		"without round 3": {edit("return next.Version == stored.Version+1", "return true"), `^failed: \$100 of \$333 lost, and \$0 doubled.*round 3`},
+	} {
+		for _, consul := range []labproc.Source{labproc.Fake, labproc.Installed} {
+			t.Run(name+"/"+string(consul), func(t *testing.T) {
+				t.Parallel()
+				assert.Regexp(t, c.want, l.play(t, wholelab.Wallet, c.code(t), consul))
 			})
 		}
 	}
@@ -155,6 +188,10 @@ func (l *partsLab) testBroken(t *testing.T) {
 		{"spins", wholelab.Placement, insert(owner, "for {}"), `^failed: a member hung.*Owner.*03_placement/placement.go:\d+`},
 		{"deadlocks", wholelab.Failover, insert(admit, "g.mu.Lock()"), `^failed: a member hung.*06_failover/failover.go:\d+`},
 		{"hangs at the start", wholelab.Kinds, insert("func New() *Registry {\n", "select {}"), `^failed: a member hung.*New.*01_kinds`},
+		{"a wallet hangs", wholelab.Wallet, edit("w.state.Version++", "select {}"), `^failed: a member hung.*Deposit.*16_wallet/wallet.go:\d+`},
+		{"a wallet retries forever", wholelab.Wallet, edit("w.state.Version++", "for w.store.Save(ctx, w.state) != nil {}"), `^failed: a member hung.*16_wallet`},
+		{"a wallet panics", wholelab.Wallet, edit("w.state.Version++", `panic("oops")`), `^failed: a member crashed.*16_wallet`},
+		{"every save is rejected", wholelab.Wallet, edit("return next.Version == stored.Version+1", "return false"), `^failed: never serves.*rejected the write`},
 		{"rejects a kind", wholelab.Kinds, edit(`k.Name == ""`, `k.Name != ""`), `^failed: a member could not start.*name is empty`},
 	} {
 		t.Run(c.name, func(t *testing.T) {

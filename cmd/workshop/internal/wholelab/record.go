@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 	"github.com/protocluster/workshop/internal/wholewire"
 )
 
@@ -28,6 +29,7 @@ type Record struct {
 
 	Addresses   map[string]string // of the members, by name
 	ViewChanges int               // the joins and removals that the script of a part's scene has caused
+	Audits      []wallet.Result   // of the scenarios in the scene of Wallet
 
 	Crash   string // a sentence on how the learner's code ended a process, or ""
 	Place   string // the file and line of that crash

@@ -88,7 +88,7 @@ func TestPass_OffersTheSceneOfEachPart(t *testing.T) {
 			offered = append(offered, e.Name())
 		}
 	}
-	assert.Equal(t, "kinds placement lookup lease failover eviction wiring", strings.Join(offered, " "))
+	assert.Equal(t, "kinds placement lookup lease failover eviction wiring wallet", strings.Join(offered, " "))
 }
 
 func TestStart_PreparesTheWalletLabOnlyOnTheWayToIt(t *testing.T) {

@@ -70,5 +70,5 @@ func LinesSummary(term *terminal.Terminal, at *learner.Position) string {
 		}
 		lines = append(lines, report.PaintOutcome(term, outcome, mark+" "+e.Name()))
 	}
-	return "Lab: " + strings.Join(lines, " ")
+	return "Lab " + strings.Join(lines, " ") // all eight just fit in 80 columns
 }

@@ -38,7 +38,8 @@ func TestList_ShowsALineUntilItsCodeChanges(t *testing.T) {
 	a.Tracker.RecordLine(lease, labproc.Line{Outcome: labproc.Failed, Summary: "a zombie answered"})
 	list, row = show()
 	list.Has("ok    kinds      all were reached", "FAIL  lease      a zombie answered")
-	assert.Equal(t, "Lab: ✓ kinds ○ placement ○ lookup ✗ lease ○ failover ○ eviction ○ wiring", row)
+	assert.Equal(t, "Lab ✓ kinds ○ placement ○ lookup ✗ lease ○ failover ○ eviction ○ wiring ○ wallet", row)
+	assert.LessOrEqual(t, len([]rune(row)), 80)
 
 	file := kinds.MainFile(kinds.LearnerDir())
 	fixture.Write(t, root, file, fixture.Read(t, root, file)+"\nvar more int\n")

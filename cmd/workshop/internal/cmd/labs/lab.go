@@ -27,8 +27,8 @@ var localLabs = []struct {
 	run         func(ctx context.Context, a *cli.App, args []string) error
 }{
 	{
-		name: "parts", args: "[PART...]", run: labParts, brief: "run a cluster of your seven parts",
-		description: "run a cluster that is made of your seven parts, and show the harm that each prevents; the parts are " +
+		name: "parts", args: "[PART...]", run: labParts, brief: "run a cluster of your eight parts",
+		description: "run a cluster that is made of your eight parts, and show the harm that each prevents; the parts are " +
 			terminal.Series(wholelab.Parts, "and") + ", and all run by default",
 	},
 	{
@@ -126,22 +126,20 @@ func selectNamed[T ~string](noun string, all []T, names []string) ([]T, error) {
 
 const compiling = "Compiling the lab, which can take a minute the first time…"
 
-// programDir is the directory of a lab's judge and member.
-type programDir interface {
-	~string
-	Build(ctx context.Context, n gobuild.Notifier, root, overlay string) error
-}
+// A builder is a method of [wholelab.Programs] that compiles a lab.
+type builder func(p wholelab.Programs, ctx context.Context, n gobuild.Notifier, root, overlay string) error
 
 // build compiles the named lab with the code that plan selects.
-func build[P programDir](ctx context.Context, a *cli.App, name string, code labproc.Code, plan *variant.Plan) (P, error) {
+func build(ctx context.Context, a *cli.App, compile builder, name string, code labproc.Code, plan *variant.Plan,
+) (wholelab.Programs, error) {
 	overlay, err := plan.Write(a.Course.Root)
 	if err != nil {
 		return "", err
 	}
 	a.Term.ShowStatus(compiling)
 	defer a.Term.EraseStatus()
-	dir := P(filepath.Join(a.Course.Root, variant.Cache, fmt.Sprint(name, "-", code)))
-	return dir, dir.Build(ctx, a.Term, a.Course.Root, overlay)
+	dir := wholelab.Programs(filepath.Join(a.Course.Root, variant.Cache, fmt.Sprint(name, "-", code)))
+	return dir, compile(dir, ctx, a.Term, a.Course.Root, overlay)
 }
 
 // startJudge calls start, and shows a status until Consul is ready.

@@ -158,29 +158,33 @@ func (s *liveScreen) frame() string {
 	return top + entries + padding + "\n" + s.term.Paint(terminal.Bold, keys)
 }
 
-// printCluster prints the heading, a row for each member, and the line on safety.
+// printCluster prints the heading, a row for each member, and the lines on safety and money.
 func (s *liveScreen) printCluster() {
-	whose := "Your three members"
+	whose := "your three members"
 	if s.code == labproc.Solutions {
-		whose = "Three members with the reference solutions"
+		whose = "our three members"
 	}
-	s.term.Println(s.term.Paint(terminal.Bold, whose+" keep calling "+wholewire.Watched+"."))
+	heading := fmt.Sprintf("Ada keeps depositing $%d into %s, through %s.", wholelab.LiveAmount, wholewire.Wallet, whose)
+	s.term.Println(s.term.Paint(terminal.Bold, heading))
 	report.PrintConsul(s.term, s.server, s.server.Source, s.Images)
 
 	const columns = "  %-2s  %s  %-8s  %15v  %7v  %7v  %6v\n"
-	pad := func(state string) string { return fmt.Sprintf("%-15s", state) }
+	pad := func(state string) string { return fmt.Sprintf("%-16s", state) }
 	s.term.Printf("\n"+columns, "", pad(""), "its view", "calls: answered", "waiting", "unknown", "failed")
 	for _, row := range s.board.Rows {
 		state := pad(string(row.State))
 		if row.Name == s.board.Host {
-			state = s.term.Paint(terminal.Green, pad("hosts "+wholewire.Watched))
+			state = s.term.Paint(terminal.Green, pad("hosts "+wholewire.Wallet))
 		} else if row.State == wholelab.Killed || row.State == wholelab.Paused {
 			state = s.term.Paint(terminal.Red, state)
 		}
 		s.term.Printf(columns, row.Name, state, strings.Join(row.View, " "), row.Answered, row.Waiting, row.Unknown, row.Failed)
 	}
-	s.term.Println()
-	report.PrintLabLine(s.term, 0, s.board.Safety.Outcome, s.board.Safety.Summary)
+
+	s.term.Printf("\n  acknowledged $%d   balance in Consul $%d\n", s.board.Money.Acknowledged, s.board.Balance)
+	for _, line := range []labproc.Line{s.board.Safety, wholelab.MoneyLine(s.board.Money)} {
+		report.PrintLabLine(s.term, 0, line.Outcome, line.Summary)
+	}
 }
 
 // printEnd prints the last state of a cluster that the learner has quit. It returns cli.ErrFailed if the members have done harm.
@@ -190,11 +194,14 @@ func (s *liveScreen) printEnd() error {
 		s.printCluster()
 	}
 	printParagraph(s.term, "The members and Consul have stopped.")
-	if s.board.Safety.Outcome == labproc.Failed {
+
+	switch {
+	case s.board.Safety.Outcome == labproc.Failed:
 		s.term.PrintField("read", s.exercises[wholelab.Wiring].Page())
-		return cli.ErrFailed
+	case wholelab.MoneyLine(s.board.Money).Outcome == labproc.Failed:
+		s.term.PrintField("read", s.exercises[wholelab.Wallet].Page())
+	default:
+		return nil
 	}
-	printParagraph(s.term, "If you have Docker, the Docker lab runs these parts in containers, with a database and 1,000 users.")
-	s.term.PrintField("read", "chapters/chapter4/11_lab/README.md")
-	return nil
+	return cli.ErrFailed
 }

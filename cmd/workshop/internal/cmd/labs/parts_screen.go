@@ -30,6 +30,7 @@ var partStories = map[wholelab.Part]string{
 	wholelab.Failover:  "The registry drops a host whose lease is fresh. Another is killed.",
 	wholelab.Eviction:  "30 users go idle, and messages arrive during a slow stop.",
 	wholelab.Wiring:    "A host is killed while it handles five messages, and more calls follow.",
+	wholelab.Wallet:    "Ada deposits $111 each through a kill, lost replies and a pause.",
 }
 
 // compilerLines is how much of the compiler's output fits on the screen.
@@ -39,7 +40,7 @@ func (s partsScreen) printSetup(server labproc.Server) {
 	if len(s.lines) == 1 {
 		report.PrintStory(s.term, string(s.lines[0]), partStories[s.lines[0]])
 	} else {
-		s.term.Println(s.term.Paint(terminal.Bold, "Three members that are made of the seven parts play a scene for each part."))
+		s.term.Println(s.term.Paint(terminal.Bold, "Three members that are made of the eight parts play a scene for each part."))
 	}
 	report.PrintConsul(s.term, server, s.Consul, s.Images)
 	if !s.hasEnding() { // the path of a request needs every row
@@ -145,7 +146,7 @@ func (s partsScreen) printPlayers() {
 	case len(s.lines) == 1 && len(replaced) > 0:
 		sentences = append(sentences, "The reference solution played "+terminal.Series(replaced, "and")+", which you haven't finished.")
 	case len(replaced) == len(wholelab.Parts):
-		sentences = append(sentences, "In each scene, the reference solution played the other six parts.")
+		sentences = append(sentences, "In each scene, the reference solution played the other seven parts.")
 	case len(replaced) > 0:
 		sentences = append(sentences, "In the other parts' scenes, the reference solution played "+terminal.Series(replaced, "and")+".")
 	}
@@ -195,6 +196,8 @@ func (s partsScreen) explanation(part wholelab.Part, line labproc.Line) string {
 		return line.Detail + " The lab tried three times. If the machine is busy, stop other programs."
 	case s.own[part] == wholelab.StandIn:
 		return story
+	case part == wholelab.Wallet && line.Place == "": // the detail has the story of one scenario
+		return line.Detail
 	case line.Place != "" && !isInOwnCode:
 		return line.Detail + " That is not your code, so check what your " + s.exercises[part].Title + " returns and passes on."
 	}
@@ -221,13 +224,20 @@ func (s partsScreen) printCompilerOutput(output string) {
 
 // whoRanTogether names the players of a run that has the same ones in every scene.
 func (s partsScreen) whoRanTogether() string {
+	var borrowed []string
+	for _, part := range wholelab.Parts {
+		if s.own[part] == wholelab.Reference {
+			borrowed = append(borrowed, s.exercises[part].Title)
+		}
+	}
+
 	switch {
 	case s.code == labproc.Solutions:
-		return "The seven reference solutions ran together."
-	case s.own[wholelab.Wiring] == wholelab.Reference:
-		return "Your six parts ran with the reference Wiring."
+		return "The eight reference solutions ran together."
+	case len(borrowed) > 0:
+		return "Your parts ran with our " + terminal.Series(borrowed, "and") + "."
 	}
-	return "All seven parts are yours, and ran together."
+	return "All eight parts are yours, and ran together."
 }
 
 func (s partsScreen) printPath(steps []wholelab.Step) {
@@ -248,7 +258,7 @@ func (s partsScreen) printNext() {
 	switch {
 	case s.code == labproc.Solutions:
 	case s.runsTogether() && !s.playsAll():
-		s.term.PrintField("next", s.term.Suggest(terminal.LabKey, s.command(""))+" (all seven lines, and then your cluster)")
+		s.term.PrintField("next", s.term.Suggest(terminal.LabKey, s.command(""))+" (all eight lines, and then your cluster)")
 	default:
 		s.suggest("next", terminal.OnwardKey, "go tool workshop")
 	}

@@ -25,7 +25,7 @@ import (
 	"github.com/protocluster/workshop/internal/wholewire"
 )
 
-// atParts changes to a copy of the course in which the seven parts are stubs.
+// atParts changes to a copy of the course in which the eight parts are stubs.
 func atParts(t *testing.T) {
 	t.Helper()
 	tooltest.CopyOfCourse(t, "exercises_test/chapter4")
@@ -66,7 +66,7 @@ func showParts(t *testing.T, run *partsRun, record wholelab.Record) (tooltest.Ou
 	t.Helper()
 	maxRows := 23 // watch adds a row
 	if run.hasEnding() {
-		maxRows = 24 // in watch, the live cluster follows
+		maxRows = 25 // in a terminal, the last row is a prompt without a newline, and the live cluster follows
 	}
 	var out strings.Builder
 	screen := partsScreen{partsRun: run, term: terminal.New(strings.NewReader(""), &out, &out)}
@@ -126,7 +126,7 @@ func TestLabParts_NamesThePartThatFailed(t *testing.T) {
 	} {
 		out, err := showParts(t, castFor(t, "lookup"), crashAt(file))
 		require.ErrorIs(t, err, cli.ErrFailed)
-		out.Has(file, "reference solution played Placement, Lease, Failover, Eviction and Wiring").Has(want...)
+		out.Has(file, "reference solution played Placement, Lease, Failover, Eviction, Wiring and Wallet").Has(want...)
 	}
 
 	run := castFor(t)
@@ -164,14 +164,14 @@ func TestLabParts_OnlyAFailureWithholdsTheEnding(t *testing.T) {
 
 	out, err := showParts(t, run, delayedRequest())
 	require.ErrorIs(t, err, cli.ErrFailed)
-	out.Has("lease yours not judged: the machine held n2 up for 1.0 s", "All seven parts are yours", "step10", "again")
+	out.Has("lease yours not judged: the machine held n2 up for 1.0 s", "All eight parts are yours", "step10", "again")
 
 	assert.True(t, run.reachesEnding(partLines{wholelab.Lease: labproc.NotJudged(""), wholelab.Request: labproc.NotJudged("")}))
 	assert.False(t, run.reachesEnding(partLines{wholelab.Lease: labproc.NotJudged(""), wholelab.Wiring: {Outcome: labproc.Failed}}))
 	assert.False(t, castFor(t, "wiring").reachesEnding(partLines{wholelab.Wiring: {Outcome: labproc.Passed}}))
 }
 
-func TestLabParts_TheReferencePlaysAWiringThatIsOffTheRoute(t *testing.T) {
+func TestLabParts_TheReferencePlaysThePartsThatAreOffTheRoute(t *testing.T) {
 	atParts(t)
 	for _, part := range wholelab.Parts[:6] {
 		begin(t, part, true)
@@ -179,14 +179,14 @@ func TestLabParts_TheReferencePlaysAWiringThatIsOffTheRoute(t *testing.T) {
 	a := clitest.App(t)
 
 	for _, tt := range []struct {
-		name, agenda string
-		edition      int // in which Eviction passed
-		want         wholelab.Player
+		name, agenda   string
+		edition        int // in which Eviction passed
+		wiring, wallet wholelab.Player
 	}{
-		{"required", "", course.Edition, wholelab.StandIn},
-		{"waived, but taken by the class", "4.7 4.20", 0, wholelab.StandIn},
-		{"not on the agenda", "4.7", course.Edition, wholelab.Reference},
-		{"waived", "", 0, wholelab.Reference},
+		{"required", "", course.Edition, wholelab.StandIn, wholelab.StandIn},
+		{"waived, but taken by the class", "4.7 4.20", 0, wholelab.StandIn, wholelab.Reference},
+		{"waived", "", 0, wholelab.Reference, wholelab.StandIn},
+		{"not on the agenda", "4.7", course.Edition, wholelab.Reference, wholelab.Reference},
 	} {
 		require.NoError(t, a.Tracker.Store.Change(func(p *progress.Progress) {
 			eviction := p.Exercises["4.7"]
@@ -194,13 +194,14 @@ func TestLabParts_TheReferencePlaysAWiringThatIsOffTheRoute(t *testing.T) {
 			p.Exercises["4.7"], p.Agenda.IDs = eviction, strings.Fields(tt.agenda)
 		}))
 		run := castFor(t)
-		assert.Equal(t, tt.want, run.own[wholelab.Wiring], tt.name)
-		assert.Equal(t, tt.want == wholelab.Reference, run.hasEnding(), tt.name)
+		assert.Equal(t, tt.wiring, run.own[wholelab.Wiring], tt.name)
+		assert.Equal(t, tt.wallet, run.own[wholelab.Wallet], tt.name)
+		assert.Equal(t, tt.wiring == wholelab.Reference && tt.wallet == wholelab.Reference, run.hasEnding(), tt.name)
 	}
 
 	run := castFor(t)
 	out, _ := showParts(t, run, delayedRequest()) // fails, because of the delay
-	out.Has("wiring reference", "Your six parts ran with the reference Wiring.").Excludes("All seven")
+	out.Has("wiring reference", "wallet reference", "Your parts ran with our Wiring and Wallet.").Excludes("All eight")
 
 	lines := partLines{}
 	for _, part := range wholelab.Parts {

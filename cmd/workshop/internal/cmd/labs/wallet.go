@@ -11,6 +11,7 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
 	"github.com/protocluster/workshop/cmd/workshop/internal/variant"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
+	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
 	"github.com/protocluster/workshop/internal/browse"
 	"github.com/protocluster/workshop/internal/verdict"
 )
@@ -44,7 +45,7 @@ func labWallet(ctx context.Context, a *cli.App, args []string) error {
 	if err := board.askPrediction(ctx); err != nil {
 		return err
 	}
-	running, err := startJudge(ctx, a, programs.Start, o.Options)
+	running, err := startJudge(ctx, a, programs.StartWallet, o.Options)
 	if err != nil {
 		return err
 	}
@@ -114,7 +115,7 @@ func PrepareWallet(ctx context.Context, a *cli.App) error {
 
 // buildWallet compiles the lab, and tells board which exercises haven't passed. The reference stands in
 // only for placement, because the lab exists to show what unsolved code does.
-func buildWallet(ctx context.Context, a *cli.App, board *scoreboard) (wallet.Programs, error) {
+func buildWallet(ctx context.Context, a *cli.App, board *scoreboard) (wholelab.Programs, error) {
 	if board.options.code == labproc.Mine {
 		if err := a.Runner.Recheck(ctx); err != nil {
 			return "", err
@@ -139,5 +140,5 @@ func buildWallet(ctx context.Context, a *cli.App, board *scoreboard) (wallet.Pro
 			}
 		}
 	}
-	return build[wallet.Programs](ctx, a, "wallet", board.options.code, &plan)
+	return build(ctx, a, wholelab.Programs.BuildWallet, "wallet", board.options.code, &plan)
 }

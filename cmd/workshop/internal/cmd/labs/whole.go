@@ -64,5 +64,5 @@ func buildWhole(ctx context.Context, a *cli.App, e *course.Exercise, code labpro
 			return "", err
 		}
 	}
-	return build[wholelab.Programs](ctx, a, "whole", code, &plan)
+	return build(ctx, a, wholelab.Programs.Build, "whole", code, &plan)
 }

@@ -5,12 +5,12 @@ import (
 
 	lease "github.com/protocluster/workshop/chapters/chapter4/15_lease"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
-	"github.com/protocluster/workshop/cmd/workshop/internal/wallet/wire"
+	"github.com/protocluster/workshop/internal/wholewire"
 )
 
 // expiries returns when the learner's lease expires, at first and after each event of history. A lease
 // can only be asked whether it serves, and its time must not decrease, so each answer takes a new lease.
-func expiries(history []wire.Event, without wallet.Repair) []time.Duration {
+func expiries(history []wholewire.Event, without wallet.Repair) []time.Duration {
 	const step, horizon = 10 * time.Millisecond, 2 * time.Minute
 	var all []time.Duration
 	for n := range len(history) + 1 {
@@ -18,10 +18,10 @@ func expiries(history []wire.Event, without wallet.Repair) []time.Duration {
 		var now time.Duration
 		for _, e := range history[:n] {
 			now = e.Clock
-			if e.Kind == wire.Sent {
-				l.Sent(e.Number, now)
+			if e.Kind == wholewire.Sent {
+				l.Sent(e.Count, now)
 			} else {
-				l.Answered(e.Number, now)
+				l.Answered(e.Count, now)
 			}
 		}
 		for now < horizon && l.Serves(now) {

@@ -1,23 +1,11 @@
 package main
 
 import (
-	"context"
 	"time"
 
-	exercise "github.com/protocluster/workshop/chapters/chapter4/16_wallet"
 	balance "github.com/protocluster/workshop/chapters/chapter4/17_balance"
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
 )
-
-// A memoryStore lasts only as long as its activation.
-type memoryStore struct{ state exercise.State }
-
-func (m *memoryStore) Load(context.Context) (exercise.State, error) { return m.state, nil }
-
-func (m *memoryStore) Save(_ context.Context, next exercise.State) error {
-	m.state = next
-	return nil
-}
 
 // weaken returns l without the given repair.
 func weaken(l balance.Lease, without wallet.Repair) balance.Lease {

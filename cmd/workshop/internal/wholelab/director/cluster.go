@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
-	"path/filepath"
 	"regexp"
+	"slices"
 	"sync"
 	"time"
 
@@ -32,13 +32,17 @@ type cluster struct {
 	release func()             // gives up the ports
 	live    map[string]*member // those that the lab has started and not killed
 	record  wholelab.Record    // its events are those that had arrived at the last poll
+	ended   string             // a member whose process has ended by itself, or ""
+
+	keptPrints int           // how many lines of each member's other output become events
+	replied    chan struct{} // has a value if a reply may have arrived since the last poll
 
 	mu      sync.Mutex
 	arrived wholelab.Events // its elements never change
 }
 
-// A command returns the directory of a member's program, and its last arguments.
-type command func(name string) (programs wholelab.Programs, args []string)
+// A command returns the program of the member with the given name and address, and its last arguments.
+type command func(name, address string) []string
 
 func newCluster(ctx context.Context, consul string, command command, places *regexp.Regexp) (*cluster, error) {
 	held, release, err := ports.Hold(ctx, len(wholelab.Members)) // a killed member needs its port back
@@ -47,6 +51,7 @@ func newCluster(ctx context.Context, consul string, command command, places *reg
 	}
 
 	c := &cluster{consul: consul, command: command, places: places, release: release, live: map[string]*member{}}
+	c.replied = make(chan struct{}, 1)
 	c.record.Addresses = map[string]string{}
 	for i, name := range wholelab.Members {
 		c.record.Addresses[name] = fmt.Sprint("127.0.0.1:", held[i])
@@ -55,10 +60,18 @@ func newCluster(ctx context.Context, consul string, command command, places *reg
 }
 
 func (c *cluster) start(ctx context.Context, name string) error {
-	programs, args := c.command(name)
-	args = append([]string{"-lab", name, "-listen", c.record.Addresses[name], "-consul", c.consul}, args...)
-	cmd := exec.CommandContext(context.WithoutCancel(ctx), filepath.Join(string(programs), "wholenode"), args...)
+	line := c.command(name, c.record.Addresses[name])
+	args := slices.Concat([]string{"-lab", name, "-consul", c.consul}, line[1:])
+	cmd := exec.CommandContext(context.WithoutCancel(ctx), line[0], args...)
+
 	m := &member{Marker: wholewire.Marker, Places: c.places, OnEvent: c.receive}
+	prints := 0
+	m.OnPrint = func(text string) {
+		prints++
+		if prints <= c.keptPrints {
+			c.receive(wholewire.Event{Kind: wholewire.Printed, Member: name, At: time.Now(), Text: text})
+		}
+	}
 	if err := m.Start(cmd); err != nil {
 		return fmt.Errorf("start %s: %w", name, err)
 	}
@@ -83,6 +96,13 @@ func (c *cluster) receive(e wholewire.Event) {
 	defer c.mu.Unlock()
 	if len(c.arrived) < maxEvents {
 		c.arrived = append(c.arrived, e)
+	}
+
+	if e.Kind == wholewire.Replied {
+		select {
+		case c.replied <- struct{}{}:
+		default:
+		}
 	}
 }
 
@@ -112,9 +132,12 @@ func (c *cluster) await(ctx context.Context, goal string, done func(wholelab.Eve
 
 // watch waits for at most limit, and reports whether the events of the current phase have satisfied done.
 func (c *cluster) watch(ctx context.Context, limit time.Duration, done func(wholelab.Events) bool) (bool, error) {
-	for range limit / pollInterval { // counting polls leaves out the time in which the machine is stalled
+	ticks := time.Tick(pollInterval)
+	for left := limit / pollInterval; left > 0; { // counting ticks leaves out the time in which the machine is stalled
 		select {
-		case <-time.After(pollInterval):
+		case <-ticks:
+			left--
+		case <-c.replied:
 		case <-ctx.Done():
 			return false, context.Cause(ctx)
 		}
@@ -132,6 +155,7 @@ func (c *cluster) watch(ctx context.Context, limit time.Duration, done func(whol
 func (c *cluster) poll() (err error) {
 	for name, m := range c.live { // comes first, so that the record gets a member's last events
 		if m.Process.Exited() {
+			c.ended = name
 			c.recordEnd(name, m.End())
 			err = errCutShort
 		}

@@ -26,9 +26,16 @@ const (
 type driver struct {
 	*cluster
 
-	ctx   context.Context //nolint:containedctx // a driver lasts for one call of playOnce
-	err   error           // errCutShort, or a failure of the lab
+	ctx   context.Context //nolint:containedctx // a driver lasts for one scene
+	err   error           // errCutShort, a failure of the lab, or why a scenario of the wallet has ended
 	calls int             // the required calls that the members have been told to make
+}
+
+// fail ends the script, unless err is nil or the script has already ended.
+func (d *driver) fail(err error) {
+	if d.err == nil {
+		d.err = err
+	}
 }
 
 // nextPhase begins the next phase.
@@ -111,9 +118,9 @@ func (d *driver) drop(name, dropped string, remaining int) {
 	d.expectView(name, remaining)
 }
 
-// injectFault injects a fault, and waits for the event that confirms it.
+// injectFault injects a fault, and waits for the event that confirms it. A pause begins at the answer to a heartbeat, with a fresh lease.
 func (d *driver) injectFault(name string, fault wholewire.Verb, confirmation wholewire.Kind) {
-	d.tell(name, wholewire.Command{Verb: fault})
+	d.tell(name, wholewire.Command{Verb: fault, Point: wholewire.AtAnswer})
 	d.expect(fmt.Sprintf("%s to be %s", name, confirmation), func(events wholelab.Events) bool {
 		return len(events.On(name).Of(confirmation)) > 0
 	})
@@ -135,14 +142,15 @@ func (d *driver) expect(goal string, done func(wholelab.Events) bool) {
 }
 
 // waitUpTo waits for at most limit, and reports whether the events of the current phase have satisfied done.
-func (d *driver) waitUpTo(limit time.Duration, done func(wholelab.Events) bool) (reached bool) {
+func (d *driver) waitUpTo(limit time.Duration, done func(wholelab.Events) bool) bool {
 	if d.err != nil {
 		return false
 	}
 	if _, events := d.record.Current(); done(events) {
 		return true
 	}
-	reached, d.err = d.watch(d.ctx, limit, done)
+	reached, err := d.watch(d.ctx, limit, done)
+	d.fail(err)
 	return reached
 }
 
@@ -165,8 +173,10 @@ func (d *driver) inspect() {
 	if errors.Is(d.err, errCutShort) {
 		d.err = nil
 	}
+	reports := func() int { return len(d.record.Events.Of(wholewire.Inspected)) }
+	want := reports() + len(d.live)
 	for name := range d.live {
 		d.tell(name, wholewire.Command{Verb: wholewire.Inspect})
 	}
-	d.expect("the members' reports", func(events wholelab.Events) bool { return len(events.Of(wholewire.Inspected)) == len(d.live) })
+	d.expect("the members' reports", func(wholelab.Events) bool { return reports() >= want })
 }

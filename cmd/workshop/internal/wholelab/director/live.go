@@ -12,20 +12,20 @@ import (
 )
 
 const (
-	// callGap is the time between two calls in the live cluster. The members take turns.
-	callGap = 300 * time.Millisecond
-	// liveTimeout bounds each of those calls. It covers two takeovers in a row.
-	liveTimeout = 30 * time.Second
+	// pollsPerTurn is the number of polls from one deposit to the next. The members take turns.
+	pollsPerTurn = 3
+	callGap      = pollsPerTurn * pollInterval
 	// strikeDelay is the time from freezing a host to killing it. Meanwhile, the next calls reach its actor or its mailbox.
 	strikeDelay = 2*callGap + pollInterval
 )
 
-// A liveCluster is the ending of the parts lab. Its members keep calling the watched identity, and the learner chooses the faults.
+// A liveCluster is the ending of the parts lab. Ada keeps depositing through its members, and the learner chooses the faults.
 type liveCluster struct {
 	*cluster
 
 	state *wholelab.Live
 	turn  int // the index of the member that had the last turn to call
+	polls int
 
 	target     string               // the host that is about to be killed or paused, or ""
 	killAt     time.Time            // zero unless target is to be killed
@@ -34,7 +34,7 @@ type liveCluster struct {
 
 // playLive runs the live cluster until ctx is done or a member ends by itself. It reports the board after every poll.
 func playLive(ctx context.Context, consul string, members wholelab.Programs, actions <-chan wholelab.Action, output *json.Encoder) error {
-	c, err := newCluster(ctx, consul, script{kinds: onlyUsers}.command(members, "live"), partsPlace)
+	c, err := newCluster(ctx, consul, script{kinds: onlyWallets}.command(members, "live"), partsPlace)
 	if err != nil {
 		return err
 	}
@@ -47,18 +47,17 @@ func playLive(ctx context.Context, consul string, members wholelab.Programs, act
 		}
 	}
 
-	polls, calls := time.Tick(pollInterval), time.Tick(callGap)
+	polls := time.Tick(pollInterval)
 	for err == nil {
 		select {
 		case <-ctx.Done():
 			err = context.Cause(ctx)
 		case action := <-actions:
 			err = l.act(ctx, action)
-		case <-calls:
-			l.call()
 		case <-polls:
 			l.finishActions()
 			if err = l.update(); err == nil {
+				l.request()
 				err = output.Encode(l.state.Board)
 			}
 		}
@@ -80,16 +79,38 @@ func (l *liveCluster) update() error {
 	return nil
 }
 
-// call makes the next member call, unless it is down.
-func (l *liveCluster) call() {
-	l.turn = (l.turn + 1) % len(l.state.Rows)
-	if l.state.Rows[l.turn].Name == l.target { // its call would die with it, and the learner would never see the outcome
+// request makes a deposit in the first poll of a turn, and reads the stored balance in the last, when that deposit has usually ended.
+func (l *liveCluster) request() {
+	l.polls++
+	switch l.polls % pollsPerTurn {
+	case 0:
+		if caller := l.nextCaller(); caller != "" {
+			if deposit, ok := l.state.Deposit(caller); ok {
+				l.live[caller].Send(deposit)
+			}
+		}
+	case pollsPerTurn - 1:
+		if reader := l.state.Rows[l.turn].Name; l.mayCall(reader) {
+			l.live[reader].Send(l.state.Reload())
+		}
+	}
+}
+
+// nextCaller passes the turn to the next member that may call, and returns its name, or "".
+func (l *liveCluster) nextCaller() string {
+	for range l.state.Rows {
 		l.turn = (l.turn + 1) % len(l.state.Rows)
+		if name := l.state.Rows[l.turn].Name; l.mayCall(name) {
+			return name
+		}
 	}
-	row := l.state.Rows[l.turn]
-	if m := l.live[row.Name]; m != nil && (row.State == wholelab.Running || row.State == wholelab.Awake) {
-		m.Send(wholewire.Command{Verb: wholewire.Call, IDs: []string{watched}, Timeout: liveTimeout})
-	}
+	return ""
+}
+
+// mayCall reports whether a member is up and not the target, whose call would die with it before the learner saw the outcome.
+func (l *liveCluster) mayCall(name string) bool {
+	state := l.state.Row(name).State
+	return l.live[name] != nil && name != l.target && (state == wholelab.Running || state == wholelab.Awake)
 }
 
 // act begins an action.
@@ -102,13 +123,13 @@ func (l *liveCluster) act(ctx context.Context, action wholelab.Action) error {
 	switch {
 	case l.target != "": // the previous action is under way
 	case host == "":
-		l.state.Tell(time.Now(), "%s has no host to %s at the moment.", watched, action)
+		l.state.Tell(time.Now(), "%s has no host to %s at the moment.", wholewire.Wallet, action)
 	case action == wholelab.KillHost:
 		l.target, l.killAt = host, time.Now().Add(strikeDelay)
 		l.live[host].Send(wholewire.Command{Verb: wholewire.Freeze})
 	case action == wholelab.PauseHost:
 		l.target = host
-		l.live[host].Send(wholewire.Command{Verb: wholewire.Pause})
+		l.live[host].Send(wholewire.Command{Verb: wholewire.Pause, Point: wholewire.AtAnswer})
 	}
 	return nil
 }

@@ -1,5 +1,8 @@
-// Command director starts Consul, and plays the scenes of Whole cluster's lab or of the parts lab, or runs the live cluster.
+// Command director starts Consul, and plays the parts lab, its live cluster, the wallet lab or the lab of Whole cluster.
 // It contains none of the learner's code. Package labproc describes its input and output.
+//
+// A cluster (cluster.go) runs the members and records their events. A driver (driver.go) has the steps of a script, and
+// a client (client.go) adds Ada's requests to them.
 package main
 
 import (
@@ -17,25 +20,29 @@ func main() { labproc.MainWithCommands(run) }
 
 func run(ctx context.Context, o wholelab.Options, actions <-chan wholelab.Action, output *json.Encoder) error {
 	return labconsul.Serve(ctx, o.Consul, o.Images, output, func(ctx context.Context, consul *labconsul.Consul) error {
-		if o.Live != "" {
+		self, err := os.Executable()
+		if err != nil {
+			return err
+		}
+		besideSelf := wholelab.Programs(filepath.Dir(self))
+
+		switch {
+		case o.Live != "":
 			return playLive(ctx, consul.Address, o.Live, actions, output)
-		}
-		if o.PartScenes != nil {
+		case o.PartScenes != nil:
 			return playParts(ctx, consul.Address, o.PartScenes, output)
+		case o.Wallet != nil:
+			return playWallet(ctx, consul, besideSelf, *o.Wallet, output)
 		}
-		return playWhole(ctx, consul.Address, output)
+		return playWhole(ctx, consul.Address, besideSelf, output)
 	})
 }
 
-func playWhole(ctx context.Context, consul string, output *json.Encoder) error {
-	self, err := os.Executable()
-	if err != nil {
-		return err
+func playWhole(ctx context.Context, consul string, programs wholelab.Programs, output *json.Encoder) error {
+	command := func(_, address string) []string {
+		return []string{programs.Path("wholenode"), "-listen", address, "123"}
 	}
-	besideSelf := func(string) (wholelab.Programs, []string) {
-		return wholelab.Programs(filepath.Dir(self)), []string{"123"}
-	}
-	c, err := newCluster(ctx, consul, besideSelf, wholePlace)
+	c, err := newCluster(ctx, consul, command, wholePlace)
 	if err != nil {
 		return err
 	}

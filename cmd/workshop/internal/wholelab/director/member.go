@@ -1,8 +1,8 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
-	"io"
 	"regexp"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/labproc"
@@ -10,24 +10,26 @@ import (
 )
 
 var (
-	// wholePlace and partsPlace match a place in the member of each lab, in a stack trace.
-	wholePlace = regexp.MustCompile(`chapters/chapter4/19_whole/[\w.-]+\.go:\d+`)
-	partsPlace = regexp.MustCompile(`chapters/chapter4/(\d\d_\w+|parts)/[^/]+\.go:\d+`)
+	// These match a place in the learner's code, in a stack trace. The last is for the wallet lab, and captures the exercise's number.
+	wholePlace    = regexp.MustCompile(`chapters/chapter4/19_whole/[\w.-]+\.go:\d+`)
+	partsPlace    = regexp.MustCompile(`chapters/chapter4/(\d\d_\w+|parts)/[^/]+\.go:\d+`)
+	exercisePlace = regexp.MustCompile(`chapters/chapter4/0?(\d+)_\w+/[^/]+\.go:\d+`)
 )
 
-// A member is one process of wholenode.
+// A member is one process of wholenode, or of the wallet lab's member.
 type member = labproc.Member[wholewire.Event]
 
-// advancePause begins the next step of the named member's pause, as package wholewire describes.
-func (c *cluster) advancePause(name string) {
-	_, _ = io.WriteString(c.live[name].Input, "\n") // the next poll finds a process that has ended
+// encode returns the value of a member's flag -scene.
+func encode(setup wholewire.Setup) string {
+	text, _ := json.Marshal(setup) //nolint:errchkjson // it has only strings and numbers
+	return string(text)
 }
 
 // recordEnd records why the named member's process has ended.
 func (c *cluster) recordEnd(name string, end labproc.End) {
 	r := &c.record
 	switch end.Cause {
-	case labproc.Crashed, labproc.Hung:
+	case labproc.Crashed:
 		r.Crash, r.Place = end.DescribeCrash(name), end.Place
 	case labproc.FailedOutside:
 		r.Trouble = fmt.Sprintf("%s crashed outside your code with %.200q.", name, end.Report)

@@ -28,7 +28,7 @@ func playParts(ctx context.Context, consul string, scenes []wholelab.PartScene, 
 	for i, scene := range scenes {
 		records[i] = make(chan wholelab.Record, 1)
 		playing.Go(func() {
-			if record, err := playUntilJudged(ctx, consul, scene); err != nil {
+			if record, err := playPart(ctx, consul, scene); err != nil {
 				cancel(err)
 			} else {
 				records[i] <- record
@@ -49,9 +49,18 @@ func playParts(ctx context.Context, consul string, scenes []wholelab.PartScene, 
 	return nil
 }
 
-func playUntilJudged(ctx context.Context, consul string, scene wholelab.PartScene) (record wholelab.Record, err error) {
+func playPart(ctx context.Context, consul string, scene wholelab.PartScene) (wholelab.Record, error) {
+	if scene.Part == wholelab.Wallet {
+		return playMoney(ctx, consul, scene)
+	}
+	return playUntilJudged(ctx, consul, scene, scripts[scene.Part], string(scene.Part))
+}
+
+// playUntilJudged plays a script for a scene, on clusters whose names begin with the given one.
+func playUntilJudged(ctx context.Context, consul string, scene wholelab.PartScene, s script, name string,
+) (record wholelab.Record, err error) {
 	for attempt := range attempts {
-		record, err = playOnce(ctx, consul, scene, fmt.Sprint(scene.Part, "/", attempt))
+		record, err = playOnce(ctx, consul, s.command(scene.Programs, fmt.Sprint(name, "/", attempt)), s.play)
 		if err != nil || wholelab.JudgePart(scene.Part, record).Outcome != labproc.Unjudged {
 			break
 		}
@@ -59,10 +68,9 @@ func playUntilJudged(ctx context.Context, consul string, scene wholelab.PartScen
 	return record, err
 }
 
-// playOnce plays a scene on a new cluster with the given name. It returns an error only if the lab itself has failed.
-func playOnce(ctx context.Context, consul string, scene wholelab.PartScene, name string) (wholelab.Record, error) {
-	script := scripts[scene.Part]
-	c, err := newCluster(ctx, consul, script.command(scene.Programs, name), partsPlace)
+// playOnce plays a script on a new cluster. It returns an error only if the lab itself has failed.
+func playOnce(ctx context.Context, consul string, members command, play func(*driver)) (wholelab.Record, error) {
+	c, err := newCluster(ctx, consul, members, partsPlace)
 	if err != nil {
 		return wholelab.Record{}, err
 	}
@@ -76,7 +84,7 @@ func playOnce(ctx context.Context, consul string, scene wholelab.PartScene, name
 
 	d := &driver{cluster: c, ctx: ctx}
 	d.begin(wholelab.Join, "")
-	script.play(d)
+	play(d)
 	d.inspect()
 	if errors.Is(d.err, errCutShort) {
 		d.err = nil
@@ -86,12 +94,11 @@ func playOnce(ctx context.Context, consul string, scene wholelab.PartScene, name
 
 // command returns the command of the script's members, in the cluster with the given name.
 func (s script) command(programs wholelab.Programs, cluster string) command {
-	return func(member string) (wholelab.Programs, []string) {
+	return func(member, address string) []string {
 		setup := s.setup
 		setup.Cluster = cluster
 		setup.Kinds = s.kinds[slices.Index(wholelab.Members, member)]
-		text, _ := json.Marshal(setup) //nolint:errchkjson // it has only strings and numbers
-		return programs, []string{"-scene", string(text)}
+		return []string{programs.Path("wholenode"), "-listen", address, "-scene", encode(setup)}
 	}
 }
 

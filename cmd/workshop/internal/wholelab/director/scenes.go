@@ -64,12 +64,12 @@ func (c *cluster) join(ctx context.Context, calls int, names ...string) error {
 
 // pause holds the host until it has been replaced, and then lets it make calls before it receives the new view.
 func (c *cluster) pause(ctx context.Context, host string) error {
-	c.advancePause(host)
+	c.live[host].Send(wholewire.Command{Verb: wholewire.Pause, Point: wholewire.AtOnce})
 	if err := c.settle(ctx, toSettle, allBut(host)); err != nil {
 		return err
 	}
 
-	c.advancePause(host)
+	c.live[host].Send(wholewire.Command{Verb: wholewire.Resume})
 	err := c.await(ctx, host+"'s calls to return", func(events wholelab.Events) bool {
 		resumed := events.Of(wholewire.Resumed)
 		calls := events.On(host).Of(wholewire.Called).After(resumed.Last().At.Add(awake))
@@ -79,7 +79,7 @@ func (c *cluster) pause(ctx context.Context, host string) error {
 		return err
 	}
 
-	c.advancePause(host)
+	c.live[host].Send(wholewire.Command{Verb: wholewire.Reconnect})
 	return c.await(ctx, host+" to rejoin", func(events wholelab.Events) bool {
 		return isSettled(events, toSettle, wholelab.Members)
 	})

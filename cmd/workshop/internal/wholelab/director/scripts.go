@@ -24,7 +24,8 @@ const (
 )
 
 var (
-	onlyUsers = [3][]string{{"user"}, {"user"}, {"user"}}
+	onlyUsers   = [3][]string{{"user"}, {"user"}, {"user"}}
+	onlyWallets = [3][]string{{"wallet"}, {"wallet"}, {"wallet"}}
 
 	scripts = map[wholelab.Part]script{
 		wholelab.Kinds: {

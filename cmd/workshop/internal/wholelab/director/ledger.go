@@ -30,6 +30,10 @@ func (l *ledger) acknowledge(amount int64) {
 	l.latest = amount
 }
 
+func (l *ledger) money() wallet.Money {
+	return wallet.Money{Acknowledged: l.total, Lost: l.lost, Doubled: l.doubled}
+}
+
 // audit checks a balance from the named member, and reports whether it shows new harm.
 func (l *ledger) audit(name string, balance int64) (harmed bool) {
 	mismatch := fmt.Sprintf("Ada has deposited $%d, but %s reports $%d.", l.total, name, balance)

@@ -1,4 +1,5 @@
-package walletlab
+// Package consulstore keeps the state of your Wallet in Consul, for the parts lab and the wallet lab.
+package consulstore
 
 import (
 	"context"
@@ -31,7 +32,7 @@ func (s Store) Load(ctx context.Context) (wallet.State, error) {
 func (s Store) Save(ctx context.Context, state wallet.State) error {
 	value, err := json.Marshal(state)
 	if err != nil {
-		return fmt.Errorf("walletlab: encode %s: %w", s.Key, err)
+		return fmt.Errorf("consulstore: encode %s: %w", s.Key, err)
 	}
 	next, err := s.decode(value) // Accept must see only the fields that will be stored
 	if err != nil {
@@ -48,7 +49,7 @@ func (s Store) Save(ctx context.Context, state wallet.State) error {
 		pair := &api.KVPair{Key: s.Key, Value: value, ModifyIndex: index}
 		swapped, _, err := s.Consul.KV().CAS(pair, new(api.WriteOptions).WithContext(ctx))
 		if err != nil {
-			return fmt.Errorf("walletlab: write %s: %w", s.Key, err)
+			return fmt.Errorf("consulstore: write %s: %w", s.Key, err)
 		}
 		if swapped {
 			return nil
@@ -65,7 +66,7 @@ func (s Store) read(ctx context.Context) (state wallet.State, index uint64, err 
 	options := &api.QueryOptions{RequireConsistent: true}
 	pair, _, err := s.Consul.KV().Get(s.Key, options.WithContext(ctx))
 	if err != nil {
-		return wallet.State{}, 0, fmt.Errorf("walletlab: read %s: %w", s.Key, err)
+		return wallet.State{}, 0, fmt.Errorf("consulstore: read %s: %w", s.Key, err)
 	}
 	if pair == nil {
 		return wallet.State{}, 0, nil
@@ -77,7 +78,7 @@ func (s Store) read(ctx context.Context) (state wallet.State, index uint64, err 
 func (s Store) decode(value []byte) (wallet.State, error) {
 	var state wallet.State
 	if err := json.Unmarshal(value, &state); err != nil {
-		return wallet.State{}, fmt.Errorf("walletlab: decode %s: %w", s.Key, err)
+		return wallet.State{}, fmt.Errorf("consulstore: decode %s: %w", s.Key, err)
 	}
 	return state, nil
 }

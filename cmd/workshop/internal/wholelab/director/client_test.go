@@ -1,44 +1,43 @@
 package main
 
 import (
-	"context"
 	"encoding/json"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/wallet"
-	"github.com/protocluster/workshop/cmd/workshop/internal/wallet/wire"
+	"github.com/protocluster/workshop/cmd/workshop/internal/wholelab"
+	"github.com/protocluster/workshop/internal/process"
+	"github.com/protocluster/workshop/internal/wholewire"
 )
 
 // A refuser is the input of a member that refuses every request.
 type refuser struct {
-	member  *member
+	cluster *cluster
 	healthy bool
 }
 
 func (r refuser) Write(p []byte) (int, error) {
-	var c wire.Command
+	var c wholewire.Command
 	err := json.Unmarshal(p, &c)
-	r.member.replies[c.Call] = wire.Event{Kind: wire.Reply, Error: "not serving", Refused: true, Healthy: r.healthy}
+	r.cluster.receive(wholewire.Event{Kind: wholewire.Replied, Request: c.Request, Error: "not serving", Refused: true, Healthy: r.healthy})
 	return len(p), err
 }
 
 // refusedBy returns the error that ends a scenario in which all members refuse.
 func refusedBy(t *testing.T, healthy ...bool) (err error) {
 	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithTimeoutCause(t.Context(), time.Minute, errTimeout)
-		defer cancel()
-		c := &client{cluster: newCluster(nil, wallet.Kill, wallet.Options{})}
+		members := &cluster{live: map[string]*member{}}
 		for i, healthy := range healthy {
-			m := &member{name: names[i], replies: map[int]wire.Event{}}
-			m.Input = refuser{m, healthy}
-			c.live = append(c.live, m)
+			members.live[wholelab.Members[i]] = &member{Input: refuser{members, healthy}, Process: new(process.Process)}
 		}
-		kill(ctx, c)
+		members.begin(wholelab.Trial, "")
+
+		c := newClient(&driver{cluster: members, ctx: t.Context()}, wholelab.Members...)
+		kill(c)
 		assert.Empty(t, c.ledger.list())
 		err = c.err
 	})

@@ -1,4 +1,4 @@
-package main
+package labmember
 
 import (
 	"strings"
@@ -11,7 +11,7 @@ import (
 	"github.com/protocluster/workshop/internal/wholewire"
 )
 
-func TestReporter_ReportsAStallBeforeTheEventThatItDelayed(t *testing.T) {
+func TestProcess_ReportsAStallBeforeTheEventThatItDelayed(t *testing.T) {
 	const stalledFirst = `^.*"stalled".*"Length":5000000000}\n.*"answered".*\n$`
 	synctest.Test(t, func(t *testing.T) {
 		for gap, want := range map[time.Duration]string{
@@ -20,8 +20,8 @@ func TestReporter_ReportsAStallBeforeTheEventThatItDelayed(t *testing.T) {
 			-5 * time.Second: stalledFirst, // the clock was set back
 		} {
 			var out strings.Builder
-			r := &reporter{member: "n1", out: &out, running: time.Now().Add(-gap)}
-			r.report(wholewire.Event{Kind: wholewire.Answered})
+			p := &Process{Name: "n1", out: &out, running: time.Now().Add(-gap)}
+			p.Report(wholewire.Event{Kind: wholewire.Answered})
 			assert.Regexp(t, want, out.String(), "after %v", gap)
 		}
 	})
