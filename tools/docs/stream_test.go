@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// TestStreamReader runs testdata/stream_test.go against the follow function in the streams guide.
+// TestStreamReader runs testdata/stream_test.go against the follow function and the presence recipe in the streams guide.
 func TestStreamReader(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds and tests the code of a guide")
@@ -20,7 +20,7 @@ func TestStreamReader(t *testing.T) {
 	}
 	source := readFile(t, "testdata/stream_test.go")
 	for _, f := range parse("streams.md", string(readFile(t, filepath.Join(root, "docs/guides/streams.md")))).fences {
-		if strings.HasPrefix(f.text, "func follow(") {
+		if strings.HasPrefix(f.text, "func follow(") || strings.HasPrefix(f.text, "const grace ") {
 			source = append(source, f.text...)
 		}
 	}

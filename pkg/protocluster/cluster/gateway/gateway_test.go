@@ -233,7 +233,7 @@ func TestRegister_Streams(t *testing.T) {
 		assert.ErrorIs(t, err, io.EOF, "the grain closed the stream")
 
 		slow := watch("slow")
-		for range 200 { // enough to overflow every buffer on the path
+		for range 400 { // enough to overflow every buffer on the path
 			add("slow", strings.Repeat("x", 8<<10))
 		}
 		read := 0

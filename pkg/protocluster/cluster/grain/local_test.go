@@ -52,7 +52,7 @@ func TestLocalStream_BacklogExtendsTheBufferUntilItIsRead(t *testing.T) {
 					break
 				}
 			}
-			assert.InDelta(t, 80, room, 1, "after %d messages", read)
+			assert.InDelta(t, 80+4096, room, 1, "after %d messages", read)
 		}, withBacklog(backlog, &stream))
 	}
 }
