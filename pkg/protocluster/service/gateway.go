@@ -53,7 +53,7 @@ func (c *gatewayConfig) flags(flags *flag.FlagSet, maxBytes uint) {
 	flags.UintVar(&c.maxStreams, maxStreamsFlag, 12_000, "maximum `number` of open streams on each of -gateway and -api; "+
 		"0 counts them as calls")
 	flags.DurationVar(&c.writeTimeout, "gateway-write-timeout", time.Minute, "`duration` after which a stream or an HTTP reply ends "+
-		"if its caller has stopped reading")
+		"if its caller has stopped reading or lost its network")
 	flags.UintVar(&c.maxBytes, "gateway-max-bytes", maxBytes, "maximum size of a request to -gateway or -api, in `bytes`")
 }
 

@@ -133,7 +133,9 @@ type excessKey struct{}
 
 // watchConnections makes the server of a port report its idle connections, and mark the requests of those without a place.
 func watchConnections(server *http.Server) {
+	base := server.ConnContext
 	server.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {
+		ctx = base(ctx, conn)
 		if connectionOf(conn).isExcess {
 			return context.WithValue(ctx, excessKey{}, true)
 		}

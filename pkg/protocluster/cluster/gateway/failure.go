@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
@@ -48,6 +49,14 @@ func temporary(cause error) bool {
 		return false
 	}
 	return lost(cause)
+}
+
+// metFailedStart reports whether the called grain has failed to start during a call. The last attempt may just have timed out.
+func metFailedStart(err error) bool {
+	if request, ok := errors.AsType[*cluster.RequestError](err); ok {
+		return slices.ContainsFunc(request.Attempts, func(a cluster.Attempt) bool { return startFailure(a.Err) != nil })
+	}
+	return startFailure(err) != nil
 }
 
 // startFailure returns the reason why the called grain could not start, or nil if that is not why the

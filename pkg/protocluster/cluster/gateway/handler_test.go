@@ -89,7 +89,7 @@ func TestNewHandler(t *testing.T) {
 			{`POST Add {"note":"header"}`, "Tenant: acme", 200, false, `"acme|"`},
 			{`POST Add {"note":"deadline"}`, "Connect-Timeout-Ms: 7000", 200, false, `"7s"`},
 			{`POST Add {"note":"hang"}`, "A: b", 504, false, "deadline_exceeded"},
-			{`POST Add {"note":"hang"}`, "A: b", 504, false, "Connect-Timeout-Ms), or raise the default with cluster.WithRequestTimeout"},
+			{`POST Add {"note":"hang"}`, "A: b", 504, false, "set a deadline (over HTTP, with the header Connect-Timeout-Ms)"},
 			{`POST Add {"note":"hang"}`, "Connect-Timeout-Ms: 200", 504, false, "the call may have taken effect (error ID"},
 			{`POST Add {"note":"hang"}`, "Connect-Timeout-Ms: 200", 504, false, "deadline_exceeded"},
 			{`POST Add {"note":"status"}`, "A: b", 429, false, `{"code":"resource_exhausted","message":"counter is full"}`},

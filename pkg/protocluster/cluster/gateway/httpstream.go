@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"net"
 	"net/http"
 	"strconv"
 	"time"
@@ -19,6 +20,13 @@ const (
 // serveStream serves a streaming method, whose request is body. Hijacking the connection would save memory, but middleware and
 // http.Server.Shutdown would lose the stream.
 func (h *handler) serveStream(w *timed.Writer, r *http.Request, body []byte, next http.Handler) {
+	if conn, ok := r.Context().Value(connKey{}).(net.Conn); ok {
+		limitUnacknowledged(conn, h.limits.WriteTimeout) // heartbeats alone never fill the buffers, so no write would time out
+		if r.ProtoMajor == 1 {
+			defer limitUnacknowledged(conn, 0) // the next request may be for a route whose caller can pause for longer
+		}
+	}
+
 	spread := time.Duration(inspect.Of(h.gateway.node).Gateways.Streams.Load()) * spreadPerStream
 	w.Header().Set(spreadHeader, strconv.FormatInt(spread.Milliseconds(), 10))
 	w.Header().Set("X-Accel-Buffering", "no") // by default, nginx holds messages until its buffer is full

@@ -53,7 +53,7 @@ var explanations = [...]struct {
 	{grains.ErrIndexNotReady, codes.Unavailable, "the index is not ready; retry the call"},
 	{actor.ErrOverloaded, codes.ResourceExhausted, "the grain is overloaded; retry with backoff"},
 	{remote.ErrTooLarge, codes.ResourceExhausted, "the request or its headers are too large for the cluster"},
-	{grain.ErrBehind, codes.ResourceExhausted, "the stream's reader is too slow; call the method again to resume"},
+	{grain.ErrBehind, codes.ResourceExhausted, "the stream's reader has fallen too far behind; call the method again to resume"},
 	{grain.ErrNoMethod, codes.Unimplemented, "the grain has no such method; its member may have an older version of the service"},
 }
 
@@ -77,14 +77,14 @@ func (g *gateway) statusOf(ctx context.Context, err error) error {
 }
 
 const timeoutAdvice = "; it had no deadline, so the default timeout applied; for more time, set a deadline " +
-	"(over HTTP, with the header Connect-Timeout-Ms), or raise the default with cluster.WithRequestTimeout"
+	"(over HTTP, with the header Connect-Timeout-Ms)"
 
-// stillWaiting reports whether a call that has timed out was waiting for its grain. Otherwise, no member could serve it, or the
-// timeout is one that the grain, an interceptor or the store has reported.
+// stillWaiting reports whether a call that has timed out was waiting for its grain. Otherwise, no member could serve it, the grain
+// could not start, or the timeout is one that the grain, an interceptor or the store has reported.
 func (g *gateway) stillWaiting(err error) bool {
 	_, replied := errors.AsType[*actor.ReplyError](err)
 	_, noHost := errors.AsType[*cluster.NoHostError](err)
-	return !replied && !noHost && startFailure(err) == nil && !wire.StoreFailed(err) && g.node.Ready() == nil
+	return !replied && !noHost && !metFailedStart(err) && !wire.StoreFailed(err) && g.node.Ready() == nil
 }
 
 // hasDefaultTimeout reports whether ctx belongs to a call of a method whose caller has set no deadline.
@@ -174,6 +174,8 @@ func (g *gateway) summarize(ctx context.Context, err error) string {
 	switch unknown := errors.Is(err, actor.ErrUnknownOutcome); {
 	case interrupted(err) && lost(err):
 		return interruptedMessage
+	case unknown && metFailedStart(err):
+		return "the grain could not start again, and an earlier attempt may have taken effect"
 	case unknown && g.isReadOnly(ctx):
 		return "the read-only call got no reply"
 	case unknown:

@@ -211,3 +211,18 @@ func TestHangUp_IsNoError(t *testing.T) {
 		}
 	}, testkit.WithKinds(counters()), testkit.WithClusterLogger(slog.New(slog.NewTextHandler(log, nil))))
 }
+
+func TestStream_EndsWhenItsGRPCCallerVanishes(t *testing.T) {
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		s := &stage{node: c.Node(0).Cluster}
+		s.serveGRPC(t, c, gateway.Limits{})
+		require.True(t, s.watch())
+		testkit.Advance(10 * time.Minute)
+		require.EqualValues(t, 1, s.counts().Streams.Load(), "a caller that is only silent must keep its stream")
+
+		c.Network.Isolate("outside")
+		defer c.Network.HealAll()
+		testkit.Advance(61 * time.Second)
+		assert.Zero(t, s.counts().Streams.Load())
+	}, testkit.WithKinds(counters()))
+}
