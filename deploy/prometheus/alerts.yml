@@ -71,7 +71,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: More than 5% of requests in {{ $labels.job }} are failing.
-          description: This includes errors that actors return.
+          description: This includes errors that actors return, but not their refusals of bad requests.
 
       - alert: ProtoclusterInvariantViolated
         expr: protocluster_violations_total > 0

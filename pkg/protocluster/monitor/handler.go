@@ -18,8 +18,8 @@ import (
 // Config configures a [Handler]. The zero value is valid.
 type Config struct {
 	// Gatherer is the source for /metrics, such as your own registry with [NewCollector]
-	// registered in it. If it is nil, /metrics serves the node's metrics and the standard
-	// Go and process metrics.
+	// registered in it. If it is nil, /metrics serves the node's metrics and those in
+	// Prometheus's default registry, which include the standard Go and process metrics.
 	Gatherer prometheus.Gatherer
 	// TLS is the configuration that the node passes to remote.WithTLS. If it is set,
 	// /metrics includes member_certificate_expiry_timestamp_seconds.
@@ -35,9 +35,8 @@ func Handler(node *cluster.Cluster, config Config) http.Handler {
 	metrics := config.Gatherer
 	if metrics == nil {
 		registry := prometheus.NewRegistry()
-		registry.MustRegister(NewCollector(node), collectors.NewGoCollector(), collectors.NewBuildInfoCollector(),
-			collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-		metrics = registry
+		registry.MustRegister(NewCollector(node), collectors.NewBuildInfoCollector())
+		metrics = prometheus.Gatherers{registry, prometheus.DefaultGatherer} // if both have a series, the first one is served
 	}
 	if config.TLS != nil {
 		registry := prometheus.NewRegistry()

@@ -116,7 +116,7 @@ func activations(now *scrapeState) map[string]float64 {
 func messageMetrics() []metric {
 	return []metric{
 		{name: "request_failures_total",
-			help: "Requests made by this node that failed, including errors returned by actors.", counter: true,
+			help: "Requests made by this node that failed, including errors returned by actors, other than refusals.", counter: true,
 			values: func(now *scrapeState) map[string]float64 { return one(now.stats.Failures) }},
 		{name: "kind_request_failures_total",
 			help: "Failed requests by target kind. The empty kind " +

@@ -36,10 +36,9 @@ type KindCalls struct {
 // Known counts a successful call that used a cached PID.
 func (k *KindCalls) Known(kind string, took time.Duration) { k.of(kind, true).Known(took) }
 
-// End counts a call that started at began and ends now. It takes a pointer to the error
-// so that it can be deferred.
-func (k *KindCalls) End(kind string, began time.Time, err *error) {
-	k.of(kind, *err == nil).End(began, *err)
+// End counts a call that started at began and ends now with err, which may be nil.
+func (k *KindCalls) End(kind string, began time.Time, err error) {
+	k.of(kind, err == nil).End(began, err)
 }
 
 // of returns the counters for kind. A new kind gets its own counters only if the call
