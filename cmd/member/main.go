@@ -14,6 +14,9 @@ import (
 	"github.com/protocluster/workshop/cmd/internal/ledger"
 	"github.com/protocluster/workshop/internal/program"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	_ "github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul"
+	_ "github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/etcd"
+	_ "github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/kubernetes"
 	"github.com/protocluster/workshop/pkg/protocluster/service"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 )

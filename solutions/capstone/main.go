@@ -11,6 +11,7 @@ import (
 	"github.com/protocluster/workshop/chapters/capstone/theater"
 	"github.com/protocluster/workshop/chapters/capstone/web"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	_ "github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul" // for the lab
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/service"
 	"github.com/protocluster/workshop/pkg/protocluster/state"

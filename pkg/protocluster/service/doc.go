@@ -14,6 +14,10 @@
 // needs TLS, and -api and -gateway need an authenticator, an authorizer, or client certificates from
 // -gateway-ca. The flag -insecure, or [remote.WithInsecure] in [WithRemote], turns these checks off.
 //
+// The providers consul, etcd and kubernetes are linked only if the program imports their packages:
+//
+//	import _ "github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/consul"
+//
 // The -api port serves only the grains and the handlers from [WithPublicRoutes]. Probes and metrics
 // (-http), the dashboard (-dashboard) and gRPC (-gateway) have their own ports, which are off
 // by default. Admin commands use the member port (-address). Run a service with -help to list

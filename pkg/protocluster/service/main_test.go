@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/protocluster/workshop/internal/testenv"
+	_ "github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/etcd"
+	_ "github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/kubernetes"
 )
 
 // copyVariable makes the test binary run as a copy of a service.

@@ -28,7 +28,7 @@ func run(ctx context.Context, c *config, signals <-chan os.Signal, out io.Writer
 	logger := system.Logger() // never blocks
 	c.tls.logger = logger
 	c.warn(logger, os.Environ())
-	if err := c.checkVariables(); err != nil {
+	if err := errors.Join(c.checkVariables(), c.provider.checkImport()); err != nil {
 		return err
 	}
 	closeStore, err := c.openStore(ctx, logger)
