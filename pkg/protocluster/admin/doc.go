@@ -1,6 +1,6 @@
 // Package admin implements a command line for operating a cluster. It lists members, warnings,
-// schedules, reminders and the busiest identities, finds and inspects identities, drains a member, retries
-// and drops posted calls, and pauses background work.
+// schedules, reminders and the busiest identities, finds, inspects and deactivates identities, drains a member,
+// retries and drops posted calls, and pauses background work.
 //
 // Call [Run] from your own program to add these commands to it:
 //
@@ -18,7 +18,7 @@
 // With TLS that requires a client certificate, and with dashboard.ReporterConfig.Token it also
 // requires the token.
 //
-// The commands drain, retry, drop, pause, resume, inspect, kinds, list and calls require the token, if one is
+// The commands drain, deactivate, retry, drop, pause, resume, inspect, kinds, list and calls require the token, if one is
 // set. Otherwise they require a member's certificate or, without TLS, a loopback connection to each member
 // involved. The commands hot, schedules, work and parked require the same, unless
 // dashboard.ReporterConfig.Names is set and no token is. State, events and requests always

@@ -20,10 +20,23 @@ type Status struct {
 	Discarded time.Time    // when the latest of the discarded failures happened
 }
 
+// StaleFailure is the age from which a failed start is reported in the past tense. It exceeds the longest backoff.
+const StaleFailure = 2 * time.Minute
+
+// Activations gives operators access to the activations of a node.
+type Activations interface {
+	// Status describes id.
+	Status(id Identity) Status
+	// FailingKinds returns the sorted kinds that have an identity whose latest start has failed, less than StaleFailure ago.
+	FailingKinds() []string
+	// Deactivate stops the activation of id as a move would, and waits until it has stopped or ctx is done.
+	Deactivate(ctx context.Context, id Identity) error
+}
+
 // StatusOf returns the status of id, which is zero until the node has started.
 func (n *Node) StatusOf(id Identity) Status {
-	if status := n.Status.Load(); status != nil {
-		return (*status)(id)
+	if a := n.Activations.Load(); a != nil {
+		return (*a).Status(id)
 	}
 	return Status{}
 }

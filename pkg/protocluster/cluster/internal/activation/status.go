@@ -2,7 +2,9 @@ package activation
 
 import (
 	"cmp"
+	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -97,7 +99,31 @@ func (u *unstarted) of(id Identity) (s inspect.Status) {
 	return s
 }
 
-// Status describes id for an operator.
+// FailingKinds implements inspect.Activations.
+func (t *Table) FailingKinds() (kinds []string) {
+	u, since := &t.Failures.unstarted, time.Now().Add(-inspect.StaleFailure)
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	for _, generation := range []map[Identity]inspect.StartFailure{u.newer, u.older} {
+		for id, f := range generation {
+			if f.Last.After(since) && !slices.Contains(kinds, id.Kind) {
+				kinds = append(kinds, id.Kind)
+			}
+		}
+	}
+	slices.Sort(kinds)
+	return kinds
+}
+
+// Deactivate implements inspect.Activations.
+func (t *Table) Deactivate(ctx context.Context, id inspect.Identity) error {
+	if a := t.get(Identity(id)); a != nil && !t.Finish(ctx, []*Activation{a}) {
+		return ctx.Err()
+	}
+	return nil
+}
+
+// Status implements inspect.Activations.
 func (t *Table) Status(id inspect.Identity) inspect.Status {
 	s := t.Failures.unstarted.of(Identity(id))
 	if k := t.Kinds[id.Kind]; k != nil {

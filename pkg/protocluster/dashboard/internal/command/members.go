@@ -35,6 +35,8 @@ type memberRow struct {
 	Lease      *float64          `json:"leaseSeconds,omitempty"` // time remaining; nil if the cluster has no leases
 	Age        float64           `json:"ageSeconds"`
 	Version    string            `json:"version"`
+
+	hidesFailedStarts bool
 }
 
 func (c *Commands) listMembers(now *survey.Snapshot) result {
@@ -47,7 +49,7 @@ func (c *Commands) listMembers(now *survey.Snapshot) result {
 		of := memberRow{
 			Name: m.Name, ID: m.ID, Address: m.Address, Status: m.Status, Answers: m.Answers, Ready: m.Answers && m.Unready == "",
 			Why: cmp.Or(m.Unready, m.Trouble), Identities: m.Identities, Kinds: map[string]uint64{}, Pressure: loads[m.ID].Pressure,
-			Age: m.Age.Seconds(), Version: m.Version,
+			Age: m.Age.Seconds(), Version: m.Version, hidesFailedStarts: m.FailedStarts == nil,
 		}
 		maps.Copy(of.Kinds, m.Kinds)
 		if m.Leases {
@@ -74,6 +76,9 @@ func (r *memberList) String() string {
 			fmt.Fprintf(w, "%s\t%s\t%s, not responding\t?\t?\t?\t?\t?\n", m.Name, m.Address, state)
 			notes = append(notes, fmt.Sprintf("%s is not responding: %s", m.Name, m.Why))
 			continue
+		}
+		if m.hidesFailedStarts {
+			notes = append(notes, m.Name+" runs an older version, which doesn't report identities that can't start.")
 		}
 		if !m.Ready && m.Why != "" {
 			state += ", not ready"

@@ -25,13 +25,22 @@ type location struct {
 
 // where locates an identity and explains why it is there.
 func (c *Commands) where(ctx context.Context, now *survey.Snapshot, about string) (result, error) {
-	id, err := cluster.ParseIdentity(about)
-	if err != nil || len(about) > display.MaxQueryBytes {
-		return nil, status.Errorf(codes.InvalidArgument, "invalid identity %.100q; use the form kind/identity, such as user/123", about)
+	id, err := c.parseIdentity(ctx, about)
+	if err != nil {
+		return nil, err
 	}
-	id.Kind = c.resolve(ctx, id.Kind)
 	found, _ := c.locate(ctx, now, id)
 	return found, nil
+}
+
+// parseIdentity parses KIND/IDENTITY, where KIND may be the current name of a renamed service.
+func (c *Commands) parseIdentity(ctx context.Context, about string) (cluster.Identity, error) {
+	id, err := cluster.ParseIdentity(about)
+	if err != nil || len(about) > display.MaxQueryBytes {
+		return id, status.Errorf(codes.InvalidArgument, "invalid identity %.100q; use the form kind/identity, such as user/123", about)
+	}
+	id.Kind = c.resolve(ctx, id.Kind)
+	return id, nil
 }
 
 func (c *Commands) locate(ctx context.Context, now *survey.Snapshot, id cluster.Identity) (*location, *survey.Sighting) {

@@ -23,6 +23,7 @@ type backlog struct {
 	parked                            uint64
 	paused                            string // names the kinds and methods
 	workProblem, workBacklog          string // see work.Summarize
+	failingKinds                      string // those with an identity that can't start
 }
 
 func newBacklog(r *dashboardpb.ReportReply) backlog {
@@ -30,6 +31,7 @@ func newBacklog(r *dashboardpb.ReportReply) backlog {
 		stateOut: time.Duration(r.GetStateOut()), queueWait: time.Duration(r.GetQueueWait()),
 		reminderLag: time.Duration(r.GetReminderLag()), outboxAge: time.Duration(r.GetOutboxAge()), parked: r.GetParked(),
 		paused: display.JoinFew(r.GetPaused()), workProblem: r.GetWorkProblem(), workBacklog: r.GetWorkBacklog(),
+		failingKinds: display.JoinFew(r.GetFailedStarts().GetKinds()),
 	}
 }
 
@@ -39,6 +41,7 @@ func (b backlog) max(o backlog) backlog {
 		stateOut: max(b.stateOut, o.stateOut), queueWait: max(b.queueWait, o.queueWait),
 		reminderLag: max(b.reminderLag, o.reminderLag), outboxAge: max(b.outboxAge, o.outboxAge), parked: max(b.parked, o.parked),
 		paused: max(b.paused, o.paused), workProblem: max(b.workProblem, o.workProblem), workBacklog: max(b.workBacklog, o.workBacklog),
+		failingKinds: max(b.failingKinds, o.failingKinds),
 	}
 }
 
@@ -61,6 +64,8 @@ func (b backlog) problem(last Point) string {
 		return "State store failing for " + display.Roughly(b.stateOut) + ": actors cannot load or save their state"
 	case last.Shed > 0:
 		return "Overloaded: " + display.Number(last.Shed, "message", "messages") + " rejected in the last second"
+	case b.failingKinds != "":
+		return "Identities of kind " + b.failingKinds + " have failed to start; see the admin commands failures and inspect"
 	case last.Failing() >= failureThreshold:
 		return fmt.Sprintf("%.0f%% of requests are failing", last.Failing())
 	case last.SaveLatency >= SlowThreshold:

@@ -11,6 +11,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
 // Member describes one member.
@@ -43,6 +44,8 @@ type Member struct {
 	StoreOut   int64             `json:"storeOut"` // milliseconds for which the view store has been unreachable
 	StateOut   int64             `json:"stateOut"` // milliseconds for which state store calls have been failing
 	Sample     uint64            `json:"sample"`   // changes whenever its dots do
+
+	FailedStarts *dashboardpb.FailedStarts `json:"-"` // nil if it doesn't report them
 
 	backlog   backlog
 	Databases bool `json:"-"` // it can list and retry outbox messages
@@ -77,6 +80,7 @@ func NewMember(address string, in cluster.Member, s Response, now time.Time) Mem
 	m.Lapses, m.Evictions, m.Violations = r.GetLapses(), r.GetEvictions(), r.GetViolations()
 	m.StoreOut = time.Duration(r.GetStoreOut()).Milliseconds()
 	m.backlog, m.Databases = newBacklog(r), r.GetDatabases()
+	m.FailedStarts = r.GetFailedStarts()
 	m.StateOut = m.backlog.stateOut.Milliseconds()
 	m.Unready, m.Version, m.Age = r.GetUnready(), r.GetVersion(), time.Duration(r.GetAge())
 	return m

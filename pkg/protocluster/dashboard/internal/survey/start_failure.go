@@ -6,10 +6,11 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
 )
 
-// StaleFailure is the age from which a failed start is reported in the past tense. It exceeds the longest backoff.
-const StaleFailure = 2 * time.Minute
+// StaleFailure is the age from which a failed start is reported in the past tense.
+const StaleFailure = inspect.StaleFailure
 
 // PastFailures is how long a failed start, a failed save or a panic is mentioned at all.
 const PastFailures = 10 * time.Minute

@@ -163,20 +163,21 @@ type ReportReply struct {
 	StoreAge      int64                  `protobuf:"varint,33,opt,name=store_age,json=storeAge,proto3" json:"store_age,omitempty"` // nanoseconds since the view was confirmed; negative if never
 	StoreOut      int64                  `protobuf:"varint,34,opt,name=store_out,json=storeOut,proto3" json:"store_out,omitempty"` // nanoseconds for which the view store has been unreachable
 	Sample        *Sample                `protobuf:"bytes,40,opt,name=sample,proto3" json:"sample,omitempty"`
-	Unready       string                 `protobuf:"bytes,50,opt,name=unready,proto3" json:"unready,omitempty"`                             // why the member is not ready; empty if it is
-	Version       string                 `protobuf:"bytes,51,opt,name=version,proto3" json:"version,omitempty"`                             // version of the member's program
-	Age           int64                  `protobuf:"varint,52,opt,name=age,proto3" json:"age,omitempty"`                                    // uptime in nanoseconds
-	StateOut      int64                  `protobuf:"varint,60,opt,name=state_out,json=stateOut,proto3" json:"state_out,omitempty"`          // nanoseconds for which calls to the state store have been failing
-	Saves         []uint64               `protobuf:"varint,61,rep,packed,name=saves,proto3" json:"saves,omitempty"`                         // histogram of save latency
-	Shed          uint64                 `protobuf:"varint,62,opt,name=shed,proto3" json:"shed,omitempty"`                                  // messages rejected because of overload since startup
-	QueueWait     int64                  `protobuf:"varint,63,opt,name=queue_wait,json=queueWait,proto3" json:"queue_wait,omitempty"`       // nanoseconds; this and the following are recent maxima
-	ReminderLag   int64                  `protobuf:"varint,64,opt,name=reminder_lag,json=reminderLag,proto3" json:"reminder_lag,omitempty"` // nanoseconds
-	OutboxAge     int64                  `protobuf:"varint,65,opt,name=outbox_age,json=outboxAge,proto3" json:"outbox_age,omitempty"`       // nanoseconds
-	Parked        uint64                 `protobuf:"varint,66,opt,name=parked,proto3" json:"parked,omitempty"`                              // outbox messages
-	Databases     bool                   `protobuf:"varint,67,opt,name=databases,proto3" json:"databases,omitempty"`                        // the member has a database that operators can inspect
-	Paused        []string               `protobuf:"bytes,68,rep,name=paused,proto3" json:"paused,omitempty"`                               // the kinds and methods that are paused
-	WorkProblem   string                 `protobuf:"bytes,69,opt,name=work_problem,json=workProblem,proto3" json:"work_problem,omitempty"`  // the first problem in the member's census of posted calls, if it takes one
-	WorkBacklog   string                 `protobuf:"bytes,70,opt,name=work_backlog,json=workBacklog,proto3" json:"work_backlog,omitempty"`  // the first long queue in it
+	Unready       string                 `protobuf:"bytes,50,opt,name=unready,proto3" json:"unready,omitempty"`                               // why the member is not ready; empty if it is
+	Version       string                 `protobuf:"bytes,51,opt,name=version,proto3" json:"version,omitempty"`                               // version of the member's program
+	Age           int64                  `protobuf:"varint,52,opt,name=age,proto3" json:"age,omitempty"`                                      // uptime in nanoseconds
+	StateOut      int64                  `protobuf:"varint,60,opt,name=state_out,json=stateOut,proto3" json:"state_out,omitempty"`            // nanoseconds for which calls to the state store have been failing
+	Saves         []uint64               `protobuf:"varint,61,rep,packed,name=saves,proto3" json:"saves,omitempty"`                           // histogram of save latency
+	Shed          uint64                 `protobuf:"varint,62,opt,name=shed,proto3" json:"shed,omitempty"`                                    // messages rejected because of overload since startup
+	QueueWait     int64                  `protobuf:"varint,63,opt,name=queue_wait,json=queueWait,proto3" json:"queue_wait,omitempty"`         // nanoseconds; this and the following are recent maxima
+	ReminderLag   int64                  `protobuf:"varint,64,opt,name=reminder_lag,json=reminderLag,proto3" json:"reminder_lag,omitempty"`   // nanoseconds
+	OutboxAge     int64                  `protobuf:"varint,65,opt,name=outbox_age,json=outboxAge,proto3" json:"outbox_age,omitempty"`         // nanoseconds
+	Parked        uint64                 `protobuf:"varint,66,opt,name=parked,proto3" json:"parked,omitempty"`                                // outbox messages
+	Databases     bool                   `protobuf:"varint,67,opt,name=databases,proto3" json:"databases,omitempty"`                          // the member has a database that operators can inspect
+	Paused        []string               `protobuf:"bytes,68,rep,name=paused,proto3" json:"paused,omitempty"`                                 // the kinds and methods that are paused
+	WorkProblem   string                 `protobuf:"bytes,69,opt,name=work_problem,json=workProblem,proto3" json:"work_problem,omitempty"`    // the first problem in the member's census of posted calls, if it takes one
+	WorkBacklog   string                 `protobuf:"bytes,70,opt,name=work_backlog,json=workBacklog,proto3" json:"work_backlog,omitempty"`    // the first long queue in it
+	FailedStarts  *FailedStarts          `protobuf:"bytes,71,opt,name=failed_starts,json=failedStarts,proto3" json:"failed_starts,omitempty"` // not set by v0.17.0
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -470,6 +471,58 @@ func (x *ReportReply) GetWorkBacklog() string {
 	return ""
 }
 
+func (x *ReportReply) GetFailedStarts() *FailedStarts {
+	if x != nil {
+		return x.FailedStarts
+	}
+	return nil
+}
+
+// FailedStarts lists the kinds with an identity whose latest start on the member has failed, and was recent.
+type FailedStarts struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kinds         []string               `protobuf:"bytes,1,rep,name=kinds,proto3" json:"kinds,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FailedStarts) Reset() {
+	*x = FailedStarts{}
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FailedStarts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FailedStarts) ProtoMessage() {}
+
+func (x *FailedStarts) ProtoReflect() protoreflect.Message {
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FailedStarts.ProtoReflect.Descriptor instead.
+func (*FailedStarts) Descriptor() ([]byte, []int) {
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *FailedStarts) GetKinds() []string {
+	if x != nil {
+		return x.Kinds
+	}
+	return nil
+}
+
 // Sample lists the active identities whose hash has at least level trailing zero bits. All members
 // therefore sample the same identities.
 type Sample struct {
@@ -484,7 +537,7 @@ type Sample struct {
 
 func (x *Sample) Reset() {
 	*x = Sample{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[2]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -496,7 +549,7 @@ func (x *Sample) String() string {
 func (*Sample) ProtoMessage() {}
 
 func (x *Sample) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[2]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -509,7 +562,7 @@ func (x *Sample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sample.ProtoReflect.Descriptor instead.
 func (*Sample) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{2}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Sample) GetVersion() uint64 {
@@ -550,7 +603,7 @@ type FindRequest struct {
 
 func (x *FindRequest) Reset() {
 	*x = FindRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[3]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -562,7 +615,7 @@ func (x *FindRequest) String() string {
 func (*FindRequest) ProtoMessage() {}
 
 func (x *FindRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[3]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -575,7 +628,7 @@ func (x *FindRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindRequest.ProtoReflect.Descriptor instead.
 func (*FindRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{3}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *FindRequest) GetKind() string {
@@ -610,7 +663,7 @@ type FindReply struct {
 
 func (x *FindReply) Reset() {
 	*x = FindReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[4]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -622,7 +675,7 @@ func (x *FindReply) String() string {
 func (*FindReply) ProtoMessage() {}
 
 func (x *FindReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[4]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -635,7 +688,7 @@ func (x *FindReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindReply.ProtoReflect.Descriptor instead.
 func (*FindReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{4}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *FindReply) GetActivations() []*Activation {
@@ -708,7 +761,7 @@ type Stay struct {
 
 func (x *Stay) Reset() {
 	*x = Stay{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[5]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -720,7 +773,7 @@ func (x *Stay) String() string {
 func (*Stay) ProtoMessage() {}
 
 func (x *Stay) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[5]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -733,7 +786,7 @@ func (x *Stay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stay.ProtoReflect.Descriptor instead.
 func (*Stay) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{5}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Stay) GetCalls() uint64 {
@@ -783,7 +836,7 @@ type StartFailure struct {
 
 func (x *StartFailure) Reset() {
 	*x = StartFailure{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[6]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -795,7 +848,7 @@ func (x *StartFailure) String() string {
 func (*StartFailure) ProtoMessage() {}
 
 func (x *StartFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[6]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -808,7 +861,7 @@ func (x *StartFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartFailure.ProtoReflect.Descriptor instead.
 func (*StartFailure) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{6}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *StartFailure) GetTimes() uint64 {
@@ -862,7 +915,7 @@ type Activation struct {
 
 func (x *Activation) Reset() {
 	*x = Activation{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[7]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -874,7 +927,7 @@ func (x *Activation) String() string {
 func (*Activation) ProtoMessage() {}
 
 func (x *Activation) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[7]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -887,7 +940,7 @@ func (x *Activation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Activation.ProtoReflect.Descriptor instead.
 func (*Activation) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{7}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Activation) GetEpoch() uint64 {
@@ -1056,7 +1109,7 @@ type Rows struct {
 
 func (x *Rows) Reset() {
 	*x = Rows{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[8]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1068,7 +1121,7 @@ func (x *Rows) String() string {
 func (*Rows) ProtoMessage() {}
 
 func (x *Rows) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[8]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1081,7 +1134,7 @@ func (x *Rows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rows.ProtoReflect.Descriptor instead.
 func (*Rows) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{8}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Rows) GetMessages() uint32 {
@@ -1117,7 +1170,7 @@ type Wait struct {
 
 func (x *Wait) Reset() {
 	*x = Wait{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[9]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1129,7 +1182,7 @@ func (x *Wait) String() string {
 func (*Wait) ProtoMessage() {}
 
 func (x *Wait) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[9]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1142,7 +1195,7 @@ func (x *Wait) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wait.ProtoReflect.Descriptor instead.
 func (*Wait) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{9}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Wait) GetMethod() string {
@@ -1189,7 +1242,7 @@ type Method struct {
 
 func (x *Method) Reset() {
 	*x = Method{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[10]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1201,7 +1254,7 @@ func (x *Method) String() string {
 func (*Method) ProtoMessage() {}
 
 func (x *Method) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[10]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1214,7 +1267,7 @@ func (x *Method) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Method.ProtoReflect.Descriptor instead.
 func (*Method) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{10}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Method) GetName() string {
@@ -1329,7 +1382,7 @@ type Timing struct {
 
 func (x *Timing) Reset() {
 	*x = Timing{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[11]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1341,7 +1394,7 @@ func (x *Timing) String() string {
 func (*Timing) ProtoMessage() {}
 
 func (x *Timing) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[11]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1354,7 +1407,7 @@ func (x *Timing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timing.ProtoReflect.Descriptor instead.
 func (*Timing) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{11}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Timing) GetRecent() int64 {
@@ -1418,7 +1471,7 @@ type Message struct {
 
 func (x *Message) Reset() {
 	*x = Message{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[12]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1430,7 +1483,7 @@ func (x *Message) String() string {
 func (*Message) ProtoMessage() {}
 
 func (x *Message) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[12]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1443,7 +1496,7 @@ func (x *Message) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Message.ProtoReflect.Descriptor instead.
 func (*Message) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{12}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Message) GetType() string {
@@ -1538,7 +1591,7 @@ type AskRequest struct {
 
 func (x *AskRequest) Reset() {
 	*x = AskRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[13]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1550,7 +1603,7 @@ func (x *AskRequest) String() string {
 func (*AskRequest) ProtoMessage() {}
 
 func (x *AskRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[13]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1563,7 +1616,7 @@ func (x *AskRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskRequest.ProtoReflect.Descriptor instead.
 func (*AskRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{13}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AskRequest) GetQuestion() string {
@@ -1624,7 +1677,7 @@ type Filter struct {
 
 func (x *Filter) Reset() {
 	*x = Filter{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[14]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1636,7 +1689,7 @@ func (x *Filter) String() string {
 func (*Filter) ProtoMessage() {}
 
 func (x *Filter) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[14]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1649,7 +1702,7 @@ func (x *Filter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Filter.ProtoReflect.Descriptor instead.
 func (*Filter) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{14}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Filter) GetTo() string {
@@ -1712,7 +1765,7 @@ type AskReply struct {
 
 func (x *AskReply) Reset() {
 	*x = AskReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[15]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1724,7 +1777,7 @@ func (x *AskReply) String() string {
 func (*AskReply) ProtoMessage() {}
 
 func (x *AskReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[15]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1737,7 +1790,7 @@ func (x *AskReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskReply.ProtoReflect.Descriptor instead.
 func (*AskReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{15}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AskReply) GetText() string {
@@ -1762,7 +1815,7 @@ type HeirsRequest struct {
 
 func (x *HeirsRequest) Reset() {
 	*x = HeirsRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[16]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1774,7 +1827,7 @@ func (x *HeirsRequest) String() string {
 func (*HeirsRequest) ProtoMessage() {}
 
 func (x *HeirsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[16]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1787,7 +1840,7 @@ func (x *HeirsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeirsRequest.ProtoReflect.Descriptor instead.
 func (*HeirsRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{16}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{17}
 }
 
 type HeirsReply struct {
@@ -1800,7 +1853,7 @@ type HeirsReply struct {
 
 func (x *HeirsReply) Reset() {
 	*x = HeirsReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[17]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1812,7 +1865,7 @@ func (x *HeirsReply) String() string {
 func (*HeirsReply) ProtoMessage() {}
 
 func (x *HeirsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[17]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1825,7 +1878,7 @@ func (x *HeirsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeirsReply.ProtoReflect.Descriptor instead.
 func (*HeirsReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{17}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *HeirsReply) GetHeirs() map[string]uint64 {
@@ -1850,7 +1903,7 @@ type TroublesRequest struct {
 
 func (x *TroublesRequest) Reset() {
 	*x = TroublesRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[18]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1862,7 +1915,7 @@ func (x *TroublesRequest) String() string {
 func (*TroublesRequest) ProtoMessage() {}
 
 func (x *TroublesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[18]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1875,7 +1928,7 @@ func (x *TroublesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TroublesRequest.ProtoReflect.Descriptor instead.
 func (*TroublesRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{18}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{19}
 }
 
 // TroublesReply lists warnings, oldest first.
@@ -1888,7 +1941,7 @@ type TroublesReply struct {
 
 func (x *TroublesReply) Reset() {
 	*x = TroublesReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[19]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1900,7 +1953,7 @@ func (x *TroublesReply) String() string {
 func (*TroublesReply) ProtoMessage() {}
 
 func (x *TroublesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[19]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1913,7 +1966,7 @@ func (x *TroublesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TroublesReply.ProtoReflect.Descriptor instead.
 func (*TroublesReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{19}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *TroublesReply) GetTroubles() []*Trouble {
@@ -1934,7 +1987,7 @@ type Trouble struct {
 
 func (x *Trouble) Reset() {
 	*x = Trouble{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[20]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1946,7 +1999,7 @@ func (x *Trouble) String() string {
 func (*Trouble) ProtoMessage() {}
 
 func (x *Trouble) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[20]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1959,7 +2012,7 @@ func (x *Trouble) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trouble.ProtoReflect.Descriptor instead.
 func (*Trouble) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{20}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Trouble) GetAge() int64 {
@@ -1991,7 +2044,7 @@ type LeaveRequest struct {
 
 func (x *LeaveRequest) Reset() {
 	*x = LeaveRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[21]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2003,7 +2056,7 @@ func (x *LeaveRequest) String() string {
 func (*LeaveRequest) ProtoMessage() {}
 
 func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[21]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2016,7 +2069,7 @@ func (x *LeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveRequest.ProtoReflect.Descriptor instead.
 func (*LeaveRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{21}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{22}
 }
 
 type LeaveReply struct {
@@ -2027,7 +2080,7 @@ type LeaveReply struct {
 
 func (x *LeaveReply) Reset() {
 	*x = LeaveReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[22]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2039,7 +2092,7 @@ func (x *LeaveReply) String() string {
 func (*LeaveReply) ProtoMessage() {}
 
 func (x *LeaveReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[22]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2052,7 +2105,7 @@ func (x *LeaveReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaveReply.ProtoReflect.Descriptor instead.
 func (*LeaveReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{22}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{23}
 }
 
 type HottestRequest struct {
@@ -2064,7 +2117,7 @@ type HottestRequest struct {
 
 func (x *HottestRequest) Reset() {
 	*x = HottestRequest{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[23]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2076,7 +2129,7 @@ func (x *HottestRequest) String() string {
 func (*HottestRequest) ProtoMessage() {}
 
 func (x *HottestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[23]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2089,7 +2142,7 @@ func (x *HottestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HottestRequest.ProtoReflect.Descriptor instead.
 func (*HottestRequest) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{23}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *HottestRequest) GetLimit() uint32 {
@@ -2109,7 +2162,7 @@ type HottestReply struct {
 
 func (x *HottestReply) Reset() {
 	*x = HottestReply{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[24]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2121,7 +2174,7 @@ func (x *HottestReply) String() string {
 func (*HottestReply) ProtoMessage() {}
 
 func (x *HottestReply) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[24]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2134,7 +2187,7 @@ func (x *HottestReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HottestReply.ProtoReflect.Descriptor instead.
 func (*HottestReply) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{24}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *HottestReply) GetIdentities() []*Heat {
@@ -2155,7 +2208,7 @@ type Heat struct {
 
 func (x *Heat) Reset() {
 	*x = Heat{}
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[25]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2167,7 +2220,7 @@ func (x *Heat) String() string {
 func (*Heat) ProtoMessage() {}
 
 func (x *Heat) ProtoReflect() protoreflect.Message {
-	mi := &file_dashboardpb_dashboard_proto_msgTypes[25]
+	mi := &file_dashboardpb_dashboard_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2180,7 +2233,7 @@ func (x *Heat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heat.ProtoReflect.Descriptor instead.
 func (*Heat) Descriptor() ([]byte, []int) {
-	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{25}
+	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Heat) GetIdentity() string {
@@ -2212,7 +2265,7 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\rReportRequest\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x04R\aversion\x12\x14\n" +
-	"\x05level\x18\x03 \x01(\rR\x05level\"\xed\b\n" +
+	"\x05level\x18\x03 \x01(\rR\x05level\"\xb8\t\n" +
 	"\vReportReply\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -2255,11 +2308,14 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\tdatabases\x18C \x01(\bR\tdatabases\x12\x16\n" +
 	"\x06paused\x18D \x03(\tR\x06paused\x12!\n" +
 	"\fwork_problem\x18E \x01(\tR\vworkProblem\x12!\n" +
-	"\fwork_backlog\x18F \x01(\tR\vworkBacklog\x1a8\n" +
+	"\fwork_backlog\x18F \x01(\tR\vworkBacklog\x12I\n" +
+	"\rfailed_starts\x18G \x01(\v2$.protocluster.dashboard.FailedStartsR\ffailedStarts\x1a8\n" +
 	"\n" +
 	"KindsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"f\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"$\n" +
+	"\fFailedStarts\x12\x14\n" +
+	"\x05kinds\x18\x01 \x03(\tR\x05kinds\"f\n" +
 	"\x06Sample\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\x04R\aversion\x12\x14\n" +
 	"\x05level\x18\x02 \x01(\rR\x05level\x12\x16\n" +
@@ -2436,78 +2492,80 @@ func file_dashboardpb_dashboard_proto_rawDescGZIP() []byte {
 }
 
 var file_dashboardpb_dashboard_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_dashboardpb_dashboard_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_dashboardpb_dashboard_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_dashboardpb_dashboard_proto_goTypes = []any{
 	(End)(0),                // 0: protocluster.dashboard.End
 	(*ReportRequest)(nil),   // 1: protocluster.dashboard.ReportRequest
 	(*ReportReply)(nil),     // 2: protocluster.dashboard.ReportReply
-	(*Sample)(nil),          // 3: protocluster.dashboard.Sample
-	(*FindRequest)(nil),     // 4: protocluster.dashboard.FindRequest
-	(*FindReply)(nil),       // 5: protocluster.dashboard.FindReply
-	(*Stay)(nil),            // 6: protocluster.dashboard.Stay
-	(*StartFailure)(nil),    // 7: protocluster.dashboard.StartFailure
-	(*Activation)(nil),      // 8: protocluster.dashboard.Activation
-	(*Rows)(nil),            // 9: protocluster.dashboard.Rows
-	(*Wait)(nil),            // 10: protocluster.dashboard.Wait
-	(*Method)(nil),          // 11: protocluster.dashboard.Method
-	(*Timing)(nil),          // 12: protocluster.dashboard.Timing
-	(*Message)(nil),         // 13: protocluster.dashboard.Message
-	(*AskRequest)(nil),      // 14: protocluster.dashboard.AskRequest
-	(*Filter)(nil),          // 15: protocluster.dashboard.Filter
-	(*AskReply)(nil),        // 16: protocluster.dashboard.AskReply
-	(*HeirsRequest)(nil),    // 17: protocluster.dashboard.HeirsRequest
-	(*HeirsReply)(nil),      // 18: protocluster.dashboard.HeirsReply
-	(*TroublesRequest)(nil), // 19: protocluster.dashboard.TroublesRequest
-	(*TroublesReply)(nil),   // 20: protocluster.dashboard.TroublesReply
-	(*Trouble)(nil),         // 21: protocluster.dashboard.Trouble
-	(*LeaveRequest)(nil),    // 22: protocluster.dashboard.LeaveRequest
-	(*LeaveReply)(nil),      // 23: protocluster.dashboard.LeaveReply
-	(*HottestRequest)(nil),  // 24: protocluster.dashboard.HottestRequest
-	(*HottestReply)(nil),    // 25: protocluster.dashboard.HottestReply
-	(*Heat)(nil),            // 26: protocluster.dashboard.Heat
-	nil,                     // 27: protocluster.dashboard.ReportReply.KindsEntry
-	nil,                     // 28: protocluster.dashboard.HeirsReply.HeirsEntry
+	(*FailedStarts)(nil),    // 3: protocluster.dashboard.FailedStarts
+	(*Sample)(nil),          // 4: protocluster.dashboard.Sample
+	(*FindRequest)(nil),     // 5: protocluster.dashboard.FindRequest
+	(*FindReply)(nil),       // 6: protocluster.dashboard.FindReply
+	(*Stay)(nil),            // 7: protocluster.dashboard.Stay
+	(*StartFailure)(nil),    // 8: protocluster.dashboard.StartFailure
+	(*Activation)(nil),      // 9: protocluster.dashboard.Activation
+	(*Rows)(nil),            // 10: protocluster.dashboard.Rows
+	(*Wait)(nil),            // 11: protocluster.dashboard.Wait
+	(*Method)(nil),          // 12: protocluster.dashboard.Method
+	(*Timing)(nil),          // 13: protocluster.dashboard.Timing
+	(*Message)(nil),         // 14: protocluster.dashboard.Message
+	(*AskRequest)(nil),      // 15: protocluster.dashboard.AskRequest
+	(*Filter)(nil),          // 16: protocluster.dashboard.Filter
+	(*AskReply)(nil),        // 17: protocluster.dashboard.AskReply
+	(*HeirsRequest)(nil),    // 18: protocluster.dashboard.HeirsRequest
+	(*HeirsReply)(nil),      // 19: protocluster.dashboard.HeirsReply
+	(*TroublesRequest)(nil), // 20: protocluster.dashboard.TroublesRequest
+	(*TroublesReply)(nil),   // 21: protocluster.dashboard.TroublesReply
+	(*Trouble)(nil),         // 22: protocluster.dashboard.Trouble
+	(*LeaveRequest)(nil),    // 23: protocluster.dashboard.LeaveRequest
+	(*LeaveReply)(nil),      // 24: protocluster.dashboard.LeaveReply
+	(*HottestRequest)(nil),  // 25: protocluster.dashboard.HottestRequest
+	(*HottestReply)(nil),    // 26: protocluster.dashboard.HottestReply
+	(*Heat)(nil),            // 27: protocluster.dashboard.Heat
+	nil,                     // 28: protocluster.dashboard.ReportReply.KindsEntry
+	nil,                     // 29: protocluster.dashboard.HeirsReply.HeirsEntry
 }
 var file_dashboardpb_dashboard_proto_depIdxs = []int32{
-	27, // 0: protocluster.dashboard.ReportReply.kinds:type_name -> protocluster.dashboard.ReportReply.KindsEntry
-	3,  // 1: protocluster.dashboard.ReportReply.sample:type_name -> protocluster.dashboard.Sample
-	8,  // 2: protocluster.dashboard.FindReply.activations:type_name -> protocluster.dashboard.Activation
-	7,  // 3: protocluster.dashboard.FindReply.failure:type_name -> protocluster.dashboard.StartFailure
-	7,  // 4: protocluster.dashboard.FindReply.kind_failure:type_name -> protocluster.dashboard.StartFailure
-	6,  // 5: protocluster.dashboard.FindReply.stay:type_name -> protocluster.dashboard.Stay
-	0,  // 6: protocluster.dashboard.Activation.end:type_name -> protocluster.dashboard.End
-	13, // 7: protocluster.dashboard.Activation.last:type_name -> protocluster.dashboard.Message
-	11, // 8: protocluster.dashboard.Activation.methods:type_name -> protocluster.dashboard.Method
-	10, // 9: protocluster.dashboard.Activation.waits:type_name -> protocluster.dashboard.Wait
-	9,  // 10: protocluster.dashboard.Activation.saving_rows:type_name -> protocluster.dashboard.Rows
-	12, // 11: protocluster.dashboard.Method.queue:type_name -> protocluster.dashboard.Timing
-	12, // 12: protocluster.dashboard.Method.handler:type_name -> protocluster.dashboard.Timing
-	12, // 13: protocluster.dashboard.Method.save:type_name -> protocluster.dashboard.Timing
-	12, // 14: protocluster.dashboard.Method.encoding:type_name -> protocluster.dashboard.Timing
-	9,  // 15: protocluster.dashboard.Method.rows:type_name -> protocluster.dashboard.Rows
-	15, // 16: protocluster.dashboard.AskRequest.filter:type_name -> protocluster.dashboard.Filter
-	28, // 17: protocluster.dashboard.HeirsReply.heirs:type_name -> protocluster.dashboard.HeirsReply.HeirsEntry
-	21, // 18: protocluster.dashboard.TroublesReply.troubles:type_name -> protocluster.dashboard.Trouble
-	26, // 19: protocluster.dashboard.HottestReply.identities:type_name -> protocluster.dashboard.Heat
-	1,  // 20: protocluster.dashboard.Reporter.Report:input_type -> protocluster.dashboard.ReportRequest
-	4,  // 21: protocluster.dashboard.Reporter.Find:input_type -> protocluster.dashboard.FindRequest
-	14, // 22: protocluster.dashboard.Reporter.Ask:input_type -> protocluster.dashboard.AskRequest
-	17, // 23: protocluster.dashboard.Reporter.Heirs:input_type -> protocluster.dashboard.HeirsRequest
-	19, // 24: protocluster.dashboard.Reporter.Troubles:input_type -> protocluster.dashboard.TroublesRequest
-	22, // 25: protocluster.dashboard.Reporter.Leave:input_type -> protocluster.dashboard.LeaveRequest
-	24, // 26: protocluster.dashboard.Reporter.Hottest:input_type -> protocluster.dashboard.HottestRequest
-	2,  // 27: protocluster.dashboard.Reporter.Report:output_type -> protocluster.dashboard.ReportReply
-	5,  // 28: protocluster.dashboard.Reporter.Find:output_type -> protocluster.dashboard.FindReply
-	16, // 29: protocluster.dashboard.Reporter.Ask:output_type -> protocluster.dashboard.AskReply
-	18, // 30: protocluster.dashboard.Reporter.Heirs:output_type -> protocluster.dashboard.HeirsReply
-	20, // 31: protocluster.dashboard.Reporter.Troubles:output_type -> protocluster.dashboard.TroublesReply
-	23, // 32: protocluster.dashboard.Reporter.Leave:output_type -> protocluster.dashboard.LeaveReply
-	25, // 33: protocluster.dashboard.Reporter.Hottest:output_type -> protocluster.dashboard.HottestReply
-	27, // [27:34] is the sub-list for method output_type
-	20, // [20:27] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	28, // 0: protocluster.dashboard.ReportReply.kinds:type_name -> protocluster.dashboard.ReportReply.KindsEntry
+	4,  // 1: protocluster.dashboard.ReportReply.sample:type_name -> protocluster.dashboard.Sample
+	3,  // 2: protocluster.dashboard.ReportReply.failed_starts:type_name -> protocluster.dashboard.FailedStarts
+	9,  // 3: protocluster.dashboard.FindReply.activations:type_name -> protocluster.dashboard.Activation
+	8,  // 4: protocluster.dashboard.FindReply.failure:type_name -> protocluster.dashboard.StartFailure
+	8,  // 5: protocluster.dashboard.FindReply.kind_failure:type_name -> protocluster.dashboard.StartFailure
+	7,  // 6: protocluster.dashboard.FindReply.stay:type_name -> protocluster.dashboard.Stay
+	0,  // 7: protocluster.dashboard.Activation.end:type_name -> protocluster.dashboard.End
+	14, // 8: protocluster.dashboard.Activation.last:type_name -> protocluster.dashboard.Message
+	12, // 9: protocluster.dashboard.Activation.methods:type_name -> protocluster.dashboard.Method
+	11, // 10: protocluster.dashboard.Activation.waits:type_name -> protocluster.dashboard.Wait
+	10, // 11: protocluster.dashboard.Activation.saving_rows:type_name -> protocluster.dashboard.Rows
+	13, // 12: protocluster.dashboard.Method.queue:type_name -> protocluster.dashboard.Timing
+	13, // 13: protocluster.dashboard.Method.handler:type_name -> protocluster.dashboard.Timing
+	13, // 14: protocluster.dashboard.Method.save:type_name -> protocluster.dashboard.Timing
+	13, // 15: protocluster.dashboard.Method.encoding:type_name -> protocluster.dashboard.Timing
+	10, // 16: protocluster.dashboard.Method.rows:type_name -> protocluster.dashboard.Rows
+	16, // 17: protocluster.dashboard.AskRequest.filter:type_name -> protocluster.dashboard.Filter
+	29, // 18: protocluster.dashboard.HeirsReply.heirs:type_name -> protocluster.dashboard.HeirsReply.HeirsEntry
+	22, // 19: protocluster.dashboard.TroublesReply.troubles:type_name -> protocluster.dashboard.Trouble
+	27, // 20: protocluster.dashboard.HottestReply.identities:type_name -> protocluster.dashboard.Heat
+	1,  // 21: protocluster.dashboard.Reporter.Report:input_type -> protocluster.dashboard.ReportRequest
+	5,  // 22: protocluster.dashboard.Reporter.Find:input_type -> protocluster.dashboard.FindRequest
+	15, // 23: protocluster.dashboard.Reporter.Ask:input_type -> protocluster.dashboard.AskRequest
+	18, // 24: protocluster.dashboard.Reporter.Heirs:input_type -> protocluster.dashboard.HeirsRequest
+	20, // 25: protocluster.dashboard.Reporter.Troubles:input_type -> protocluster.dashboard.TroublesRequest
+	23, // 26: protocluster.dashboard.Reporter.Leave:input_type -> protocluster.dashboard.LeaveRequest
+	25, // 27: protocluster.dashboard.Reporter.Hottest:input_type -> protocluster.dashboard.HottestRequest
+	2,  // 28: protocluster.dashboard.Reporter.Report:output_type -> protocluster.dashboard.ReportReply
+	6,  // 29: protocluster.dashboard.Reporter.Find:output_type -> protocluster.dashboard.FindReply
+	17, // 30: protocluster.dashboard.Reporter.Ask:output_type -> protocluster.dashboard.AskReply
+	19, // 31: protocluster.dashboard.Reporter.Heirs:output_type -> protocluster.dashboard.HeirsReply
+	21, // 32: protocluster.dashboard.Reporter.Troubles:output_type -> protocluster.dashboard.TroublesReply
+	24, // 33: protocluster.dashboard.Reporter.Leave:output_type -> protocluster.dashboard.LeaveReply
+	26, // 34: protocluster.dashboard.Reporter.Hottest:output_type -> protocluster.dashboard.HottestReply
+	28, // [28:35] is the sub-list for method output_type
+	21, // [21:28] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_dashboardpb_dashboard_proto_init() }
@@ -2521,7 +2579,7 @@ func file_dashboardpb_dashboard_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_dashboardpb_dashboard_proto_rawDesc), len(file_dashboardpb_dashboard_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   28,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
