@@ -14,7 +14,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -39,7 +38,7 @@ func run(t *testing.T, f func(s *site)) {
 		defer shutDown()
 		front := c.AddClient().Cluster
 		f(&site{T: t, Cluster: c, store: store, front: front, client: listen(ctx, t, c.Network, front), shutDown: shutDown})
-	}, testkit.WithKinds(kinds(store)...), testkit.WithLookup(partition.New())) // the lookup that a service uses
+	}, testkit.WithKinds(kinds(store)...))
 }
 
 // listen serves the routes of node at front:80, and returns a client that can reach them.

@@ -32,8 +32,8 @@ type Scenario struct {
 
 	// Members is the number of members. Zero means 3.
 	Members int
-	// Options configure the cluster. Unlike with [Run], the default lookup is partition, so
-	// kinds are strict by default.
+	// Options configure the cluster. The default lookup is partition, so kinds are strict by
+	// default. [Run] has that default only if a kind must be strict.
 	Options []ClusterOption
 	// Settle is how long the cluster must run without a fault between Run and Check, in virtual
 	// time. It lets background work such as reminders finish. Zero means 15 seconds, and the limit is six hours.
