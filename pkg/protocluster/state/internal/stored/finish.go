@@ -270,7 +270,8 @@ func (sf *stepFinisher) addResults(e *batchEntry, plan commit.Plan) {
 	}
 	if plan.Outcome == commit.AskForRetry {
 		sf.client.Warn("state: a handler failed after it was canceled or a call of its own got no answer, so its caller was "+
-			"told to retry; wrap that cause with %w, or use state.Final to make the error stand", "error", ownResult.cause)
+			"told to retry; if the error is unrelated, this needs no change; otherwise wrap its cause with %w, or use state.Final",
+			"error", ownResult.cause)
 		ownResult.cause = dedupe.ErrInPlaceOfMasked(s.ctx)
 		answered = true
 	}
