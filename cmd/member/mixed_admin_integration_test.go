@@ -43,6 +43,7 @@ func TestService_MixedVersionsSayWhatAdminCannotDo(t *testing.T) {
 		id := fmt.Sprint("tally/", i)
 		want := "Deactivated " + id + " on current."
 		if strings.Contains(admin(current, "where", id), "\non old (") {
+			assert.Contains(t, admin(current, "inspect", id), "not compared with its row, because old runs an older version")
 			want = id + " is still active on old, which runs an older version"
 		}
 		assert.Contains(t, admin(current, "deactivate", id), want)

@@ -27,8 +27,10 @@ func TestDeactivate_ReloadsARepairedState(t *testing.T) {
 	open(t, 2, func(g *fixture) {
 		for member := range 2 {
 			before, repaired := g.ask(user("ada"), "x"), fmt.Sprint("repair ", member)
+			assert.Contains(t, g.inspect("user/ada"), "No problem was found")
 			save(g.t, store, &driver.Change{ID: user("ada"), State: value(`"` + repaired + `"`)})
 			require.Equal(t, before, g.ask(user("ada"), ""))
+			assert.Contains(t, g.inspect("user/ada"), fmt.Sprintf("older than its row: it has version %d, and the database has", 2*member+1))
 
 			text, err := g.deactivate(member, "user/ada")
 			require.NoError(t, err)
@@ -37,6 +39,7 @@ func TestDeactivate_ReloadsARepairedState(t *testing.T) {
 			require.NoError(t, err)
 			assert.Equal(t, "user/ada is not active.\n", text)
 			assert.Equal(t, repaired, g.ask(user("ada"), ""))
+			assert.Contains(t, g.inspect("user/ada"), "No problem was found")
 		}
 		_, err := g.deactivate(0, "user")
 		assert.ErrorContains(t, err, "use the form kind/identity")
@@ -58,6 +61,7 @@ func TestDeactivate_LosesNoMessage(t *testing.T) {
 			})
 			for i := range 10 {
 				<-time.After(25 * time.Millisecond)
+				assert.NotContains(t, g.inspect("user/ada"), "older")
 				text, err := g.deactivate(i%members, "user/ada")
 				require.NoError(t, err)
 				assert.Contains(t, text, "Deactivated")

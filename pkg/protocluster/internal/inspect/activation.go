@@ -75,6 +75,8 @@ type Timer interface {
 	Encoded(took time.Duration)
 	// Consumed records the IDs of the posted messages that have been handled, and wait for state.Save.
 	Consumed(ids []string)
+	// AtVersion records the version of the record that the activation has loaded, or is about to write.
+	AtVersion(version uint64)
 	// Saving records that a save has begun.
 	Saving(rows Rows)
 	// Ended records that the save has ended, and whether the running handler has waited for it.

@@ -36,6 +36,7 @@ type diagnosis struct {
 func (in *inspection) diagnose(where *survey.SearchResult, seen *survey.Sighting, unhosted string) {
 	d, now := &diagnosis{inspection: in}, seen.Activity()
 	d.checkActivations(where, seen, unhosted)
+	d.checkVersions(seen)
 	d.checkDatabase(now)
 	d.checkHandlers(now)
 	d.checkPanics()
@@ -106,6 +107,18 @@ func (d *diagnosis) checkActivations(where *survey.SearchResult, seen *survey.Si
 	if seen.Starting != "" && (d.Failure == nil || d.Failure.Uncertain) {
 		d.gap("Its calls were not checked, because it has not finished starting. " +
 			"If that lasts, it is waiting for its previous host, its state or its own code.")
+	}
+}
+
+func (d *diagnosis) checkVersions(seen *survey.Sighting) {
+	for i := range d.Activations {
+		switch a := &d.Activations[i]; {
+		case d.isBehindRow(*a):
+			d.problem("Its activation on %s is older than its row: it has version %d, and the database has %d. "+
+				"Reload it with the admin command deactivate.", a.Name, a.Detail.GetVersion(), d.Stored.Version)
+		case a.Lives && a.Seen && a.Detail.Version == nil && d.Stored.Version > 0 && seen.Starting == "" && !d.Stateless:
+			d.gap("Its activation was not compared with its row, because %s runs an older version.", a.Name)
+		}
 	}
 }
 

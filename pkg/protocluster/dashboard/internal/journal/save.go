@@ -15,6 +15,8 @@ type saves struct {
 	failure   *saveFailure  // the latest, or nil
 	consumed  []string      // IDs of the first posted messages that wait for state.Save; replaced, never changed
 	rows      inspect.Rows  // of the latest
+	version   uint64        // see AtVersion; valid if loaded is set
+	loaded    bool
 	active    bool
 	succeeded bool
 }
@@ -75,6 +77,14 @@ func (t timer) Consumed(ids []string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.saves.consumed = append([]string(nil), ids[:min(len(ids), limit)]...)
+}
+
+// AtVersion implements inspect.Timer.
+func (t timer) AtVersion(version uint64) {
+	e := t.entry
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.saves.version, e.saves.loaded = version, true
 }
 
 // Saving implements inspect.Timer.

@@ -909,6 +909,7 @@ type Activation struct {
 	Waiting       uint64                 `protobuf:"varint,20,opt,name=waiting,proto3" json:"waiting,omitempty"`                         // the number of all of them
 	Consumed      []string               `protobuf:"bytes,21,rep,name=consumed,proto3" json:"consumed,omitempty"`                        // IDs of the first posted messages that have been handled, and wait for state.Save
 	SavingRows    *Rows                  `protobuf:"bytes,22,opt,name=saving_rows,json=savingRows,proto3" json:"saving_rows,omitempty"`  // of the save in progress
+	Version       *uint64                `protobuf:"varint,23,opt,name=version,proto3,oneof" json:"version,omitempty"`                   // of the record that it has loaded, or has last begun to write; not set by v0.17.0
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1095,6 +1096,13 @@ func (x *Activation) GetSavingRows() *Rows {
 		return x.SavingRows
 	}
 	return nil
+}
+
+func (x *Activation) GetVersion() uint64 {
+	if x != nil && x.Version != nil {
+		return *x.Version
+	}
+	return 0
 }
 
 // Rows counts the rows that a save writes besides the state.
@@ -2342,7 +2350,7 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\fStartFailure\x12\x14\n" +
 	"\x05times\x18\x01 \x01(\x04R\x05times\x12\x10\n" +
 	"\x03age\x18\x02 \x01(\x03R\x03age\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05error\"\xb0\x05\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\"\xdb\x05\n" +
 	"\n" +
 	"Activation\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x18\n" +
@@ -2369,7 +2377,10 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\awaiting\x18\x14 \x01(\x04R\awaiting\x12\x1a\n" +
 	"\bconsumed\x18\x15 \x03(\tR\bconsumed\x12=\n" +
 	"\vsaving_rows\x18\x16 \x01(\v2\x1c.protocluster.dashboard.RowsR\n" +
-	"savingRows\"X\n" +
+	"savingRows\x12\x1d\n" +
+	"\aversion\x18\x17 \x01(\x04H\x00R\aversion\x88\x01\x01B\n" +
+	"\n" +
+	"\b_version\"X\n" +
 	"\x04Rows\x12\x1a\n" +
 	"\bmessages\x18\x01 \x01(\rR\bmessages\x12\x16\n" +
 	"\x06events\x18\x02 \x01(\rR\x06events\x12\x1c\n" +
@@ -2573,6 +2584,7 @@ func file_dashboardpb_dashboard_proto_init() {
 	if File_dashboardpb_dashboard_proto != nil {
 		return
 	}
+	file_dashboardpb_dashboard_proto_msgTypes[8].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -161,6 +161,7 @@ func (sv *saver) prepare(c *changes) transaction {
 // write sends tx, with retries, and records its success.
 func (sv *saver) write(ctx context.Context, tx transaction, pacing storecall.Pacing) error {
 	c := tx.change
+	sv.timing.reportVersion(c.Version)
 	sv.warnIfLarge(c)
 	outbox.BeforeSave(sv.client.Store, c)
 
