@@ -1,9 +1,11 @@
 package state_test
 
 import (
+	"context"
 	"encoding/json"
 	"maps"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -152,8 +154,59 @@ func TestMap_RowsThatWereEditedByHand(t *testing.T) {
 	})
 }
 
-func TestMap_RefusesAValueWithAnUnknownField(t *testing.T) {
+// A saveRecorder keeps the last change that it has saved.
+type saveRecorder struct {
+	state.Store
+
+	last driver.Change
+}
+
+func (r *saveRecorder) Save(ctx context.Context, c *driver.Change) error {
+	r.last = *c
+	return r.Store.Save(ctx, c)
+}
+
+func TestMap_NewVersionWritesOnlyTheEntriesThatDiffer(t *testing.T) {
+	store := &saveRecorder{Store: memory.New()}
+	require.NoError(t, release(t, store, state.Type[scores]{}, func(s *scores) {
+		for key := range 5 {
+			s.Scores.Set(key, new(key))
+		}
+	}))
+
+	lifted := state.Type[scores]{Version: 2, Lift: func(_ int, data []byte, s *scores) error {
+		err := json.Unmarshal(data, s)
+		*s.Scores.Get(1) = 10
+		s.Scores.Delete(2)
+		return err
+	}}
+	require.NoError(t, release(t, store, lifted, func(s *scores) { *s.Scores.Get(3) = 30 }))
+	wantStored(t, store, `{"Name":"","Scores":{"0":0,"1":10,"3":30,"4":4}}`, "Scores")
+	assert.Empty(t, store.last.ClearedMaps)
+	assert.Len(t, store.last.MapEntries, 3)
+}
+
+// A slowStore takes 100µs for each entry that it saves.
+type slowStore struct{ state.Store }
+
+func (s slowStore) Save(ctx context.Context, c *driver.Change) error {
+	if err := statefixture.Work(ctx, time.Duration(len(c.MapEntries))*100*time.Microsecond); err != nil {
+		return err
+	}
+	return s.Store.Save(ctx, c)
+}
+
+func TestMap_SaveOfManyEntriesMayOutlastTheTimeout(t *testing.T) {
+	const entries = 45_000 // for 4.5 seconds
 	store := memory.New()
-	overwrite(t, store, `{"Products":{"a":{"Amount":1}},"Retired":{}}`)
-	require.ErrorContains(t, release(t, store, state.Type[stock]{}, func(*stock) { t.Error("a renamed field has loaded as zero") }), "Amount")
+	inline := plainScores{Scores: make(map[int]*int)}
+	for key := range entries {
+		inline.Scores[key] = new(int)
+	}
+	data, err := json.Marshal(inline)
+	require.NoError(t, err)
+	overwrite(t, store, string(data))
+
+	require.NoError(t, release(t, slowStore{store}, state.Type[scores]{}, func(s *scores) { s.Name = "ada" }))
+	assert.Equal(t, []string{"Scores"}, statefixture.Record(t, store, statefixture.Ada()).Maps)
 }

@@ -48,6 +48,7 @@ func (s *twinStock) check(t *testing.T, where string) {
 		assert.NoError(t, errors.Join(gotErr, wantErr))
 		assert.JSONEq(t, string(want), string(got), where)
 		assert.Equal(t, len(twin), m.Len(), where)
+		assert.Equal(t, slices.Sorted(maps.Keys(twin)), slices.Collect(m.Keys()), where)
 	}
 }
 

@@ -50,6 +50,7 @@ var explanations = [...]struct {
 	{grains.ErrKeyIgnored, codes.Unimplemented, "this kind stores no idempotency keys, so a repeat would run again; omit Idempotency-Key"},
 	{grains.ErrInvalidPaging, codes.InvalidArgument, "invalid paging; check the limit and the order, or start again without a cursor"},
 	{grains.ErrDuplicate, codes.AlreadyExists, "another identity has the same key in a unique index"},
+	{grains.ErrInvalidMapKey, codes.FailedPrecondition, "a key to be stored exceeds 1,000 bytes of UTF-8, or is not valid text"},
 	{grains.ErrIndexNotReady, codes.Unavailable, "the index is not ready; retry the call"},
 	{actor.ErrOverloaded, codes.ResourceExhausted, "the grain is overloaded; retry with backoff"},
 	{remote.ErrTooLarge, codes.ResourceExhausted, "the request or its headers are too large for the cluster"},

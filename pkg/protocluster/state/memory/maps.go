@@ -2,9 +2,9 @@ package memory
 
 import (
 	"bytes"
-	"encoding/json"
+	"maps"
+	"slices"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/mapfield"
 )
@@ -12,7 +12,7 @@ import (
 // This file stores the entries of each state.Map.
 
 // mapRows holds the entries of an identity's maps, by field and key.
-type mapRows map[string]map[string]json.RawMessage
+type mapRows map[string]map[string][]byte
 
 // applyMaps applies the changes of c to the maps. If erase is set, it first deletes all their entries.
 func (e *identityRecord) applyMaps(c *driver.Change, erase bool) {
@@ -36,23 +36,26 @@ func (e *identityRecord) applyMaps(c *driver.Change, erase bool) {
 			e.maps = make(mapRows)
 		}
 		if e.maps[entry.Field] == nil {
-			e.maps[entry.Field] = make(map[string]json.RawMessage)
+			e.maps[entry.Field] = make(map[string][]byte)
 		}
 		e.maps[entry.Field][entry.Key] = bytes.Clone(entry.JSON)
 	}
 }
 
 // read returns a copy of the record, whose state has the entries of its maps.
-func (e *identityRecord) read() (driver.Record, error) {
+func (e *identityRecord) read() driver.Record {
 	r := e.Record
 	r.State.JSON = bytes.Clone(r.State.JSON)
 	if len(e.maps) == 0 {
-		return r, nil
+		return r
 	}
 
-	rows, _, err := stablejson.Encode(e.maps, false)
-	if err == nil {
-		err = mapfield.Join(&r, rows)
+	rows := make(mapfield.Rows)
+	for field, entries := range e.maps {
+		for _, key := range slices.Sorted(maps.Keys(entries)) {
+			rows.Add(field, []byte(key), entries[key])
+		}
 	}
-	return r, err
+	rows.Join(&r)
+	return r
 }

@@ -3,6 +3,9 @@ package postgres
 import (
 	"bytes"
 	"context"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/mapfield"
@@ -32,13 +35,17 @@ const (
 	deleteMapEntries = `deleted_entries AS (DELETE FROM grain_map m USING (` + mapEntryInput + `) e` + ifApplied + `
 		AND m.kind = ANY (ARRAY[e.kind]) AND m.identity = e.identity AND m.field = e.field AND m.key = e.key)`
 
-	// stateWithMaps is the state of a row of grain_state, followed by mapsSeparator and the argument of mapfield.Join.
-	stateWithMaps = wholeState + ` || coalesce(chr(30) || (SELECT json_object_agg(field, entries) FROM (
-		SELECT field, json_object_agg(key, value) AS entries FROM grain_map m
-		WHERE m.kind = grain_state.kind AND m.identity = grain_state.identity GROUP BY field) f), '')`
-	// stateWithMapsUnlessLarge is to stateWithMaps what stateUnlessLarge is to wholeState.
-	stateWithMapsUnlessLarge = `(SELECT ` + stateUnlessLarge + ` FROM (SELECT ` + stateWithMaps + ` AS state OFFSET 0) whole)`
-	mapsSeparator            = "\x1e" // JSON can't contain it
+	rowsOfState = ` FROM grain_map m WHERE m.kind = grain_state.kind AND m.identity = grain_state.identity`
+	// stateWithMaps is the state of a row of grain_state, followed by the argument of mapfield.Join.
+	stateWithMaps = wholeState + ` || coalesce((SELECT string_agg(` + mapfield.RowAsText + `, '')` + rowsOfState + `), '')`
+	// stateWithMapsUnlessLarge is to stateWithMaps what stateUnlessLarge is to wholeState. It also omits a state with many rows, which
+	// are cheaper to read one by one.
+	stateWithMapsUnlessLarge = `CASE WHEN EXISTS (SELECT` + rowsOfState + ` OFFSET 500) THEN ''
+		ELSE (SELECT ` + stateUnlessLarge + ` FROM (SELECT ` + stateWithMaps + ` AS state OFFSET 0) whole) END`
+
+	// A large load reads the state and then selectMapRows, both as of one moment.
+	repeatableRead = `SET transaction_isolation = 'repeatable read'`
+	selectMapRows  = `SELECT field, key, value::text FROM grain_map WHERE kind = $1 AND identity = $2`
 
 	// mapEntryNamed is a condition for listLocked, whose input has the name that mapEntryName returns.
 	mapEntryNamed = ofIdentity + ` AND r.field = split_part(s.name, '"', 1) AND r.key = substr(s.name, strpos(s.name, '"') + 1)`
@@ -59,6 +66,17 @@ func queueClearedMaps(p *pipeline, batch []*saveCall) {
 	p.queueUnlessEmpty(clearMaps, fields)
 }
 
+// queueExtraTime gives p the time that the changes of batch need for their rows.
+func queueExtraTime(p *pipeline, batch []*saveCall) {
+	var extra time.Duration
+	for _, c := range batch {
+		extra += c.In.ExtraTime
+	}
+	if extra > 0 {
+		p.Extend(extra)
+	}
+}
+
 // loadWithMaps reads the record of l again, with the entries of its maps. See loadLarge for ignoreDeadline.
 func (s *Store) loadWithMaps(ctx context.Context, l *loadResult, ignoreDeadline bool) error {
 	again, err := s.loads.Do(ctx, l.id, loadInput{form: withMaps})
@@ -67,20 +85,30 @@ func (s *Store) loadWithMaps(ctx context.Context, l *loadResult, ignoreDeadline 
 	}
 	l.replaceRecord(again.Record)
 
-	if stateWasOmitted(l.State) {
-		if err := s.loadLarge(ctx, l, withMaps, ignoreDeadline); err != nil {
-			return err
-		}
+	if !stateWasOmitted(l.State) {
+		joinMaps(&l.Record)
+		return nil
 	}
-	return joinMaps(&l.Record)
+
+	rows := make(mapfield.Rows)
+	var field, key, value pgtype.DriverBytes
+	p := newPipeline(repeatableRead)
+	p.QueueStream(selectMapRows, []any{l.id.Kind, l.id.Identity}, []any{&field, &key, &value}, func() error {
+		rows.Add(string(field), key, value)
+		return nil
+	})
+	if err := s.loadLarge(ctx, p, l, ignoreDeadline); err != nil {
+		return err
+	}
+	rows.Join(&l.Record)
+	return nil
 }
 
 // joinMaps completes a record that has been read in the form withMaps.
-func joinMaps(r *driver.Record) error {
-	state, maps, found := bytes.Cut(r.State.JSON, []byte(mapsSeparator))
-	if !found {
-		return nil
+func joinMaps(r *driver.Record) {
+	if end := bytes.Index(r.State.JSON, []byte(mapfield.Separator)); end >= 0 {
+		rows := r.State.JSON[end:]
+		r.State.JSON = r.State.JSON[:end]
+		mapfield.Join(r, rows)
 	}
-	r.State.JSON = state
-	return mapfield.Join(r, maps)
 }

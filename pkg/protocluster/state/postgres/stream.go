@@ -29,17 +29,18 @@ const (
 			FROM (`
 	slicedSuffix = `) AS e (key, identity, version, type, state, taken, changed, writer) OFFSET 0) s`
 
-	// selectAsEntry returns one record as an index entry without a key. Its operand is the expression for the state.
-	selectAsEntry = `SELECT NULL::bytea, identity, version, type, %s, taken, changed, writer
+	// selectAsEntry returns one record as an index entry without a key.
+	selectAsEntry = `SELECT NULL::bytea, identity, version, type, ` + wholeState + `, taken, changed, writer
 		FROM grain_state WHERE kind = $1 AND identity = $2`
 )
 
-// A stateForm says whether a read includes the entries of the state's maps; see maps.go.
-type stateForm bool
+// A stateForm says how much of a state a read includes.
+type stateForm uint8
 
 const (
-	withoutMaps stateForm = false
-	withMaps    stateForm = true
+	withoutMaps stateForm = iota // the state's own row
+	withMaps                     // also the entries of its maps; see maps.go
+	withoutState
 )
 
 // whole returns the expression for the state of a row of grain_state.
@@ -52,10 +53,14 @@ func (f stateForm) whole() string {
 
 // applyTo returns a statement in which stateUnlessLarge has the form f.
 func (f stateForm) applyTo(statement string) string {
-	if f == withMaps {
+	switch f {
+	case withMaps:
 		return strings.Replace(statement, stateUnlessLarge, stateWithMapsUnlessLarge, 1)
+	case withoutState:
+		return strings.Replace(statement, stateUnlessLarge, `NULL::text`, 1)
+	default:
+		return statement
 	}
-	return statement
 }
 
 // stateWasOmitted reports whether stateUnlessLarge has left out the state.
@@ -75,9 +80,9 @@ func (s streamSemaphore) acquire(ctx context.Context) error {
 
 func (s streamSemaphore) release() { <-s }
 
-// loadLarge reads the record of l again, with its state. If ignoreDeadline is set, ctx limits only the wait for the stream to
-// begin.
-func (s *Store) loadLarge(ctx context.Context, l *loadResult, form stateForm, ignoreDeadline bool) error {
+// loadLarge reads the record of l again, with its state, as the last query of p. If ignoreDeadline is set, ctx limits only the wait for
+// the stream to begin.
+func (s *Store) loadLarge(ctx context.Context, p *pipeline, l *loadResult, ignoreDeadline bool) error {
 	if err := s.largeLoads.acquire(ctx); err != nil {
 		return err
 	}
@@ -86,7 +91,7 @@ func (s *Store) loadLarge(ctx context.Context, l *loadResult, form stateForm, ig
 		ctx = context.WithoutCancel(ctx)
 	}
 
-	found, err := s.streamEntries(ctx, newPipeline(), s.sendDurable, fmt.Sprintf(selectAsEntry, form.whole()), l.id.Kind, l.id.Identity)
+	found, err := s.streamEntries(ctx, p, s.sendDurable, selectAsEntry, l.id.Kind, l.id.Identity)
 	if err != nil {
 		return err
 	}

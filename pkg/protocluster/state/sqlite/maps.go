@@ -19,9 +19,8 @@ const (
 	eraseMaps      = `DELETE FROM grain_map WHERE kind = ? AND identity = ?`
 
 	// mapsOfState is the argument of mapfield.Join for a row s of grain_state.
-	mapsOfState = `(SELECT '{' || group_concat(json_quote(field) || ':' || entries) || '}' FROM (
-		SELECT field, '{' || group_concat(json_quote(key) || ':' || value) || '}' AS entries
-		FROM grain_map m WHERE m.kind = s.kind AND m.identity = s.identity GROUP BY field))`
+	mapsOfState = `(SELECT group_concat(` + mapfield.RowAsText + `, '') FROM grain_map m WHERE m.kind = s.kind AND m.identity = s.identity)`
+
 	selectStateWithMaps = `SELECT ` + stateColumns + `, ` + mapsOfState + ` FROM grain_state s WHERE kind = ? AND identity = ?`
 )
 
@@ -51,10 +50,9 @@ func writeMaps(ctx context.Context, tx transaction, c *driver.Change) error {
 func (s *Store) loadWithMaps(ctx context.Context, id cluster.Identity) (driver.Record, error) {
 	found, err := queryAll(ctx, s.reader.query, func(rows *sql.Rows, row *stateRow) error {
 		var maps []byte
-		if err := row.scan(rows, &maps); err != nil {
-			return err
-		}
-		return mapfield.Join(&row.Record, maps)
+		err := row.scan(rows, &maps)
+		mapfield.Join(&row.Record, maps)
+		return err
 	}, selectStateWithMaps, id.Kind, id.Identity)
 	if err != nil || len(found) == 0 {
 		return driver.Record{}, s.notApplied(err)

@@ -1,6 +1,7 @@
 package codec
 
 import (
+	"cmp"
 	"maps"
 	"reflect"
 	"slices"
@@ -9,7 +10,7 @@ import (
 // Held describes the memory of a state that pending continuations may have pointers to. UnaliasState changes such memory in place, where
 // it would otherwise replace it with a copy, and so lose a continuation's changes. The zero value holds nothing.
 type Held struct {
-	references []reference // of the state, when the last continuation was registered
+	references []reference // of the state, when the last continuation was registered; sorted by their start
 	// sharedBy has the memory to which several references lead, and the waiting message that has made them. They stay shared until it ends.
 	sharedBy map[memorySpan]any
 }
@@ -37,6 +38,19 @@ func (h *Held) Release(message any) {
 
 // IsZero reports whether Add has never been called.
 func (h *Held) IsZero() bool { return h.sharedBy == nil }
+
+// SharesMemoryWith reports whether value, which is a pointer, or one of the references in it leads to where a held reference does.
+func (h *Held) SharesMemoryWith(value any) (shares bool) {
+	if len(h.references) == 0 {
+		return false
+	}
+	isHeld := func(r reference) bool {
+		_, found := slices.BinarySearchFunc(h.references, r, func(a, b reference) int { return cmp.Compare(a.start, b.start) })
+		return found
+	}
+	_ = withReferences(&value, nil, func(references []reference) { shares = slices.ContainsFunc(references[1:], isHeld) }) // as in Add
+	return shares
+}
 
 // includes reports whether the pointer, slice or map v leads to memory that is held.
 func (h *Held) includes(v reflect.Value) bool {

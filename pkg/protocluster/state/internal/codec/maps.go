@@ -2,7 +2,6 @@ package codec
 
 import (
 	"fmt"
-	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -38,7 +37,7 @@ func mapsOf(t reflect.Type) (fields mapfield.Fields, err error) {
 		if err := checkHasNoMap(ordinary.Elem(), "a value of "+path); err != nil {
 			return nil, err
 		}
-		fields = append(fields, mapfield.Field{Name: m.Name, Path: path, Index: m.Index, Key: ordinary.Key(),
+		fields = append(fields, mapfield.Field{Name: m.Name, Path: path, Index: m.Index, Type: ordinary,
 			Values: newMapValues(ordinary.Elem(), path)})
 	}
 	return fields, nil
@@ -86,6 +85,8 @@ func newMapValues(pointer reflect.Type, path string) mapValues {
 		risk:         riskOf(typ),
 		loadsExactly: loadsExactly(typ),
 		hasMessages:  mayHold(typ, isMessage, map[reflect.Type]bool{}),
+
+		hasUnstoredFields: hasUnstoredField(typ, map[reflect.Type]bool{}),
 	}}
 }
 
@@ -118,17 +119,25 @@ func (r mapValues) Check(values map[string]any) error {
 
 func (r mapValues) MayHideChanges() bool { return r.codec.risk == dropsFields || r.codec.hasMessages }
 
+func (r mapValues) CopyIfUnstored(value any) any {
+	if !r.codec.hasUnstoredFields {
+		return nil
+	}
+	copied, _ := rewriter{mustCopy: true}.rewritten(addressable(reflect.ValueOf(value)), inElement)
+	return copied.Interface()
+}
+
 func (r mapValues) LoadsExactly() bool { return r.codec.loadsExactly }
 
-func (r mapValues) OnlyReordered(value any, data, earlier []byte) bool {
+func (r mapValues) OnlyReordered(value any, data, earlier string) bool {
 	c := r.codec
-	sameBytes := c.risk != lossless && len(data) == len(earlier) && c.UnorderedHash(data) == c.UnorderedHash(earlier)
+	sameBytes := c.risk != lossless && len(data) == len(earlier) && c.UnorderedHash([]byte(data)) == c.UnorderedHash([]byte(earlier))
 	return sameBytes && r.SameData(value, earlier)
 }
 
-func (r mapValues) SameData(value any, earlier []byte) bool {
+func (r mapValues) SameData(value any, earlier string) bool {
 	loaded := reflect.New(r.typ.Elem().Elem())
-	if stablejson.UnmarshalStrict(earlier, loaded.Interface()) != nil {
+	if stablejson.UnmarshalStrict([]byte(earlier), loaded.Interface()) != nil {
 		return false
 	}
 	_, differs := r.codec.Compare(value, loaded.Interface())
@@ -141,10 +150,19 @@ func (c *Codec) HasMaps() bool { return len(c.maps) > 0 }
 // EncodeWithMarkers is like Encode, but returns what the state's own row holds: a marker in place of each state.Map with entries.
 func (c *Codec) EncodeWithMarkers(v any) ([]byte, error) { return c.Encode(c.maps.WithMarkers(v)) }
 
-// TrackMaps returns the tracker of the state v, which ReadRecord has returned for r.
-func (c *Codec) TrackMaps(v any, r driver.Record) (mapfield.Tracker, error) {
-	converted := r.State.Type != c.version
-	return c.maps.Track(v, r.Maps, converted, c.lower != nil)
+// Activate is like ReadRecord for an activation, and also returns the tracker of its maps. It decodes their entries only for a Lift or
+// Lower function, which may use all of them.
+func (c *Codec) Activate(r driver.Record, onUnreadable mapfield.UnreadableFunc) (v any, u Unknown, maps mapfield.Tracker, err error) {
+	rest, objects := c.maps.Split(r.State.JSON)
+	load := mapfield.Load{Record: r, Objects: objects, IsLazy: r.State.Type == c.version && c.lower == nil, StaysInline: c.lower != nil}
+	if load.IsLazy {
+		r.State.JSON = rest
+	}
+
+	if v, u, err = c.ReadRecord(r); err == nil {
+		maps, err = c.maps.Track(v, load, onUnreadable)
+	}
+	return v, u, maps, err
 }
 
 // ReadRecord is like ReadState for the state in r. It also refuses to load a stored state.Map into a field of another type.
@@ -159,23 +177,10 @@ func (c *Codec) ReadRecord(r driver.Record) (any, Unknown, error) {
 	return c.ReadState(r.State.Type, r.State.JSON)
 }
 
-// Addresses is a mapfield.AddressFunc. It covers the references that Unalias does.
-func Addresses(pointer any) (addresses []uintptr) {
-	finder := aliasFinders.Get().(*aliasFinder)
-	defer aliasFinders.Put(finder)
-	*finder = aliasFinder{visitor: finder, references: finder.references[:0]}
-	_ = finder.walk(reflect.ValueOf(pointer), walkPlanOf(reflect.TypeOf(pointer)), inRoot) // such a value can't be saved
-
-	for _, ref := range finder.references {
-		addresses = append(addresses, ref.start, ref.end-1)
-	}
-	return addresses
-}
-
 // checkMapValues returns an error unless every value in the maps of v would load as it is.
 func (c *Codec) checkMapValues(v any) error {
 	for _, f := range c.maps {
-		if err := f.Values.Check(maps.Collect(f.Table(v).Values())); err != nil {
+		if err := f.Values.Check(f.Table(v).Decoded()); err != nil {
 			return err
 		}
 	}
@@ -197,9 +202,9 @@ func (c comparer) diffMaps(x, y *mapfield.Table, depth int) (path string, differ
 	if x.Len() != y.Len() {
 		return "", true
 	}
-	for key, value := range x.Values() {
-		other := y.Peek(key)
-		if differs = other == nil; !differs {
+	for key := range x.Keys(nil) {
+		value, other := x.Peek(key), y.Peek(key)
+		if differs = value == nil || other == nil; !differs {
 			path, differs = c.diff(reflect.ValueOf(value), reflect.ValueOf(other), depth+1)
 		}
 		if differs {

@@ -31,6 +31,15 @@ func Copy(value any) any {
 	return v.Interface()
 }
 
+// A Detacher is a pointer that makes its own copy.
+type Detacher interface {
+	// Detach returns a copy of the same type. It calls copyOf for its parts.
+	Detach(copyOf CopyFunc) any
+}
+
+// A CopyFunc is [Copy]. Its name keeps the types of an application from being a Detacher.
+type CopyFunc func(value any) any
+
 // hasEmbeddedField reports whether m has an embedded field, and so may only have inherited the method of a
 // protobuf message. proto.Clone would return just that field.
 func hasEmbeddedField(m proto.Message) bool {
@@ -112,6 +121,9 @@ func (c copier) copyOf(v reflect.Value) reflect.Value {
 	}
 	if m, ok := reflect.TypeAssert[proto.Message](v); ok && !hasEmbeddedField(m) {
 		return reflect.ValueOf(proto.Clone(m))
+	}
+	if d, ok := reflect.TypeAssert[Detacher](v); ok {
+		return reflect.ValueOf(d.Detach(Copy))
 	}
 
 	var copied reflect.Value

@@ -66,7 +66,9 @@ type call struct {
 
 	outer any // the *Call that embeds it
 	key   keyHash
-	size  int // see Group.Size
+
+	size      int           // see Group.Size
+	extraTime time.Duration // see Group.ExtraTime
 
 	done               chan struct{}
 	started, withdrawn bool // guarded by batcher.mu; only the caller's goroutine sets withdrawn
@@ -310,7 +312,12 @@ func (b *batcher) takeBatch(from *suspectSet) []*call {
 }
 
 func (b *batcher) run(ctx context.Context, batch []*call) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, b.Timeout, errBatchTimeout)
+	timeout := b.Timeout
+	for _, c := range batch {
+		timeout += c.extraTime
+	}
+
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, errBatchTimeout)
 	defer cancel()
 	if err := b.execute(ctx, batch); err != nil {
 		return failAll(batch, err)

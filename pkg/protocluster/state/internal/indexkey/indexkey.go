@@ -107,6 +107,60 @@ func appendKey(b []byte, v reflect.Value) []byte {
 	return b
 }
 
+// IsHashed reports whether an encoded key was too long, and so can't be decoded.
+func IsHashed(encoded string) bool { return len(encoded) > MaxBytes }
+
+// Decode is the inverse of [Encode] for a key that is not hashed. A time is in UTC. It reports false if the key has another type.
+func Decode[K comparable](encoded string) (key K, ok bool) {
+	readKey(strings.TrimPrefix(encoded, Start), reflect.ValueOf(&key).Elem())
+	return key, Encode(key) == encoded
+}
+
+// readKey is the inverse of appendKey. It sets v from the start of s, and returns the rest.
+func readKey(s string, v reflect.Value) string {
+	const sign = 1 << 63
+	next := func(size int) (n uint64) {
+		for ; size > 0 && s != ""; size-- {
+			n, s = n<<8|uint64(s[0]), s[1:]
+		}
+		return n
+	}
+
+	switch {
+	case v.Type() == reflect.TypeFor[time.Time]():
+		v.Set(reflect.ValueOf(time.Unix(int64(next(8)^sign), int64(next(4))).UTC()))
+	case v.Kind() == reflect.String:
+		text, rest, _ := strings.Cut(s, "\x00\x01")
+		v.SetString(strings.ReplaceAll(text, "\x00\xff", "\x00"))
+		return rest
+	case v.Kind() == reflect.Bool:
+		v.SetBool(next(1) == 1)
+	case v.Kind() == reflect.Uint8:
+		v.SetUint(next(1))
+	case v.CanUint():
+		v.SetUint(next(8))
+	case v.CanInt():
+		v.SetInt(int64(next(8) ^ sign))
+	case v.CanFloat():
+		bits := next(8)
+		if bits < sign { // negative, or NaN
+			bits = ^bits
+		} else {
+			bits ^= sign
+		}
+		v.SetFloat(math.Float64frombits(bits))
+	case v.Kind() == reflect.Array:
+		for i := range v.Len() {
+			s = readKey(s, v.Index(i))
+		}
+	default:
+		for _, field := range v.Fields() {
+			s = readKey(s, field)
+		}
+	}
+	return s
+}
+
 // CheckType returns an error unless [Encode] can encode t.
 func CheckType(t reflect.Type) error {
 	switch v := reflect.Zero(t); {

@@ -4,10 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"maps"
 	"slices"
-
-	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
 
 // This file finds out how the maps of a state have changed since the last accepted step, and which rows a save has to write.
@@ -20,28 +17,28 @@ type fieldDifference struct {
 	size     int    // of its JSON, roughly
 	edits    []edit // of the table's open entries that have changed
 	compared int    // the bytes of JSON that it took to find them
-
-	replaced    bool   // the field has another table than before, and one of the two has entries
-	replacement []byte // the JSON of that table
+	replaced bool   // the field has another table than before, and one of the two has entries
 }
 
-// An edit is the new JSON of an entry, which is nil if it is deleted.
+// An edit is the new JSON of an entry, which is empty if it is deleted.
 type edit struct {
 	*entry
 
-	data []byte
+	data string
 }
 
 // Compare returns the changes to the maps. It fails if they can't be stored.
 func (tr *Tracker) Compare() (d Difference, err error) {
-	for i := range tr.fields {
-		f := &tr.fields[i]
+	for _, f := range tr.fields {
 		t := f.Table(tr.state)
 		if first := slices.IndexFunc(d, func(other fieldDifference) bool { return t != nil && other.table == t }); first >= 0 {
 			return nil, fmt.Errorf("%s and %s are the same state.Map; copy the entries instead, or assign a new map to one of them",
 				tr.fields[first].Path, f.Path)
 		}
 
+		if t != nil {
+			tr.adopt(f.Field, t)
+		}
 		found, err := f.compareWith(t)
 		if err != nil {
 			return nil, err
@@ -54,49 +51,59 @@ func (tr *Tracker) Compare() (d Difference, err error) {
 // Unchanged returns the difference of a state that has just been loaded.
 func (tr *Tracker) Unchanged() (d Difference) {
 	for _, f := range tr.fields {
-		d = append(d, fieldDifference{table: f.table, size: f.size})
+		d = append(d, fieldDifference{table: f.table, size: f.table.size})
 	}
 	return d
 }
 
 // compareWith returns the difference of f, whose table is now t.
 func (f *trackedField) compareWith(t *Table) (d fieldDifference, err error) {
-	d = fieldDifference{table: t, size: f.size, replaced: t != f.table && t.Len()+f.length > 0}
+	d = fieldDifference{table: t, replaced: t != f.table && t.Len()+f.length > 0}
 	if t == nil {
-		d.size = 0
 		return d, nil
 	}
-	t.adopt()
 
+	d.size = t.size
 	toCheck := make(map[string]any)
 	for _, e := range t.open {
-		data, changed, err := f.compare(e)
+		data, changed, err := f.compare(e.entry)
 		if err != nil {
 			return d, err
 		}
 		d.compared += len(data)
 		if changed {
-			d.edits = append(d.edits, edit{e, data})
+			d.edits = append(d.edits, edit{e.entry, data})
 			d.size += sizeOf(e.key, data) - sizeOf(e.key, e.accepted)
 		}
-		if e.value != nil && (changed || f.Values.MayHideChanges()) {
-			toCheck[e.key] = e.value
+		if e.Value != nil && (changed || f.Values.MayHideChanges()) {
+			toCheck[e.key] = e.Value
 		}
-	}
-
-	if d.replaced {
-		if d.replacement, err = t.MarshalJSON(); err != nil {
-			return d, fmt.Errorf("%s: %w", f.Path, err)
-		}
-		d.size = len(d.replacement)
-		toCheck = maps.Collect(t.Values())
 	}
 	return d, f.Values.Check(toCheck)
 }
 
+// compare returns the JSON of e, which is empty if it is deleted, and reports whether that differs from what was last accepted.
+func (f *Field) compare(e *entry) (data string, changed bool, err error) {
+	if e.Value == nil {
+		return e.JSON, e.JSON != e.accepted, nil
+	}
+	if data, err = encode(e.Value); err != nil {
+		return "", false, fmt.Errorf("%s[%.100s]: %w", f.Path, e.key, err)
+	}
+	if f.sameJSON(e.Value, data, e.accepted) {
+		return e.accepted, false, nil
+	}
+	return data, true, nil
+}
+
+// sameJSON reports whether data, the JSON of value, means the same as earlier.
+func (f *Field) sameJSON(value any, data, earlier string) bool {
+	return data == earlier || f.Values.OnlyReordered(value, data, earlier)
+}
+
 // sizeOf returns the bytes that an entry with the given JSON adds to the JSON of its map.
-func sizeOf(key string, data []byte) int {
-	if data == nil {
+func sizeOf(key, data string) int {
+	if data == "" {
 		return 0
 	}
 	return len(key) + len(data) + len(`"":,`)
@@ -111,7 +118,7 @@ func (d Difference) Empty() bool {
 func (tr *Tracker) ChangesData(d Difference) bool {
 	for i, f := range tr.fields {
 		changesData := func(e edit) bool {
-			return e.data == nil || e.accepted == nil || !f.Values.SameData(e.value, e.accepted)
+			return e.Value == nil || e.accepted == "" || !f.Values.SameData(e.Value, e.accepted)
 		}
 		if d[i].replaced || slices.ContainsFunc(d[i].edits, changesData) {
 			return true
@@ -144,9 +151,9 @@ func (d Difference) Extend(hash [sha256.Size]byte) [sha256.Size]byte {
 	h := sha256.New()
 	h.Write(hash[:])
 	for _, f := range d {
-		fmt.Fprintf(h, "%t%s\x00", f.replaced, f.replacement) // JSON has no NUL
+		fmt.Fprintf(h, "%p\x00", f.table) // with its edits, that determines the entries
 		for _, e := range f.edits {
-			fmt.Fprintf(h, "%q%s\x00", e.key, e.data)
+			fmt.Fprintf(h, "%q%s\x00", e.key, e.data) // JSON has no NUL
 		}
 	}
 	return [sha256.Size]byte(h.Sum(nil))
@@ -155,44 +162,55 @@ func (d Difference) Extend(hash [sha256.Size]byte) [sha256.Size]byte {
 // Writes returns the rows that a save of the state has to write, given its difference d. If erase is set, the save first deletes all rows.
 func (tr *Tracker) Writes(d Difference, erase bool) (w Writes, err error) {
 	for _, name := range tr.inRows {
-		if tr.staysInline || !slices.ContainsFunc(tr.fields, func(f trackedField) bool { return f.Name == name }) {
+		if tr.staysInline || !slices.ContainsFunc(tr.fields, func(f *trackedField) bool { return f.Name == name }) {
 			w.Cleared = append(w.Cleared, name) // its entries are now in the state's own row, or gone
 		}
-	}
-	if tr.staysInline {
-		return w, nil
 	}
 
 	for i, f := range tr.fields {
 		edits := d[i].edits
-		if rewrite := erase || d[i].replaced || !f.matches; rewrite {
-			if edits, err = f.allEntries(d[i].table); err != nil {
-				return Writes{}, err
-			}
+		switch {
+		case tr.staysInline:
+			continue
+		case f.differingRows != nil && !erase:
+			edits, err = f.editsFrom(f.differingRows, d[i].table)
+		case erase || d[i].replaced || !f.matches:
+			edits, err = f.editsFrom(nil, d[i].table)
 			// Clearing a map that gets its first rows removes any that a deleted state has left behind.
 			if len(edits) > 0 || slices.Contains(tr.inRows, f.Name) {
 				w.Cleared = append(w.Cleared, f.Name)
 			}
 		}
-
-		for _, e := range edits {
-			if err := checkKey(f.Key, e.key); err != nil && e.data != nil {
-				return Writes{}, fmt.Errorf("%s: %w", f.Path, err)
-			}
-			w.Entries = append(w.Entries, driver.MapEntry{Field: f.Name, Key: e.key, JSON: e.data})
+		if err := cmp.Or(err, w.add(f.Field, edits)); err != nil {
+			return Writes{}, err
 		}
+	}
+
+	if erase || len(w.Cleared) > 0 {
+		w.clearedRows = tr.rowCount
 	}
 	return w, nil
 }
 
-// allEntries returns an edit that writes each entry of t.
-func (f *Field) allEntries(t *Table) (edits []edit, err error) {
-	for _, key := range slices.Sorted(t.Keys()) {
-		e := edit{entry: t.entries[key]}
-		if e.data, _, err = f.compare(e.entry); err != nil {
+// editsFrom returns the edits that turn rows, a JSON object, into the entries of t.
+func (f *Field) editsFrom(rows []byte, t *Table) (edits []edit, err error) {
+	stored := make(map[string][]byte)
+	forEachMember(rows, func(key string, start, end int) {
+		if t.has(key) {
+			stored[key] = rows[start:end]
+		} else {
+			edits = append(edits, edit{entry: &entry{key: key}})
+		}
+	})
+
+	for key := range t.Keys(nil) {
+		data, _, err := f.compare(t.entries[key])
+		if err != nil {
 			return nil, err
 		}
-		edits = append(edits, e)
+		if data != string(stored[key]) {
+			edits = append(edits, edit{t.entries[key], data})
+		}
 	}
 	return edits, nil
 }
@@ -201,23 +219,23 @@ func (f *Field) allEntries(t *Table) (edits []edit, err error) {
 // Writes will be stored. Otherwise, d must be empty.
 func (tr *Tracker) Accept(d Difference, saved bool) {
 	if saved {
-		tr.inRows = tr.inRows[:0:0]
+		tr.inRows, tr.rowCount = nil, 0
 	}
-	for i := range tr.fields {
-		f := &tr.fields[i]
-		f.table = cmp.Or(d[i].table, NewTable())
-		f.table.tracked = true
-		f.setTable(tr.state, f.table)
-		f.length, f.size = f.table.length, d[i].size
-		for _, e := range d[i].edits {
-			e.accepted = e.data
+	for i, f := range tr.fields {
+		if f.table = d[i].table; f.table == nil {
+			f.table = NewTable(f.Type)
+			f.setTable(tr.state, f.table)
 		}
-		f.table.forgetDeleted()
+		f.length, f.table.size = f.table.length, d[i].size
+		for _, e := range d[i].edits {
+			e.accepted, e.isNormalized = e.data, true
+		}
 
 		if saved {
-			f.matches = !tr.staysInline && f.length > 0
+			f.matches, f.differingRows = !tr.staysInline && f.length > 0, nil
 			if f.matches {
 				tr.inRows = append(tr.inRows, f.Name)
+				tr.rowCount += f.length
 			}
 		}
 	}

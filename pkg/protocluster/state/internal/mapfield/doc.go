@@ -10,11 +10,11 @@
 //
 // # In memory
 //
-// A handler can change only the entries that it has asked for, so a [Table] records those, and calls them open. An activation's [Tracker]
-// looks at no others to save a step or to undo it. A step is one run of a handler or continuation. An entry stays open until its changes
-// have been accepted and no continuation is pending, because the handler may hold its pointer until then.
+// An activation keeps each entry as JSON. When a handler asks for one, its [Table] decodes a new value and opens the entry. The
+// activation's [Tracker] looks only at the open entries to save a step or to undo it. A step is one run of a handler or continuation.
+// Once no continuation can hold the value, the entry becomes JSON again, and so shares no memory with the program.
 //
-// A program can keep the pointer for longer. [Tracker.Audit] finds the changes that it makes in that way.
+// A change to the value after that would be lost. [Tracker.Audit] finds such changes.
 //
-// Read table.go first, then tracker.go, difference.go and close.go. The package starts no goroutines.
+// Read table.go first, then tracker.go, difference.go and loan.go. The package starts no goroutines.
 package mapfield

@@ -3,7 +3,6 @@ package mapfield
 import (
 	"reflect"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
 )
 
@@ -28,10 +27,10 @@ func TableOf(m reflect.Value) *Table { return (*Table)(m.Field(tableField).Unsaf
 
 // A Field is a state.Map in the type of a state. The argument state of its methods points to a value of that type.
 type Field struct {
-	Name   string // in JSON
-	Path   string // for errors, as in "shop.Stock.Products"
-	Index  []int  // for reflect.Value.FieldByIndex; it leads through no pointer
-	Key    reflect.Type
+	Name   string       // in JSON
+	Path   string       // for errors, as in "shop.Stock.Products"
+	Index  []int        // for reflect.Value.FieldByIndex; it leads through no pointer
+	Type   reflect.Type // map[K]*V
 	Values ValueRules
 }
 
@@ -41,12 +40,15 @@ type ValueRules interface {
 	Check(values map[string]any) error
 	// MayHideChanges reports whether a value can become unstorable without a change to its JSON.
 	MayHideChanges() bool
+	// CopyIfUnstored returns nil unless the values have fields that are not stored, such as a cache. It then returns a copy of value
+	// that shares only what those refer to.
+	CopyIfUnstored(value any) any
 	// LoadsExactly reports whether no code can tell a value from its stored copy.
 	LoadsExactly() bool
 	// OnlyReordered reports whether data, the JSON of value, means the same as earlier, although its bytes are in another order.
-	OnlyReordered(value any, data, earlier []byte) bool
+	OnlyReordered(value any, data, earlier string) bool
 	// SameData reports whether value has the data of the JSON earlier. It takes a nil map or slice for an empty one.
-	SameData(value any, earlier []byte) bool
+	SameData(value any, earlier string) bool
 }
 
 // Table returns the table that the field has in state.
@@ -64,21 +66,8 @@ func (f *Field) setTable(state any, t *Table) {
 func (f *Field) ShareView(from, to any) {
 	t := f.Table(from)
 	if t != nil {
-		f.setTable(to, &Table{entries: t.entries, length: t.length, asLoaded: f.asLoaded})
+		f.setTable(to, &Table{typ: t.typ, entries: t.entries, length: t.length, isView: true, field: f, order: t.order})
 	}
-}
-
-// asLoaded returns value as a load would, or value itself if it can't be stored.
-func (f *Field) asLoaded(value any) any {
-	if f.Values.LoadsExactly() {
-		return value
-	}
-	if data, err := stablejson.MarshalWithEmptyMaps(value); err == nil {
-		if loaded, err := reloaded(value, data); err == nil {
-			return loaded
-		}
-	}
-	return value
 }
 
 // Fields are all the maps of a state's type.

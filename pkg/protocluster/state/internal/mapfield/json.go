@@ -8,15 +8,10 @@ import (
 	"slices"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
 )
 
-// This file converts a table to and from the JSON of the ordinary map with the same entries.
-
-// reloaded returns a new value with the type of value, decoded from data.
-func reloaded(value any, data []byte) (any, error) {
-	loaded := reflect.New(reflect.TypeOf(value).Elem()).Interface()
-	return loaded, stablejson.UnmarshalStrict(data, loaded)
-}
+// This file converts a table to and from the JSON of the ordinary map with the same entries, and copies it.
 
 // MarshalJSON implements json.Marshaler.
 func (t *Table) MarshalJSON() ([]byte, error) {
@@ -25,9 +20,13 @@ func (t *Table) MarshalJSON() ([]byte, error) {
 	}
 
 	data := []byte{'{'}
-	for i, key := range slices.Sorted(t.Keys()) {
+	for i, key := range slices.Sorted(t.Keys(nil)) {
+		decoded, err := t.peek(t.entries[key])
+		if err != nil {
+			return nil, t.unreadableError(key, err)
+		}
 		name, keyErr := stablejson.MarshalStrict(key)
-		value, err := stablejson.MarshalStrict(t.Peek(key))
+		value, err := stablejson.MarshalStrict(decoded)
 		if err := errors.Join(keyErr, err); err != nil {
 			return nil, fmt.Errorf("key %.100q: %w", key, err)
 		}
@@ -37,6 +36,24 @@ func (t *Table) MarshalJSON() ([]byte, error) {
 		data = append(append(append(data, name...), ':'), value...)
 	}
 	return append(data, '}'), nil
+}
+
+// Detach implements [detach.Detacher]. The copy is an ordinary container. An entry that can't be decoded fails the step, and stays JSON.
+func (t *Table) Detach(copyOf detach.CopyFunc) any {
+	copied := NewTable(t.typ)
+	for key := range t.Keys(nil) {
+		value, err := t.peek(t.entries[key])
+		if err == nil {
+			copied.Set(key, copyOf(value))
+			continue
+		}
+
+		copied.addAccepted(key, t.entries[key].JSON)
+		if t.isTracked() {
+			t.onUnreadable(t.unreadableError(key, err))
+		}
+	}
+	return copied
 }
 
 var errEntriesMissing = errors.New("the entries of a state.Map are missing; they belong in the table grain_map")
@@ -62,7 +79,6 @@ func Decode[K comparable, V any](t *Table, data []byte) error {
 		if value == nil {
 			value = new(V)
 		}
-		t.hasRespelledKey = t.hasRespelledKey || key != stored
 		t.Set(key, value)
 	}
 	return nil

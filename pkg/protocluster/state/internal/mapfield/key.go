@@ -7,12 +7,11 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 )
 
 // This file converts keys to and from text, by the rules that encoding/json has for the keys of a map.
-
-// maxKeyBytes leaves room for a kind, an identity and a field's name in an entry of a PostgreSQL index.
-const maxKeyBytes = 1000
 
 // CheckKeyType returns an error unless the keys of type t can be stored and loaded.
 func CheckKeyType(t reflect.Type) error {
@@ -69,6 +68,9 @@ func ParseKey(text string, key reflect.Value) error {
 
 // respell returns the text of the key of type t that text stands for. The two differ if text is, for example, "007".
 func respell(t reflect.Type, text string) (string, error) {
+	if t == reflect.TypeFor[string]() {
+		return text, nil
+	}
 	key := reflect.New(t).Elem()
 	if err := ParseKey(text, key); err != nil {
 		return "", fmt.Errorf("key %.100q: %w", text, err)
@@ -79,10 +81,12 @@ func respell(t reflect.Type, text string) (string, error) {
 // checkKey returns an error unless a row can hold the key of type t with the given text.
 func checkKey(t reflect.Type, text string) error {
 	switch {
-	case len(text) > maxKeyBytes:
-		return fmt.Errorf("key %.100q... has %d bytes, but the limit is %d; use its hash instead", text, len(text), maxKeyBytes)
+	case len(text) > grains.MaxMapKeyBytes:
+		return fmt.Errorf("%w: %.100q... has %d bytes, but the limit is %d; use its hash instead",
+			grains.ErrInvalidMapKey, text, len(text), grains.MaxMapKeyBytes)
 	case !utf8.ValidString(text), strings.ContainsRune(text, 0):
-		return fmt.Errorf("key %.100q is not valid UTF-8, or has a NUL byte; encode it, for example in hexadecimal", text)
+		return fmt.Errorf("%w: %.100q is not valid UTF-8, or has a NUL byte; encode it, for example in hexadecimal",
+			grains.ErrInvalidMapKey, text)
 	}
 
 	loaded, err := respell(t, text)

@@ -2,11 +2,10 @@ package mapfield
 
 import (
 	"bytes"
-	"cmp"
-	"encoding/json"
 	"encoding/json/jsontext"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
@@ -19,54 +18,126 @@ const marker = `"in the table grain_map"`
 // MayHaveRows reports whether the JSON of a state's row may have a marker. If not, the state is whole without Join.
 func MayHaveRows(state []byte) bool { return bytes.Contains(state, []byte(marker)) }
 
-// Join replaces the markers in the state of r with the entries in rows, and lists those fields in r.Maps. The argument rows is
-// a JSON object with an object of entries for each field, and must have been read together with r.
-//
-// Rows without a marker are ignored. A marker without rows stays, so the state doesn't load.
-func Join(r *driver.Record, rows []byte) error {
-	if len(rows) == 0 || !MayHaveRows(r.State.JSON) {
-		return nil
-	}
-	var byField map[string]json.RawMessage
-	if err := json.Unmarshal(rows, &byField); err != nil {
-		return fmt.Errorf("read the table grain_map: %w", err)
-	}
+// Rows holds the rows of a state's maps: for each field, the JSON object of its entries, without the closing brace.
+type Rows map[string][]byte
 
-	state := r.State.JSON
-	whole := make([]byte, 0, len(state)+len(rows))
-	copied := 0 // the length of the part of state that whole covers
-	d := jsontext.NewDecoder(bytes.NewBuffer(state), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
-	first, err := d.ReadToken()
-	for isObject := first.Kind() == '{'; isObject && err == nil && d.PeekKind() == '"'; {
-		var field string
-		var value []byte
-		field, value, err = readMember(d)
-		if entries := byField[field]; entries != nil && string(value) == marker {
-			end := int(d.InputOffset())
-			whole = append(append(whole, state[copied:end-len(marker)]...), entries...)
-			copied = end
-			r.Maps = append(r.Maps, field)
-		}
+// Add adds a row.
+func (rs Rows) Add(field string, key, value []byte) {
+	object, separator := rs[field], byte(',')
+	if object == nil {
+		separator = '{'
 	}
-	r.State.JSON = append(whole, state[copied:]...) // decoding reports any invalid JSON, which makes only this state unreadable
-	return nil
+	object, _ = jsontext.AppendQuote(append(object, separator), key) // it replaces invalid UTF-8, as decoding would
+	rs[field] = append(append(object, ':'), value...)
 }
 
-// readMember reads the next member of an object. The value is valid until d is used again.
-func readMember(d *jsontext.Decoder) (name string, value []byte, err error) {
-	token, err := d.ReadToken()
-	if err != nil {
-		return "", nil, err
+// Join replaces the markers in the state of r with their entries, and lists those fields in r.Maps. The rows must have been read
+// together with r.
+//
+// Rows without a marker are ignored. A marker without rows stays, so the state doesn't load.
+func (rs Rows) Join(r *driver.Record) {
+	if len(rs) == 0 || !MayHaveRows(r.State.JSON) {
+		return
 	}
-	name = token.String()
-	value, err = d.ReadValue()
-	return name, value, err
+	r.State.JSON = replaceMembers(r.State.JSON, func(field string, value []byte) []byte {
+		if rs[field] == nil || string(value) != marker {
+			return value
+		}
+		r.Maps = append(r.Maps, field)
+		return append(rs[field], '}')
+	})
+}
+
+// A database aggregates rows much faster as plain text than as JSON. Each field, key and value follows a Separator, whose first
+// character only a key can contain.
+const (
+	Separator = escape + ";"
+	escape    = "\x1e"
+	escaped   = escape + "."
+
+	// RowAsText is the SQL expression for that form of a row of grain_map.
+	RowAsText = `'` + Separator + `' || field || '` + Separator + `' || replace(key, '` + escape + `', '` + escaped + `') || '` +
+		Separator + `' || CAST(value AS text)`
+)
+
+// Join is like [Rows.Join] for rows that a database has aggregated.
+func Join(r *driver.Record, aggregated []byte) {
+	rows := make(Rows)
+	for parts := bytes.Split(aggregated, []byte(Separator))[1:]; len(parts) >= 3; parts = parts[3:] {
+		rows.Add(string(parts[0]), bytes.ReplaceAll(parts[1], []byte(escaped), []byte(escape)), parts[2])
+	}
+	rows.Join(r)
+}
+
+// Split returns the JSON of a state with its maps empty, and the objects that they had, by their names.
+func (fs Fields) Split(state []byte) (rest []byte, objects map[string][]byte) {
+	if len(fs) == 0 || state == nil {
+		return state, nil
+	}
+	objects = make(map[string][]byte)
+	return replaceMembers(state, func(name string, value []byte) []byte {
+		if value[0] != '{' || !slices.ContainsFunc(fs, func(f Field) bool { return f.Name == name }) {
+			return value
+		}
+		objects[name] = value
+		return []byte("{}")
+	}), objects
+}
+
+// replaceMembers returns a copy of object whose members have the values that replace returns.
+func replaceMembers(object []byte, replace func(name string, value []byte) []byte) (result []byte) {
+	copied := 0 // the length of the part of object that result covers
+	forEachMember(object, func(name string, start, end int) {
+		result = append(append(result, object[copied:start]...), replace(name, object[start:end])...)
+		copied = end
+	})
+	return append(result, object[copied:]...)
+}
+
+// forEachMember calls f with the name of each member of a JSON object, and the offsets of its value. Any other JSON has no members.
+// It stops at invalid JSON, which decoding the state then reports.
+func forEachMember(object []byte, f func(name string, start, end int)) {
+	d := jsontext.NewDecoder(bytes.NewBuffer(object), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+	if first, _ := d.ReadToken(); first.Kind() != '{' {
+		return
+	}
+
+	for d.PeekKind() == '"' {
+		token, err := d.ReadToken()
+		if err != nil {
+			return
+		}
+		name := token.String()
+		value, err := d.ReadValue()
+		if err != nil {
+			return
+		}
+		end := int(d.InputOffset())
+		f(name, end-len(value), end)
+	}
 }
 
 // Writes are the rows that one or more steps write. The maps in Cleared lose their stored entries first.
 type Writes struct {
 	Cleared []string
 	Entries []driver.MapEntry // a later element replaces an earlier one with the same field and key
+
+	clearedRows int // about how many rows are deleted by Cleared, or by an erasure
+}
+
+// add adds the edits of the map f. It fails if a row can't hold one of their keys.
+func (w *Writes) add(f *Field, edits []edit) error {
+	for _, e := range edits {
+		row := driver.MapEntry{Field: f.Name, Key: e.key}
+		if e.data != "" {
+			if err := checkKey(f.Type.Key(), e.key); err != nil {
+				return fmt.Errorf("%s: %w", f.Path, err)
+			}
+			row.JSON = []byte(e.data)
+		}
+		w.Entries = append(w.Entries, row)
+	}
+	return nil
 }
 
 // Append adds the writes of a later step.
@@ -77,20 +148,15 @@ func (w *Writes) Append(later Writes) {
 		w.Cleared = append(w.Cleared, later.Cleared...)
 	}
 	w.Entries = append(w.Entries, later.Entries...)
+	w.clearedRows += later.clearedRows
 }
 
-// AddTo sets the map's rows in c, each of them once.
-func (w Writes) AddTo(c *driver.Change) {
-	c.ClearedMaps, c.MapEntries = w.Cleared, w.Entries
-	if len(w.Entries) < 2 {
-		return
+// ExtraTime returns how much longer than an ordinary save the writes may take on a slow database. It is zero unless they are many.
+func (w *Writes) ExtraTime() time.Duration {
+	const perClearedRow, perRow, perByte = 50 * time.Microsecond, 200 * time.Microsecond, 200 * time.Nanosecond
+	extra := time.Duration(w.clearedRows) * perClearedRow
+	for _, e := range w.Entries {
+		extra += perRow + time.Duration(len(e.Key)+len(e.JSON))*perByte
 	}
-
-	order := func(a, b driver.MapEntry) int {
-		return cmp.Or(cmp.Compare(a.Field, b.Field), cmp.Compare(a.Key, b.Key))
-	}
-	entries := slices.Clone(w.Entries)
-	slices.Reverse(entries) // CompactFunc keeps the first of its equals
-	slices.SortStableFunc(entries, order)
-	c.MapEntries = slices.CompactFunc(entries, func(a, b driver.MapEntry) bool { return order(a, b) == 0 })
+	return extra.Truncate(time.Second)
 }

@@ -1,7 +1,8 @@
 package mapfield
 
 import (
-	"iter"
+	"fmt"
+	"reflect"
 	"sync"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
@@ -10,42 +11,68 @@ import (
 
 // A Table holds the entries of a state.Map. Its keys are in the form that JSON gives them, and its values are pointers, all of one
 // type. A nil Table is empty, and can only be read.
+//
+// A table is tracked once it has been part of an activation's state. Any other is an ordinary container, and opens no entry.
 type Table struct {
+	typ     reflect.Type      // map[K]*V
 	entries map[string]*entry // includes those that are deleted but still open
-	length  int               // the number of entries that have a value
+	length  int               // the number of entries that exist
 
-	// A table is tracked once it has been part of an activation's state. Any other is an ordinary container, and opens no entry.
-	tracked bool
-	mu      sync.Mutex // lets several goroutines read at once, although that opens entries
-	open    []*entry   // in the order in which they were opened
-	closed  []*entry   // those that have been open, for the audit; some may be open again, or gone
+	unknownFieldErr error // names a field that the values lack, and that Decode has skipped
 
-	byAddress map[uintptr]*entry // see close.go
+	isMarker bool   // the table stands for entries that are in rows; see WithMarkers
+	isView   bool   // see Field.ShareView
+	field    *Field // nil unless the table is tracked or a view
+	order    *order // likewise
 
-	// These describe the JSON that the table was decoded from.
-	unknownFieldErr error // names a field that the values lack
-	hasRespelledKey bool  // a key had another spelling than it has now
-
-	isMarker bool                // the table stands for entries that are in rows; see WithMarkers
-	asLoaded func(value any) any // not nil if the table is a view; see Field.ShareView
+	// These are zero unless the table is tracked.
+	onUnreadable UnreadableFunc
+	size         int         // of the accepted JSON, roughly
+	mu           sync.Mutex  // lets several goroutines read at once, although that decodes, opens and sorts entries
+	open         []openEntry // in the order in which they were opened
+	loans        []loan      // oldest first
 }
 
-// An entry is one key of a Table.
+// An UnreadableFunc fails the step that has used an entry which can't be decoded. It reports whether a panic of the calling goroutine
+// would be recovered.
+type UnreadableFunc func(err error) (mayPanic bool)
+
+// An entry is one key of a Table. In a tracked table, one that is not open exists, and its content is the accepted JSON.
 type entry struct {
-	key   string
-	value any // nil if the entry is deleted
+	content
 
-	// accepted is the value's JSON as of the last accepted step, or nil if it had none. It is first computed when the entry is opened.
-	accepted   []byte
-	whenOpened undo.Log  // of value; empty while the entry is closed
-	addresses  []uintptr // its keys in Table.byAddress, as of when it was last closed
+	key      string
+	accepted string // the JSON as of the last accepted step; empty if the entry didn't exist
 
-	isOpen   bool // it is in Table.open
-	isListed bool // it is in Table.closed
+	viewed   any // the decoded value that views share, or nil
+	lastLent any // keeps the value of the entry's latest loan from being collected
+	replaced int // how often the value has been replaced or deleted, which ends its loans
+
+	isOpen       bool // it is in Table.open
+	isNormalized bool // accepted is what this release encodes, which the stored JSON need not be
 }
 
-// NewTable returns an empty table.
-func NewTable() *Table { return &Table{entries: make(map[string]*entry)} }
+// content is the part of an entry that a rollback restores. Its fields are exported for package undo.
+type content struct {
+	Exists bool
+	Value  any    // nil unless the entry is decoded
+	JSON   string // empty if Value is set
+	Copy   any    `undo:"-"` // the next Value, if decoding would lose its unstored fields; see ValueRules.CopyIfUnstored
+}
+
+func encoded(data string) content { return content{Exists: data != "", JSON: data} }
+
+// An openEntry is one that a handler may have changed since the last accepted step.
+type openEntry struct {
+	*entry
+
+	whenOpened undo.Log // of its content
+}
+
+// NewTable returns an empty table with the keys and values of the given map type.
+func NewTable(typ reflect.Type) *Table { return &Table{typ: typ, entries: make(map[string]*entry)} }
+
+func (t *Table) isTracked() bool { return t.onUnreadable != nil }
 
 // Len returns the number of entries.
 func (t *Table) Len() int {
@@ -55,20 +82,128 @@ func (t *Table) Len() int {
 	return t.length
 }
 
-// Get returns the value of key, or nil if there is none. The caller may change what it points to.
+func (t *Table) has(key string) bool {
+	return t != nil && t.entries[key] != nil && t.entries[key].Exists
+}
+
+// Get returns the value of key, or nil if there is none. The caller may change what it points to. If the entry can't be decoded, Get
+// calls Fail, and returns a zero value that belongs to no entry.
 func (t *Table) Get(key string) any {
+	if !t.has(key) {
+		return nil
+	}
+	get := t.lend
+	if !t.isTracked() {
+		get = t.read
+	}
+
+	value, err := get(t.entries[key])
+	if err != nil {
+		t.Fail(key, err)
+		return t.newValue()
+	}
+	return value
+}
+
+// Fail reports that the entry of key can't be decoded. It panics, unless that would end the program although a step can fail instead.
+func (t *Table) Fail(key string, cause error) {
+	err := t.unreadableError(key, cause)
+	if !t.isTracked() || t.onUnreadable(err) {
+		panic(err) //nolint:forbidigo // the caller must not continue as if the entry were missing or zero
+	}
+}
+
+func (t *Table) unreadableError(key string, cause error) error {
+	path := "state.Map"
+	if t.field != nil {
+		path = t.field.Path
+	}
+	return fmt.Errorf("%s[%.100s] can't be decoded: %w; if a newer release wrote it, run that release again; "+
+		"otherwise repair or delete the entry, or raise the type's Version and add a Lift function", path, key, cause)
+}
+
+// lend opens e, and returns its value.
+func (t *Table) lend(e *entry) (value any, err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if e.Value != nil {
+		return e.Value, nil
+	}
+
+	if value = e.Copy; value == nil {
+		if value, err = t.decode(e.JSON); err != nil {
+			return nil, err
+		}
+	}
+	if !e.isNormalized && e.JSON == e.accepted { // or reading an entry that lacks a new field would count as a change
+		if data, err := encode(value); err == nil {
+			e.accepted, e.isNormalized = data, true
+		}
+	}
+
+	e.content = content{Exists: true, Value: value}
+	t.openEntry(e)
+	return value, nil
+}
+
+// read implements Get for a table that is not tracked.
+func (t *Table) read(e *entry) (value any, err error) {
+	switch {
+	case t.isView && e.Value != nil:
+		return t.asLoaded(e.Value), nil
+	case t.isView && !e.isOpen:
+		if e.viewed == nil {
+			e.viewed, err = t.decode(e.JSON)
+		}
+		return e.viewed, err
+	}
+	return t.peek(e)
+}
+
+// asLoaded returns value as a load would, or value itself if it can't be stored.
+func (t *Table) asLoaded(value any) any {
+	if t.field.Values.LoadsExactly() {
+		return value
+	}
+	if data, err := encode(value); err == nil {
+		if loaded, err := t.decode(data); err == nil {
+			return loaded
+		}
+	}
+	return value
+}
+
+// Peek is like Get for a caller that doesn't change the value. It opens no entry, and returns nil for one that can't be decoded.
+func (t *Table) Peek(key string) (value any) {
+	if t.has(key) {
+		value, _ = t.peek(t.entries[key])
+	}
+	return value
+}
+
+func (t *Table) peek(e *entry) (any, error) {
+	if t.isTracked() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+	}
+	if e.Value != nil {
+		return e.Value, nil
+	}
+	return t.decode(e.JSON)
+}
+
+// Decoded returns the values that are in memory, by their keys. The caller must not change them.
+func (t *Table) Decoded() map[string]any {
 	if t == nil {
 		return nil
 	}
-	e := t.entries[key]
-	switch {
-	case e == nil || e.value == nil:
-		return nil
-	case t.asLoaded != nil:
-		return t.asLoaded(e.value)
+	values := make(map[string]any)
+	for key, e := range t.entries {
+		if e.Value != nil {
+			values[key] = e.Value
+		}
 	}
-	t.openEntry(e)
-	return e.value
+	return values
 }
 
 // Set gives key a value, which must not be nil.
@@ -78,100 +213,69 @@ func (t *Table) Set(key string, value any) {
 	if e == nil {
 		e = &entry{key: key}
 		t.entries[key] = e
+		t.order.add(t, key)
 	}
 
-	t.openEntry(e)
-	if e.value == nil {
+	if !e.Exists {
 		t.length++
 	}
-	e.value = value
+	t.replace(e, content{Exists: true, Value: value})
 }
 
 // Delete deletes key, if it has a value.
 func (t *Table) Delete(key string) {
-	if t == nil {
+	if !t.has(key) {
 		return
 	}
 	t.mustBeWritable()
-	e := t.entries[key]
-	if e == nil || e.value == nil {
-		return
-	}
 
-	t.openEntry(e)
-	e.value = nil
 	t.length--
-	if !t.tracked {
+	t.replace(t.entries[key], content{})
+	if !t.isTracked() {
 		delete(t.entries, key)
 	}
 }
 
 func (t *Table) mustBeWritable() {
-	if t.asLoaded != nil {
+	if t.isView {
 		//nolint:forbidigo // package index recovers, and fails the save
 		panic("state: an index's Keys function must not change a state.Map")
 	}
 }
 
-// Keys returns the keys in no particular order. It opens no entry.
-func (t *Table) Keys() iter.Seq[string] {
-	return func(yield func(string) bool) {
-		for key := range t.Values() {
-			if !yield(key) {
-				return
-			}
-		}
+func (t *Table) replace(e *entry, c content) {
+	if t.isTracked() {
+		t.openEntry(e)
+		e.replaced++
 	}
-}
-
-// Values is like Keys, but also returns the values, which the caller must not change.
-func (t *Table) Values() iter.Seq2[string, any] {
-	return func(yield func(string, any) bool) {
-		if t == nil {
-			return
-		}
-		for key, e := range t.entries {
-			if e.value != nil && !yield(key, e.value) {
-				return
-			}
-		}
-	}
-}
-
-// Peek is like Get for a caller that doesn't change the value.
-func (t *Table) Peek(key string) any {
-	if t == nil || t.entries[key] == nil {
-		return nil
-	}
-	return t.entries[key].value
+	e.content = c
 }
 
 // openEntry records that a handler may change e, which it has not done yet.
 func (t *Table) openEntry(e *entry) {
-	if !t.tracked {
-		return
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
 	if e.isOpen {
 		return
 	}
-
-	if e.accepted == nil && e.value != nil {
-		e.accepted, _ = stablejson.MarshalWithEmptyMaps(e.value) // the end of the step encodes it again, and reports the error
-	}
-	e.isOpen = true
-	e.whenOpened.Add(&e.value)
-	t.open = append(t.open, e)
+	e.isOpen, e.viewed = true, nil
+	t.open = append(t.open, openEntry{entry: e})
+	t.open[len(t.open)-1].whenOpened.Add(&e.content)
 }
 
-// adopt makes t tracked, if a handler or a Lift function has put it into the state. Any of its values may be held or shared.
-func (t *Table) adopt() {
-	if t == nil || t.tracked {
-		return
+func (t *Table) newValue() any { return reflect.New(t.typ.Elem().Elem()).Interface() }
+
+// decode returns a new value with the JSON data. It refuses unknown fields.
+func (t *Table) decode(data string) (any, error) {
+	value := t.newValue()
+	if data == "null" { // as in Decode
+		return value, nil
 	}
-	t.tracked = true
-	for _, e := range t.entries {
-		t.openEntry(e)
+	if err := stablejson.UnmarshalStrict([]byte(data), value); err != nil {
+		return nil, err
 	}
+	return value, nil
+}
+
+func encode(value any) (string, error) {
+	data, err := stablejson.MarshalWithEmptyMaps(value)
+	return string(data), err
 }

@@ -18,8 +18,8 @@
 //
 // # The tables
 //
-// This directory checks the other kind options, state.Map, and handlers that take several steps. It does
-// not cover Type.Manual or the encoding of requests.
+// This directory checks the other kind options, state.Map with its lazy and unreadable entries, and handlers that take several steps.
+// It does not cover Type.Manual or the encoding of requests.
 //
 // A history is a set of kind options, a fault, and up to three messages for one identity. Each
 // message has a script for its handler. The tests run histories through a real cluster, and compare

@@ -128,7 +128,7 @@ const (
 	passOn    word = "passon"    // responds with the rejection of a call that it made
 	panics    word = "panic"     // panics
 	nan       word = "nan"       // makes a change that can't be encoded, and replies
-	badPost   word = "badpost"   // posts a message that can't be encoded, and replies
+	badPost   word = "badpost"   // posts a message that can't be encoded, or uses an unreadable entry of its map, and replies
 	poison    word = "poison"    // appends the mark "!", which the store refuses, and replies
 	forward   word = "forward"   // forwards the message to an actor that replies late
 	bounce    word = "bounce"    // forwards the message to an actor that rejects it late

@@ -1,6 +1,7 @@
 package model_test
 
 import (
+	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
@@ -41,29 +42,45 @@ func (l *Ledger) answer() answer { return replyOf(strings.Join(l.Marks, "")) }
 type MapLedger struct {
 	Marks state.Map[int, string]
 	Ratio float64
+	Newer state.Map[string, int] // has an entry that can't be decoded, if a script needs one
 }
 
+// ledger encodes the marks instead of getting them, so a step opens only the entries that it changes.
 func (m *MapLedger) ledger() *Ledger {
+	var marks map[int]string
+	if data, err := json.Marshal(m.Marks); err != nil || json.Unmarshal(data, &marks) != nil {
+		panic("the marks can't be copied")
+	}
+
 	l := &Ledger{Ratio: m.Ratio}
-	for i := range m.Marks.Len() {
-		l.Marks = append(l.Marks, *m.Marks.Get(i))
+	for i := range m.Marks.Keys() {
+		l.Marks = append(l.Marks, marks[i])
 	}
 	return l
 }
 
 // apply adds a mark with Set, and removes one by changing the later values in place.
 func (m *MapLedger) apply(e *Edit) {
-	l := m.ledger()
+	before, l := m.ledger(), m.ledger()
 	l.apply(e)
 	m.Ratio = l.Ratio
 	for i, mark := range l.Marks {
-		if held := m.Marks.Get(i); held != nil {
-			*held = mark
-		} else {
+		if i >= len(before.Marks) {
 			m.Marks.Set(i, &mark)
+		} else if mark != before.Marks[i] {
+			*m.Marks.Get(i) = mark
 		}
 	}
 	m.Marks.Delete(len(l.Marks))
+}
+
+// unreadableEntry is the only entry of MapLedger.Newer.
+const unreadableEntry = `{"sword":"of a newer release"}`
+
+// useUnreadableEntry gets that entry, and recovers.
+func useUnreadableEntry(ctx actor.Context) {
+	defer func() { _ = recover() }()
+	state.Of[MapLedger](ctx).Newer.Get("sword")
 }
 
 // ledgerOf returns the state of the actor of ctx, or a copy of it if that is a MapLedger.

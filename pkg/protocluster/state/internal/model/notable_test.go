@@ -4,6 +4,9 @@ package model_test
 var notable = []string{
 	// Two changes cancel out, and their replies are lost.
 	"keep+batch+dedupe lost request:mark,reply request:undo,reply",
+	// A handler recovers from an unreadable entry, and another fails after it has changed an entry that it decoded.
+	"map+batch healthy request:mark,reply request:mark,badpost request:mark,reply",
+	"map+batch healthy request:mark,save,mark,reply request:undo,fail request:mark,reply",
 	// A posted message fails next to one from another sender.
 	"keep healthy posted:mark,reply posted2:fail",
 	// A request has no effect, and its neighbor has.

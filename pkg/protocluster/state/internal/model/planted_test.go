@@ -23,6 +23,8 @@ var mutations = []mutation{
 	{"a discarded step answers another caller", "internal/stored/finish.go", "revealsUndone || o.revealsUndone", "false"},
 	{"a reminder is completed after its changes", "internal/stored/finish.go", "sf.completeReminder(plan, &e.changes)", ""},
 	{"a reminder that has saved changes runs again", machine, " || m.arrival == Reminder && !m.policy.Manual", ""},
+	{"an unreadable entry fails no call", "internal/stored/readonly.go", "sf.refusedError(*err)", "nil"},
+	{"a failed step keeps the entries that it has decoded", "internal/mapfield/tracker.go", "e.whenOpened.Restore()", ""},
 	{"every call is safe to repeat", "internal/dedupe/nested.go", "n.unsafeToRepeat = true", ""},
 	{"a derived key ignores the identity", "internal/dedupe/request.go", "r.nested.id = client.ID()", ""},
 	{"a posted message overtakes an unfinished one", "internal/outbox/inbox.go", "in.findAndMarkBlocker(&p.Message) == nil", "true"},

@@ -48,6 +48,7 @@ func (rn *runner) finishStep(s *step, end commit.End) *batchEntry {
 
 	rn.batch.reserve()
 	sf := stepFinisher{runner: rn, step: s, outputs: rn.replier.endStep(s, end)}
+	sf.detachReplies()
 	began := rn.timing.timeOutsideStore()
 	sf.gatherFacts(end)
 	sf.retryIfCanceled()
@@ -89,6 +90,9 @@ func (sf *stepFinisher) gatherFacts(end commit.End) {
 		SafeToRepeat:     sf.safeToRepeat || s.readOnly,
 	}
 	sf.classifyAnswer()
+	if end != commit.Panicked {
+		sf.auditMaps()
+	}
 
 	if s.undoFailed && s.invalidErr == nil && !sf.facts.Answer.Failure() {
 		s.invalidErr = sf.refusedError(errNotUndone)
@@ -107,7 +111,6 @@ func (sf *stepFinisher) gatherFacts(end commit.End) {
 		return
 	}
 	sf.encodeAndAudit()
-	sf.auditMaps()
 	sf.facts.Changed = sf.unstorableErr != nil || s.undoFailed || sf.workingCopy.changedSince(&s.savepoint, sf.encoded)
 }
 
@@ -249,7 +252,6 @@ func (sf *stepFinisher) storedAnswer(plan commit.Plan) ([]driver.Reply, error) {
 func (sf *stepFinisher) addResults(e *batchEntry, plan commit.Plan) {
 	s := sf.step
 	revealsUndone := !plan.KeepChanges && sf.facts.Changed // the step's outputs may reveal the discarded changes, so they must not be sent
-	sf.detachReplies()
 	if sf.outputGate != nil {
 		sf.outputGate.EndStep(!revealsUndone)
 	}

@@ -21,7 +21,7 @@ import (
 // This file checks that read-only handlers leave the state alone. A read is a step (one run of a handler or continuation) that is
 // declared not to change the state. An audit encodes the state after a read anyway, and fails the read if the state has changed. Only a
 // large state is spared some of the audits. The same goes for every handler of a journal, whose state only events may change, and for
-// the entries of a state.Map that a handler has not asked for.
+// the values of a state.Map that earlier calls have used.
 
 // A readOnlyCode is the code that has declared a read: a method that is marked NO_SIDE_EFFECTS, or all the handlers of a kind
 // that call ReadOnly. The handlers of a journal count as one more.
@@ -168,32 +168,32 @@ func (sf *stepFinisher) audit() {
 	sf.auditor.limiter.Checked(began, size, &sf.auditBudget)
 }
 
-// auditMaps makes the step invalid if an entry of a state.Map has been changed through a pointer from an earlier call. No save would
-// include such a change. Large maps are spared some of these audits, by the same rule as reads, but never the last one.
+// auditMaps makes the step invalid if it has used an entry of a state.Map that can't be decoded, or if a value has been changed through a
+// pointer from an earlier call. No save would include such a change. It always checks the latest pointers. Large maps are spared some
+// of the checks of the others, by the same rule as reads, but never the last one.
 func (sf *stepFinisher) auditMaps() {
 	s, w, limiter := sf.step, sf.workingCopy, &sf.auditor.mapLimiter
 	if !w.codec.HasMaps() {
 		return
 	}
+	if err := w.unreadableEntry.Swap(nil); err != nil {
+		s.invalidErr = cmp.Or(s.invalidErr, sf.refusedError(*err))
+	}
+
 	_, isLastStep := s.ctx.Message().(*actor.Stopping)
-	if due := isLastStep || sf.keepsMapPointers.Load() || limiter.Due(); !due {
+	all := isLastStep || sf.keepsMapPointers.Load() || limiter.Due()
+	began := time.Now()
+	size, err := w.maps.Audit(all, w.isInState)
+	if all {
+		limiter.Checked(began, size, &sf.auditBudget)
+	}
+	if err == nil {
 		return
 	}
 
-	began := time.Now()
-	size, err := w.maps.Audit()
-	limiter.Checked(began, size, &sf.auditBudget)
-	if err != nil {
-		sf.reportLateChange(s, err)
-		sf.facts.End = commit.Invalid
-	}
-}
-
-// reportLateChange makes s invalid, because it has found and undone a change to a state.Map through a pointer from an earlier call.
-func (rn *runner) reportLateChange(s *step, err error) {
-	rn.keepsMapPointers.Store(true)
-	rn.needsReload = true // undoing the change may have cleared fields that are not stored
-	err = rn.refusedError(err)
-	rn.client.Warn(err.Error()) // the step may have no caller
+	sf.keepsMapPointers.Store(true)
+	sf.needsReload = true // the actor's own fields may have the pointer
+	err = sf.refusedError(err)
+	sf.client.Warn(err.Error()) // the step may have no caller
 	s.invalidErr = cmp.Or(s.invalidErr, err)
 }

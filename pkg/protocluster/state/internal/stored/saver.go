@@ -144,8 +144,11 @@ func (sv *saver) prepare(c *changes) transaction {
 		Consumed: c.consumedPosts,
 		Replies:  slices.Clip(lastOfEach(c.replies, replyKey)),
 		Indexes:  sv.index.ForSave(c.indexKeys),
+
+		ClearedMaps: c.mapRows.Cleared,
+		MapEntries:  lastOfEach(c.mapRows.Entries, mapEntryName),
+		ExtraTime:   c.mapRows.ExtraTime(),
 	}
-	c.mapRows.AddTo(change)
 	sv.addReminders(change, lastOfEach(c.reminders.All, reminderName))
 
 	tx := transaction{change: change, erase: c.erase, keptTopics: c.resubscribed}
@@ -166,6 +169,11 @@ func (sv *saver) write(ctx context.Context, tx transaction, pacing storecall.Pac
 	outbox.BeforeSave(sv.client.Store, c)
 
 	attempt := func(ctx context.Context) error {
+		if c.ExtraTime > 0 { // no attempt would succeed within the usual timeout
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), storecall.Timeout+c.ExtraTime)
+			defer cancel()
+		}
 		write := func() error { return sv.writeOrRestorePruned(ctx, c, tx.erase) }
 		if tx.erase {
 			return subscriptions.Erase(ctx, sv.client.Node(), sv.client.Store, c, tx.keptTopics, write)

@@ -3,10 +3,13 @@ package storetest
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
@@ -22,7 +25,7 @@ func TestMaps(t testing.TB, s driver.Store) {
 	t.Helper()
 	const (
 		both   = `{"A":` + MapMarker + `,"note":` + MapMarker + `,"B":` + MapMarker + `}` // no rows belong to the note
-		oddKey = "é \"\\\x1e'%s<"
+		oddKey = "é \"\\\x1e;\x1e.'%s<\x1e"
 	)
 	id := cluster.Identity{Kind: "stock", Identity: "north"}
 	index := driver.IndexID{Kind: id.Kind, Name: "all"}
@@ -42,7 +45,7 @@ func TestMaps(t testing.TB, s driver.Store) {
 	must(t, s.Save(t.Context(), namesake))
 	first := change(0, []string{"A", "B"}, mapEntry("A", "x", `{"n":"\u0000"}`), mapEntry("A", oddKey, `null`), mapEntry("B", "", `"b"`))
 	must(t, s.Save(t.Context(), first))
-	want(`{"x":{"n":"\u0000"},"é \"\\\u001e'%s<":null}`, `{"":"b"}`, "A", "B")
+	want(`{"x":{"n":"\u0000"},"é \"\\\u001e;\u001e.'%s<\u001e":null}`, `{"":"b"}`, "A", "B")
 
 	must(t, s.Save(t.Context(), change(1, nil, mapEntry("A", "x", `2`))))
 	must(t, s.Save(t.Context(), change(2, nil, driver.MapEntry{Field: "A", Key: oddKey})))
@@ -68,7 +71,13 @@ func TestMaps(t testing.TB, s driver.Store) {
 	must(t, s.Save(t.Context(), change(4, nil, mapEntry("B", "", large))))
 	want(`{"x":3,"y":4}`, `{"":`+large+`}`, "A", "B")
 
-	erase := change(5, nil, mapEntry("B", "new", `6`))
+	many, manyJSON := manyEntries("B")
+	rewrite := change(5, []string{"B"}, many...)
+	rewrite.ExtraTime = time.Second
+	must(t, s.Save(t.Context(), rewrite))
+	want(`{"x":3,"y":4}`, manyJSON, "A", "B")
+
+	erase := change(6, nil, mapEntry("B", "new", `6`))
 	for range 2 {
 		must(t, s.Erase(t.Context(), erase))
 		want(MapMarker, `{"new":6}`, "B")
@@ -82,6 +91,16 @@ func mapEntry(field, key, value string) driver.MapEntry {
 	return driver.MapEntry{Field: field, Key: key, JSON: []byte(value)}
 }
 
+// manyEntries returns more entries than PostgreSQL reads in a batch, and their JSON object.
+func manyEntries(field string) (entries []driver.MapEntry, object string) {
+	members := make([]string, 600)
+	for i := range members {
+		entries = append(entries, mapEntry(field, fmt.Sprintf(`"%d`, i), strconv.Itoa(i)))
+		members[i] = fmt.Sprintf(`"\"%d":%[1]d`, i)
+	}
+	return entries, "{" + strings.Join(members, ",") + "}"
+}
+
 // wantWholeState checks the state and the maps of id, as each kind of read returns them. It is the only identity in index.
 func wantWholeState(t testing.TB, s driver.Store, index driver.IndexID, id cluster.Identity, state string, maps []string) {
 	t.Helper()
@@ -90,6 +109,14 @@ func wantWholeState(t testing.TB, s driver.Store, index driver.IndexID, id clust
 	found, findErr := s.Entries(t.Context(), driver.IndexQuery{IndexID: index, Key: "key", End: "key\x00", Limit: indexkey.LookupLimit})
 	if err := errors.Join(loadErr, pageErr, findErr); err != nil || len(page) != 1 || len(found) != 1 {
 		t.Fatalf("found %d and %d entries (error: %v), want 1", len(page), len(found), err)
+	}
+
+	for _, limit := range []int{10, indexkey.LookupLimit} {
+		q := driver.IndexQuery{IndexID: index, Key: "key", End: "key\x00", Limit: limit, WithoutStates: true}
+		keys, err := s.Entries(t.Context(), q)
+		if err != nil || len(keys) != 1 || keys[0].Record.Version != loaded.Version || keys[0].Record.State.JSON != nil {
+			t.Errorf("Entries without states = %.200v (error: %v), want one with a version and no state", keys, err)
+		}
 	}
 
 	for _, r := range []driver.Record{loaded, page[0].Record, found[0].Record} {
