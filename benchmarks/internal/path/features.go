@@ -69,6 +69,7 @@ func features(quick bool) []feature {
 			baseline: "pgx", library: s.library, plain: s.plain, stored: true, countsTrips: true, duration: duration}
 	}
 	model := projection{events: bench.Pick(quick, 3000, 50_000)}
+	bags := inventories{grains: 8, products: bench.Pick(quick, 600, 5000)}
 	stream := export{lines: 5000}
 	topic := fanOut{subscribers: 300, burst: 200}
 	wide := fanOut{subscribers: bench.Pick(quick, 400, 4000), burst: 2, padding: 10_000, remote: true}
@@ -78,6 +79,10 @@ func features(quick bool) []feature {
 			baseline: "pgx", library: model.library, plain: model.plain, stored: true},
 		page(5), page(50),
 		replaying(10_000), replaying(100_000),
+		{name: "map-activation", title: fmt.Sprintf("Activation with a state.Map of %d entries", bags.products),
+			gauges: []gauge{cpuPer("entry")}, baseline: "pgx", library: bags.activate, plain: bags.selectAll, stored: true, duration: duration},
+		{name: "map-page", title: fmt.Sprintf("Page of a state.Map, 100 of %d entries", bags.products),
+			gauges: []gauge{cpuPer("page")}, baseline: "pgx", library: bags.page, plain: bags.selectPage, stored: true, duration: duration},
 		{name: "stream", title: "Stream of 5000 messages through the gateway", gauges: []gauge{cpuPer("message")},
 			baseline: "net/http", library: stream.library, plain: stream.plain, duration: duration},
 		{name: "pubsub", title: "Pub/sub to 300 grains", gauges: []gauge{cpuPer("delivery")},

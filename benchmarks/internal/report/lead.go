@@ -57,6 +57,8 @@ func leads() []lead {
 		{"features/index-page/50", "CPU per page", "Index page, 50 events each: CPU"},
 		{"features/replay/10000", "CPU per event", "Replay of 10,000: CPU per event"},
 		{"features/replay/100000", "CPU per event", "Replay of 100,000: CPU per event"},
+		{"features/map-activation", "CPU per entry", "Activation with a state.Map: CPU per entry"},
+		{"features/map-page", "CPU per page", "Page of a state.Map: CPU"},
 		{"features/stream", "CPU per message", "One long stream: CPU per message"},
 		{"features/pubsub", "CPU per delivery", "Pub/sub: CPU per delivery"},
 		{"features/schedules/300", "round trips per 1,000 schedules", "300 schedules: round trips per 1,000"},
