@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -55,4 +56,22 @@ func batchedMaps(t *testing.T, server *postgrestest.Server) {
 			wantEntries(id, found[0].Record)
 		}
 	})
+}
+
+// A save's extra time applies to its own transaction only.
+func extraTime(t *testing.T, server *postgrestest.Server) {
+	url := server.URL()
+	store := open(t, url+" pool_max_conns=1")
+	server.Exec(url, `CREATE FUNCTION note_timeout() RETURNS trigger LANGUAGE plpgsql AS
+			'BEGIN NEW.value = to_json(current_setting(''statement_timeout'')); RETURN NEW; END';
+		CREATE TRIGGER note_timeout BEFORE INSERT ON grain_map FOR EACH ROW EXECUTE FUNCTION note_timeout()`)
+
+	for i, extra := range []time.Duration{time.Minute, 0} {
+		c := change(uint64(i), `{"Items":`+storetest.MapMarker+`}`)
+		c.MapEntries, c.ExtraTime = []driver.MapEntry{{Field: "Items", Key: strconv.Itoa(i), JSON: []byte(`0`)}}, extra
+		require.NoError(t, store.Save(t.Context(), c))
+	}
+	r, err := store.Load(t.Context(), ada, actor.Token{})
+	require.NoError(t, err)
+	assert.JSONEq(t, `{"Items":{"0":"65s","1":"5s"}}`, string(r.State.JSON))
 }

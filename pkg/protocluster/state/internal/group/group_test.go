@@ -294,3 +294,22 @@ func TestGroup_LingersForABurst(t *testing.T) {
 		assert.Equal(t, [][]int{{1, 2, 3}}, s.batches)
 	})
 }
+
+func TestGroup_ExtraTimeExtendsTheTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := group.Group[int, time.Duration, time.Duration]{MaxBatch: 1, Parallel: 1, Timeout: time.Second,
+			ExtraTime: func(extra time.Duration) time.Duration { return extra },
+			Run: func(ctx context.Context, batch []*group.Call[int, time.Duration, time.Duration]) error {
+				deadline, _ := ctx.Deadline()
+				batch[0].Out = time.Until(deadline)
+				return nil
+			}}
+		defer g.Close()
+
+		for _, extra := range []time.Duration{time.Minute, 0} {
+			timeout, err := g.Do(t.Context(), 0, extra)
+			require.NoError(t, err)
+			assert.Equal(t, time.Second+extra, timeout)
+		}
+	})
+}

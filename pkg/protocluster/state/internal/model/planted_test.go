@@ -19,7 +19,7 @@ var mutations = []mutation{
 	{"a failed save counts as an attempt", machine, "Reminder():\n\t\treturn Redeliver", "Reminder():\n\t\treturn Retry"},
 	{"a saved step is forgotten after a failed save", machine, "NoSideEffects && m.effect != irreversible", "NoSideEffects"},
 	{"a refusal loses the later messages of its batch", machine, "return Requeue", "return LogLoss"},
-	{"an unconfirmed save counts as not written", "internal/stored/reply.go", "failure := commit.MaybeWritten", "failure := commit.NotWritten"},
+	{"an unconfirmed save counts as not written", "internal/stored/reply.go", "return commit.MaybeWritten", "return commit.NotWritten"},
 	{"a discarded step answers another caller", "internal/stored/finish.go", "revealsUndone || o.revealsUndone", "false"},
 	{"a reminder is completed after its changes", "internal/stored/finish.go", "sf.completeReminder(plan, &e.changes)", ""},
 	{"a reminder that has saved changes runs again", machine, " || m.arrival == Reminder && !m.policy.Manual", ""},
