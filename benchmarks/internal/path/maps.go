@@ -18,7 +18,8 @@ type inventories struct{ grains, products int }
 
 const (
 	inventoryKindName = "inventory"
-	selectInventory   = `SELECT key, 0, value FROM grain_map WHERE kind = '` + inventoryKindName + `' AND identity = $1 AND field = 'Products'`
+	selectInventory   = `SELECT key, 0, value FROM grain_map
+		WHERE kind = '` + inventoryKindName + `' AND identity = $1 AND field = 'Products'`
 )
 
 type inventory struct {

@@ -59,7 +59,8 @@ func TestMap_DecodesOnlyTheEntriesThatACallUses(t *testing.T) {
 func TestMap_ReadingAnEntryInAnotherFormSavesNothing(t *testing.T) {
 	store := memory.New()
 	overwrite(t, store, `{"Products":`+storetest.MapMarker+`,"Retired":{}}`,
-		driver.MapEntry{Field: "Products", Key: "a", JSON: []byte(`{ }`)}, driver.MapEntry{Field: "Products", Key: "b", JSON: []byte(`null`)})
+		driver.MapEntry{Field: "Products", Key: "a", JSON: []byte(`{ }`)},
+		driver.MapEntry{Field: "Products", Key: "b", JSON: []byte(`null`)})
 	require.NoError(t, release(t, store, state.Type[stock]{}, func(s *stock) {
 		assert.Equal(t, []*product{{}, {}}, []*product{s.Products.Get("a"), s.Products.Get("b")})
 	}))
