@@ -3,6 +3,7 @@
 package failover
 
 import (
+	"sync"
 	"time"
 
 	"github.com/protocluster/workshop/chapters/todo"
@@ -33,6 +34,9 @@ type Gate struct {
 	owner Owner
 	term  time.Duration
 
+	mu   sync.Mutex    // guards the fields below
+	view *cluster.View // the current view; nil until the first Change
+
 	// Add your fields here.
 }
 
@@ -45,8 +49,23 @@ func New(owner Owner, term time.Duration) *Gate {
 // Change installs a new view and returns the members that are gone, so that the caller
 // can invalidate their PIDs. It ignores a view that is not newer than the current one.
 func (g *Gate) Change(now time.Time, view *cluster.View) (gone []cluster.Member) {
-	// Add your code here.
-	return nil
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.view != nil {
+		if view.Epoch <= g.view.Epoch {
+			return nil
+		}
+		for _, m := range g.view.Members {
+			if m.Status != cluster.Down && !present(m, view) {
+				gone = append(gone, m)
+			}
+		}
+	}
+
+	// Add your code for round 2 here.
+
+	g.view = view
+	return gone
 }
 
 // Admit returns nil if this member may activate id, which the current view assigns to it,
@@ -54,8 +73,14 @@ func (g *Gate) Change(now time.Time, view *cluster.View) (gone []cluster.Member)
 // id has failed and may still hold a lease. The error is an [*actor.RejectedError] that
 // matches [actor.ErrNotDelivered] and has RetryAfter set.
 //
-// Admit does not wait for an owner that was seen leaving before it disappeared, because
-// that owner has already stopped its actors.
+// After the optional round, Admit does not wait for an owner that was seen leaving before
+// it disappeared, because that owner has already stopped its actors.
 func (g *Gate) Admit(now time.Time, lease Lease, id cluster.Identity) error {
 	return todo.Error("4.6")
+}
+
+// present reports whether m is in view and is not down.
+func present(m cluster.Member, view *cluster.View) bool {
+	latest, ok := view.Member(m.ID)
+	return ok && latest.Status != cluster.Down
 }

@@ -10,7 +10,6 @@ import (
 
 	eviction "github.com/protocluster/workshop/chapters/chapter4/07_eviction"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
-	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
@@ -190,34 +189,6 @@ func TestRun_KeepsBusyActors(t *testing.T) {
 	})
 }
 
-func TestRun_IgnoresQuietMessages(t *testing.T) {
-	story.Bubble(t, "Health checks and lifecycle messages don't count as use.", func(t *testing.T, s *story.Story) {
-		w := newWorld(t, s, byIdle)
-		w.lingers = true
-		began := w.now()
-		w.start(user(1))
-		awake := story.Failure{
-			Misconception: "everything-keeps-it-awake",
-			Happened:      "user/1 received only health checks and receive timeouts, once a second.",
-			Lesson:        "A health check doesn't mean that the actor is in use. If it reset the idle time, no actor would ever be evicted.",
-			Read:          "quiet-messages",
-		}
-		w.queue(user(1), probe{}) // never handled
-		for range 12 {
-			w.pass(sweep)
-			if w.stops() == 0 {
-				w.use(user(1), probe{})
-				w.use(user(1), &actor.ReceiveTimeout{})
-			}
-		}
-		w.evicted(user(1), began, awake)
-		if w.Deliver(user(1), probe{}) || len(w.end(user(1))) > 0 {
-			awake.Happened = "A health check arrived while user/1 was stopping, and was buffered. That would start a new activation for no reason."
-			s.Fatal(awake)
-		}
-	})
-}
-
 func TestDeliver_BuffersWhileStopping(t *testing.T) {
 	story.Bubble(t, "Messages that arrive while an actor is stopping go to the next activation, once and in order.", func(t *testing.T, s *story.Story) {
 		w := newWorld(t, s, byIdle)
@@ -277,59 +248,6 @@ func TestDeliver_BuffersWhileStopping(t *testing.T) {
 				Otherwise: "Ended must return each buffered message once, in the order of arrival.",
 				Read:      "messages-that-arrive-while-an-actor-is-stopping",
 			}.If(len(held) < many))
-		}
-	})
-}
-
-func TestRun_LimitEvictsLeastRecentlyUsed(t *testing.T) {
-	story.Bubble(t, "When there are too many actors, the least recently used are evicted.", func(t *testing.T, s *story.Story) {
-		w := newWorld(t, s, eviction.Policy{Sweep: sweep, Most: 3})
-		w.lingers = true
-		for n := 1; n <= 3; n++ {
-			w.start(user(n))
-			<-time.After(time.Millisecond)
-		}
-		w.pass(sweep)
-		w.queue(user(2), "work")
-		w.pass(sweep)
-		for n := 4; n <= 5; n++ {
-			<-time.After(time.Millisecond)
-			w.start(user(n))
-		}
-		<-time.After(time.Millisecond)
-		w.use(user(1), "m")
-		w.pass(sweep)
-		least := story.Failure{
-			Misconception: "first-in-first-out",
-			Happened:      "The limit is three. user/1 to user/5 started in that order. Then user/1 was used, and user/2 is busy.",
-			Got:           w.stoppedNames(), Want: "user/3 and user/4",
-			Lesson:    "The oldest actor may also be the busiest. The least recently used one is the best guess at which won't be needed.",
-			Otherwise: "Over the limit, a sweep must stop just enough actors, least recently used first, and never a busy one.",
-			Read:      "limiting-the-number-of-actors",
-		}.If(w.stoppedNames() == "[user/1 user/3]")
-		if names(w.order()[:min(2, w.stops())]) != "[user/3 user/4]" {
-			s.Fatal(least)
-		}
-		w.pass(5 * sweep)
-		if w.stops() > 2 {
-			stopped := w.stoppedNames()
-			before := w.stops()
-			w.start(user(6)) // within the limit, unless the stopping actors count
-			w.pass(sweep)
-			s.Fatal(story.Failure{
-				Misconception: "counts-the-dying",
-				Happened:      "The limit is three, and five actors were active. Two are stopping, which takes five sweeps.",
-				Got:           stopped, Want: "[user/3 user/4]",
-				Lesson: "The sweeps must stop only enough actors to reach the limit. Check whether you count the ones that are " +
-					"already stopping.",
-				Otherwise: least.Otherwise,
-				Read:      "limiting-the-number-of-actors",
-			}.If(w.stops() > before))
-		}
-		w.start(user(6))
-		w.pass(sweep)
-		if got, want := w.stoppedNames(), "[user/3 user/4 user/5]"; got != want {
-			s.Fatal(story.Failure{Happened: "The limit is three. user/1, user/2, user/5 and user/6 are active, and user/2 is busy.", Got: got, Want: want, Lesson: "One actor over the limit means one more eviction.", Read: "limiting-the-number-of-actors"})
 		}
 	})
 }

@@ -15,7 +15,8 @@ import (
 
 func TestPrice(t *testing.T) {
 	const most, messages = 10, 500
-	price.Tag(t, "Thirty users receive 500 messages, unevenly distributed. A sweep runs after each message, and the limit is ten actors.",
+	price.Tag(t, "Thirty users receive 500 messages, unevenly distributed. A sweep runs after each message, and the limit is ten actors. "+
+		"Without the optional round, the member ends its newest actor instead.",
 		func(t *testing.T, s *story.Story, r *rand.Rand) []price.Cost {
 			var order []int
 			for range messages {
@@ -46,6 +47,16 @@ func TestPrice(t *testing.T) {
 				p.Deliver(user(n), "hello")
 				p.Handled(user(n), "hello")
 				<-time.After(sweep)
+
+				mu.Lock()
+				isOverLimit := len(active) > most
+				if isOverLimit {
+					delete(active, user(n))
+				}
+				mu.Unlock()
+				if isOverLimit {
+					p.Ended(user(n))
+				}
 			}
 			return []price.Cost{{
 				What: "actors started", Is: int64(starts), Least: int64(optimalStarts(order, most)),

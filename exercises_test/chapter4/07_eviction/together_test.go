@@ -34,12 +34,14 @@ var (
 )
 
 func TestPassivator_FollowsAllRules(t *testing.T) {
+	story.AfterExamples(t)
+	begun := begunIn(t)
 	story.Model(t, 80, "In any sequence of calls, the Passivator does what the README says.", func(p *story.Play) []story.Move {
 		every := story.Pick(p, time.Second, time.Second, 20*time.Millisecond, time.Hour)
 		m := newModel(p, eviction.Policy{
 			Sweep: every,
 			Idle:  story.Pick(p, every, 0, 2*every, 0, every/4, 5*every/2, 10*every),
-			Most:  story.Pick(p, 0, 1, 2, 3, 2, 1, 50),
+			Most:  begun.most(story.Pick(p, 0, 1, 2, 3, 2, 1, 50)),
 		})
 		ids := story.Pick(p, similarIdentities...)
 
@@ -63,31 +65,38 @@ func TestPassivator_FollowsAllRules(t *testing.T) {
 			next := m.untilSweep()
 			m.pass(story.Pick(p, next, every/4, every, next-time.Nanosecond, next, 3*every) + time.Duration(p.Many()-1)*every)
 		}
-		return []story.Move{
+		moves := []story.Move{
 			{Weight: 5, Do: pass},
 			{Weight: 7, Do: withIdentity(m.started)},
 			{Weight: 5, Do: withIdentity(deliver)},
 			{Weight: 3, Do: withIdentity(m.handled)},
 			{Weight: 3, Do: withIdentity(handleAll)},
 			{Weight: 3, Do: withIdentity(m.ended)},
-			{Weight: 1, Do: withIdentity(func(id cluster.Identity) { m.deliverQuiet(id, story.Pick(p, quietMessages...)) })},
-			{Weight: 1, Do: withIdentity(func(id cluster.Identity) { m.handledQuiet(id, story.Pick(p, quietMessages...)) })},
 		}
+		if !begun.quiet {
+			return moves
+		}
+		return append(moves,
+			story.Move{Weight: 1, Do: withIdentity(func(id cluster.Identity) { m.deliverQuiet(id, story.Pick(p, quietMessages...)) })},
+			story.Move{Weight: 1, Do: withIdentity(func(id cluster.Identity) { m.handledQuiet(id, story.Pick(p, quietMessages...)) })},
+		)
 	})
 }
 
 func TestRun_SweepHasNoSizeLimit(t *testing.T) {
+	story.Sequential(t)
+	begun := begunIn(t)
 	advice := story.Failure{Misconception: "a-sweep-in-batches", Lesson: "Check for a fixed limit, such as the size of a batch or a table."}
 	story.Script(t, "The rules hold for thousands of actors.", advice, func(p *story.Play) {
 		const actors = 5500
-		m := newModel(p, eviction.Policy{Idle: 2 * sweep, Sweep: sweep, Most: actors * 3 / 4})
+		m := newModel(p, eviction.Policy{Idle: 2 * sweep, Sweep: sweep, Most: begun.most(actors * 3 / 4)})
 		p.Repeat(actors, func(i int) {
 			m.started(user(i))
 			if i%10 == 0 {
 				m.pass(time.Microsecond)
 			}
 		})
-		m.pass(3 * sweep) // the limit evicts a quarter, and the idle timeout the rest
+		m.pass(3 * sweep) // a limit evicts a quarter, and the idle timeout the rest
 		p.Repeat(actors, func(i int) { m.ended(user(i)) })
 	})
 }

@@ -35,9 +35,10 @@ type Gate struct {
 	owner Owner
 	term  time.Duration
 
-	mu    sync.Mutex    // guards the fields below
-	views []replaced    // earlier views whose leases may still be valid, oldest first
-	view  *cluster.View // the current view; nil until the first Change
+	mu   sync.Mutex    // guards the fields below
+	view *cluster.View // the current view; nil until the first Change
+
+	views []replaced // earlier views whose leases may still be valid, oldest first
 }
 
 // replaced is a view that has been superseded.
@@ -67,9 +68,11 @@ func (g *Gate) Change(now time.Time, view *cluster.View) (gone []cluster.Member)
 			}
 		}
 	}
+
 	// Modify a copy, because Admit reads the old slice without the lock.
 	unexpired := slices.DeleteFunc(slices.Clone(g.views), func(r replaced) bool { return !now.Before(r.expires) })
 	g.views = append(unexpired, replaced{view: g.view, expires: now.Add(g.term)})
+
 	g.view = view
 	return gone
 }
@@ -79,8 +82,8 @@ func (g *Gate) Change(now time.Time, view *cluster.View) (gone []cluster.Member)
 // id has failed and may still hold a lease. The error is an [*actor.RejectedError] that
 // matches [actor.ErrNotDelivered] and has RetryAfter set.
 //
-// Admit does not wait for an owner that was seen leaving before it disappeared, because
-// that owner has already stopped its actors.
+// After the optional round, Admit does not wait for an owner that was seen leaving before
+// it disappeared, because that owner has already stopped its actors.
 func (g *Gate) Admit(now time.Time, lease Lease, id cluster.Identity) error {
 	g.mu.Lock()
 	view, views := g.view, g.views

@@ -1,4 +1,5 @@
 // Package eviction is the exercise Eviction: stopping idle actors without losing messages.
+// Policy.Most and quiet messages belong to its optional round.
 package eviction
 
 import (

@@ -36,6 +36,14 @@ type Gate struct {
 
 	mu   sync.Mutex    // guards the fields below
 	view *cluster.View // the current view; nil until the first Change
+
+	past []replaced
+}
+
+// replaced is a view that has been superseded. A nil view stands for those from before the first.
+type replaced struct {
+	view    *cluster.View
+	expires time.Time
 }
 
 // New returns a gate that has no view yet. The term argument is the lease duration,
@@ -46,7 +54,7 @@ func New(owner Owner, term time.Duration) *Gate {
 
 // Change installs a new view and returns the members that are gone, so that the caller
 // can invalidate their PIDs. It ignores a view that is not newer than the current one.
-func (g *Gate) Change(_ time.Time, view *cluster.View) (gone []cluster.Member) {
+func (g *Gate) Change(now time.Time, view *cluster.View) (gone []cluster.Member) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.view != nil {
@@ -59,6 +67,9 @@ func (g *Gate) Change(_ time.Time, view *cluster.View) (gone []cluster.Member) {
 			}
 		}
 	}
+
+	g.past = append(g.past, replaced{g.view, now.Add(g.term)})
+
 	g.view = view
 	return gone
 }
@@ -68,15 +79,27 @@ func (g *Gate) Change(_ time.Time, view *cluster.View) (gone []cluster.Member) {
 // id has failed and may still hold a lease. The error is an [*actor.RejectedError] that
 // matches [actor.ErrNotDelivered] and has RetryAfter set.
 //
-// Admit does not wait for an owner that was seen leaving before it disappeared, because
-// that owner has already stopped its actors.
+// After the optional round, Admit does not wait for an owner that was seen leaving before
+// it disappeared, because that owner has already stopped its actors.
 func (g *Gate) Admit(now time.Time, lease Lease, id cluster.Identity) error {
 	g.mu.Lock()
-	view := g.view
-	g.mu.Unlock()
-	if view == nil || !MayActivate(now, lease, view.Epoch) {
-		reason := fmt.Errorf("failover: no valid lease to activate %s: %w", id, actor.ErrNotDelivered)
-		return &actor.RejectedError{Reason: reason, RetryAfter: g.term / 4} // enough time to renew the lease
+	defer g.mu.Unlock()
+	reason := fmt.Errorf("failover: %s must wait: %w", id, actor.ErrNotDelivered)
+	if g.view == nil || !MayActivate(now, lease, g.view.Epoch) {
+		return &actor.RejectedError{Reason: reason, RetryAfter: g.term}
+	}
+
+	var wait time.Duration
+	for _, r := range g.past {
+		if r.view != nil {
+			if owner, err := g.owner(id, r.view.Members); err != nil || present(owner, g.view) {
+				continue
+			}
+		}
+		wait = max(wait, r.expires.Sub(now))
+	}
+	if wait > 0 {
+		return &actor.RejectedError{Reason: reason, RetryAfter: wait}
 	}
 	return nil
 }
