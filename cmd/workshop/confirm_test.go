@@ -92,7 +92,7 @@ func TestWatch_SavesAPassIfACommentIsAddedDuringTheLastCheck(t *testing.T) {
 	screen, press, quit := l.watch("9.1")
 	screen.await("q quit")
 	press("q")
-	screen.await("is saved once it has been checked")
+	screen.await("still has to be checked")
 	fixture.Write(t, l.root, one, fixture.Read(t, l.root, one)+"\n// A comment.\n")
 	release()
 	quit()
@@ -180,6 +180,6 @@ func TestWatch_SaysThatAFinishedAgendaIsStillBeingChecked(t *testing.T) {
 	press("n")
 	screen.await("still being checked for data races")
 	release()
-	screen.await("Your passes have been checked and saved.")
+	screen.await("Your passes have been checked.")
 	quit()
 }

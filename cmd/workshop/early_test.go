@@ -195,3 +195,41 @@ func TestRaceCheck_BlamesNoExerciseForAnUncheckedPart(t *testing.T) {
 	assert.Equal(t, "all 1 tests pass", v.Summary())
 	assert.True(t, l.hasSavedPass("9.2"))
 }
+
+// passEarlyAndQuit leaves an early pass of One behind, as Ctrl-C does.
+func (l *student) passEarlyAndQuit(statement string) {
+	l.t.Helper()
+	l.holdRaceCheck(statement)()
+	a := clitest.App(l.t)
+	v, err := a.Runner.TryEarly(l.t.Context(), a.Course.Exercises()[0])
+	require.NoError(l.t, err)
+	require.True(l.t, v.IsEarly)
+}
+
+func TestEarlyPass_OutlivesItsWatch(t *testing.T) {
+	l := workshop(t)
+	l.passEarlyAndQuit("_ = calls")
+	l.run(0, "", "list").Has("done     One", "Not yet checked for data races: One.")
+	l.run(0, "", "next").Has("1 of 1 required steps done")
+	assert.False(t, l.hasSavedPass("9.1"))
+
+	screen, _, quit := l.watch("9.2")
+	screen.await("q quit")
+	quit()
+	assert.True(t, l.hasSavedPass("9.1"), "the next watch checks it")
+	l.run(0, "", "list").Excludes("Not yet checked")
+}
+
+func TestEarlyPass_DoesNotPassItsChapter(t *testing.T) {
+	l := workshop(t)
+	l.passEarlyAndQuit("calls++")
+	l.run(1, "", "test", "chapter9").Has("data race")
+	l.run(0, "", "list").Excludes("done", "Not yet checked")
+}
+
+func TestEarlyPass_EndsWithAReset(t *testing.T) {
+	l := workshop(t)
+	l.passEarlyAndQuit("_ = calls")
+	l.run(0, "y\n", "reset", "9.1")
+	l.run(0, "", "list").Excludes("done", "changed")
+}

@@ -16,14 +16,14 @@ func TestParts_ReferenceStandsInUntilPartPasses(t *testing.T) {
 	})
 	fixture.Write(t, l.root, two, "package two\n\nimport one \"github.com/protocluster/workshop/chapters/chapter9/01_one\"\n\nvar Do = one.Do\n")
 	fixture.Write(t, l.root, one, "package one\n\nunfinished")
-	l.run(0, "", "test", "9.2").Has("One:               the reference solution stands in")
+	l.run(0, "", "test", "9.2").Has("The reference solution stands in for One until")
 	l.run(0, "", "report").Has("1 of 2 solved")
 
 	l.solve()
 	fixture.Write(t, l.root, one, fixture.Read(t, l.root, one)+"\nconst Mine = true\n")
 	l.replace(two, "var Do", "var _ = one.Mine\n\nvar Do")
 	l.run(0, "", "test", "9.1")
-	l.run(0, "", "test", "9.2").Has("One:               your solution").Excludes("stands in")
+	l.run(0, "", "test", "9.2").Has("The tests run your One.").Excludes("stands in")
 }
 
 func TestParts_RequiredPartMustPass(t *testing.T) {

@@ -14,6 +14,7 @@ const progressDir = ".workshop"
 type progress struct {
 	Exercises map[string]struct {
 		Passed  string
+		Early   *struct{} // a pass that awaits its check for data races
 		Failing []string
 		RanLab  bool
 	}
@@ -32,7 +33,8 @@ func readProgress(clone fs.FS) *progress {
 func (p *progress) verdict(l *lesson) *verdict.Verdict {
 	var v verdict.Verdict
 	err := p.files.decode(verdict.File(l.ID), &v)
-	if wasReset := v.Passed && l.exercise != nil && p.Exercises[l.ID].Passed == ""; err != nil || wasReset {
+	record := p.Exercises[l.ID]
+	if wasReset := v.Passed && l.exercise != nil && record.Passed == "" && record.Early == nil; err != nil || wasReset {
 		return nil
 	}
 	return &v

@@ -150,6 +150,7 @@ func TestHandler_ShowsResult(t *testing.T) {
 		{"differences", "1.1", passed, "", `<div class="differs"><pre>`, "<div><pre>"},
 		{"fails again", "1.1", passed, "{}", "Not passing", "the solution"},
 		{"reset", "1.1", "{}", `{"passed": true}`, "workshop watch ask", "Passed"},
+		{"early pass", "1.1", `{"exercises": {"1.1": {"early": {"code": "x"}}}}`, `{"passed": true}`, "Passed", "Not run yet"},
 		{"not started", "1.1", "{}", `{"untouched": true}`, "Not started", "failing"},
 		{"report is text", "1.1", "{}", `{"report": {"got": "<script>"}}`, "<dd>&lt;script&gt;", "<script>"},
 		{"crash", "1.1", "{}", `{"crash": {"where": ["ask.go:3"]}}`, "ask.go:3", "Passed"},

@@ -1,6 +1,9 @@
 package route
 
-import "github.com/protocluster/workshop/internal/verdict"
+import (
+	"github.com/protocluster/workshop/cmd/workshop/internal/course"
+	"github.com/protocluster/workshop/internal/verdict"
+)
 
 // A Learner is the part of a learner's progress that determines the route. It names exercises by their IDs.
 // The zero Learner is a newcomer without an agenda.
@@ -34,6 +37,7 @@ func ReadLearner(decode func(name string, v any) error) Learner {
 		}
 		Exercises map[string]struct {
 			Passed         string
+			Early          *struct{} // a pass that awaits its check for data races
 			Failing        []string
 			Recent, RanLab bool
 			Edition        int
@@ -48,6 +52,8 @@ func ReadLearner(decode func(name string, v any) error) Learner {
 	for id, record := range saved.Exercises {
 		if record.Passed != "" {
 			l.Passes[id] = Pass{Recent: record.Recent, Edition: record.Edition, RanLab: record.RanLab}
+		} else if record.Early != nil {
+			l.Passes[id] = Pass{Recent: true, Edition: course.Edition, RanLab: record.RanLab}
 		}
 		var latest struct{ Passed, Untouched bool }
 		if decode(verdict.File(id), &latest) == nil {

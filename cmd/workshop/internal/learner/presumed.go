@@ -5,32 +5,40 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 )
 
-// Presume makes tr treat the tested code of e as passed, until [Tracker.StopPresuming]. It saves nothing, so no other
-// process sees that pass.
-func (tr *Tracker) Presume(e *course.Exercise, tested Fingerprints) { tr.presumed[e] = tested }
-
-// StopPresuming undoes [Tracker.Presume], if that was called for e.
-func (tr *Tracker) StopPresuming(e *course.Exercise) { delete(tr.presumed, e) }
-
-// IsPresumed reports whether tr presumes that e has passed.
-func (tr *Tracker) IsPresumed(e *course.Exercise) bool {
-	_, ok := tr.presumed[e]
-	return ok
+// Presume saves an early pass of the tested code of e. Every tracker treats that code as passed, until [Tracker.StopPresuming].
+func (tr *Tracker) Presume(e *course.Exercise, tested Fingerprints) {
+	tr.Update(e, func(r *progress.Record) { r.Early = progress.EarlyPass{Code: tested.Code, Tests: tested.Tests} })
 }
 
-// Saved returns a view of the same progress without the presumed passes. It can't presume any either.
+// StopPresuming undoes [Tracker.Presume], if that was called for e.
+func (tr *Tracker) StopPresuming(e *course.Exercise) {
+	if tr.IsPresumed(e) {
+		tr.Update(e, func(r *progress.Record) { r.Early = progress.EarlyPass{} })
+	}
+}
+
+// IsPresumed reports whether e has an early pass.
+func (tr *Tracker) IsPresumed(e *course.Exercise) bool {
+	p, _ := tr.Store.Load() // without progress, nothing has passed
+	record := p.Exercises[e.ID]
+	return record.HasEarlyPass()
+}
+
+// Saved returns a view of the same progress in which only the passes count that have been checked for data races.
 func (tr *Tracker) Saved() *Tracker {
 	saved := *tr
-	saved.presumed = nil
+	saved.ignoresEarly = true
 	return &saved
 }
 
-// addPresumed adds the presumed passes to p, which must not be saved afterward.
+// addPresumed turns the early passes in p into passes. p must not be saved afterward.
 func (tr *Tracker) addPresumed(p progress.Progress) {
-	for e, tested := range tr.presumed {
+	for _, e := range tr.course.Exercises() {
 		record := p.Exercises[e.ID]
-		RecordPass(&record, e, tested.Code, false)
-		record.Tests = tested.Tests
-		p.Exercises[e.ID] = record
+		if record.HasEarlyPass() && !tr.ignoresEarly {
+			RecordPass(&record, e, record.Early.Code, false)
+			record.Tests = record.Early.Tests
+			p.Exercises[e.ID] = record
+		}
 	}
 }

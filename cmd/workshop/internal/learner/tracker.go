@@ -22,13 +22,13 @@ type Tracker struct {
 	stderr   io.Writer       // for warnings about the store
 	detector func() bool     // reports whether the race detector is available
 
-	presumed map[*course.Exercise]Fingerprints // see [Tracker.Presume]
+	ignoresEarly bool // see [Tracker.Saved]
 }
 
 // NewTracker returns a tracker of the progress in store. It prints warnings to stderr, and
 // calls detector to learn whether the race detector is available.
 func NewTracker(c *course.Course, store *progress.Store, stderr io.Writer, detector func() bool) *Tracker {
-	return &Tracker{course: c, Store: store, stderr: stderr, detector: detector, presumed: map[*course.Exercise]Fingerprints{}}
+	return &Tracker{course: c, Store: store, stderr: stderr, detector: detector}
 }
 
 // Progress loads the learner's progress, and adds the presumed passes. If the file was unreadable, it prints a warning
@@ -166,9 +166,9 @@ func (tr *Tracker) states(p progress.Progress, now Snapshot) (States, error) {
 // StillPasses reports whether e has passed and nothing that its tests run has changed since, so that
 // they need not run again. In case of an error it returns false, and the run reports the error.
 func (tr *Tracker) StillPasses(e *course.Exercise) bool {
-	p, err := tr.Progress()
+	p, err := tr.Saved().Progress()
 	r := p.Exercises[e.ID]
-	if err != nil || r.Inputs == "" {
+	if err != nil || r.Inputs == "" || r.HasEarlyPass() {
 		return false
 	}
 	if r.RaceUnchecked && tr.detector() {
@@ -250,9 +250,9 @@ func (tr *Tracker) RecordLabRun(command string) {
 			if lab := way.LabAfter(e); lab == nil || lab.Command != command {
 				continue
 			}
-			tr.markRanLab(p, e)
+			markRanLab(p, e)
 			if extended := way.Extended(e); extended != nil {
-				tr.markRanLab(p, extended)
+				markRanLab(p, extended)
 			}
 		}
 	})
@@ -262,8 +262,8 @@ func (tr *Tracker) RecordLabRun(command string) {
 }
 
 // markRanLab notes in p that the lab after e has run, if e has passed.
-func (tr *Tracker) markRanLab(p *progress.Progress, e *course.Exercise) {
-	if r := p.Exercises[e.ID]; r.Passed != "" || tr.IsPresumed(e) {
+func markRanLab(p *progress.Progress, e *course.Exercise) {
+	if r := p.Exercises[e.ID]; r.Passed != "" || r.HasEarlyPass() {
 		r.RanLab = true
 		p.Exercises[e.ID] = r
 	}

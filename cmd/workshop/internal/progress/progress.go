@@ -81,6 +81,7 @@ const Withdrawn = "withdrawn"
 // Record is a learner's progress on one exercise.
 type Record struct {
 	Passed        string        `json:"passed,omitempty"`   // fingerprint of the code and tests that last passed, or [Withdrawn]
+	Early         EarlyPass     `json:"early,omitzero"`     // a later pass than Passed, until it has been checked for data races
 	Failed        string        `json:"failed,omitempty"`   // like Passed, if the latest full run failed
 	Tests         string        `json:"tests,omitempty"`    // fingerprint of the tests that last ran
 	Inputs        string        `json:"inputs,omitempty"`   // [InputsFingerprint] of the last full run, if no run has failed since
@@ -100,6 +101,15 @@ type Record struct {
 
 	StageHints map[int]int `json:"stageHints,omitempty"` // like Hints, for each stage of From scratch or round of Whole cluster
 }
+
+// An EarlyPass is a pass that watch has shown before checking it for data races.
+type EarlyPass struct {
+	Code  string `json:"code"`  // [Fingerprint]
+	Tests string `json:"tests"` // [TestsFingerprint]
+}
+
+// HasEarlyPass reports whether a pass awaits its check for data races.
+func (r *Record) HasEarlyPass() bool { return r.Early.Code != "" }
 
 // Failure identifies a failed test, and the code that it ran.
 type Failure struct {

@@ -63,7 +63,7 @@ func (v *Verdict) rowsOf(term *terminal.Terminal, part suite.Part) (rows []row) 
 	text := strings.Join(part.Lines, "\n")
 	switch part.Role {
 	case suite.Heading:
-		return []row{{text: text, rank: lateItem}}
+		return []row{{text: text, rank: heading}}
 	case suite.Earlier:
 		steps, _ := strconv.Atoi(part.Value) // package story wrote the number
 		return []row{stepList().row(text, steps)}

@@ -2,7 +2,6 @@ package report
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
@@ -54,21 +53,23 @@ func (v *Verdict) luckNotice() string {
 		"It may need a certain seed, a race, or a select that has several ready cases.", v.Exercise.Title, PhraseOf(v.Earlier.Name))
 }
 
-// PrintParts prints whose code ran for each part of r's exercise, if it has any.
-func PrintParts(term *terminal.Terminal, r *suite.Result) { term.Printf("%s", partsNotice(r)) }
+// PrintParts prints whose code ran as the parts of r's exercise, if it has any.
+func PrintParts(term *terminal.Terminal, r *suite.Result) { term.Printf("%s", partsNotice(term, r)) }
 
-func partsNotice(r *suite.Result) (text string) {
-	for _, part := range r.Exercise.PartExercises() {
-		whose := "your solution"
-		if slices.Contains(r.StandIns, part) {
-			whose = "the reference solution stands in until yours passes"
-		}
-		text += fmt.Sprintf("%-18s %s\n", part.Title+":", whose)
-	}
-	if text == "" {
+func partsNotice(term *terminal.Terminal, r *suite.Result) string {
+	parts := r.Exercise.PartExercises()
+	if len(parts) == 0 {
 		return ""
 	}
-	return text + "\n"
+	text := "The tests run your " + terminal.Series(course.Titles(parts), "and") + "."
+	if len(r.StandIns) > 0 {
+		text = standInNotice(r)
+	}
+	return term.Wrap(text, "") + "\n"
+}
+
+func standInNotice(r *suite.Result) string {
+	return "The reference solution stands in for " + terminal.Series(course.Titles(r.StandIns), "and") + " until yours passes."
 }
 
 // PrintUnsolved lists exercises with the commands that test them.

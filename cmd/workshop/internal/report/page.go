@@ -32,6 +32,7 @@ const (
 	spacing
 	pointer // where to read on
 	lateItem
+	heading   // of a table, whose rows mean little without it
 	essential // the test's name, what happened, got and want, the advice, and what the code printed last
 )
 
@@ -103,7 +104,7 @@ func (p *page) shorten(height int, notice string) {
 
 	p.omit(optional, func() bool { return true })          // part of the list of tests would mislead
 	p.omit(earlyItem, func() bool { return excess() > 1 }) // the mark of the gap takes the place of a blank line, not of another step
-	for _, r := range []rank{spacing, pointer, lateItem} {
+	for _, r := range []rank{spacing, pointer, lateItem, heading} {
 		p.omit(r, func() bool { return excess() > 0 })
 	}
 }

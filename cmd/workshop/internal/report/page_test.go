@@ -61,3 +61,18 @@ func TestShorten_CutsBetweenRowsAndCountsTheGap(t *testing.T) {
 		assert.Contains(t, got, fmt.Sprintf(" %d earlier", allSteps-strings.Count(got, ".000s")))
 	}
 }
+
+func TestShorten_KeepsTheHeadingOfAnyStep(t *testing.T) {
+	for height := 1; height < 12; height++ {
+		p := &page{term: &terminal.Terminal{Width: 80}}
+		p.printf("One: 1 of 2 tests pass\n")
+		p.add(row{text: "      time  n1  n2", rank: heading})
+		for range 8 {
+			p.add(stepList().row("      1.000s      sees n3", 1))
+		}
+		p.shorten(height, "More")
+		if got := p.String(); strings.Contains(got, "sees n3") {
+			assert.Contains(t, got, "n1  n2")
+		}
+	}
+}

@@ -50,13 +50,16 @@ func (v *Verdict) PrintFailure(term *terminal.Terminal, opening string) {
 
 func (v *Verdict) layOut(term *terminal.Terminal) *page {
 	p, e := &page{term: term}, v.Exercise
-	p.printf("%s", partsNotice(v.Result))
+	p.printf("%s", partsNotice(term, v.Result))
 	switch v.Kind {
 	case Passed:
 		v.addPrints(p, nil)
 		p.printf("%s\n", v.PassLine(term))
 		if v.RaceSkipReason != "" {
 			p.printf("%s\n", term.Wrap("Not checked for data races: "+v.RaceSkipReason, ""))
+		}
+		if v.skipsOptionalRound() {
+			p.printf("To begin the optional round: go tool workshop test -run Optional %s\n", e.Name())
 		}
 		p.printf("%s", RestOfLab(e))
 	case BuildsOnUnsolved:
@@ -101,10 +104,10 @@ func (v *Verdict) scoreLine(term *terminal.Terminal) string {
 
 // roomForTests returns the number of lines that the failure leaves for the list of tests.
 func (v *Verdict) roomForTests(term *terminal.Terminal) int {
-	const firstScreen, heading = 24, 2 // lines
+	const firstScreen, top = 24, 2 // lines
 	failure := &page{term: term}
 	v.addFailure(failure)
-	return firstScreen - heading - strings.Count(failure.String(), "\n")
+	return firstScreen - top - strings.Count(failure.String(), "\n")
 }
 
 // addTests lists the tests. If they need more than room lines and one has failed, it lists

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 	"github.com/protocluster/workshop/cmd/workshop/internal/terminal"
@@ -104,14 +103,13 @@ func (v *Verdict) notes() (notes []string) {
 		notes = append(notes, terminal.SingleSpaced(ChangeNotice(&terminal.Terminal{}, v.Exercise, v.Changes, "")))
 	}
 	if len(v.StandIns) > 0 {
-		parts := terminal.Series(course.Titles(v.StandIns), "and")
-		notes = append(notes, "The reference solution stands in for "+parts+" until yours passes.")
+		notes = append(notes, standInNotice(v.Result))
 	}
 	if v.Kind == Passed && v.Exercise.HasUntrackedLab() {
 		notes = append(notes, "The tests are only the start of "+v.Exercise.Title+". Run the lab as the lesson describes.")
 	}
 	if v.IsEarly {
-		notes = append(notes, "This pass counts once it has been checked for data races.")
+		notes = append(notes, "This pass has yet to be checked for data races.")
 	}
 	if v.Kind == Passed && v.RaceSkipReason != "" {
 		notes = append(notes, "Not checked for data races: "+v.RaceSkipReason)

@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
@@ -120,6 +121,13 @@ func (v *Verdict) Score() string {
 		return fmt.Sprintf("%d of %d selected tests pass", v.Count(), len(v.Selected()))
 	}
 	return fmt.Sprintf("%s%d of %d tests pass", v.round.prefix(), v.Count(), len(v.Exercise.Tests))
+}
+
+// skipsOptionalRound reports whether a test of an optional round has been skipped, because the learner has not begun it.
+func (v *Verdict) skipsOptionalRound() bool {
+	return slices.ContainsFunc(v.Tests, func(t *suite.Test) bool {
+		return t.Ended == suite.Skipped && strings.HasPrefix(t.Name, "TestOptional_")
+	})
 }
 
 // passSummary counts the tests of a solved exercise.

@@ -6,13 +6,14 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/course"
 	"github.com/protocluster/workshop/cmd/workshop/internal/diagnose"
+	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/report"
 	"github.com/protocluster/workshop/cmd/workshop/internal/suite"
 )
 
-// An early pass is one that has not been checked for data races yet. The book shows it and the tracker presumes it,
-// but it is not part of the saved progress.
+// An early pass is one that has not been checked for data races yet. It is saved as such, so that the book and every
+// command show it, and the next watch checks it if this one doesn't.
 
 // An earlyPass is the latest early pass of an exercise, and what has become of it.
 type earlyPass struct {
@@ -47,8 +48,8 @@ func (rn *Runner) passEarly(t *trial, v *report.Verdict) {
 	p, _ := rn.tracker.Progress() // without progress, nothing has been seen
 	v.Earlier = rn.earlierFailure(t.result, p.Exercises[t.exercise.ID].Seen, t.tested)
 	v.IsEarly = true
-	rn.WarnUnsaved(rn.Save(v))
 	rn.tracker.Presume(t.exercise, t.tested)
+	rn.WarnUnsaved(rn.Save(v))
 	rn.early[t.exercise] = earlyPass{unchecked: t}
 }
 
@@ -56,8 +57,8 @@ func (rn *Runner) passEarly(t *trial, v *report.Verdict) {
 func (rn *Runner) dropEarly(e *course.Exercise) {
 	if rn.early[e].unchecked != nil {
 		rn.early[e] = earlyPass{}
-		rn.tracker.StopPresuming(e)
 	}
+	rn.tracker.StopPresuming(e)
 }
 
 // settleEarly notes that another kind of verdict has replaced e's early pass, if it has had one. The caller has dropped that pass.
@@ -82,6 +83,7 @@ func (rn *Runner) IsUnsettled(e *course.Exercise) bool {
 // Unconfirmed returns the exercise whose early pass is the next to be checked, or nil. It follows the order of the course, because an
 // exercise may build on an earlier one. It drops a pass whose code has changed, which can no longer be checked.
 func (rn *Runner) Unconfirmed() *course.Exercise {
+	rn.AdoptEarlyPasses()
 	for _, e := range rn.course.All() {
 		t := rn.early[e].unchecked
 		if t == nil {
@@ -93,6 +95,17 @@ func (rn *Runner) Unconfirmed() *course.Exercise {
 		rn.dropEarly(e)
 	}
 	return nil
+}
+
+// AdoptEarlyPasses takes on the checks that another process has left undone.
+func (rn *Runner) AdoptEarlyPasses() {
+	p, _ := rn.tracker.Store.Load() // without progress, nothing has passed
+	for _, e := range rn.course.All() {
+		if record := p.Exercises[e.ID]; record.HasEarlyPass() && !rn.HasPassedEarly(e) {
+			tested := learner.Fingerprints{Code: record.Early.Code}
+			rn.early[e] = earlyPass{unchecked: &trial{exercise: e, isWork: always, tested: tested}}
+		}
+	}
 }
 
 // Confirm checks the early pass of e, which [Runner.Unconfirmed] has just named, for data races. It records and returns the final verdict.
@@ -109,10 +122,11 @@ func (rn *Runner) Confirm(ctx context.Context, e *course.Exercise) (*report.Verd
 	return v, err
 }
 
-// finish turns t, a copy of an early pass, into a final verdict. It starts over unless the saved passes choose the parts that t ran with.
+// finish turns t, a copy of an early pass, into a final verdict. It starts over if t has been adopted, or if the saved
+// passes choose other parts than those that t ran with.
 func (rn *Runner) finish(ctx context.Context, t trial) (*report.Verdict, error) {
 	e := t.exercise
-	if !slices.Equal(t.parts.own, rn.chooseParts(false, e).own) {
+	if t.result == nil || !slices.Equal(t.parts.own, rn.chooseParts(false, e).own) {
 		return rn.Attempt(ctx, e, t.options, t.isWork)
 	}
 	t.parts.isEarly, t.postponesRaces = false, false

@@ -81,7 +81,8 @@ func (rn *Runner) Grade(ctx context.Context, exercises []*course.Exercise, note 
 		if !g.Unjudged {
 			rn.dropEarly(r.Exercise)
 		}
-		hadPass := p.Exercises[g.ID].Passed != "" || rn.HasPassedEarly(r.Exercise)
+		record := p.Exercises[g.ID]
+		hadPass := record.Passed != "" || record.HasEarlyPass() || rn.HasPassedEarly(r.Exercise)
 		if g.Solved || !g.Unjudged && hadPass {
 			rn.recordGrade(v, g.Solved, before[r.Exercise])
 			rn.WarnUnsaved(rn.Save(v))

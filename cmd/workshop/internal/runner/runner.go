@@ -260,6 +260,7 @@ func recordFailure(record *progress.Record, v *report.Verdict, tested learner.Fi
 	v.Changes = learner.RecordFailure(record, v.Result)
 	if hasRace(v.Result) {
 		record.Failed = tested.Code
+		record.Early = progress.EarlyPass{}
 		if record.Passed == tested.Code {
 			record.Passed = progress.Withdrawn
 		}

@@ -18,6 +18,7 @@ type abridger struct {
 
 const (
 	frameMark = "\x16" // precedes a frame
+	errorMark = "\x0f" // precedes the first line of a call of t.Error
 
 	maxLine    = 2 << 10 // bytes
 	maxPrinted = 10      // lines
@@ -63,7 +64,7 @@ func (a *abridger) add(line []byte) {
 		if hasPrefix(line, raceRule) {
 			a.crash = 0
 		}
-	case hasPrefix(line, "    "):
+	case hasPrefix(line, logIndent, errorMark+logIndent):
 		a.logged.add(line, maxLogged)
 	default:
 		a.printed.add(line, maxPrinted)

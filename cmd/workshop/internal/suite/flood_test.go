@@ -29,6 +29,13 @@ func TestAbridger_KeepsWhatExplainsTheResult(t *testing.T) {
 	assert.Less(t, a.kept.Len(), 5000)
 }
 
+func TestAbridger_KeepsTheFirstLineOfAnError(t *testing.T) {
+	const line = errorMark + "    x_test.go:5: the balance is wrong\n"
+	var a abridger
+	fmt.Fprint(&a, line, strings.Repeat("waiting\n", 100), frameMark+"--- FAIL: TestA (0.00s)\n")
+	assert.Contains(t, a.kept.String(), line)
+}
+
 func TestRun_JudgesCodeThatPrintsTooMuch(t *testing.T) {
 	if !soak.Long() {
 		t.Skip("runs exercises that flood their output")

@@ -2,6 +2,7 @@ package suite
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -36,6 +37,14 @@ func (r *Result) Unjudged() error {
 	if r.Ended != Failed || r.noVerdict != nil {
 		return r.noVerdict
 	}
+	if cause := r.startError(); cause != "" {
+		return &UnjudgedError{
+			ID: r.Exercise.ID, Title: r.Exercise.Title,
+			Reason: "Go could not start the test program in its temporary directory (" + cause + ")",
+			Remedy: "set GOTMPDIR to a directory in which programs may run",
+		}
+	}
+
 	lines, reason := slices.Clone(r.Output), ""
 	if r.Lab != nil && r.Lab.Featured().Outcome == labproc.Unjudged {
 		reason = r.Lab.Featured().Detail
@@ -58,4 +67,17 @@ func (r *Result) Unjudged() error {
 		return nil
 	}
 	return &UnjudgedError{ID: r.Exercise.ID, Title: r.Exercise.Title, Reason: reason, Remedy: "close other programs"}
+}
+
+// startFailure matches the go command's report of a program that the system refuses to run, as on a noexec mount.
+var startFailure = regexp.MustCompile(`^fork/exec .*\.test(?:\.exe)?: (.+)$`)
+
+// startError returns why the test program could not be started, or "" if it was.
+func (r *Result) startError() string {
+	for _, line := range r.Output {
+		if m := startFailure.FindStringSubmatch(line); m != nil && len(r.Tests) == 0 {
+			return m[1]
+		}
+	}
+	return ""
 }

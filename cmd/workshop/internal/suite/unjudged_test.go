@@ -16,6 +16,8 @@ func TestUnjudged(t *testing.T) {
 	}{
 		"wall-clock timeout":                  {output("panic: test timed out after 10m20s"), true},
 		"killed":                              {output("signal: killed"), true},
+		"may not run":                         {[]string{`01_one "Action":"output","Output":"fork/exec /tmp/go-build1/b001/one.test: permission denied\n"`}, true},
+		"prints such an error":                {output("fork/exec /tmp/one.test: permission denied"), false},
 		"hung":                                {output("panic: test hung: blocked for 20s"), false},
 		"stalled":                             {stalled, true},
 		"stalled, but another test does fail": {append(slices.Clone(stalled), `01_one "Action":"fail","Test":"TestB"`), false},

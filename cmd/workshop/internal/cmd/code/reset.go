@@ -69,6 +69,7 @@ func Reset(ctx context.Context, a *cli.App, args []string) error {
 func forgetVerdict(a *cli.App, e *course.Exercise) {
 	a.Tracker.Update(e, func(r *progress.Record) {
 		r.Passed = ""
+		r.Early = progress.EarlyPass{}
 		r.Failing = nil
 	})
 	a.Runner.RemoveVerdict(e)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -63,6 +64,19 @@ func printRows(a *cli.App, at *learner.Position, exercises []*course.Exercise) {
 		printSteps(a, at, e, e.Objective)
 	}
 	printLines(a.Term, at, exercises)
+	printEarlyPasses(a.Term, at, exercises)
+}
+
+// printEarlyPasses names those of exercises whose passes have not been checked for data races yet.
+func printEarlyPasses(term *terminal.Terminal, at *learner.Position, exercises []*course.Exercise) {
+	early := slices.DeleteFunc(slices.Clone(exercises), func(e *course.Exercise) bool {
+		record := at.Exercises[e.ID]
+		return at.IsOpen(e) || !record.HasEarlyPass()
+	})
+	if len(early) > 0 {
+		names := terminal.Series(course.Titles(early), "and")
+		term.Printf("\n%s\n", term.Wrap("Not yet checked for data races: "+names+`. "go tool workshop watch" does that while you work.`, ""))
+	}
 }
 
 // printSteps prints the row of e, which ends in objective, and that of the lab that follows it.

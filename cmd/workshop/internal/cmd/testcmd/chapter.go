@@ -94,7 +94,7 @@ func concludeChapter(ctx context.Context, a *cli.App, run *chapterRun) error {
 
 // testInChapter tests e, prints its line and adds its result to run.
 func testInChapter(ctx context.Context, a *cli.App, run *chapterRun, e *course.Exercise, o suite.Options) error {
-	before := run.at.States[e]
+	before, wasEarly := run.at.States[e], a.Tracker.IsPresumed(e)
 	label := run.label(e)
 	if base := buildsOn(e, run.unsolved); base != nil {
 		printVerdictLine(a.Term, e, terminal.Faint, "-", "builds on "+base.Title+label)
@@ -137,7 +137,7 @@ func testInChapter(ctx context.Context, a *cli.App, run *chapterRun, e *course.E
 			run.unsolved = append(run.unsolved, e)
 		}
 	}
-	if v.Kind == report.Passed && before != learner.Passed {
+	if v.Kind == report.Passed && (before != learner.Passed || wasEarly) {
 		run.solved = append(run.solved, e)
 		a.Tracker.MoveTo(e)
 		a.NotifyRoom(ctx, v)

@@ -35,7 +35,7 @@ func (w *watcher) confirm(ctx context.Context, e *course.Exercise) error {
 			w.Term.Println(w.Term.Wrap(e.Title+" was not checked for data races: "+v.RaceSkipReason, ""))
 		} else if w.screen.awaitsChecks && w.Runner.Unconfirmed() == nil {
 			w.screen.awaitsChecks = false
-			w.Term.Println("Your passes have been checked and saved.")
+			w.Term.Println("Your passes have been checked.")
 		}
 		return nil
 	}
@@ -84,16 +84,17 @@ func (w *watcher) withdrawal(v *report.Verdict) string {
 	return w.Term.Paint(terminal.Red, w.Term.Wrap(text, ""))
 }
 
-// saveEarlyPasses tests again each exercise whose early pass is unsaved when the learner quits, and each that has passed with a stand-in
+// saveEarlyPasses tests again each exercise whose early pass is unchecked when the learner quits, and each that has passed with a stand-in
 // for one of those. It follows the order of the course, because an exercise may build on an earlier one.
 func (w *watcher) saveEarlyPasses(ctx context.Context) error {
+	w.Runner.AdoptEarlyPasses()
 	var wholes []*course.Exercise
 	for _, e := range w.Course.Exercises() {
 		if !w.Runner.IsUnsettled(e) && !slices.Contains(wholes, e) {
 			continue
 		}
-		w.Term.Println(w.Term.Wrap("The pass of "+e.Title+" is saved once it has been checked for data races. "+
-			"If you press Ctrl-C, the next watch checks it.", ""))
+		w.Term.Println(w.Term.Wrap("The pass of "+e.Title+" still has to be checked for data races. "+
+			"If you press Ctrl-C, you keep it, and the next watch checks it.", ""))
 		v, err := w.Runner.Try(ctx, e, suite.Options{})
 		for runner.IsOutdated(err) {
 			v, err = w.Runner.Try(ctx, e, suite.Options{})
