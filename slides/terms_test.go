@@ -15,7 +15,8 @@ import (
 // programmers know them or because they have their everyday meaning.
 var familiar = []string{
 	"actor", "ask", "at least once", "at most once", "backoff", "client", "deadlock", "exactly once", "host", "instance",
-	"message", "middleware", "minority", "network partition", "node", "pause", "remote", "removal", "restart", "state", "watch",
+	"message", "middleware", "minority", "network partition", "node", "part", "pause", "remote", "removal", "restart",
+	"state", "watch",
 }
 
 // terms returns the terms that a slide must define before any slide uses them.

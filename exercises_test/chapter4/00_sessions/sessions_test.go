@@ -48,7 +48,10 @@ func run(t *testing.T, claim string, f func(c *shop, s *story.Story)) {
 		s.WatchDefaultLogger()
 		c, network, provider := &shop{t: t, s: s}, testkit.NewNetwork(), test.NewTestProvider(test.NewInMemAgent())
 		for _, host := range []string{"n1", "n2"} {
-			node, err := sessions.Join(t.Context(), provider, disthash.New(), remote.Configure(host, 8090, remote.WithNetwork(network.Host(host))))
+			ctx, cancel := context.WithCancel(t.Context()) // the node must outlive it
+			node, err := sessions.Join(ctx, provider, disthash.New(), remote.Configure(host, 8090, remote.WithNetwork(network.Host(host))))
+			cancel()
+			testkit.Advance(time.Millisecond)
 			s.Need(s.DidAs(trace.Event{Lane: host}, "Join on "+host, err), story.Failure{Happened: "Join failed.", Lesson: "The error explains what to change.", Read: "joining-a-cluster"})
 			if node != nil {
 				t.Cleanup(func() { _ = node.Close() })
@@ -56,7 +59,7 @@ func run(t *testing.T, claim string, f func(c *shop, s *story.Story)) {
 					s.Fatal(story.Failure{
 						Happened: "Join returned a node that has already stopped.",
 						Got:      err, Want: "a running node",
-						Lesson: "The node must keep running until Join's caller closes it. Check whether Join stops it, for example in a deferred call.",
+						Lesson: "The node must keep running until Join's caller closes it. Check whether Join stops it, in a deferred call or when ctx ends.",
 						Read:   "joining-a-cluster",
 					})
 				}
@@ -83,20 +86,14 @@ func (c *shop) call(n int, user string) *sessions.Session {
 	via := fmt.Sprint("n", n)
 	c.s.NoteAs(story.Message("caller", via, ""), via, "calls session/%s", user)
 	got, err := sessions.Call(c.t.Context(), c.nodes[n-1], user)
-	if strings.Contains(fmt.Sprint(err), "WithTypes got") { // the type is registered, and Got would cut off the error's advice
-		c.s.Fatal(story.Failure{Happened: fmt.Sprintf("A call through n%d failed: %v.", n, err), Read: "calling-a-grain"})
-	}
-	lesson := "A message that crosses the network must have a registered type."
-	if strings.Contains(fmt.Sprint(err), "sessions.Visit{}") { // if only the reply's type is missing, the result of With is in use
-		lesson += " If Join already registers it, check that it uses the result of network.With, which returns a copy."
+	if err != nil {
+		c.checkTypes() // which are Join's to register
 	}
 	c.s.Need(err, story.Failure{
-		Misconception: "any-type-can-travel",
-		Happened:      fmt.Sprintf("A call through n%d failed.", n),
-		Lesson:        lesson,
-		Otherwise:     "A call through the node that Join returned must reach the user's session. The error above shows which part failed.",
-		Read:          "calling-a-grain",
-	}.If(strings.Contains(fmt.Sprint(err), "WithTypes")))
+		Happened:  fmt.Sprintf("A call through n%d failed.", n),
+		Otherwise: "A call through the node that Join returned must reach the user's session. The error above shows what failed.",
+		Read:      "calling-a-grain",
+	}.If(false))
 	if got == nil || got.Host != "n1:8090" && got.Host != "n2:8090" {
 		c.s.Fatal(story.Failure{
 			Happened: "The reply does not name the session's host.",
@@ -112,6 +109,26 @@ func (c *shop) call(n int, user string) *sessions.Session {
 	}
 	c.s.NoteAs(story.Message(via, "caller", ""), host, "session/%s replies: visit %d", user, got.Visits)
 	return got
+}
+
+// checkTypes ends the test unless a *Visit and its reply can cross the network. It doesn't use the learner's Call.
+func (c *shop) checkTypes() {
+	for _, node := range c.nodes { // one of them is not the host
+		_, err := cluster.Request[*sessions.Session](c.t.Context(), node, cluster.Identity{Kind: "session", Identity: "gil"}, &sessions.Visit{})
+		f := story.Failure{Happened: "The nodes that Join returned can't exchange a visit and its reply.", Read: "joining-a-cluster"}
+		switch text := fmt.Sprint(err); {
+		case strings.Contains(text, "WithTypes got"): // the type is registered, and Got would cut off the error's advice
+			f.Happened += " The error is: " + text + "."
+			c.s.Fatal(f)
+		case strings.Contains(text, "WithTypes"):
+			f.Misconception = "any-type-can-travel"
+			f.Lesson = "A message that crosses the network must have a registered type."
+			if strings.Contains(text, "sessions.Visit{}") { // if only the reply's type is missing, the result of With is in use
+				f.Lesson += " If Join already registers it, check that it uses the result of network.With, which returns a copy."
+			}
+			c.s.Need(err, f)
+		}
+	}
 }
 
 // forgetsAtOnce reports whether a session starts counting again after a millisecond.
@@ -149,7 +166,9 @@ func (c *shop) want(got *sessions.Session, visits int, f story.Failure) {
 }
 
 func TestJoin_StartsMemberOrFails(t *testing.T) {
-	run(t, "Join starts a member of the cluster shop with the given parts, or returns an error.", func(c *shop, s *story.Story) {
+	run(t, "Join starts a member of the cluster shop with the given arguments, or returns an error.", func(c *shop, s *story.Story) {
+		c.checkTypes()
+
 		network := remote.Configure("n3", 8090, remote.WithNetwork(testkit.NewNetwork().Host("n3")))
 		s.Note("", "Join is called on n3 without a lookup, so it must fail")
 		node, err := sessions.Join(c.t.Context(), test.NewTestProvider(test.NewInMemAgent()), nil, network)
@@ -244,7 +263,7 @@ func TestConsul_GuaranteesSingleActivation(t *testing.T) {
 		if got, want := fmt.Sprintf("%T, %T", provider, lookup), "*consul.Provider, *partition.Lookup"; got != want {
 			s.Fatal(story.Failure{
 				Misconception: "consul-alone-is-enough",
-				Happened:      "Consul returned the wrong parts.",
+				Happened:      "Consul returned the wrong provider or lookup.",
 				Got:           got, Want: want,
 				Lesson:    "The provider only stores the view. It is the lookup that waits for a failed member's lease.",
 				Otherwise: "Consul must return both the Consul provider and the lookup that guarantees a single activation.",

@@ -31,6 +31,7 @@ type model struct {
 
 func newModel(p *story.Play) *model {
 	m := &model{Play: p, network: testkit.NewNetwork(), visits: map[string]int{}, last: map[string]time.Time{}}
+	p.WatchDefaultLogger()
 	provider := test.NewTestProvider(test.NewInMemAgent())
 	for i, host := range []string{"n1", "n2"} {
 		port := []int{8090, 0}[i]                // 0 chooses a free one

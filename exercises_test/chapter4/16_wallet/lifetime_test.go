@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	wallet "github.com/protocluster/workshop/chapters/chapter4/16_wallet"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
 	"github.com/protocluster/workshop/internal/trace"
 )
@@ -113,22 +114,30 @@ func many() int {
 func longPause(age, length int) func(*world) {
 	return func(w *world) {
 		w.others(age)
-		a := w.send(d2, at(beforeSave))
-		w.wait(a)
-		w.pause(a)
-		w.replace()
-		saving := a.node.member.saving.Load()
-		for range length {
-			if w.others(1); w.failure != nil || saving != nil && accepts(w.store.data, *saving) {
-				break
+		w.pauseDuring(d2, func(a *attempt) {
+			saving := a.node.member.saving.Load()
+			for range length {
+				if w.others(1); w.failure != nil || saving != nil && accepts(w.store.data, *saving) {
+					break
+				}
 			}
-		}
-		w.resume(a.node)
-		w.release(a.node, nil)
-		acknowledged := w.receive(a)
-		if w.retire(a.node); !acknowledged {
-			w.deposit(d2)
-		}
-		w.audit()
+		})
 	}
+}
+
+// pauseDuring pauses the owner before it saves d, replaces it, and calls meanwhile. It then lets d succeed, and audits the balance.
+func (w *world) pauseDuring(d wallet.Deposit, meanwhile func(paused *attempt)) {
+	a := w.send(d, at(beforeSave))
+	w.wait(a)
+	w.pause(a)
+	w.replace()
+	meanwhile(a)
+
+	w.resume(a.node)
+	w.release(a.node, nil)
+	acknowledged := w.receive(a)
+	if w.retire(a.node); !acknowledged {
+		w.deposit(d)
+	}
+	w.audit()
 }

@@ -107,7 +107,11 @@ func (n *node) suffers(m mishap) bool {
 	if time.Now().After(n.outageEnds) {
 		n.mishap = ""
 	}
-	n.world.record(story.Reply("store", n.name, nil, errors.New(string(m))), fmt.Sprintf("%s: %s", n.name, m))
+	text := string(m)
+	if !errors.Is(n.world.outage, errStore) {
+		text += fmt.Sprintf(" with %q", n.world.outage)
+	}
+	n.world.record(story.Reply("store", n.name, nil, errors.New(text)), n.name+": "+text)
 	return true
 }
 
@@ -115,7 +119,7 @@ func (n *node) load() (data []byte, err error) {
 	err = n.call(func() error {
 		n.loads++
 		if n.suffers(loadFails) {
-			return errStore
+			return n.world.outage
 		}
 		data, n.loaded, n.reloaded, n.recovered = n.world.store.load(n.name), true, true, true
 		text := "loads " + show(data)
@@ -143,8 +147,8 @@ func (n *node) save(data []byte) error {
 // write handles a Save of attempt a that has reached the store.
 func (n *node) write(a *attempt, data []byte) error {
 	if n.suffers(saveFails) {
-		a.saveErr = errStore
-		return errStore
+		a.saveErr = n.world.outage
+		return a.saveErr
 	}
 	w, err := n.world.store.save(n.name, data)
 	e := trace.Event{Kind: trace.Message, Lane: n.name, To: "store", Text: "saves " + show(data), Failed: err != nil, Cause: w.overwrites()}
@@ -159,7 +163,7 @@ func (n *node) write(a *attempt, data []byte) error {
 	n.applied(a, w, entry)
 	if n.suffers(saveTimesOut) {
 		a.timedOut = true
-		return errStore
+		return n.world.outage
 	}
 	return nil
 }

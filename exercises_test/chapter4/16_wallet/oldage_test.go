@@ -3,6 +3,7 @@ package wallet_test
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"reflect"
 	"sync"
 	"testing"
@@ -10,6 +11,8 @@ import (
 
 	wallet "github.com/protocluster/workshop/chapters/chapter4/16_wallet"
 	"github.com/protocluster/workshop/exercises_test/internal/hang"
+	"github.com/protocluster/workshop/exercises_test/internal/story"
+	"github.com/protocluster/workshop/internal/trace"
 )
 
 const (
@@ -24,8 +27,7 @@ func retriesInOldAge(t *testing.T) *world {
 	if testing.Short() {
 		return nil
 	}
-	var life []snapshot
-	simulate(t, func(w *world) { life = growOld(w.owner.ctx) })
+	life := longLife(t)
 	for age := lifetime; age < len(life); age++ {
 		if life[age].data == nil {
 			continue
@@ -35,6 +37,39 @@ func retriesInOldAge(t *testing.T) *world {
 		}
 	}
 	return nil
+}
+
+// pauseInOldAge pauses a member at the end of a long life, when a wallet that bounds its state has reached that bound.
+func pauseInOldAge(t *testing.T) *world {
+	t.Helper()
+	if testing.Short() {
+		return nil
+	}
+	life := longLife(t)
+	if len(life) == 0 || life[len(life)-1].data == nil {
+		return nil
+	}
+
+	now := life[len(life)-1]
+	return simulate(t, func(w *world) {
+		story.Advance(now.at)
+		w.store.data, w.sent, w.total = now.data, now.total, now.total
+		text := fmt.Sprintf("has saved %d deposits, which add up to %d", len(life), now.total)
+		w.note(trace.Event{Lane: w.owner.name, Text: text}, w.owner.name+" "+text)
+		w.pauseDuring(d2, func(*attempt) { w.deposit(d1) })
+	})
+}
+
+// grown is the result of longLife, which two rounds need.
+var grown struct {
+	once sync.Once
+	life []snapshot
+}
+
+func longLife(t *testing.T) []snapshot {
+	t.Helper()
+	grown.once.Do(func() { simulate(t, func(w *world) { grown.life = growOld(w.owner.ctx) }) })
+	return grown.life
 }
 
 // growOld makes deposits on one activation, without any fault. Only the snapshots that are worth a retry have data.

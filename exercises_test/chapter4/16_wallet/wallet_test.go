@@ -17,19 +17,20 @@ func TestRound1_CrashLosesNothing(t *testing.T) {
 		w.crash(w.owner, "")                            // n1 loses its memory, and n2 takes over
 		w.audit()                                       // the balance on n2 must be 30
 	}
-	play(t, "An acknowledged deposit is still there after a crash.", each(crash), each(round1()...))
+	play(t, "An acknowledged deposit is still there after a crash.", each(crash), each(round1()...), each(anyError()...), each(largeAmounts))
 }
 
 // The reply to a deposit of 20 is lost, so the client sends it again. A balance of 10 must become 30, not 50.
 func TestRound2_RetryCountsOnce(t *testing.T) {
-	play(t, "A deposit that is sent twice is counted once.", each(round2()...), explore(oneAtATime), lateRetries, retriesInOldAge)
+	play(t, "A deposit that is sent twice is counted once.",
+		each(round2()...), explore(oneAtATime), each(hardRetries()...), each(similarIDs()...), lateRetries, retriesInOldAge)
 }
 
 // n1 is paused in the middle of a deposit, and n2 takes over and acknowledges another. When n1 resumes, its
 // write must not erase that deposit.
 func TestRound3_PausedMemberOverwritesNothing(t *testing.T) {
 	play(t, "An acknowledged deposit is still there after a paused member resumes.",
-		explore(overlapping), each(longPause(1, 2), longPause(1, many()), longPause(many(), 2)))
+		explore(overlapping), each(longPause(1, 2), longPause(1, many()), longPause(many(), 2)), each(hardPauses()...), pauseInOldAge)
 }
 
 func TestLimitation_NewIDIsNewDeposit(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -27,8 +28,9 @@ const (
 
 // A world is a simulated client, store and members. After its first failure, its methods do nothing.
 type world struct {
-	store *store
-	began time.Time
+	store  *store
+	began  time.Time
+	outage error // that a call to the store fails with; a scenario sets it before its first deposit
 
 	nodes        []*node
 	owner        *node // gets the client's deposits
@@ -99,7 +101,7 @@ func simulate(t *testing.T, scenario func(*world)) (w *world) {
 
 // newWorld returns a world with an empty store. It must be called in a bubble.
 func newWorld() *world {
-	w := &world{store: newStore(), began: time.Now(), least: map[string]int64{}, acknowledged: map[string]bool{}}
+	w := &world{store: newStore(), began: time.Now(), outage: errStore, least: map[string]int64{}, acknowledged: map[string]bool{}}
 	w.addOwner()
 	return w
 }
@@ -132,6 +134,10 @@ func each(scenarios ...func(*world)) search {
 // play reports the first failure that one of searches finds. If there is none, the trace is the first that they return.
 func play(t *testing.T, claim string, searches ...search) {
 	t.Helper()
+	if !testing.Short() { // the goroutines of a run take turns, which is much quicker on one thread
+		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	}
+
 	var shown *world
 	for _, find := range append([]search{sharedState}, searches...) {
 		w := find(t)

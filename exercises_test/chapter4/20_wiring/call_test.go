@@ -49,10 +49,12 @@ func TestRound1_WaitsForTheFirstView(t *testing.T) {
 	onPuppet(t, "A call on a member that has just started waits for its first view.", func(p *puppet) {
 		p.see(noView)
 		c := p.call(0)
+		p.locked(func() { p.alone = c })
 		p.wait(2 * time.Second)
 
 		p.see(hosted)
 		p.answer(c, found, hello)
+		p.locked(func() { p.alone = nil })
 
 		p.see(noView)
 		c = p.call(0)
@@ -107,6 +109,17 @@ func TestRound1_CallOutlastsATakeover(t *testing.T) {
 			p.answer(c, gated)
 		}
 		p.answer(c, found, hello)
+	})
+}
+
+func TestRound1_PausesAfterASlowAttempt(t *testing.T) {
+	onPuppet(t, "Locate and Send take as long as ctx allows, and a whole pause follows.", func(p *puppet) {
+		c := p.call(time.Hour)
+		for _, o := range []outcome{lost, found, stopped, found, hello} {
+			p.awaitStep(c)
+			p.wait(time.Minute - time.Millisecond)
+			p.answer(c, o)
+		}
 	})
 }
 

@@ -63,19 +63,19 @@ func (w *world) keepBusy(id cluster.Identity, messages int) {
 
 func TestRound2_AsksEveryTime(t *testing.T) {
 	onPuppet(t, "An actor starts or handles a message only if Placement, the lease and the gate allow it then.", func(p *puppet) {
-		for _, h := range []hook{check, start, receive} {
+		for _, m := range []method{check, start, receive} {
 			for _, o := range obstacles {
-				p.try(trial{hook: h, id: user(1), before: none, after: none})
-				p.try(trial{hook: h, id: user(1), before: o, after: o})
+				p.try(trial{method: m, id: user(1), before: none, after: none})
+				p.try(trial{method: m, id: user(1), before: o, after: o})
 			}
 		}
 	})
 }
 
 func TestRound2_FinishedWorkIsNotRefused(t *testing.T) {
-	onPuppet(t, "Once an actor has started or has handled a message, the hook returns that result.", func(p *puppet) {
-		p.try(trial{hook: receive, id: user(1), before: none, after: expired})
-		p.try(trial{hook: start, id: user(2), before: none, after: moved})
-		p.try(trial{hook: start, id: user(3), before: none, after: none, startErr: errLost})
+	onPuppet(t, "Once an actor has started or has handled a message, Start or Receive returns that result.", func(p *puppet) {
+		p.try(trial{method: receive, id: user(1), before: none, after: expired, reply: "hello"})
+		p.try(trial{method: start, id: user(2), before: none, after: moved})
+		p.try(trial{method: start, id: user(3), before: none, after: none, startErr: errLost})
 	})
 }

@@ -1,17 +1,16 @@
 package wiring_test
 
 import (
-	"context"
-	"fmt"
 	"slices"
 	"testing"
 	"time"
 
 	wiring "github.com/protocluster/workshop/chapters/chapter4/20_wiring"
 	"github.com/protocluster/workshop/exercises_test/internal/story"
-	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
+
+// laterSituations has those that can follow a member's first view.
+var laterSituations = slices.DeleteFunc(slices.Clone(situations), func(s situation) bool { return s.view == noView })
 
 func TestMember_FollowsAllRules(t *testing.T) {
 	story.Model(t, 20, "A member follows all the rules, in any order of events.", func(play *story.Play) []story.Move {
@@ -35,7 +34,7 @@ func TestMember_FollowsAllRules(t *testing.T) {
 			{Weight: 2, Do: func() {
 				p.wait(story.Pick(play, 300*time.Millisecond, time.Millisecond, 2*time.Second, 40*time.Second))
 			}},
-			{Weight: 1, Do: func() { p.see(story.Pick(play, hosted, hosted, unhosted)) }},
+			{Weight: 1, Do: func() { p.enter(story.Pick(play, laterSituations...)) }},
 			{Weight: 4, Do: func() { p.try(pickTrial(play)) }},
 		}
 	})
@@ -46,10 +45,20 @@ func TestCall_HasNoLimitOfItsOwn(t *testing.T) {
 	story.Script(t, "A call outlasts any number of refusals, and any wait for its reply.", advice, func(play *story.Play) {
 		p := playPuppet(play)
 		c := p.call(0)
-		play.Repeat(1100, func(int) { p.answer(c, gated, found, unreachable, found, stopped) })
-		p.answer(c, found)
-		p.wait(24 * time.Hour)
-		p.answer(c, hello)
+		for _, attempt := range [][]outcome{{gated}, {found, unreachable}, {found, stopped}} {
+			play.Repeat(1100, func(int) { p.answer(c, attempt...) })
+		}
+		for _, o := range []outcome{lost, found, stopped, found, hello} {
+			p.awaitStep(c)
+			p.wait(24 * time.Hour)
+			p.answer(c, o)
+		}
+
+		p.see(noView)
+		c = p.call(0)
+		p.wait(6 * time.Minute)
+		p.see(hosted)
+		p.answer(c, found, hello)
 	})
 }
 
@@ -78,14 +87,14 @@ func (p *puppet) pickCall(play *story.Play) *call {
 
 // pickOutcome returns an outcome for the Locate or the Send that c is in.
 func pickOutcome(play *story.Play, c *call) (o outcome) {
-	timedOut := outcome{err: fmt.Errorf("the connection timed out: %w", context.DeadlineExceeded)}
 	if c.last == locating {
-		hasMoved := outcome{err: &cluster.MovedError{ID: c.id, Owner: other}}
-		unsure := outcome{err: fmt.Errorf("the lookup got no reply: %w", actor.ErrUnknownOutcome)}
-		o = story.Pick(play, found, found, found, found, found, found, lost, gated, unreachable, timedOut, hasMoved, unsure)
+		failed := outcome{err: story.Pick(play, anyError...)}
+		o = story.Pick(play, found, found, failed)
 	} else {
-		empty := outcome{reply: wiring.Reply{}}
-		o = story.Pick(play, hello, stopped, stopped, unreachable, unreachable, lost, timedOut, empty)
+		text := story.Pick(play, texts...)
+		replied, refused := outcome{reply: wiring.Reply{Message: text}}, outcome{reply: wiring.Reply{Refusal: text}}
+		undelivered, inDoubt := outcome{err: story.Pick(play, undeliverable...)}, outcome{err: story.Pick(play, doubtful...)}
+		o = story.Pick(play, replied, refused, refused, undelivered, undelivered, inDoubt)
 	}
 	o.givesUp = story.Pick(play, false, false, false, false, false, true)
 	return o
@@ -93,12 +102,13 @@ func pickOutcome(play *story.Play, c *call) (o outcome) {
 
 func pickTrial(play *story.Play) trial {
 	t := trial{
-		hook:   story.Pick(play, receive, start, check),
+		method: story.Pick(play, receive, start, check),
 		id:     user(story.Pick(play, 1, 2)),
 		before: story.Pick(play, none, none, none, moved, expired, gateClosed, ownerless, restarted),
 		after:  story.Pick(play, none, moved, expired, gateClosed),
+		reply:  story.Pick(play, texts...),
 	}
-	if t.hook == start {
+	if t.method == start {
 		t.startErr = story.Pick(play, nil, nil, errLost)
 	}
 	return t

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -34,8 +36,11 @@ type puppet struct {
 	spawn  func(f func())
 	report func(f story.Failure, stub error) // ends the test
 
-	view     hosting
+	situation
 	epoch    uint64
+	alone    *call         // if set, the only call in progress, which waits for the first view
+	viewedAt time.Time     // when View was last called
+	stepped  chan struct{} // has a value once a call has entered Locate or Send
 	latest   map[cluster.Identity]*call
 	since    map[*call]time.Time    // when it last became able to make progress
 	pids     map[*call]*actor.PID   // from its latest lookup
@@ -66,7 +71,7 @@ var (
 
 func newPuppet(ctx context.Context) *puppet {
 	p := &puppet{
-		view: hosted, epoch: 1, latest: map[cluster.Identity]*call{},
+		situation: situations[0], epoch: 1, stepped: make(chan struct{}, 1), latest: map[cluster.Identity]*call{},
 		since: map[*call]time.Time{}, pids: map[*call]*actor.PID{}, waiting: map[*call]chan outcome{},
 		note:  func(string, ...any) {},
 		spawn: func(f func()) { go f() },
@@ -80,40 +85,63 @@ func newPuppet(ctx context.Context) *puppet {
 func onPuppet(t *testing.T, claim string, example func(p *puppet)) {
 	t.Helper()
 	story.Bubble(t, claim, func(t *testing.T, s *story.Story) {
-		p := newPuppet(t.Context())
-		defer p.end()
-		p.note = func(format string, args ...any) { s.Note("", format, args...) }
-		p.report = func(f story.Failure, stub error) {
-			s.Need(stub, f)
-			s.Fatal(f)
-		}
-
-		p.answer(p.call(0), found, hello)
-		s.Restart()
-		example(p)
+		runPuppet(t.Context(), s, example)
 	})
+}
+
+// onPuppets is like onPuppet, but runs the example for each of values, and each time on a new member.
+func onPuppets[T any](t *testing.T, claim string, values []T, example func(p *puppet, value T)) {
+	t.Helper()
+	story.Bubble(t, claim, func(t *testing.T, s *story.Story) {
+		for _, value := range values {
+			runPuppet(t.Context(), s, func(p *puppet) { example(p, value) })
+		}
+	})
+}
+
+func runPuppet(ctx context.Context, s *story.Story, example func(p *puppet)) {
+	p := newPuppet(ctx)
+	defer p.end()
+	p.note = func(format string, args ...any) { s.Note("", format, args...) }
+	p.report = func(f story.Failure, stub error) {
+		s.Need(stub, f)
+		s.Fatal(f)
+	}
+
+	p.answer(p.call(0), found, hello)
+	s.Restart()
+	example(p)
 }
 
 func (p *puppet) View() *cluster.View {
 	p.tick()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	switch p.view {
-	case hosted:
-		return &cluster.View{Epoch: p.epoch, Members: []cluster.Member{self, other}}
-	case unhosted:
-		return &cluster.View{Epoch: p.epoch, Members: []cluster.Member{self}}
-	default:
-		if p.arriving {
-			p.arriving = false
-			p.install(hosted)
-		}
-		return &cluster.View{}
+	if p.view != noView {
+		return &cluster.View{Epoch: p.epoch, Members: slices.Clone(p.members)}
+	}
+
+	p.checkViewPause()
+	if p.arriving {
+		p.arriving = false
+		p.install(situations[0])
+	}
+	return &cluster.View{}
+}
+
+// checkViewPause checks the pause of p.alone. The caller holds p.mu.
+func (p *puppet) checkViewPause() {
+	pause := time.Since(p.viewedAt)
+	p.viewedAt = time.Now()
+	if c := p.alone; c != nil && c.ctx.Err() == nil && 0 < pause && pause < shortestPause {
+		f := hasty
+		f.Got, f.Want = pause, "a pause of 10ms to 1s"
+		p.fail(f, "%s asked for the view again too soon, on a member that %s.", c, noView)
 	}
 }
 
 func (p *puppet) Hosts(view *cluster.View, id cluster.Identity) []cluster.Member {
-	return slices.DeleteFunc(slices.Clone(view.Members), func(m cluster.Member) bool { return !m.Hosts(id.Kind) })
+	return slices.DeleteFunc(slices.Clone(view.Members), func(m cluster.Member) bool { return m.Status != cluster.Up || !m.Hosts(id.Kind) })
 }
 
 func (p *puppet) Locate(ctx context.Context, id cluster.Identity) (pid *actor.PID, err error) {
@@ -133,7 +161,11 @@ func (p *puppet) Locate(ctx context.Context, id cluster.Identity) (pid *actor.PI
 	}
 	c.take(located, nil)
 	p.lookups++
-	p.pids[c] = actor.NewPID(other.Address, fmt.Sprint(id, "#", p.lookups))
+	host := other
+	if hosts := p.Hosts(&cluster.View{Members: p.members}, id); len(hosts) > 0 {
+		host = hosts[0]
+	}
+	p.pids[c] = actor.NewPID(host.Address, fmt.Sprint(id, "#", p.lookups))
 	return p.pids[c], nil
 }
 
@@ -172,10 +204,7 @@ func (p *puppet) Send(ctx context.Context, to *actor.PID, message string) (wirin
 	o := p.await(ctx, c, sending)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if ctx.Err() != nil && c.ctx.Err() == nil {
-		f := story.Failure{Lesson: "Only the caller knows how long it can wait. Pass ctx to Send as it is.", Read: "pausing-and-giving-up"}
-		p.fail(f, "%s ended its Send early, although its own context was not done.", c)
-	}
+	c.mustNotice = o.givesUp && isDirect()
 	c.takeResult(o.reply, o.err, !errors.Is(o.err, actor.ErrNotDelivered))
 	return o.reply, o.err
 }
@@ -205,7 +234,12 @@ func (p *puppet) await(ctx context.Context, c *call, s step) (o outcome) {
 	p.locked(func() {
 		c.take(s, nil)
 		p.waiting[c] = chosen
+		p.checkContext(ctx, c)
 	})
+	select {
+	case p.stepped <- struct{}{}:
+	default:
+	}
 
 	select {
 	case o = <-chosen:
@@ -218,13 +252,52 @@ func (p *puppet) await(ctx context.Context, c *call, s step) (o outcome) {
 		c.cancel()
 	}
 	p.locked(func() {
+		p.checkContext(ctx, c)
 		delete(p.waiting, c)
 		p.since[c] = time.Now()
 	})
 	return o
 }
 
-// call begins a call to the first user that has none in progress. It has no deadline if timeout is 0.
+var ownContext = story.Failure{
+	Misconception: "a-step-needs-its-own-timeout",
+	Lesson:        "Only the caller knows how long it can wait. Pass ctx to Locate and Send as it is.",
+	Read:          "pausing-and-giving-up",
+}
+
+// checkContext checks the context of the step that c is in. The caller holds p.mu.
+func (p *puppet) checkContext(ctx context.Context, c *call) {
+	deadline, _ := ctx.Deadline()
+	want, _ := c.ctx.Deadline()
+	f := ownContext
+	f.Otherwise = f.Lesson
+
+	switch {
+	case ctx.Value(callKey{}) != c.number:
+		p.fail(f.If(false), "%s did not pass its context on when %s.", c, c.last)
+	case !deadline.Equal(want):
+		p.fail(f.If(!deadline.IsZero()), "%s had changed the deadline of its context when %s.", c, c.last)
+	case ctx.Err() != nil && c.ctx.Err() == nil:
+		p.fail(f, "%s ended a step early after %s, although its own context was not done.", c, c.last)
+	}
+}
+
+// isDirect reports whether the caller runs on the goroutine of Call, which can then not miss its result.
+func isDirect() bool {
+	callers := make([]uintptr, 32)
+	frames := runtime.CallersFrames(callers[:runtime.Callers(0, callers)])
+	for more := true; more; {
+		var frame runtime.Frame
+		frame, more = frames.Next()
+		if strings.HasSuffix(frame.Function, ".(*Member).Call") {
+			return true
+		}
+	}
+	return false
+}
+
+// call begins a call to the first user that has none in progress. It has no deadline if timeout is 0, and
+// its context is done from the start if timeout is negative.
 func (p *puppet) call(timeout time.Duration) (c *call) {
 	p.locked(func() {
 		number := 1
@@ -235,9 +308,13 @@ func (p *puppet) call(timeout time.Duration) (c *call) {
 		p.latest[c.id] = c
 		p.since[c] = time.Now()
 	})
-	if timeout > 0 {
+	switch {
+	case timeout > 0:
 		p.note("Call(%s) with a timeout of %v", c.id, timeout)
-	} else {
+	case timeout < 0:
+		p.note("Call(%s) with a context that is already canceled", c.id)
+		c.cancel()
+	default:
 		p.note("Call(%s)", c.id)
 	}
 
@@ -251,7 +328,7 @@ func (p *puppet) call(timeout time.Duration) (c *call) {
 		})
 	})
 	p.settle(func() {
-		if p.view == hosted && c.last == begun {
+		if p.view == hosted && c.last == begun && timeout >= 0 {
 			p.fail(story.Failure{Read: "pausing-and-giving-up"}, "%s did not make its first attempt immediately.", c)
 		} else if p.view == unhosted && !c.returned {
 			p.fail(patient, "%s was not rejected, although no member hosts its kind.", c)
@@ -285,7 +362,12 @@ func (p *puppet) awaitStep(c *call) bool {
 		if isWaiting || isOver {
 			return isWaiting
 		}
-		p.advance(longestPause / 4)
+
+		select {
+		case <-p.stepped:
+		case <-time.After(longestPause + time.Millisecond):
+		}
+		p.settle(func() {})
 	}
 }
 
@@ -296,7 +378,7 @@ func (o outcome) describe(c *call) string {
 	}
 	switch {
 	case o.err != nil:
-		text += " fails: " + o.err.Error()
+		text += " fails: " + describeError(o.err)
 	case c.last == locating:
 		text += " returns a new PID"
 	default:
@@ -308,20 +390,41 @@ func (o outcome) describe(c *call) string {
 	return text
 }
 
+// describeError returns the text of err, and says whether it wraps actor.ErrNotDelivered unless the text makes that plain.
+func describeError(err error) string {
+	wraps, says := errors.Is(err, actor.ErrNotDelivered), strings.Contains(err.Error(), actor.ErrNotDelivered.Error())
+	switch {
+	case wraps && !says:
+		return fmt.Sprintf("%q, a %T that wraps ErrNotDelivered", err.Error(), err)
+	case says && !wraps:
+		return fmt.Sprintf("%q, which doesn't wrap ErrNotDelivered", err.Error())
+	}
+	return err.Error()
+}
+
 func (p *puppet) giveUp(c *call) {
 	p.note("the context of Call(%s) is canceled", c.id)
 	c.cancel()
 	p.settle(func() {})
 }
 
+// see gives the member the plainest view of a kind.
 func (p *puppet) see(view hosting) {
-	p.note("the member %s", view)
-	p.locked(func() { p.install(view) })
+	p.enter(situations[slices.IndexFunc(situations, func(s situation) bool { return s.view == view })])
+}
+
+func (p *puppet) enter(s situation) {
+	p.note("the member %s", s.text)
+	p.locked(func() { p.install(s) })
 }
 
 // install replaces the view. The caller holds p.mu.
-func (p *puppet) install(view hosting) {
-	p.view = view
+func (p *puppet) install(s situation) {
+	p.situation = s
+	p.standing = standing{obstacle: none}
+	if s.hasNoLease {
+		p.standing.obstacle = expired
+	}
 	p.epoch++
 	for _, c := range p.calls {
 		p.since[c] = time.Now()
@@ -357,7 +460,11 @@ func (p *puppet) settle(check func()) {
 		check()
 		p.checkDeadlines()
 		for _, c := range p.calls {
-			if !c.returned && p.waiting[c] == nil {
+			switch {
+			case p.waiting[c] != nil && c.ctx.Err() != nil:
+				f := story.Failure{Lesson: ownContext.Lesson, Read: ownContext.Read}
+				p.fail(f, "%s was given up, but the context of its step was not done after %s.", c, c.last)
+			case p.waiting[c] == nil && !c.returned:
 				p.checkPause(c)
 			}
 		}

@@ -54,13 +54,14 @@ type call struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
 
-	last     step
-	lastAt   time.Time
-	cause    error        // of the last step, if it failed
-	answer   string       // the actor's reply, once Send has returned it
-	steps    map[step]int // how often it has taken each
-	returned bool
-	err      error // that Call returned
+	last       step
+	lastAt     time.Time
+	cause      error        // of the last step, if it failed
+	answer     string       // the actor's reply, once Send has returned it
+	steps      map[step]int // how often it has taken each
+	mustNotice bool         // Send has returned on the goroutine of Call, so its reply counts even if ctx is done
+	returned   bool
+	err        error // that Call returned
 }
 
 func (c *call) String() string { return fmt.Sprintf("The call to %s", c.id) }
@@ -93,15 +94,26 @@ func (c *call) shouldRetry() bool {
 	return c.last == lookupFailed || c.last == undelivered || c.last == refused
 }
 
+// callKey is the key of a call's number in its context.
+type callKey struct{}
+
 // newCall adds a call, which has no deadline if timeout is 0. The caller holds r.mu.
 func (r *referee) newCall(ctx context.Context, id cluster.Identity, timeout time.Duration) *call {
 	c := &call{number: len(r.calls) + 1, id: id, steps: map[step]int{}}
 	c.message = fmt.Sprint("m", c.number)
+
+	// The causes differ from ctx.Err(), which is the error that the lesson asks for.
+	ctx, cancel := context.WithCancelCause(context.WithValue(ctx, callKey{}, c.number))
+	stopTimer := context.CancelFunc(func() {})
 	if timeout > 0 {
-		c.ctx, c.cancel = context.WithTimeout(ctx, timeout)
-	} else {
-		c.ctx, c.cancel = context.WithCancel(ctx)
+		ctx, stopTimer = context.WithTimeoutCause(ctx, timeout, errors.New("the user is tired of waiting"))
 	}
+	c.ctx = ctx
+	c.cancel = func() {
+		cancel(errors.New("the user has left"))
+		stopTimer()
+	}
+
 	c.take(begun, nil)
 	r.calls = append(r.calls, c)
 	return c
@@ -203,7 +215,7 @@ const (
 func (r *referee) checkResult(c *call, view hosting, reply string, err error) {
 	c.returned = true
 	c.err = err
-	gaveUpAsReplyArrived := c.last == replied && c.ctx.Err() != nil && errors.Is(err, actor.ErrUnknownOutcome)
+	gaveUpAsReplyArrived := c.last == replied && !c.mustNotice && c.ctx.Err() != nil && errors.Is(err, actor.ErrUnknownOutcome)
 
 	switch {
 	case todo.Is(err):
@@ -228,6 +240,12 @@ func (r *referee) checkResult(c *call, view hosting, reply string, err error) {
 		r.checkUnknownKind(c, view)
 	case c.ctx.Err() == nil:
 		r.failToRetry(c, view)
+	case errors.Is(err, actor.ErrUnknownOutcome) && errors.Is(c.cause, actor.ErrUnknownOutcome):
+		r.fail(story.Failure{
+			Got: err, Want: "an error that doesn't wrap actor.ErrUnknownOutcome",
+			Lesson: "The outcome of the lookup is unknown, but the message was never sent. Keep only the text of Locate's error, as refuse does.",
+			Read:   "when-to-retry",
+		}, "%s gave up after %s, and reported an unknown outcome.", c, c.last)
 	case !errors.Is(err, c.ctx.Err()) || !errors.Is(err, actor.ErrNotDelivered) || errors.Is(err, actor.ErrUnknownOutcome):
 		r.fail(story.Failure{
 			Misconception: "a-timeout-says-enough",

@@ -95,7 +95,7 @@ func (w *world) wait(d time.Duration) {
 	}
 	w.story.Need(stub, *f)
 	if w.trespass {
-		lesson := blame(w.ctx)
+		lesson := blame(w.ctx, nil)
 		lesson.Happened = f.Happened
 		f = &lesson
 	}

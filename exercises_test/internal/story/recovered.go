@@ -20,12 +20,17 @@ func (s *Story) Logger(planned ...error) *slog.Logger {
 
 // WatchDefaultLogger is like [Story.Logger], for systems that the learner creates. What the learner's
 // own code logs is still printed.
-func (s *Story) WatchDefaultLogger() {
+func (s *Story) WatchDefaultLogger() { s.t.Cleanup(s.replaceDefaultLogger()) }
+
+// WatchDefaultLogger is like [Story.WatchDefaultLogger], for a play.
+func (p *Play) WatchDefaultLogger() { p.Cleanup(p.story.replaceDefaultLogger()) }
+
+func (s *Story) replaceDefaultLogger() (restore func()) {
 	previous, output, flags := slog.Default(), log.Writer(), log.Flags()
 	slog.SetDefault(slog.New(panicHandler{story: s, next: learnerHandler{previous.Handler()}}))
 	log.SetOutput(output) // SetDefault redirects package log, which the previous handler writes to
 	log.SetFlags(flags)
-	s.t.Cleanup(func() { slog.SetDefault(previous) })
+	return func() { slog.SetDefault(previous) }
 }
 
 // A learnerHandler is a [slog.Handler] that drops the records of any code but the learner's.
