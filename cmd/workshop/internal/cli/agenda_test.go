@@ -2,6 +2,8 @@ package cli_test
 
 import (
 	"os"
+	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -11,10 +13,12 @@ import (
 
 	"github.com/protocluster/workshop/cmd/workshop/internal/agenda"
 	"github.com/protocluster/workshop/cmd/workshop/internal/cli/clitest"
+	"github.com/protocluster/workshop/cmd/workshop/internal/fixture"
 	"github.com/protocluster/workshop/cmd/workshop/internal/learner"
 	"github.com/protocluster/workshop/cmd/workshop/internal/progress"
 	"github.com/protocluster/workshop/cmd/workshop/internal/tooltest"
 	"github.com/protocluster/workshop/cmd/workshop/route"
+	"github.com/protocluster/workshop/internal/soak"
 )
 
 func TestRefreshAgenda_AFinishedDayStaysFinished(t *testing.T) {
@@ -116,4 +120,43 @@ func TestRefreshAgenda_IsLeftToTheNewTool(t *testing.T) {
 	manifest, err := os.ReadFile("chapters/chapter4/exercises.json")
 	require.NoError(t, err)
 	assert.Contains(t, string(manifest), `"extends"`)
+}
+
+// This test runs the update command of v0.17.0 itself, which fetches the last commit of this checkout.
+func TestRefreshAgenda_AfterTheReleasedUpdate(t *testing.T) {
+	if !soak.Long() {
+		t.Skip("builds the tool of an earlier release")
+	}
+	origin, clone := fixture.Origin(t), t.TempDir()
+	_, release, _ := strings.Cut(fixture.Read(t, origin, "docs/releases.txt"), "v0.17.0 ")
+	tooltest.Git(t, origin, "clone", "--quiet", "--no-checkout", ".", clone)
+	tooltest.Git(t, clone, "checkout", "--quiet", "-B", "learner", strings.Fields(release)[0])
+	t.Chdir(clone)
+	run := func(name string, args ...string) {
+		out, err := exec.CommandContext(t.Context(), name, args...).CombinedOutput()
+		require.NoError(t, err, "%s", out)
+	}
+	tool := filepath.Join(t.TempDir(), "workshop.exe")
+	run("go", "build", "-o", tool, "./cmd/workshop")
+
+	const edited = "chapters/chapter4/06_failover/failover.go"
+	solution := fixture.Read(t, clone, "solutions/chapter4/06_failover/failover.go")
+	fixture.Write(t, clone, edited, solution)
+	day := strings.Fields("4.0 4.1 4.3 4.4 4.14 4.15 4.6 4.7 4.20")
+	finished := progress.Progress{Agenda: agenda.Agenda{Name: "cluster-day", IDs: day}, Exercises: map[string]progress.Record{}}
+	for _, id := range day {
+		finished.Exercises[id] = progress.Record{Passed: "fingerprint", Revision: 1, Recent: true, Edition: 1, RanLab: true}
+	}
+	require.NoError(t, progress.Open(clone).Change(func(p *progress.Progress) { *p = finished }))
+
+	run(tool, "update", origin)
+	a := clitest.App(t)
+	a.RefreshAgenda(a.Course)
+	p, err := a.Tracker.Progress()
+	require.NoError(t, err)
+	assert.Equal(t, day, p.Agenda.IDs)
+	assert.Equal(t, finished.Exercises, p.Exercises)
+	assert.Equal(t, solution, fixture.Read(t, clone, edited))
+	assert.FileExists(t, "chapters/chapter4/HANDOFF.md")
+	assert.NoFileExists(t, "chapters/chapter4/PART3.md")
 }
