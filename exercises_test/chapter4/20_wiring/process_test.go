@@ -3,6 +3,7 @@ package wiring_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -29,6 +30,14 @@ type process struct {
 
 func (p *process) Self() string { return p.name }
 func (p *process) isUp() bool   { return p.ctx.Err() == nil }
+
+// describe returns the name of p, and whether it is cut off, which a shortened report may not show. The caller holds w.mu.
+func (p *process) describe() string {
+	if time.Now().Before(p.cutUntil) {
+		return fmt.Sprintf("%s, which is cut off from the registry, and last reached it %.1fs ago", p.name, time.Since(p.renewed).Seconds())
+	}
+	return p.name
+}
 
 func (w *world) start(name string) {
 	p := &process{w: w, name: name}

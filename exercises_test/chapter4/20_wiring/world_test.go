@@ -213,7 +213,7 @@ func (p *process) startCounter(id parts.Identity) parts.Actor {
 	a.whileUp(func(w *world) {
 		w.note(p.name, "starts %s", id)
 		if old := w.actors[a.id]; old != nil && old.host.isUp() {
-			w.failToStop("%s started %s while it was still active on %s.", p.name, id, old.host.name)
+			w.failToStop("%s started %s while it was still active on %s.", p.name, id, old.host.describe())
 		}
 		a.checkHost("started " + id.String())
 		w.actors[a.id] = a

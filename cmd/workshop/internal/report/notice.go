@@ -69,7 +69,11 @@ func partsNotice(term *terminal.Terminal, r *suite.Result) string {
 }
 
 func standInNotice(r *suite.Result) string {
-	return "The reference solution stands in for " + terminal.Series(course.Titles(r.StandIns), "and") + " until yours passes."
+	parts := terminal.Series(course.Titles(r.StandIns), "and")
+	if n := len(r.StandIns); n > 1 && n == len(r.Exercise.Parts) {
+		parts = "each part"
+	}
+	return "The reference solution stands in for " + parts + " until yours passes."
 }
 
 // PrintUnsolved lists exercises with the commands that test them.
