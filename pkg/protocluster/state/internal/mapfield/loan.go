@@ -21,6 +21,16 @@ type loan struct {
 // After every step, Audit checks the latest recentLoans loans of each map, or fewer once it has compared recentBytes.
 const recentLoans, recentBytes = 8, 4 << 10
 
+// HasOpenEntries reports whether Close has anything to do.
+func (tr *Tracker) HasOpenEntries() bool {
+	for _, t := range tr.tables() {
+		if len(t.open) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // OpenValues returns the variables that hold the values of the open entries. The caller may replace a value with an equal one.
 func (tr *Tracker) OpenValues() (values []*any) {
 	for _, t := range tr.tables() {
