@@ -19,7 +19,7 @@ type loan struct {
 }
 
 // After every step, Audit checks the latest recentLoans loans of each map, or fewer once it has compared recentBytes.
-const recentLoans, recentBytes = 8, 4 << 10
+const recentLoans, recentBytes = 4, 4 << 10
 
 // HasOpenEntries reports whether Close has anything to do.
 func (tr *Tracker) HasOpenEntries() bool {
