@@ -13,6 +13,7 @@ import (
 )
 
 func TestFailover_ActorsBecomeReachable(t *testing.T) {
+	story.OneThread(t)
 	story.Seeds(t, 30, "One lease duration after a member is removed, its actors are reachable through every remaining member.",
 		func(_ *testing.T, s *story.Story, r *rand.Rand) {
 			w := newWorld(s, r, 4)
@@ -74,6 +75,7 @@ func (w *world) reachable(victim *node) {
 }
 
 func TestFailover_ResumedMemberRejectsExpiredLease(t *testing.T) {
+	story.OneThread(t)
 	story.Seeds(t, 30, "A paused member resumes serving if its lease is still valid, and rejects requests if it has expired.",
 		func(_ *testing.T, s *story.Story, r *rand.Rand) {
 			w := newWorld(s, r, 1)
@@ -122,6 +124,7 @@ func TestFailover_OneActivationAtATime(t *testing.T) {
 	if testing.Short() { // the check for data races follows a full run, and the simulation has only one goroutine
 		seeds = 30
 	}
+	story.OneThread(t)
 	story.Seeds(t, seeds, "Despite crashes, pauses and partitions, an identity is active on one member at a time, and no acknowledged write is lost.",
 		func(_ *testing.T, s *story.Story, r *rand.Rand) {
 			w := newWorld(s, r, 3)
@@ -140,6 +143,7 @@ func TestFailover_OneActivationAtATime(t *testing.T) {
 // it again.
 func TestLimitation_InFlightWriteArrivesLate(t *testing.T) {
 	const late = 5 * time.Second
+	story.OneThread(t)
 	story.Seeds(t, 10, "A write that is sent under a valid lease but arrives after the failover overwrites newer data.",
 		func(_ *testing.T, s *story.Story, r *rand.Rand) {
 			w := newWorld(s, r, 1)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -134,10 +133,7 @@ func each(scenarios ...func(*world)) search {
 // play reports the first failure that one of searches finds. If there is none, the trace is the first that they return.
 func play(t *testing.T, claim string, searches ...search) {
 	t.Helper()
-	if !testing.Short() { // the goroutines of a run take turns, which is much quicker on one thread
-		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
-	}
-
+	story.OneThread(t)
 	var shown *world
 	for _, find := range append([]search{sharedState}, searches...) {
 		w := find(t)

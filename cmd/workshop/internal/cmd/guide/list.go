@@ -75,7 +75,8 @@ func printEarlyPasses(term *terminal.Terminal, at *learner.Position, exercises [
 	})
 	if len(early) > 0 {
 		names := terminal.Series(course.Titles(early), "and")
-		term.Printf("\n%s\n", term.Wrap("Not yet checked for data races: "+names+`. "go tool workshop watch" does that while you work.`, ""))
+		text := "Not yet checked for data races: " + names + `. "go tool workshop watch" does that while you work.`
+		term.Printf("\n%s\n", term.Wrap(text, ""))
 	}
 }
 

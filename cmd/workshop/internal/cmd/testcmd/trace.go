@@ -23,7 +23,7 @@ func Trace(ctx context.Context, a *cli.App, args []string) error {
 		parsed = f
 		f.StringVar(&o.Run, "run", "", "run only the tests that match this `pattern`, and show one even if it passes")
 		f.Uint64Var(&o.Seed, "seed", 0, "run only this `seed`; 0 means each test's default seeds")
-		f.BoolVar(&compare, "compare", compare, "include a run of the reference solution with the same seed; off where it gives the answer away")
+		f.BoolVar(&compare, "compare", compare, "include a run of the reference solution with the same seed; off if it is the answer")
 		f.BoolVar(&open, "open", open, "open the trace in a browser")
 	})
 	if err != nil {
