@@ -189,7 +189,7 @@ func (d *delivery) overdraw(ctx context.Context, e actor.Envelope, full error) e
 	d.waiting = from
 	ctx, cancel := timers.Bound(ctx, d.until)
 	defer cancel()
-	overdraws, err := d.node.sends.Overdraw(ctx, from.ID, d.id.internal(), d.node.weightOf(e))
+	overdraws, err := d.node.sends.Overdraw(ctx, from.ID, d.id.internal(), d.node.weightOf(e), d.failed.began)
 	if overdraws {
 		return nil
 	}

@@ -3,6 +3,7 @@ package oneway
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -10,21 +11,26 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/window"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 )
 
-// This file keeps a handler from waiting for room that only it can make. A handler that finds no room asks whose room its receiver is
-// waiting for, and so on. If the answers lead back to it, those grains are deadlocked. The fullest of them then gets an overdraft: it
-// sends a few messages although its receiver is full. That only evens out their backlogs, and no other sender adds to a full one, so
-// they stay near their limits unless the cycle itself multiplies its messages.
+// This file keeps a handler from waiting for room that only it can make. It gets an overdraft instead, and sends although its receiver
+// is full. There are two ways to get one:
+//
+//   - The handler asks whose room its receiver is waiting for, and so on. If the answers lead back to it, those grains are deadlocked,
+//     and it may pass a part of its backlog to a receiver that is no fuller. That only evens out their backlogs, and no other sender
+//     adds to a full one, so they stay near their limits unless the cycle itself multiplies its messages.
+//   - The handler has waited for maxWait, and may send one message. That covers the waits that no search can follow: for the memory
+//     of a whole kind, for a reply, or in a long cycle. If its receiver is waiting too, the two count as deadlocked.
 
 const (
-	maxCycle     = 256         // the most grains that a search visits
+	maxCycle     = 8           // the most grains that a search visits, because every waiting handler repeats it
 	queryTimeout = time.Second // for each answer
+	maxWait      = 2 * time.Second
 
-	maxFill       = 2           // a receiver that is this many times full gets no overdraft
-	overdraftPart = 16          // an overdraft is this part of the receiver's backlog, or one message
+	overdraftPart = 16          // in a deadlock, an overdraft is this part of the smaller backlog, or one message
 	overdraftFor  = time.Second // what is left of it then expires
 )
 
@@ -40,21 +46,9 @@ type cycles struct {
 
 type edge struct{ from, to identity }
 
-// breakDeadlock reports whether a handler may exceed the limits of its receiver, which is waiting for it. It takes how full the two are,
-// and the fullest grain that could break the same deadlock; see [grains.Room.Fill].
-func breakDeadlock(sender, receiver, fullest float64) (overdraws bool, err error) {
-	switch {
-	case sender < fullest:
-		return false, nil
-	case receiver >= maxFill:
-		return false, ErrCycleGrows
-	}
-	return true, nil
-}
-
-// Overdraw reports whether a handler of from, which has found no room in to, may send its message of the given size anyway. Otherwise
-// the handler counts as waiting until [Sender.EndWait], and must call Overdraw again now and then. The error is [ErrCycleGrows].
-func (s *Sender) Overdraw(ctx context.Context, from, to identity, size int) (bool, error) {
+// Overdraw reports whether a handler of from, which has found no room in to since began, may send its message of the given size anyway.
+// Otherwise the handler counts as waiting until [Sender.EndWait], and must call Overdraw again now and then. The error is [ErrCycleGrows].
+func (s *Sender) Overdraw(ctx context.Context, from, to identity, size int, began time.Time) (bool, error) {
 	e := edge{from, to}
 	s.mu.Lock()
 	if s.cycles.overdrafts[e] > 0 {
@@ -71,19 +65,30 @@ func (s *Sender) Overdraw(ctx context.Context, from, to identity, size int) (boo
 
 	own := s.WaitOf(from.Grain())
 	receiver := s.askWaitOf(ctx, to.Grain())
-	fullest := own.GetFill()
-	if !isCaller(ctx, to) { // a caller can't break the deadlock
-		var deadlocked bool
-		if fullest, deadlocked = s.followWaits(ctx, from, receiver); !deadlocked {
-			return false, nil
-		}
+	isOverdue := time.Since(began) >= maxWait && receiver != nil && receiver.GetFill() < window.MaxFill
+
+	senderFill, deadlocked := own.GetFill(), true
+	switch {
+	case isCaller(ctx, to):
+		senderFill = math.Inf(1) // a caller can't break the deadlock
+	case isOverdue:
+		deadlocked = receiver.GetReceiver() != ""
+	default:
+		deadlocked = s.leadsBack(ctx, receiver, from)
+	}
+	if !deadlocked {
+		return isOverdue, nil
 	}
 
-	overdraws, err := breakDeadlock(own.GetFill(), receiver.GetFill(), fullest)
-	if overdraws {
-		s.grantOverdraft(e, int(receiver.GetBytes())/overdraftPart-size)
+	switch window.BreakDeadlock(senderFill, receiver.GetFill()) {
+	case window.Overdraw:
+		s.grantOverdraft(e, int(min(own.GetBytes(), receiver.GetBytes()))/overdraftPart-size)
+		return true, nil
+	case window.GiveUp:
+		return false, ErrCycleGrows
+	default:
+		return isOverdue, nil
 	}
-	return overdraws, err
 }
 
 // EndWait records that from is no longer waiting.
@@ -112,19 +117,17 @@ func isCaller(ctx context.Context, id identity) bool {
 	return strings.Contains(callers+"\n", "/"+id.Grain()+"\n")
 }
 
-// followWaits reports whether w, the wait of start's receiver, leads back to start. It also returns how full the fullest grain on the
-// way is, apart from start.
-func (s *Sender) followWaits(ctx context.Context, start identity, w *clusterpb.Wait) (fullest float64, leadsBack bool) {
+// leadsBack reports whether w, and the waits that follow from it, lead to start.
+func (s *Sender) leadsBack(ctx context.Context, w *clusterpb.Wait, start identity) bool {
 	var path []string
-	for next := w.GetReceiver(); next != "" && len(path) < maxCycle && !slices.Contains(path, next); next = w.GetReceiver() {
-		fullest = max(fullest, w.GetFill())
+	for next := w.GetReceiver(); next != "" && len(path) < maxCycle && !slices.Contains(path, next); {
 		if next == start.Grain() {
-			return fullest, true
+			return true
 		}
 		path = append(path, next)
-		w = s.askWaitOf(ctx, next)
+		next = s.askWaitOf(ctx, next).GetReceiver()
 	}
-	return 0, false
+	return false
 }
 
 // askWaitOf is like WaitOf for a grain on any member. It returns nil if there is no answer.

@@ -2,6 +2,7 @@ package oneway_test
 
 import (
 	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -148,6 +149,59 @@ func TestCycle_StarDrains_Slow(t *testing.T) {
 		w.flood(t, c.Node(0).Cluster, ids, 60, 5)
 		w.requireNoFailure(t)
 	})
+}
+
+func TestCycle_TooLongToSearchDrains_Slow(t *testing.T) {
+	forEachWeb(t, func(t *testing.T, c *testkit.Cluster, w *web, members int) {
+		ring := spread(c, "web", 10, members)
+		for i, id := range ring {
+			w.next[id] = []cluster.Identity{ring[(i+1)%len(ring)]}
+		}
+		w.flood(t, c.Node(0).Cluster, ring, 25, 1)
+		w.requireNoFailure(t)
+	})
+}
+
+func TestCycle_OfDifferentLimitsDrains_Slow(t *testing.T) {
+	w := &web{next: map[cluster.Identity][]cluster.Identity{}}
+	small := cluster.NewKind("small", actor.PropsFromFunc(w.receive), cluster.WithMaxQueuedBytes(16*pageSize))
+	large := cluster.NewKind("large", actor.PropsFromFunc(w.receive), cluster.WithMaxQueuedBytes(512*pageSize))
+	a, b := small.ID("a"), large.ID("b")
+	w.next[a], w.next[b] = []cluster.Identity{b}, []cluster.Identity{a}
+	run(t, 1, []cluster.Kind{small, large}, func(t *testing.T, c *testkit.Cluster) {
+		w.flood(t, c.Node(0).Cluster, []cluster.Identity{a, b}, 1200, 3)
+		w.requireNoFailure(t)
+	})
+}
+
+// The senders have filled the memory of their kind, which their idle receivers share.
+func TestPipeline_WithinAFullKindDrains_Slow(t *testing.T) {
+	const senders, pages = 100, 8
+	var handled atomic.Int64
+	body := make([]byte, 1<<20)
+	kind := cluster.NewKind("relay", actor.PropsFromFunc(func(ctx actor.Context) {
+		self, _ := cluster.IdentityOf(ctx)
+		if m, ok := ctx.Message().(*wrapperspb.BytesValue); ok && strings.HasSuffix(self.Identity, "-last") {
+			handled.Add(1)
+		} else if ok {
+			<-time.After(100 * time.Millisecond)
+			next := cluster.Identity{Kind: self.Kind, Identity: self.Identity + "-last"}
+			assert.NoError(t, cluster.Send(ctx, cluster.FromContext(ctx), next, m))
+		}
+	}))
+	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
+		var producers sync.WaitGroup
+		for i := range senders {
+			producers.Go(func() {
+				for range pages {
+					assert.NoError(t, cluster.Send(within(t, time.Minute), c.Node(0).Cluster, kind.ID(fmt.Sprint(i)), wrapperspb.Bytes(body)))
+				}
+			})
+		}
+		producers.Wait()
+		advanceUntil(time.Minute, func() bool { return handled.Load() == senders*pages })
+		assert.EqualValues(t, senders*pages, handled.Load())
+	}, testkit.WithKinds(kind), testkit.WithSharedMessages())
 }
 
 // The grains that feed the cycle are full too, but must get no overdraft.

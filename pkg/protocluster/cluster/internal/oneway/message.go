@@ -145,8 +145,9 @@ func (s *Sender) waitForRoom(ctx context.Context, until time.Time, c window.Clai
 	}
 
 	defer s.EndWait(from.ID)
+	began := time.Now()
 	for checks := 0; pause(ctx, checks, s.fullPause()); checks++ {
-		if overdraws, err := s.Overdraw(ctx, from.ID, c.Grain.id, c.Size); overdraws || err != nil {
+		if overdraws, err := s.Overdraw(ctx, from.ID, c.Grain.id, c.Size, began); overdraws || err != nil {
 			return err
 		}
 	}

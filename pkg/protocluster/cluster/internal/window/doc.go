@@ -27,6 +27,7 @@
 //
 //   - sender.go has the queues.
 //   - room.go has their limits, and the senders that wait for room.
+//   - deadlock.go says which of several full grains that wait for each other goes on, and deadlock_test.go enumerates that.
 //   - line.go makes the batches for one host, and applies their verdicts.
 //   - session.go is the host's side.
 //   - explore_test.go and world_test.go enumerate short histories with losses, resets, moves, leaves and restarts.

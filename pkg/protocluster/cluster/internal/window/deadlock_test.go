@@ -1,4 +1,4 @@
-package oneway
+package window
 
 import (
 	"testing"
@@ -19,20 +19,19 @@ const meshLimit = 4
 
 func (m mesh) fill(grain int) float64 { return float64(m.queued[grain]) / meshLimit }
 
-// fullestInCycle follows the waits of grain, as Sender.followWaits does.
-func (m mesh) fullestInCycle(grain int) (fullest float64, deadlocked bool) {
+// isDeadlocked follows the waits of grain, as package oneway does.
+func (m mesh) isDeadlocked(grain int) bool {
 	at := grain
 	for range m.queued {
 		at = int(m.sending[at]) - 1
 		if at < 0 || m.queued[at] < meshLimit {
-			break
+			return false
 		}
-		fullest = max(fullest, m.fill(at))
 		if at == grain {
-			return fullest, true
+			return true
 		}
 	}
-	return 0, false
+	return false
 }
 
 // steps returns the states that the given grain can lead to.
@@ -49,10 +48,10 @@ func (m mesh) steps(t *testing.T, grain, grains int) (all []mesh) {
 	}
 
 	sends := m.queued[to] < meshLimit
-	if fullest, deadlocked := m.fullestInCycle(grain); deadlocked {
-		var err error
-		sends, err = breakDeadlock(m.fill(grain), m.fill(to), fullest)
-		require.NoError(t, err, "%+v", m)
+	if m.isDeadlocked(grain) {
+		move := BreakDeadlock(m.fill(grain), m.fill(to))
+		require.NotEqual(t, GiveUp, move, "%+v", m)
+		sends = move == Overdraw
 	}
 	if sends {
 		m.queued[to]++
