@@ -137,7 +137,8 @@ func (p *Checker) tryRound(ctx context.Context, all []*mutated, round int) (some
 		plan.File(e, one.file, file)
 		tried, exercises = append(tried, m), append(exercises, e)
 	}
-	results, err := p.run(ctx, plan, exercises, suite.Options{Race: p.Race, First: true, Timeout: mutantTimeout})
+	// Selecting the tests by name includes those of an optional round, which a mutant could otherwise switch off.
+	results, err := p.run(ctx, plan, exercises, suite.Options{Race: p.Race, First: true, Run: "^Test", Timeout: mutantTimeout})
 	for i, r := range results {
 		tried[i].take(tried[i].mutants[round].Mutant, r)
 	}
