@@ -12,7 +12,7 @@ import (
 func TestPackagePage_ShowsTheExample(t *testing.T) {
 	squeeze := func(s string) string { return strings.Join(strings.Fields(s), " ") }
 	var tested string
-	for _, name := range []string{"example_test.go", "internal/example/proto/billing.proto", "../../README.md"} {
+	for _, name := range []string{"example_test.go", "internal/testrig/example/proto/billing.proto", "../../README.md"} {
 		text, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)

@@ -195,8 +195,8 @@ func (c *checker) listPackages(ctx context.Context) error {
 	c.packages = map[string]string{
 		"rand":      "math/rand/v2",
 		"shoppb":    shoppb,
-		"bankpb":    "github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb",
-		"billingpb": "github.com/protocluster/workshop/pkg/protocluster/internal/example/gen/billingpb",
+		"bankpb":    "github.com/protocluster/workshop/pkg/protocluster/internal/testrig/banktest/gen/bankpb",
+		"billingpb": "github.com/protocluster/workshop/pkg/protocluster/internal/testrig/example/gen/billingpb",
 		"emptypb":   "google.golang.org/protobuf/types/known/emptypb",
 	}
 	for _, pattern := range []string{"./pkg/...", "std"} {

@@ -11,7 +11,7 @@ grain=protoc-gen-go,protoc-gen-go-grain
 "$@" -module $module $library/internal/proto
 "$@" -module $module $library/remote/actorpb/proto
 "$@" -module $module -plugins protoc-gen-go -I $library/cluster/grain/proto $library/cluster/grain/proto
-"$@" -module $module -plugins $grain $library/cluster/grain/internal/proto $library/internal/{banktest,example}/proto cmd/internal/proto
+"$@" -module $module -plugins $grain $library/cluster/grain/internal/proto $library/internal/testrig/{banktest,example}/proto cmd/internal/proto
 "$@" -module $module -plugins $grain,protoc-gen-go-grpc $library/cluster/gateway/internal/proto
 "$@" -plugins $grain -I chapters/capstone/theater chapters/capstone/theater
 "$@" -plugins $grain chapters/capstone/market

@@ -181,7 +181,7 @@ func (w *Checker) Saw(epoch uint64, members []string) {
 	w.views = append(w.views, View{At: time.Now(), Epoch: epoch, Members: slices.Sorted(slices.Values(members))})
 }
 
-// Began implements [ledger.Observer].
+// Began implements [semaphore.Observer].
 func (w *Checker) Began(c ledger.Claim) {
 	now := time.Now()
 	w.mu.Lock()
@@ -207,7 +207,7 @@ func (w *Checker) Began(c ledger.Claim) {
 	cell.Begun[c.Member] = wave
 }
 
-// Wrote implements [ledger.Observer].
+// Wrote implements [semaphore.Observer].
 func (w *Checker) Wrote(c, _ ledger.Claim) {
 	now := time.Now()
 	w.mu.Lock()
@@ -219,7 +219,7 @@ func (w *Checker) Wrote(c, _ ledger.Claim) {
 	}
 }
 
-// Refused implements [ledger.Observer].
+// Refused implements [semaphore.Observer].
 func (w *Checker) Refused(ledger.Claim, ledger.Claim) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

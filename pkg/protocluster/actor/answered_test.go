@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 )
 
 func TestPublish_DoesNotRetainAnAnsweredFuture(t *testing.T) {
@@ -26,7 +26,7 @@ func TestPublish_DoesNotRetainAnAnsweredFuture(t *testing.T) {
 
 func TestHeldReply_CountsThroughARelayAndBeforeABroadcast(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
-		internal := s.Internal(bridge.Key{})
+		internal := s.Internal(hooks.Key{})
 		onward := actor.Envelope{}
 		s.RequestFuture(s.Spawn(new(journal).puppet("front")), do(func(ctx actor.Context) {
 			internal.NoteReply(internal.Relay(ctx, func(any) {}).Sender(), "ok")

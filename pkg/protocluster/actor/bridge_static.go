@@ -1,12 +1,12 @@
 package actor
 
 import (
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
 // Internal is like [System.Internal], for the options and operations that need no System.
-func Internal(bridge.Key) statics { return statics{} } //nolint:revive // unexported, to stay out of the docs
+func Internal(hooks.Key) statics { return statics{} } //nolint:revive // unexported, to stay out of the docs
 
 // statics is like internals, for the operations that need no System.
 type statics struct{}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 )
 
 func TestContext_Accessors(t *testing.T) {
@@ -105,7 +105,7 @@ func TestContext_HandleNext(t *testing.T) {
 		sends[any](s, pid, do(func(ctx actor.Context) {
 			pass(time.Second)
 			request := actor.Envelope{Message: "request", Sender: reply.PID()}
-			actor.Internal(bridge.Key{}).HandleNext(ctx, []actor.Envelope{{Message: "a"}, {Message: "b"}, request, {Message: "c"}})
+			actor.Internal(hooks.Key{}).HandleNext(ctx, []actor.Envelope{{Message: "a"}, {Message: "b"}, request, {Message: "c"}})
 		}), "d", "e")
 		pass(2 * time.Second)
 		j.check(t, "it: Started, it: a, it: b, it: c, it: d, it: e")

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
 // evictAgainAfter is how often an eviction checks whether callers are still waiting, or descendants still working. The actor

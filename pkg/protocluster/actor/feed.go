@@ -1,6 +1,6 @@
 package actor
 
-import "github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+import "github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 
 // This file sends the messages of a stream to a reader on another node. Each is the reply to one of the reader's requests. They wait
 // in a grains.Feed, without being encoded, until the connection has room for them.

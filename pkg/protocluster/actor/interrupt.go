@@ -3,7 +3,7 @@ package actor
 import (
 	"slices"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
 // AllowInterruptAs sets the class of the continuation that the handler has just registered, whose message will be delivered

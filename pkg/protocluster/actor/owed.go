@@ -1,6 +1,6 @@
 package actor
 
-import "github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+import "github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 
 // A replyTracker is the value of [grains.ActivationKey]. It keeps the callers that a grain has left waiting, so it must learn
 // which requests no longer depend on the actor. Any goroutine may call its methods.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 )
 
 func TestPID(t *testing.T) {
@@ -33,7 +33,7 @@ func TestPID(t *testing.T) {
 			t.Errorf("String() = %q, want %q", got, row.text)
 		}
 	}
-	isFuture := actor.Internal(bridge.Key{}).IsFuture
+	isFuture := actor.Internal(hooks.Key{}).IsFuture
 	if isFuture(nobody) || isFuture(actor.NewPID("", "x")) || !isFuture(a) {
 		t.Error("IsFuture is wrong")
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
 // Props describes how to create and run an actor. It is immutable and holds no actor

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 )
 
 // received returns receiver middleware that records and tags each message.
@@ -58,7 +58,7 @@ func TestSenderMiddleware(t *testing.T) {
 		if v, err := within[string](t, s, pid, func(actor.Context) any { return "reply" }); v != "reply-a-b" || err != nil {
 			t.Errorf("Ask = %v, %v, want reply-a-b", v, err)
 		}
-		pid = s.Spawn(j.puppet("it", actor.WithSenderMiddleware(j.sent("a")), actor.Internal(bridge.Key{}).WithOuterSenderMiddleware(j.sent("b"), j.sent("c"))))
+		pid = s.Spawn(j.puppet("it", actor.WithSenderMiddleware(j.sent("a")), actor.Internal(hooks.Key{}).WithOuterSenderMiddleware(j.sent("b"), j.sent("c"))))
 		if v, err := within[string](t, s, pid, func(actor.Context) any { return "reply" }); v != "reply-b-c-a" || err != nil {
 			t.Errorf("Ask = %v, %v, want reply-b-c-a", v, err)
 		}
@@ -148,7 +148,7 @@ func TestWithUnasked(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
 		j.deadLetters(s)
-		pid := s.Spawn(j.puppet("it", actor.Internal(bridge.Key{}).WithUnasked(func(_ actor.Context, reply any) bool {
+		pid := s.Spawn(j.puppet("it", actor.Internal(hooks.Key{}).WithUnasked(func(_ actor.Context, reply any) bool {
 			j.add("unasked %v", reply)
 			return reply == "taken"
 		})))

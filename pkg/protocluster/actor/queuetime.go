@@ -3,7 +3,7 @@ package actor
 import (
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
 // This file measures how long messages wait in the mailbox of a virtual actor whose kind asks for

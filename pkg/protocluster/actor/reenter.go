@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
 // finishTimeout limits how long a poisoned actor waits for its continuations, since a

@@ -1,8 +1,8 @@
 package actor
 
 import (
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
 // This file passes the unhandled messages of a virtual actor to its next activation, which inherits them. An actor's batch is the

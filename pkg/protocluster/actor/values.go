@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
 // messageWithValues wraps the message of a Context that has its own values or its own scope. A field

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
 // attachments are the parts of a node that belong to the packages above this one. They are safe for concurrent use.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
 const (

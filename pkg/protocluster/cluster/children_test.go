@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -298,7 +298,7 @@ func TestChildren_TimeLimits(t *testing.T) {
 		{name: "a move after a PoisonPill", jobs: times(2, 3*time.Second), takes: 5 * time.Second, want: deactivated("done", "done"),
 			deactivate: func(_ *testing.T, c *testkit.Cluster, _ *printer, pid *actor.PID) {
 				c.Node(0).System().Poison(pid)
-				c.Node(0).System().Internal(bridge.Key{}).Finish(pid)
+				c.Node(0).System().Internal(hooks.Key{}).Finish(pid)
 			}},
 		{name: "Stop after a PoisonPill", depth: 2, jobs: times(2, 25*time.Second), want: deactivated("canceled"),
 			deactivate: func(_ *testing.T, c *testkit.Cluster, _ *printer, pid *actor.PID) {

@@ -7,10 +7,10 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
@@ -97,7 +97,7 @@ func (n *node) filterIncoming() []actor.PropsOption {
 			}
 		}
 	}
-	return []actor.PropsOption{actor.Internal(bridge.Key{}).WithOuterSenderMiddleware(activation.KeepReplies),
+	return []actor.PropsOption{actor.Internal(hooks.Key{}).WithOuterSenderMiddleware(activation.KeepReplies),
 		actor.WithReceiverMiddleware(wrap),
 		actor.WithValue(grains.Filters{}, wrap)}
 }

@@ -5,7 +5,7 @@ import (
 	"maps"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
 // ContextWithPrincipal returns a context whose calls are made on behalf of principal, such as the ID

@@ -10,7 +10,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
@@ -18,7 +18,7 @@ import (
 // messages to l.
 func blocking(l *recorder, release *chan struct{}, opts ...cluster.KindOption) cluster.Kind {
 	return cluster.NewKind("user", actor.PropsFromFunc(func(ctx actor.Context) {
-		system := ctx.System().Internal(bridge.Key{})
+		system := ctx.System().Internal(hooks.Key{})
 		stalls := ctx.Message() == "stall"
 		if stalls {
 			defer system.Stall(ctx, 0)()

@@ -12,10 +12,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/oneway"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
@@ -168,7 +168,7 @@ func (d *delivery) tryLocally(ctx context.Context, pid *actor.PID, located bool,
 		}
 		return d.holdLocal(ctx, e)
 	case located:
-		return d.node.system.Internal(bridge.Key{}).TrySendEnvelope(pid, e)
+		return d.node.system.Internal(hooks.Key{}).TrySendEnvelope(pid, e)
 	}
 	return d.node.table.Parking.Accept(pid.ID, e)
 }

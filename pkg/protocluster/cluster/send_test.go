@@ -15,7 +15,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -147,10 +147,10 @@ func TestSend_BlocksOnlyForAFullGrain(t *testing.T) {
 
 		began := time.Now()
 		const wait = false
-		err := client.Internal(bridge.Key{}).Multicast(t.Context(), -1).SendTo(t.Context(), full, wait)
+		err := client.Internal(hooks.Key{}).Multicast(t.Context(), -1).SendTo(t.Context(), full, wait)
 		require.ErrorIs(t, err, actor.ErrOverloaded)
 		sendNumbers(t, client, other, 0, 2, 0)
-		require.NoError(t, client.Internal(bridge.Key{}).AwaitSends(t.Context(), other))
+		require.NoError(t, client.Internal(hooks.Key{}).AwaitSends(t.Context(), other))
 		assert.Zero(t, time.Since(began))
 
 		err = cluster.Send(within(t, time.Second), client.Cluster, full, -1)
@@ -195,7 +195,7 @@ func TestSend_DoesNotRepeatWhatADeadHostMayHaveTaken(t *testing.T) {
 		c.Kill(1)
 		testkit.Advance(100 * time.Millisecond)
 		sendNumbers(t, sender, id, 2, 5, time.Millisecond) // they never leave the sender
-		require.NoError(t, sender.Internal(bridge.Key{}).AwaitSends(t.Context(), id))
+		require.NoError(t, sender.Internal(hooks.Key{}).AwaitSends(t.Context(), id))
 
 		testkit.Advance(time.Second)
 		assert.Equal(t, upTo(5), s.of(id))

@@ -13,10 +13,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/example/gen/billingpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/callstatus"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/testrig/example/gen/billingpb"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -111,7 +111,7 @@ func TestWork_ARetryInAMovingQueueIsNoLag(t *testing.T) {
 		id, now := billingpb.OrderGrainID("unlucky"), time.Now().Truncate(time.Millisecond)
 		s.place("1", slices.Repeat([]int64{1}, 20)...)
 		m := driver.Message{ID: "retry", From: id, To: id, Method: billingpb.OrderGrainChargeMethod.Name(), Due: now, Wake: now.Add(24 * time.Hour),
-			Attempts: 1, Error: delivery.Failure{Cause: "once", Since: now.Add(-time.Hour)}.String()}
+			Attempts: 1, Error: callstatus.Failure{Cause: "once", Since: now.Add(-time.Hour)}.String()}
 		require.NoError(t, s.store.Save(t.Context(), &driver.Change{ID: id, Version: 1, Posted: []driver.Message{m}}))
 		require.NoError(t, s.store.Hold(t.Context(), []driver.Hold{{Message: m, Queued: time.Now()}}))
 		_, page := s.visitConsole("/work", nil)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/protocluster/workshop/internal/soak"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/testrig/testserver/postgrestest"
 )
 
 // resumeDeadline is how soon after a promotion every identity must be able to save again.

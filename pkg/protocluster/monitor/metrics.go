@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 )
 
 // A metric defines one metric family. Names must never change, because users' alert rules
@@ -144,7 +144,7 @@ func messageMetrics() []metric {
 			values: func(now *scrapeState) map[string]float64 {
 				rejected := make(map[string]float64)
 				if remote := now.node.Remote(); remote != nil {
-					for reason, n := range remote.Internal(bridge.Key{}).Rejected() {
+					for reason, n := range remote.Internal(hooks.Key{}).Rejected() {
 						rejected[reason] = float64(n)
 					}
 				}

@@ -3,8 +3,8 @@ package monitor
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/callstatus"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 )
 
 // workMetrics exports the census of posted and scheduled calls. One member takes it for each database. It also exports
@@ -49,8 +49,8 @@ func (m workMetrics) collect(to chan<- prometheus.Metric, measured *inspect.Node
 			to <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, value, append([]string{w.Kind, w.Method}, status...)...)
 		}
 		for status, t := range w.ByStatus {
-			gauge(m.calls, float64(t.Count), delivery.Status(status).String())
-			gauge(m.oldest, t.Oldest.Seconds(), delivery.Status(status).String())
+			gauge(m.calls, float64(t.Count), callstatus.Status(status).String())
+			gauge(m.oldest, t.Oldest.Seconds(), callstatus.Status(status).String())
 		}
 		gauge(m.remaining, w.Remaining.Seconds())
 		gauge(m.stalled, w.Stalled.Seconds())

@@ -15,8 +15,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -242,8 +242,8 @@ func TestBadInput(t *testing.T) {
 				} else {
 					testkit.Advance(100 * time.Millisecond)
 				}
-				if got := b.Internal(bridge.Key{}).Rejected()[row.reason]; got == 0 {
-					t.Errorf("counted %v, want one of %q", b.Internal(bridge.Key{}).Rejected(), row.reason)
+				if got := b.Internal(hooks.Key{}).Rejected()[row.reason]; got == 0 {
+					t.Errorf("counted %v, want one of %q", b.Internal(hooks.Key{}).Rejected(), row.reason)
 				}
 				if row.bounce != 0 {
 					i.bounced(row.bounce)
@@ -321,8 +321,8 @@ func TestPeerThatDoesNotRead(t *testing.T) {
 		testkit.Advance(time.Second)
 		runtime.GC()
 		runtime.ReadMemStats(&after)
-		if b.Internal(bridge.Key{}).Rejected()["bounce dropped"] == 0 || b.Internal(bridge.Key{}).Rejected()["malformed"] != 100*999 {
-			t.Errorf("counted %v, want %d malformed and some bounces dropped", b.Internal(bridge.Key{}).Rejected(), 100*999)
+		if b.Internal(hooks.Key{}).Rejected()["bounce dropped"] == 0 || b.Internal(hooks.Key{}).Rejected()["malformed"] != 100*999 {
+			t.Errorf("counted %v, want %d malformed and some bounces dropped", b.Internal(hooks.Key{}).Rejected(), 100*999)
 		}
 		if grown := int64(after.HeapAlloc) - int64(before.HeapAlloc); grown > 8<<20 {
 			t.Errorf("the heap grew by %d bytes", grown)
@@ -349,7 +349,7 @@ func TestManyStreams(t *testing.T) {
 			t.Errorf("%d streams opened, want a few", opened)
 		}
 		testkit.Advance(10 * time.Second)
-		if got := b.Internal(bridge.Key{}).Rejected()["no greeting"]; got != opened {
+		if got := b.Internal(hooks.Key{}).Rejected()["no greeting"]; got != opened {
 			t.Errorf("%d streams ended for lack of a first frame, want %d", got, opened)
 		}
 	})

@@ -4,14 +4,14 @@ import (
 	"context"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/remote/internal/link"
 )
 
 // Internal gives the other packages of this library access to operations that programs do
 // not need. Its argument can be named only inside the library.
-func (r *Remote) Internal(bridge.Key) internals { return internals{r} } //nolint:revive // unexported, to stay out of the docs
+func (r *Remote) Internal(hooks.Key) internals { return internals{r} } //nolint:revive // unexported, to stay out of the docs
 
 // internals exports operations of a Remote to the library.
 type internals struct{ r *Remote }
@@ -89,7 +89,7 @@ func (i internals) MayStop(address string) error { return i.r.mayStop(address) }
 func (i internals) Verify(ctx context.Context, address string) error { return i.r.verify(ctx, address) }
 
 // Internal is like [Remote.Internal], for the options and operations that need no Remote.
-func Internal(bridge.Key) statics { return statics{} } //nolint:revive // unexported, to stay out of the docs
+func Internal(hooks.Key) statics { return statics{} } //nolint:revive // unexported, to stay out of the docs
 
 // statics exports functions of this package to the library.
 type statics struct{}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -323,7 +323,7 @@ func TestDisconnectIsPermanent(t *testing.T) {
 			failed <- err
 		}()
 		testkit.Advance(time.Second)
-		a.Internal(bridge.Key{}).Disconnect(b.Address(), b.system.ID(), errors.New("evicted"))
+		a.Internal(hooks.Key{}).Disconnect(b.Address(), b.system.ID(), errors.New("evicted"))
 		err := <-failed
 		if !errors.Is(err, actor.ErrUnknownOutcome) || errors.Is(err, actor.ErrNotDelivered) {
 			t.Fatalf("the request in flight got %v, want only ErrUnknownOutcome", err)
@@ -347,7 +347,7 @@ func TestDisconnectIsPermanent(t *testing.T) {
 func TestDialFilter(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a := start(t, on(n, "a"))
-		b := start(t, on(n, "b", remote.Internal(bridge.Key{}).WithDialFilter(func(address string) error { return errors.New("not a member") })))
+		b := start(t, on(n, "b", remote.Internal(hooks.Key{}).WithDialFilter(func(address string) error { return errors.New("not a member") })))
 		b.echo(t, "echo")
 		if err := b.system.TrySend(a.at("x"), 1); !errors.Is(err, actor.ErrNotDelivered) || !strings.Contains(err.Error(), "not a member") {
 			t.Errorf("got %v, want the filter's reason", err)

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
@@ -26,7 +26,7 @@ func TestDirect_KeepsOrderWithTheActor(t *testing.T) {
 					got[i] = append(got[i], m)
 				}
 			})
-			b.system.Internal(bridge.Key{}).HandleMissing(grains.Direct+name, func(id string, e actor.Envelope) bool {
+			b.system.Internal(hooks.Key{}).HandleMissing(grains.Direct+name, func(id string, e actor.Envelope) bool {
 				return id == grains.Direct+name && b.system.SendEnvelope(pid, e) == nil
 			})
 		}

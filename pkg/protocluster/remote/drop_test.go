@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -120,7 +120,7 @@ func TestDrop_ReachesAConnectedPeerOnce(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		a, other := start(t, on(n, "a")), start(t, on(n, "other"))
 		b := start(t, on(n, "b", remote.WithAdvertised(other.Address())))
-		other.Internal(bridge.Key{}).Disconnect(a.Address(), a.system.ID(), errors.New("banned"))
+		other.Internal(hooks.Key{}).Disconnect(a.Address(), a.system.ID(), errors.New("banned"))
 		a.echo(t, "x")
 		onB := watchFrom(t, b, a.at("x"))
 		testkit.Advance(time.Second)
@@ -132,7 +132,7 @@ func TestDrop_ReachesAConnectedPeerOnce(t *testing.T) {
 
 		a.system.Stop(a.at("x"))
 		testkit.Advance(time.Second)
-		require.Empty(t, b.Internal(bridge.Key{}).Rejected(), "a must have forgotten the watch")
+		require.Empty(t, b.Internal(hooks.Key{}).Rejected(), "a must have forgotten the watch")
 
 		a.echo(t, "y")
 		again := watchFrom(t, b, a.at("y"))
@@ -179,7 +179,7 @@ func TestDrop_DoesNotEndALaterWatch(t *testing.T) {
 				b = start(t, remote.Configure("b", 4000, remote.WithNetwork(n.Host("b"))))
 				b.echo(t, "x")
 			} else {
-				b.Internal(bridge.Key{}).Disconnect(a.Address(), "", errors.New("suspected"))
+				b.Internal(hooks.Key{}).Disconnect(a.Address(), "", errors.New("suspected"))
 			}
 			b.system.Send(a.at(registry.ID), "register")
 			testkit.Advance(4 * time.Second)

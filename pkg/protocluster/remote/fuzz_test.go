@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/remote/internal/link"
@@ -23,7 +23,7 @@ func FuzzReceive(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	r := remote.New(system, remote.Configure("127.0.0.1", 0)).Internal(bridge.Key{}).Node()
+	r := remote.New(system, remote.Configure("127.0.0.1", 0)).Internal(hooks.Key{}).Node()
 	f.Add([]byte("\n\x06string\x12\x04echo\x1a\x02me\"\x02\x01\x00*\x02\x00\x002\x02\x01\x00:\x02\x02\x00B\x02hi"))
 	f.Add([]byte("\n\x06string\x12\x04echo\x1a\x02me\"\x01\x01*\x01\x072\x01\x01:\x01\x02B\x02hi"))
 	b := wire.NewReader(types, "client-x")

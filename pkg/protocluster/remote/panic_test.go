@@ -11,7 +11,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -59,7 +59,7 @@ func brokenIsMember(string) bool { panic("membership bug") }
 func TestReceive_LogsPanicOfIsMember(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		config := on(n, "b")
-		remote.Internal(bridge.Key{}).WithMembership(brokenIsMember)(config)
+		remote.Internal(hooks.Key{}).WithMembership(brokenIsMember)(config)
 		a := start(t, on(n, "a"))
 		b, log := startLogged(t, config)
 

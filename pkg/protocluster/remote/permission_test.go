@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -29,7 +29,7 @@ func TestStop_RequiresMembership(t *testing.T) {
 	for _, message := range []any{&actor.Stop{}, &actor.PoisonPill{}} {
 		bubble(t, func(t *testing.T, n *testkit.Network) {
 			member, outsider := start(t, on(n, "member")), start(t, on(n, "outsider"))
-			b := start(t, on(n, "b", remote.Internal(bridge.Key{}).WithMembership(func(address string) bool { return address == member.Address() })))
+			b := start(t, on(n, "b", remote.Internal(hooks.Key{}).WithMembership(func(address string) bool { return address == member.Address() })))
 			b.echo(t, "echo")
 
 			_, err := outsider.ask(t, b.at("echo"), message, time.Second)

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -187,13 +187,13 @@ func TestReach_UsesInboundConnection(t *testing.T) {
 			t.Errorf("the undialable node logged %q", lines)
 		}
 		want := "1 of 1 nodes cannot dial this node at b:4001; a:4000 reports: "
-		if _, why := b.Internal(bridge.Key{}).Unreached(); why == nil || !strings.Contains(why.Error(), want) {
+		if _, why := b.Internal(hooks.Key{}).Unreached(); why == nil || !strings.Contains(why.Error(), want) {
 			t.Errorf("Unreached on b = %v, want %s", why, want)
 		}
-		if _, err := b.Internal(bridge.Key{}).Prove(t.Context(), a.Address()); err == nil || !strings.Contains(err.Error(), "connection refused") {
+		if _, err := b.Internal(hooks.Key{}).Prove(t.Context(), a.Address()); err == nil || !strings.Contains(err.Error(), "connection refused") {
 			t.Errorf("Prove on the undialable node = %v", err)
 		}
-		if proven, err := a.Internal(bridge.Key{}).Prove(t.Context(), "b:4000"); !proven || err != nil {
+		if proven, err := a.Internal(hooks.Key{}).Prove(t.Context(), "b:4000"); !proven || err != nil {
 			t.Errorf("Prove on the dialable node = %v, %v", proven, err)
 		}
 	})
@@ -254,7 +254,7 @@ func TestReach_UndialablePeerIsGone(t *testing.T) {
 		logged time.Duration // at most
 	}{
 		"disconnected": {func(_ *testing.T, _ *testkit.Network, a, _ *node) {
-			a.Internal(bridge.Key{}).Disconnect("b:4001", "", errors.New("removed from the cluster"))
+			a.Internal(hooks.Key{}).Disconnect("b:4001", "", errors.New("removed from the cluster"))
 		}, 100 * time.Millisecond},
 		"silent": {func(_ *testing.T, n *testkit.Network, _, _ *node) { n.Partition("a", "b") }, 7 * time.Second},
 		"restarted": {func(t *testing.T, n *testkit.Network, _, _ *node) {

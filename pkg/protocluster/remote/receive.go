@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/remote/internal/link"
 )
@@ -19,7 +19,7 @@ type inbound struct{ *Remote }
 // undeliverable message and continues with the rest.
 func (r inbound) Receive(from link.Peer, batch *wire.Reader) (bounces []*remotepb.Signal) {
 	for batch.Next() {
-		if batch.DeliverRun(r.system.Internal(bridge.Key{})) {
+		if batch.DeliverRun(r.system.Internal(hooks.Key{})) {
 			continue
 		}
 		m, err := batch.Message()
@@ -39,7 +39,7 @@ func (r inbound) Receive(from link.Peer, batch *wire.Reader) (bounces []*remotep
 // caller gets ErrReplyLost.
 func (r inbound) undecodable(m wire.Message, err error) error {
 	lost := wire.ReplyFailure(nil, err)
-	if !actor.Internal(bridge.Key{}).IsFuture(actor.NewPID("", m.To)) || r.system.Receive(m.To, actor.Envelope{Message: lost}) != nil {
+	if !actor.Internal(hooks.Key{}).IsFuture(actor.NewPID("", m.To)) || r.system.Receive(m.To, actor.Envelope{Message: lost}) != nil {
 		return err
 	}
 	return lost
@@ -85,7 +85,7 @@ func (r *Remote) mayStop(address string) error {
 
 // GaveUp notifies interested handlers that a caller at address has stopped waiting.
 func (r inbound) GaveUp(address, requester string) {
-	r.system.Internal(bridge.Key{}).GaveUp(actor.NewPID(address, requester))
+	r.system.Internal(hooks.Key{}).GaveUp(actor.NewPID(address, requester))
 }
 
 // Logger implements link.Node.

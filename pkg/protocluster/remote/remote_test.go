@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -183,7 +183,7 @@ func TestBounce(t *testing.T) {
 			{"too large for the receiver", "echo", make([]byte, 100_000), remote.ErrTooLarge, "raise WithMaxMessageBytes there", ""},
 			{"no id", "", 1, remote.ErrMalformed, "message has an invalid type", "malformed"},
 		} {
-			begin, before := time.Now(), b.Internal(bridge.Key{}).Rejected()[row.reason]
+			begin, before := time.Now(), b.Internal(hooks.Key{}).Rejected()[row.reason]
 			_, err := a.ask(t, b.at(row.to), row.message, time.Minute)
 			if !errors.Is(err, row.class) || !errors.Is(err, actor.ErrNotDelivered) || !strings.Contains(err.Error(), row.text) {
 				t.Errorf("%s: got %v, want %v naming %q", row.name, err, row.class, row.text)
@@ -191,7 +191,7 @@ func TestBounce(t *testing.T) {
 			if took := time.Since(begin); took > 20*time.Millisecond {
 				t.Errorf("%s: bounced after %v, want immediately", row.name, took)
 			}
-			if got := b.Internal(bridge.Key{}).Rejected()[row.reason]; row.reason != "" && got != before+1 {
+			if got := b.Internal(hooks.Key{}).Rejected()[row.reason]; row.reason != "" && got != before+1 {
 				t.Errorf("%s: counted %d, want %d", row.name, got-before, 1)
 			}
 			a.system.Send(b.at(row.to), row.message)
@@ -273,7 +273,7 @@ func TestStopUnreachableActor(t *testing.T) {
 				}
 				n.Partition("a", "b")
 				if errors.Is(want, evicted) {
-					time.AfterFunc(time.Second, func() { a.Internal(bridge.Key{}).Disconnect(b.Address(), b.system.ID(), evicted) })
+					time.AfterFunc(time.Second, func() { a.Internal(hooks.Key{}).Disconnect(b.Address(), b.system.ID(), evicted) })
 				}
 				if err := end(a.system, t.Context(), b.at("x")); !errors.Is(err, want) {
 					t.Errorf("got %v, want %v", err, want)

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -73,7 +73,7 @@ func talk(t testing.TB, from *node, address string) (string, error) {
 func TestService(t *testing.T) {
 	bubble(t, func(t *testing.T, n *testkit.Network) {
 		b := start(t, on(n, "b", remote.WithService(&echoDesc, prefixFunc(func(context.Context) string { return "b: " }))))
-		a := start(t, on(n, "a", remote.Internal(bridge.Key{}).WithDialFilter(func(string) error { return errors.New("not yours") })))
+		a := start(t, on(n, "a", remote.Internal(hooks.Key{}).WithDialFilter(func(string) error { return errors.New("not yours") })))
 		if got, err := talk(t, a, b.Address()); got != "b: hello" || err != nil {
 			t.Errorf("the service returned %q, %v, want %q", got, err, "b: hello")
 		}
@@ -197,7 +197,7 @@ func TestVerify(t *testing.T) {
 				ca := newAuthority(t)
 				var b *node
 				verify := prefixFunc(func(ctx context.Context) string {
-					if err := b.Internal(bridge.Key{}).Verify(ctx, row.address); err != nil {
+					if err := b.Internal(hooks.Key{}).Verify(ctx, row.address); err != nil {
 						return err.Error()
 					}
 					return "yes: "
@@ -215,7 +215,7 @@ func TestVerify(t *testing.T) {
 		})
 	}
 	bubble(t, func(t *testing.T, n *testkit.Network) {
-		if err := start(t, on(n, "b")).Internal(bridge.Key{}).Verify(t.Context(), "a:1"); err == nil {
+		if err := start(t, on(n, "b")).Internal(hooks.Key{}).Verify(t.Context(), "a:1"); err == nil {
 			t.Error("Verify accepted a context that does not belong to a call")
 		}
 	})

@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
@@ -81,5 +81,5 @@ func (r *Remote) rejectMisaddressed(ctx actor.Context) {
 	if r.warnings.first("reserved " + typ) {
 		r.system.Logger().Warn("remote: dropped a message sent to a reserved actor name", "type", typ, "cause", err)
 	}
-	r.system.Internal(bridge.Key{}).Refuse(ctx.Self(), ctx.Envelope(), err)
+	r.system.Internal(hooks.Key{}).Refuse(ctx.Self(), ctx.Envelope(), err)
 }

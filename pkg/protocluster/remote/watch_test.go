@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -36,10 +36,10 @@ func TestWatch(t *testing.T) {
 		{"node crashes", func(a, b *node, n *testkit.Network) { n.Crash("b") }, remote.ErrUnreachable, 7 * time.Second, 1},
 		{"node leaves", func(a, b *node, n *testkit.Network) { _ = b.Stop(context.Background()) }, actor.ErrStopped, 10 * time.Millisecond, 1},
 		{"node is disconnected", func(a, b *node, n *testkit.Network) {
-			a.Internal(bridge.Key{}).Disconnect(b.Address(), b.system.ID(), evicted)
+			a.Internal(hooks.Key{}).Disconnect(b.Address(), b.system.ID(), evicted)
 		}, evicted, 0, 1},
 		{"another system is disconnected", func(a, b *node, n *testkit.Network) {
-			a.Internal(bridge.Key{}).Disconnect(b.Address(), "before", errors.New("evicted"))
+			a.Internal(hooks.Key{}).Disconnect(b.Address(), "before", errors.New("evicted"))
 		}, nil, 0, 0},
 		{"this node stops", func(a, b *node, n *testkit.Network) { _ = a.Stop(context.Background()) }, actor.ErrStopped, 10 * time.Millisecond, 1},
 	} {
@@ -127,7 +127,7 @@ func TestUnwatch(t *testing.T) {
 		if logged {
 			t.Error("got Terminated after Unwatch")
 		}
-		if got := a.Internal(bridge.Key{}).Rejected(); len(got) != 0 {
+		if got := a.Internal(hooks.Key{}).Rejected(); len(got) != 0 {
 			t.Errorf("Rejected() = %v, want none", got)
 		}
 	})

@@ -18,8 +18,8 @@ import (
 	"github.com/protocluster/workshop/internal/program"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/hosts"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timed"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/hostcheck"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/writetimeout"
 )
 
 // apiConfig holds the flags of the public HTTP port.
@@ -58,7 +58,7 @@ func (c *apiConfig) check(clientFlag string) error {
 	if _, _, err := net.SplitHostPort(c.address); err != nil {
 		return fmt.Errorf("member: invalid -api %q: %w; use host:port, such as 127.0.0.1:8080", c.address, err)
 	}
-	if err := hosts.Names(program.List(c.hosts)).Validate(); err != nil {
+	if err := hostcheck.Names(program.List(c.hosts)).Validate(); err != nil {
 		return fmt.Errorf("member: -api-hosts: %w", err)
 	}
 	return nil
@@ -66,7 +66,7 @@ func (c *apiConfig) check(clientFlag string) error {
 
 // checkHost wraps next so that it rejects requests for names that -api-hosts does not allow.
 func (c *apiConfig) checkHost(next http.Handler) http.Handler {
-	allowed := hosts.Names(program.List(c.hosts))
+	allowed := hostcheck.Names(program.List(c.hosts))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		err := allowed.Check(r, "-api-hosts (or MEMBER_API_HOSTS)")
 		if err == nil {
@@ -112,14 +112,14 @@ func (c *config) apiHandler(leaving context.Context, node *cluster.Cluster, kind
 	for _, add := range c.program.Routes {
 		add(routes, node)
 	}
-	public := timed.Handler(routes, limits.WriteTimeout)
+	public := writetimeout.Handler(routes, limits.WriteTimeout)
 	typed := slices.DeleteFunc(slices.Clone(kinds), func(k cluster.Kind) bool { return k.Service == nil })
 	if len(typed) == 0 {
 		return refuseExcess(c.api.checkHost(public), nil), nil
 	}
 	opts := append([]gateway.Option{
 		gateway.WithInterceptors(nil, untilLeaving(leaving)), gateway.WithOrigins(program.List(c.api.origins)...),
-		gateway.WithHosts(hosts.Any), // checkHost covers the public routes too
+		gateway.WithHosts(hostcheck.Any), // checkHost covers the public routes too
 	}, c.gateway.options...)
 	grains, err := gateway.NewHandler(node, typed, limits, opts...)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/protocluster/workshop/internal/ports"
 	"github.com/protocluster/workshop/internal/process/processtest"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/testrig/testserver/postgrestest"
 )
 
 // A slowMember is a process of testdata/slow.

@@ -8,9 +8,9 @@ import (
 	"sync"
 
 	"github.com/protocluster/workshop/internal/program"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/dialing"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
 )
 
@@ -55,7 +55,7 @@ func storedMembers(ctx context.Context, p *program.Program, where, cluster strin
 	}
 	defer store.Close()
 	var view struct{ Members []struct{ Address string } }
-	data, err := store.Inspect(bridge.Key{}, store).(inspect.Views).View(ctx, cluster)
+	data, err := store.Inspect(hooks.Key{}, store).(inspect.Views).View(ctx, cluster)
 	if err != nil || json.Unmarshal(data, &view) != nil {
 		return nil
 	}

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 )
 
 // A drain divides -drain among the steps of a shutdown, which follow one another.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/exposure"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 )
 
 // defineInsecure defines -insecure, unless the program has its own flag of that name.
@@ -29,7 +29,7 @@ func (c *config) checkExposure(config *cluster.Config) error {
 	}
 
 	hasGrains := slices.ContainsFunc(config.Kinds, func(k cluster.Kind) bool { return k.Service != nil })
-	checksCallers := slices.ContainsFunc(c.gateway.options, func(o gateway.Option) bool { return o.ChecksCallers(bridge.Key{}) })
+	checksCallers := slices.ContainsFunc(c.gateway.options, func(o gateway.Option) bool { return o.ChecksCallers(hooks.Key{}) })
 	isOpen := hasGrains && !checksCallers // unless the port requires client certificates
 	gatewayTLS := config.Remote.TLS != nil && c.gateway.address != ""
 	apiTLS := config.Remote.TLS != nil && !c.api.plaintext

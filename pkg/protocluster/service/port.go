@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 )
 
 // An HTTP port keeps up to maxExcess connections open to refuse their requests. Each gets maxExcessTime, or minExcessTime in a flood.

@@ -26,9 +26,9 @@ import (
 	"github.com/protocluster/workshop/internal/program"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/servicedb"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
 	"github.com/protocluster/workshop/pkg/protocluster/state/sqlite"
@@ -47,7 +47,7 @@ type closingStore interface {
 	state.Store
 	io.Closer
 	Provider(ctx context.Context) (cluster.ViewStore, error)
-	Inspect(key bridge.Key, store any) inspect.Tables
+	Inspect(key hooks.Key, store any) inspect.Tables
 }
 
 // A starting member retries an unreachable database for up to storeTimeout.

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/testrig/banktest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/testrig/banktest/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/service"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )

@@ -13,9 +13,9 @@ import (
 	"unicode"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/exposure"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 )
 
 // variableName returns the name of the environment variable that sets a flag.
@@ -119,7 +119,7 @@ func (c *config) hasStoredView(ctx context.Context) bool {
 	if !ok {
 		return false
 	}
-	view, _ := store.Inspect(bridge.Key{}, store).(inspect.Views).View(ctx, c.cluster) // nil after an error
+	view, _ := store.Inspect(hooks.Key{}, store).(inspect.Views).View(ctx, c.cluster) // nil after an error
 	return view != nil
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/journal"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
 
 // A HistoryPage holds some of the events of one identity.
@@ -42,18 +42,18 @@ func History[T, E any](ctx context.Context, store Store, id cluster.Identity, j 
 }
 
 func readHistory[E any](ctx context.Context, store Store, id cluster.Identity, t Type[E], p Paging) (page HistoryPage[E], err error) {
-	if storecall.IsNil(store) {
+	if storeclient.IsNil(store) {
 		return page, errors.New("the store is nil; pass the one that the kind is stored in")
 	}
 
 	c, err := t.codec()
 	limit, limitErr := p.limit()
 	cursor, cursorErr := p.cursorVersion()
-	if err := cmp.Or(err, limitErr, cursorErr, id.Validate(), storecall.CheckIdentity(id)); err != nil {
+	if err := cmp.Or(err, limitErr, cursorErr, id.Validate(), storeclient.CheckIdentity(id)); err != nil {
 		return page, err
 	}
 
-	events, err := storecall.Query(ctx, func() ([]Event, error) { // one extra event shows that there is another page
+	events, err := storeclient.Query(ctx, func() ([]Event, error) { // one extra event shows that there is another page
 		if p.Descending {
 			return journal.Before(ctx, store, id, cursor, limit+1)
 		}

@@ -16,8 +16,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/statefixture"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storetest"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/testrig/statefixture"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/testrig/storetest"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/dedupe"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/stored"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/persistence"
 )
 
 // A PostOption configures a message sent with [Post] or a generated client's Post methods.
@@ -42,7 +42,7 @@ func Post(ctx context.Context, to cluster.Identity, message any, opts ...PostOpt
 			opt(&p)
 		}
 	}
-	stored.Post(ctx, p)
+	persistence.Post(ctx, p)
 }
 
 // MessageID returns an ID for the call that is being handled. It stays the same when the call is retried, and differs between

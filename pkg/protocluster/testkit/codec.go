@@ -9,7 +9,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit/internal/rig"
 )
@@ -61,7 +61,7 @@ func (c *copier) receive(next actor.ReceiveFunc) actor.ReceiveFunc {
 
 func (c *copier) send(next actor.SendFunc) actor.SendFunc {
 	return func(from actor.Context, to *actor.PID, e actor.Envelope) {
-		if actor.Internal(bridge.Key{}).IsFuture(to) && to.Address == from.Self().Address {
+		if actor.Internal(hooks.Key{}).IsFuture(to) && to.Address == from.Self().Address {
 			e.Message = c.copy(e.Message, true)
 		}
 		next(from, to, e)

@@ -6,8 +6,8 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit/internal/rig"
 )
 
@@ -33,7 +33,7 @@ func (l *lifeline) receive(next actor.ReceiveFunc) actor.ReceiveFunc {
 		switch ctx.Message().(type) {
 		case *actor.Started:
 			if started = l.add(ctx.Self()); !started {
-				ctx.System().Internal(bridge.Key{}).Kill(ctx.Self())
+				ctx.System().Internal(hooks.Key{}).Kill(ctx.Self())
 				return
 			}
 		case *actor.Stopped:
@@ -72,6 +72,6 @@ func (l *lifeline) kill(system *actor.System) {
 	l.actors = make(map[*actor.PID]bool)
 	l.mu.Unlock()
 	for pid := range actors {
-		system.Internal(bridge.Key{}).Kill(pid)
+		system.Internal(hooks.Key{}).Kill(pid)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/test"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
 )
 
@@ -20,7 +20,7 @@ type undecided struct{ cluster.IdentityLookup }
 func (c *Cluster) withDefaultLookup(config *cluster.Config) *cluster.Config {
 	d := *config
 	if _, ok := d.Lookup.(undecided); ok {
-		c.strictByDefault = slices.ContainsFunc(d.Kinds, func(k cluster.Kind) bool { return k.Internal(bridge.Key{}).NeedsStrict() })
+		c.strictByDefault = slices.ContainsFunc(d.Kinds, func(k cluster.Kind) bool { return k.Internal(hooks.Key{}).NeedsStrict() })
 		c.config.lookup = disthash.New()
 		if c.strictByDefault {
 			c.config.lookup = partition.New()

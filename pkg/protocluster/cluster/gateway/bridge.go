@@ -1,10 +1,10 @@
 package gateway
 
-import "github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+import "github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 
 // ChecksCallers reports whether the option adds an authenticator or an authorizer. It is for package service, and its argument can be
 // named only inside the library.
-func (o Option) ChecksCallers(bridge.Key) bool {
+func (o Option) ChecksCallers(hooks.Key) bool {
 	var g gateway
 	if o != nil {
 		o(&g)

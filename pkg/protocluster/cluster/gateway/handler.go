@@ -24,7 +24,7 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timed"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/writetimeout"
 )
 
 //go:embed grain.js
@@ -79,12 +79,12 @@ func NewHandler(node *cluster.Cluster, kinds []cluster.Kind, limits Limits, opts
 }
 
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	out := timed.NewWriter(w, r, h.limits.WriteTimeout)
+	out := writetimeout.NewWriter(w, r, h.limits.WriteTimeout)
 	defer out.Extend() // for the end of the response, which the server writes later
 	h.serve(out, r)
 }
 
-func (h *handler) serve(w *timed.Writer, r *http.Request) {
+func (h *handler) serve(w *writetimeout.Writer, r *http.Request) {
 	_ = w.SetReadDeadline(time.Now().Add(h.limits.RequestTimeout)) // not every writer supports deadlines
 	w.Header().Set("Cache-Control", "no-store")                    // the identity is not part of the URL
 	w.Header().Set("X-Content-Type-Options", "nosniff")
@@ -142,7 +142,7 @@ func (h *handler) read(w http.ResponseWriter, r *http.Request, room *places) ([]
 		w.Header().Set("Retry-After", "1")
 		return nil, room.refuse(h.gateway)
 	}
-	if out, ok := w.(*timed.Writer); ok {
+	if out, ok := w.(*writetimeout.Writer); ok {
 		w = out.ResponseWriter // lets MaxBytesReader close the connection
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, int64(h.limits.MaxRequestBytes)+envelopeBytes))

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timed"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/writetimeout"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 )
 
 // When a member stops, all of its viewers reconnect. The header spreadHeader of each stream asks its caller to do so at a random
@@ -19,7 +19,7 @@ const (
 
 // serveStream serves a streaming method, whose request is body. Hijacking the connection would save memory, but middleware and
 // http.Server.Shutdown would lose the stream.
-func (h *handler) serveStream(w *timed.Writer, r *http.Request, body []byte, next http.Handler) {
+func (h *handler) serveStream(w *writetimeout.Writer, r *http.Request, body []byte, next http.Handler) {
 	if conn, ok := r.Context().Value(connKey{}).(net.Conn); ok {
 		limitUnacknowledged(conn, h.limits.WriteTimeout) // heartbeats alone never fill the buffers, so no write would time out
 		if r.ProtoMajor == 1 {

@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timed"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/writetimeout"
 )
 
 // envelopeBytes is the size of the flags and length that precede a message in a Connect stream.
@@ -29,7 +29,7 @@ type lineWriter struct {
 
 	pulse // its lock guards the fields below
 
-	out      *timed.Writer
+	out      *writetimeout.Writer
 	flushed  time.Time // when a line was last flushed
 	buffered bool      // lines are waiting for flushBurst
 }
@@ -44,7 +44,7 @@ const beforeResult, afterResult = `{"result":`, "}\n"
 type linesKey struct{}
 
 // serveLines calls the streaming handler next with the JSON request in body.
-func (h *handler) serveLines(w *timed.Writer, r *http.Request, body []byte, next http.Handler) {
+func (h *handler) serveLines(w *writetimeout.Writer, r *http.Request, body []byte, next http.Handler) {
 	body, err := decompress(body, r.Header.Get("Content-Encoding"), int64(h.limits.MaxRequestBytes))
 	if err != nil {
 		reject(w, r, err)

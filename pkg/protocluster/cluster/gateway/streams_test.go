@@ -22,7 +22,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/gateway/internal/gen/counterpb"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/testrig/banktest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/testrig/banktest/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 

@@ -3,8 +3,8 @@ package grain
 import (
 	"errors"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/grainpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
 // Starter is implemented by grains that need initialization, such as loading data.

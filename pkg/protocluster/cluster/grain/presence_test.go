@@ -18,8 +18,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/grain/internal/gen/shoppb"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
@@ -223,7 +223,7 @@ func TestStream_EndIsNoRejection(t *testing.T) {
 				}
 				testkit.Advance(5 * time.Second)
 				for _, node := range c.Nodes() {
-					assert.Empty(t, node.Remote().Internal(bridge.Key{}).Rejected())
+					assert.Empty(t, node.Remote().Internal(hooks.Key{}).Rejected())
 				}
 			}, testkit.WithKinds(scriptedCart{watch: watch}.kind()))
 		})

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/banktest/gen/bankpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/testrig/banktest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/testrig/banktest/gen/bankpb"
 )
 
 // keepCalling calls each order ten times a second, until stop is called. No call may take more than two seconds.

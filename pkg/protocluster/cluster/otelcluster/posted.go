@@ -10,7 +10,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
 // This file traces posted calls as https://opentelemetry.io/docs/specs/semconv/messaging/messaging-spans/ describes. It doesn't

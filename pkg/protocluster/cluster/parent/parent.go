@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/family"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/parentlink"
 )
 
 // linkFile is the link's file descriptor in the child, the first after the standard
@@ -32,7 +32,7 @@ const linkFile = 3
 // Call Run once, at the start of main. Any code before it runs in both processes. A nil
 // config selects the defaults.
 func Run(config *Config) {
-	if link := family.Adopt(); link != nil {
+	if link := parentlink.Adopt(); link != nil {
 		go func() {
 			link.Await()
 			_ = unix.Kill(os.Getpid(), unix.SIGKILL) // Linux does this automatically, but macOS does not
@@ -52,7 +52,7 @@ func Run(config *Config) {
 // supervise starts the child, waits for it to exit, notifies the other members and
 // returns the child's status.
 func supervise(config *Config) (status int, err error) {
-	child, err := family.NewChild()
+	child, err := parentlink.NewChild()
 	if err != nil {
 		return 0, err
 	}

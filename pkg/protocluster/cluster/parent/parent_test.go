@@ -25,7 +25,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/parent"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/seatpb"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/family"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/parentlink"
 )
 
 // These environment variables make the test binary run under a parent. They select the
@@ -54,7 +54,7 @@ func TestMain(m *testing.M) {
 		panic(err)
 	}
 	parent.Run(&parent.Config{TLS: secure})
-	link := family.Find()
+	link := parentlink.Find()
 	link.Tell("one", []string{"127.0.0.1:1"})
 	link.Tell("one", []string{os.Getenv(otherVariable)})
 	link.Tell("two", []string{os.Getenv(otherVariable)})
@@ -63,7 +63,7 @@ func TestMain(m *testing.M) {
 }
 
 // perform runs the child's action.
-func perform(act string, link *family.Link) {
+func perform(act string, link *parentlink.Link) {
 	up := func() { fmt.Println(os.Getpid(), link.Digest()) }
 	switch act {
 	case "exit":
@@ -111,7 +111,7 @@ type other struct {
 }
 
 func (o *other) Ended(_ context.Context, e *seatpb.Ending) (*seatpb.Buried, error) {
-	o.ended <- family.Digest(e.GetSecret())
+	o.ended <- parentlink.Digest(e.GetSecret())
 	return &seatpb.Buried{Members: 1}, nil
 }
 

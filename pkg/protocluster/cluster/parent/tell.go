@@ -16,7 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/renewal"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/seatpb"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/family"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/parentlink"
 )
 
 // Config configures a parent process. Zero fields select the defaults.
@@ -44,7 +44,7 @@ func (c *Config) complete() *Config {
 }
 
 // notify concurrently notifies the monitors that the child has exited.
-func (c *Config) notify(child *family.Child, pid int, reason string) {
+func (c *Config) notify(child *parentlink.Child, pid int, reason string) {
 	others := child.Others()
 	if len(others) == 0 {
 		return // the child left the cluster or never joined

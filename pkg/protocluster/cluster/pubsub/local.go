@@ -11,9 +11,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
 const (
@@ -53,7 +53,7 @@ type localKey struct{}
 
 // localOf returns the local part of c, or an error if c is not running.
 func localOf(c *cluster.Cluster) (*local, error) {
-	l, err := c.Internal(bridge.Key{}).Attach(localKey{}, func(node context.Context) grains.Attachment {
+	l, err := c.Internal(hooks.Key{}).Attach(localKey{}, func(node context.Context) grains.Attachment {
 		ended, cancel := context.WithCancel(node)
 		cancel()
 		l := &local{node: c, tasks: background.NewTasks(node), ended: ended, holders: holders{of: make(map[cluster.Identity]int)}}

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/status"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
 )
 
 // MaxRemovalDelay is the longest RemovalDelay that a node's Params may have.

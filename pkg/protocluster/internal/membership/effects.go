@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
 )
 
 // do performs effects in order, except for host calls, which have their own goroutine. It

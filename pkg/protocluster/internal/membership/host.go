@@ -1,6 +1,6 @@
 package membership
 
-import "github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
+import "github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
 
 // Host holds a node's activations and receives notifications from its Membership. A
 // single goroutine calls the methods in order. They may call back into the Membership.

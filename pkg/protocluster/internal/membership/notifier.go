@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
 )
 
 // notifier queues the calls to the Host, and makes them in order on one goroutine. It

@@ -1,8 +1,8 @@
 package membership
 
 import (
-	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/family"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/parentlink"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
 )
 
 // handleExit implements listener.
@@ -11,7 +11,7 @@ func (m *Membership) handleExit(secret string) int {
 	if view == nil {
 		return 0
 	}
-	digest := family.Digest(secret)
+	digest := parentlink.Digest(secret)
 	var ended []string
 	for i := range view.Members {
 		if view.Members[i].Parent == digest {
@@ -29,7 +29,7 @@ func (m *Membership) handleExit(secret string) int {
 type Child struct {
 	Host
 
-	Parent *family.Link
+	Parent *parentlink.Link
 	Name   string // identifies the node; unique to each process
 }
 

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
 )
 
 // Processes inspects the processes on this machine. A member whose process has exited can

@@ -15,7 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/seatpb"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/family"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/parentlink"
 )
 
 const (
@@ -101,9 +101,9 @@ func (s *Service) Tell(stream seatpb.Seat_TellServer) error {
 
 // Ended implements seatpb.SeatServer.
 func (s *Service) Ended(_ context.Context, e *seatpb.Ending) (*seatpb.Buried, error) {
-	if len(e.GetSecret()) > family.MaxSecret {
+	if len(e.GetSecret()) > parentlink.MaxSecret {
 		return nil, s.violation("malformed", codes.InvalidArgument, "secret is %d bytes long; the limit is %d",
-			len(e.GetSecret()), family.MaxSecret)
+			len(e.GetSecret()), parentlink.MaxSecret)
 	}
 	u, err := s.enter()
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/seatpb"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
 )
 
 // StepAside leaves the view, like Leave, and ignores attempts to admit the node until

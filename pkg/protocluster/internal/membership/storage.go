@@ -10,16 +10,16 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/latest"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/watchable"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
 )
 
 // storage reads, writes and watches the view store, and logs its outages. It is safe for
 // concurrent use.
 type storage struct {
 	config  *Config
-	remains func() string          // returns the suffix of the warning that reads are failing
-	last    *latest.Value[*Record] // the latest record read, or nil
+	remains func() string             // returns the suffix of the warning that reads are failing
+	last    *watchable.Value[*Record] // the latest record read, or nil
 
 	mu        sync.Mutex
 	data      []byte           // the last record parsed
@@ -41,7 +41,7 @@ type outage struct {
 }
 
 func (u *storage) init(config *Config, remains func() string) {
-	u.config, u.remains, u.last = config, remains, latest.New[*Record](nil)
+	u.config, u.remains, u.last = config, remains, watchable.New[*Record](nil)
 	u.reads.what = "read the view store"
 	u.writes.what = "write to the view store"
 	u.announces.what = "send a join request to the view store"

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
 )
 
 // tickingClock is a Clock that advances on every reading, like a real one.

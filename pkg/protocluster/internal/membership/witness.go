@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
 )
 
 // Witness is an optional interface for a Store that has evidence about earlier members.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
 
@@ -27,8 +27,8 @@ type row struct{ store driver.Store }
 func Of(store driver.Store) grains.StoreRow { return row{store} }
 
 func (r row) MemoryID() string {
-	if memory, ok := r.store.Base().(interface{ ID(key bridge.Key) string }); ok {
-		return memory.ID(bridge.Key{})
+	if memory, ok := r.store.Base().(interface{ ID(key hooks.Key) string }); ok {
+		return memory.ID(hooks.Key{})
 	}
 	return ""
 }

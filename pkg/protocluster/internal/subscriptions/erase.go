@@ -10,9 +10,9 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
 
@@ -88,7 +88,7 @@ func DropKind(ctx context.Context, store driver.Store, kind string, dryRun bool)
 
 // end ends the subscriptions of id to topics in store, and tells their registries unless node is nil.
 func end(ctx context.Context, node *cluster.Cluster, store driver.Store, id cluster.Identity, topics []string) error {
-	volatile := node != nil && areVolatile(node.Internal(bridge.Key{}).Kinds())
+	volatile := node != nil && areVolatile(node.Internal(hooks.Key{}).Kinds())
 
 	// A registry that has the store only needs to hear of the change, so the erasures of many subscribers share their commits.
 	notice := &clusterpb.Subscriptions{Control: &clusterpb.Subscriptions_Change{
@@ -115,7 +115,7 @@ func end(ctx context.Context, node *cluster.Cluster, store driver.Store, id clus
 // Track calls change, which subscribes or unsubscribes id. An erasure of id must be able to find the subscription, so Track
 // refuses to subscribe a grain whose store the hosts of topics are known to lack.
 func Track(ctx context.Context, node *cluster.Cluster, topic string, id cluster.Identity, on bool, change func() error) error {
-	if kinds := node.Internal(bridge.Key{}).Kinds(); areVolatile(kinds) {
+	if kinds := node.Internal(hooks.Key{}).Kinds(); areVolatile(kinds) {
 		if err := change(); err != nil {
 			return err
 		}
@@ -124,7 +124,7 @@ func Track(ctx context.Context, node *cluster.Cluster, topic string, id cluster.
 
 	lacksKind := func(m cluster.Member) bool { return !m.Hosts(id.Kind) }
 	if on && slices.ContainsFunc(node.View().Hosts(RegistryKind), lacksKind) {
-		ids := node.Internal(bridge.Key{}).SurveyStores(ctx)
+		ids := node.Internal(hooks.Key{}).SurveyStores(ctx)
 		if hosts, known := ids[RegistryKind]; known && ids[id.Kind] != "" && !slices.Contains(strings.Fields(hosts), ids[id.Kind]) {
 			return fmt.Errorf("pubsub: cannot subscribe %s, because the members that host topics lack the store of its kind; "+
 				"register pubsub.Kind() only on members that have that store: %w", id, actor.ErrPermanent)

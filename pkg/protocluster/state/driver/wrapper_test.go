@@ -16,12 +16,12 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/service"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/operator"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeadmin"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
 	"github.com/protocluster/workshop/pkg/protocluster/state/sqlite"
@@ -87,7 +87,7 @@ func TestWrapper_KeepsEveryFeature(t *testing.T) {
 			require.Len(t, found, 1)
 			assert.Equal(t, bob, found[0].To)
 
-			db := operator.New(row.store)
+			db := storeadmin.New(row.store)
 			entries, err := db.Messages(t.Context(), inspect.Query{From: inspect.Identity(ada), Limit: 10})
 			require.NoError(t, err)
 			assert.Len(t, entries, 1)
@@ -147,7 +147,7 @@ func (s tenant) Backlog(ctx context.Context, now time.Time, after cluster.Identi
 func TestWrapper_IsNotBypassedIfItIsItsOwnBase(t *testing.T) {
 	for _, store := range []driver.Store{tenant{memory.New()}, struct{ driver.Store }{tenant{memory.New()}}} {
 		assert.Nil(t, scan.Of(store))
-		_, err := operator.New(store).DropTo(t.Context(), "box", 10)
+		_, err := storeadmin.New(store).DropTo(t.Context(), "box", 10)
 		require.ErrorIs(t, err, inspect.ErrUnsupported)
 	}
 }

@@ -52,7 +52,7 @@ func (s *Store) saveClaims(ctx context.Context, batch []*saveCall, mode lockMode
 
 	lost, queryErr := queryAll(ctx, s, pgx.RowTo[int], selectLostClaims, claims...)
 	if queryErr != nil {
-		return err // package group then finds the losers by splitting the batch
+		return err // package groupcommit then finds the losers by splitting the batch
 	}
 
 	for _, i := range lost {

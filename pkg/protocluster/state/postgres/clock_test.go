@@ -7,9 +7,9 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/testrig/testserver/postgrestest"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
 )
 
@@ -19,7 +19,7 @@ func TestServerTime_ReachesTheLibraryThroughAWrapper(t *testing.T) {
 	defer store.Close()
 
 	before := time.Now()
-	shown, err := storecall.NewBackend(struct{ driver.Store }{store}).Time(t.Context())
+	shown, err := storeclient.NewBackend(struct{ driver.Store }{store}).Time(t.Context())
 	require.NoError(t, err)
 	assert.WithinRange(t, shown, before.Add(-time.Second), time.Now().Add(time.Second))
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/internal/soak"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storetest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/testrig/testserver/postgrestest"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/testrig/storetest"
 )
 
 // The plans must be good whenever the tables were last analyzed.

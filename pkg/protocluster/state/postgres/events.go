@@ -9,7 +9,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/groupcommit"
 )
 
 // This file reads events: the journal of one identity in the order of its versions, and the feed of a whole kind in the order of
@@ -63,7 +63,7 @@ func (s *Store) Journal(ctx context.Context, id cluster.Identity, after uint64, 
 	return s.journals.Do(ctx, id, journalQuery{after, limit})
 }
 
-func (s *Store) journalBatch(ctx context.Context, batch []*group.Call[cluster.Identity, journalQuery, []driver.Event]) error {
+func (s *Store) journalBatch(ctx context.Context, batch []*groupcommit.Call[cluster.Identity, journalQuery, []driver.Event]) error {
 	var rows columns
 	for _, c := range batch {
 		rows.add(c.Key.Kind, c.Key.Identity, int64(c.In.after), int64(c.In.limit))

@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/groupcommit"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
 )
 
@@ -46,7 +46,7 @@ func (s *Store) Hold(ctx context.Context, holds []driver.Hold) error {
 	return err
 }
 
-func (s *Store) holdBatch(ctx context.Context, batch []*group.Call[string, []driver.Hold, struct{}]) error {
+func (s *Store) holdBatch(ctx context.Context, batch []*groupcommit.Call[string, []driver.Hold, struct{}]) error {
 	var holds []*driver.Hold
 	for _, c := range batch {
 		for i := range c.In {
@@ -69,7 +69,7 @@ func (s *Store) FindHold(ctx context.Context, messageID string) (driver.Hold, er
 	return s.holdFinds.Do(ctx, messageID, struct{}{})
 }
 
-func (s *Store) findHoldBatch(ctx context.Context, batch []*group.Call[string, struct{}, driver.Hold]) error {
+func (s *Store) findHoldBatch(ctx context.Context, batch []*groupcommit.Call[string, struct{}, driver.Hold]) error {
 	var ids columns
 	resultByID := make(map[string]*driver.Hold, len(batch))
 	for _, c := range batch {

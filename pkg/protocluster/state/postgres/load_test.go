@@ -13,14 +13,14 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/testrig/testserver/postgrestest"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/codec"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/format"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/index"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/prefetch"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storetest"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/testrig/storetest"
 )
 
 func recordsReadAhead(t *testing.T, server *postgrestest.Server) {

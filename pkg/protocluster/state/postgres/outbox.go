@@ -9,9 +9,9 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/groupcommit"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres/internal/connection"
@@ -116,7 +116,7 @@ const (
 	postponeFrom = `UPDATE grain_outbox m SET attempts = p.attempts, wake = p.wake, error = p.error FROM `
 )
 
-type inboxCall = group.Call[cluster.Identity, driver.InboxQuery, driver.InboxPage]
+type inboxCall = groupcommit.Call[cluster.Identity, driver.InboxQuery, driver.InboxPage]
 
 // Inbox implements [driver.EffectStore]. Concurrent calls share one query, which uses the
 // latest of their times. A call for a time in the future has its own.
@@ -235,7 +235,7 @@ func (s *Store) Backlog(ctx context.Context, now time.Time, after cluster.Identi
 
 // Internal gives package state access to an operation that programs do not need. Its first argument can
 // be named only inside the library.
-func (s *Store) Internal(_ bridge.Key, store any) scan.Func {
+func (s *Store) Internal(_ hooks.Key, store any) scan.Func {
 	if store != any(s) {
 		return nil
 	}
@@ -272,7 +272,7 @@ func (s *Store) Postpone(ctx context.Context, m driver.Message) error {
 	return err
 }
 
-type postponeCall = group.Call[string, driver.Message, struct{}]
+type postponeCall = groupcommit.Call[string, driver.Message, struct{}]
 
 func (s *Store) postponeBatch(ctx context.Context, batch []*postponeCall) error {
 	var rows columns

@@ -8,8 +8,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/testrig/testserver/postgrestest"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
 )
 
@@ -31,7 +31,7 @@ func TestPing_BypassesABusySharedPool(t *testing.T) {
 	require.NoError(t, err)
 	defer busy.Release()
 
-	backend := &storecall.Backend{Store: store}
+	backend := &storeclient.Backend{Store: store}
 	require.NoError(t, backend.Ping(ctx, "cart"))
 	server.Exec(admin, "ALTER ROLE app CONNECTION LIMIT 1")
 	require.NoError(t, backend.Ping(ctx, "cart"), "with too many connections")

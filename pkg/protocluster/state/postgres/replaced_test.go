@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storetest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/testrig/testserver/postgrestest"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/testrig/storetest"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/groupcommit"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/prefetch"
 )
 
@@ -40,7 +40,7 @@ func (s *Store) ReplyKeys(ctx context.Context, id cluster.Identity, now time.Tim
 	return s.replyKeys.Do(ctx, id, replyKeysQuery{now, limit})
 }
 
-func (s *Store) replyKeysBatch(ctx context.Context, batch []*group.Call[cluster.Identity, replyKeysQuery, []driver.Reply]) error {
+func (s *Store) replyKeysBatch(ctx context.Context, batch []*groupcommit.Call[cluster.Identity, replyKeysQuery, []driver.Reply]) error {
 	var rows columns
 	for _, c := range batch {
 		c.Out = nil
@@ -56,7 +56,7 @@ func (s *Store) FindReply(ctx context.Context, id cluster.Identity, key string) 
 	return s.replies.Do(ctx, namedKey{id, key}, struct{}{})
 }
 
-func (s *Store) findReplyBatch(ctx context.Context, batch []*group.Call[namedKey, struct{}, driver.Reply]) error {
+func (s *Store) findReplyBatch(ctx context.Context, batch []*groupcommit.Call[namedKey, struct{}, driver.Reply]) error {
 	var rows columns
 	for _, c := range batch {
 		rows.add(c.Key.id.Kind, c.Key.id.Identity, c.Key.name)

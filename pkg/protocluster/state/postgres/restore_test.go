@@ -13,8 +13,8 @@ import (
 
 	"github.com/protocluster/workshop/internal/servers"
 	"github.com/protocluster/workshop/internal/soak"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storetest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/testrig/testserver/postgrestest"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/testrig/storetest"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
 )
 

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/postgrestest"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storetest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/testrig/testserver/postgrestest"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/testrig/storetest"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/group"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/groupcommit"
 	"github.com/protocluster/workshop/pkg/protocluster/state/postgres/internal/connection"
 )
 
@@ -135,7 +135,7 @@ func (s *Store) streamEntries(
 	p.QueueStream(slicedPrefix+query+slicedSuffix, args, row, func() error {
 		if s.closing.Load() {
 			cancel() // or the driver would read the remaining rows
-			return group.ErrClosed
+			return groupcommit.ErrClosed
 		}
 		r.State.JSON = append(slices.Grow(r.State.JSON, size-len(r.State.JSON)), slice...)
 		if isComplete := len(r.State.JSON) == size; isComplete {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storetest"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/testrig/storetest"
 	"github.com/protocluster/workshop/pkg/protocluster/state/sqlite"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schema"
@@ -144,7 +144,7 @@ func (s *Store) Backlog(ctx context.Context, now time.Time, after cluster.Identi
 
 // Internal gives package state access to an operation that programs do not need. Its first argument can
 // be named only inside the library.
-func (s *Store) Internal(_ bridge.Key, store any) scan.Func {
+func (s *Store) Internal(_ hooks.Key, store any) scan.Func {
 	if store != any(s) {
 		return nil
 	}

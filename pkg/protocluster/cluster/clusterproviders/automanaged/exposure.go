@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/exposure"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 )
 
 var errExposed = errors.New("is not a loopback address, and anyone who can reach it could announce members, because TLS doesn't " +
@@ -29,8 +29,8 @@ func (s *session) listen(ctx context.Context, address string) (*transport, error
 
 // mayExpose reports whether the node may gossip where other machines can reach it.
 func (s *session) mayExpose() bool {
-	node, ok := s.node.(interface{ Insecure(key bridge.Key) bool })
-	return len(s.config.SecretKey) > 0 || ok && node.Insecure(bridge.Key{})
+	node, ok := s.node.(interface{ Insecure(key hooks.Key) bool })
+	return len(s.config.SecretKey) > 0 || ok && node.Insecure(hooks.Key{})
 }
 
 // bindError explains why the node cannot listen on address.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/dialing"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
@@ -202,4 +202,4 @@ func addrPort(a net.Addr) (netip.AddrPort, error) {
 	return netip.AddrPortFrom(p.Addr().Unmap(), p.Port()), nil
 }
 
-func isTCP(network remote.Network) bool { return remote.Internal(bridge.Key{}).IsTCP(network) }
+func isTCP(network remote.Network) bool { return remote.Internal(hooks.Key{}).IsTCP(network) }

@@ -7,8 +7,8 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
 // This file keeps the order of one-way messages through a move. The new owner starts an identity only when the old one has
@@ -132,7 +132,7 @@ func (t *Table) Dismiss(list []*Activation) (passingOn bool) {
 // withBacklog returns those of the given ending activations that have queued messages.
 func (t *Table) withBacklog(list []*Activation) []*Activation {
 	return slices.DeleteFunc(slices.Clone(list), func(a *Activation) bool {
-		queued := t.System.Internal(bridge.Key{}).Queued(PID(a.ID, t.System.Address()))
+		queued := t.System.Internal(hooks.Key{}).Queued(PID(a.ID, t.System.Address()))
 		return queued == 0 || queued == 1 && a.hasStarted() // that one is the PoisonPill
 	})
 }

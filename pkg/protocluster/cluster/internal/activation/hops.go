@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
 // A forwarded message carries a hop count in its header, so that nodes with different

@@ -2,7 +2,7 @@ package activation
 
 import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 )
 
 // A lateStart is the outcome of [Activation.StartLate].
@@ -21,7 +21,7 @@ func (a *Activation) MayStartLate() bool {
 // StartLate runs a *Started handler that a middleware has postponed, and reports whether the message of ctx can now be handled. If not,
 // it returns to the front of the mailbox. If the handler fails or stops the actor, the activation ends as during an ordinary start.
 func (a *Activation) StartLate(ctx actor.Context, handler actor.ReceiveFunc) (canHandle bool) {
-	actors, system := actor.Internal(bridge.Key{}), ctx.System().Internal(bridge.Key{})
+	actors, system := actor.Internal(hooks.Key{}), ctx.System().Internal(hooks.Key{})
 	started := actors.OnBehalf(actors.AsStarted(ctx), ctx.Envelope())
 
 	a.suspended.Store(false) // the lease has admitted the message

@@ -12,10 +12,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/latest"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/watchable"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 )
 
 // A stay's own timer and the drain's can end a stay at the same instant. Whichever gets there first, a request that is
@@ -27,12 +27,12 @@ func TestAwaitStays_InterruptsAStayThatItsTimerIsEnding(t *testing.T) {
 		tasks := background.NewTasks(t.Context())
 		defer func() { _ = tasks.Stop(t.Context()) }()
 		other := roster.Member{ID: "other", Status: roster.Up, Kinds: []string{"user"}}
-		members := roster.New(false, latest.New(&roster.View{Members: []roster.Member{other}}), nil, nil)
+		members := roster.New(false, watchable.New(&roster.View{Members: []roster.Member{other}}), nil, nil)
 		members.Become(roster.Leaving)
 		waits := actor.PropsFromFunc(func(ctx actor.Context) {
 			if ctx.Message() == "wait" {
 				ctx.ReenterAfter(system.NewFuture(0), func(any, error) {})
-				system.Internal(bridge.Key{}).AllowInterrupt(ctx, nil)
+				system.Internal(hooks.Key{}).AllowInterrupt(ctx, nil)
 			}
 		})
 		kind := &Kind{Name: "user", Props: waits, Strict: true}

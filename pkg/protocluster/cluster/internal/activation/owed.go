@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
 // owedReplies are the callers whose methods have returned grain.ErrLater. The next activation knows nothing of them, so they get
@@ -32,7 +32,7 @@ func (a *Activation) Owe(ctx actor.Context) {
 	if o == nil {
 		o = &owedReplies{deadlines: make(map[*actor.PID]time.Time)}
 		a.owed.Store(o)
-		ctx.System().Internal(bridge.Key{}).TrackReplies(ctx)
+		ctx.System().Internal(hooks.Key{}).TrackReplies(ctx)
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()

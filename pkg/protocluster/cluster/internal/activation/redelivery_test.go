@@ -13,7 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/latest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/watchable"
 )
 
 // forwarded is a Forwarder whose messages are confirmed at once.
@@ -51,7 +51,7 @@ func TestParking_OneWayMessagesDoNotWaitForTheLookupOfARequest(t *testing.T) {
 		defer system.Shutdown(t.Context())
 		p := NewTable(Config{
 			System: system, Tasks: tasks, Forwarding: tasks, Forwarder: sent,
-			Roster: roster.New(false, latest.New(&roster.View{Members: []roster.Member{owner}}), nil, nil),
+			Roster: roster.New(false, watchable.New(&roster.View{Members: []roster.Member{owner}}), nil, nil),
 			Size:   func(any) int { return 1 },
 			Forget: func(Identity, *actor.PID) {},
 			Route:  func(Identity) (roster.Member, bool) { return owner, true },
@@ -87,7 +87,7 @@ func TestParking_PausesOnlyIfTheLookupKeepsReturningAStoppedActivation(t *testin
 			lookups := 0
 			p := NewTable(Config{
 				System: system, Tasks: tasks, Forwarding: tasks, Forwarder: sent, Errors: noFailures{},
-				Roster:      roster.New(false, latest.New(&roster.View{Members: []roster.Member{host}}), nil, nil),
+				Roster:      roster.New(false, watchable.New(&roster.View{Members: []roster.Member{host}}), nil, nil),
 				Size:        func(any) int { return 1 },
 				Check:       func(Identity) error { return nil },
 				Forget:      func(Identity, *actor.PID) {},

@@ -4,8 +4,8 @@ import (
 	"errors"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
 // This file answers whether an identity on this member has room for a one-way message, whether or not it is active.
@@ -18,7 +18,7 @@ func (p *Parking) CheckRoom(id Identity, unsaved grains.Unsaved) error {
 	policy, _ := p.limits(id.Kind)
 	claim := p.claim(id)
 	claim.Unsaved = unsaved
-	return actor.Internal(bridge.Key{}).NoRoom(policy, claim)
+	return actor.Internal(hooks.Key{}).NoRoom(policy, claim)
 }
 
 // Backlog returns the bytes of the one-way messages that wait for id, and its [grains.Room.Fill].
@@ -30,7 +30,7 @@ func (p *Parking) Backlog(id Identity) (bytes int64, fill float64) {
 
 // claim returns the claim of an ordinary message on id.
 func (p *Parking) claim(id Identity) grains.Claim {
-	claim, isActive := p.System.Internal(bridge.Key{}).Claim(id.Grain())
+	claim, isActive := p.System.Internal(hooks.Key{}).Claim(id.Grain())
 	if !isActive {
 		p.with(id, func(w *queue) { claim.Held, claim.Queued = w.messages.Bytes(), w.messages.Len() })
 		_, claim.MailboxLimit = p.limits(id.Kind)
@@ -42,7 +42,7 @@ func (p *Parking) claim(id Identity) grains.Claim {
 func (p *Parking) checkParked(id Identity, parked *backlog, access grains.Access) error {
 	policy, mailboxLimit := p.limits(id.Kind)
 	claim := grains.Claim{Access: access, Held: parked.Bytes(), Queued: parked.Len(), MailboxLimit: mailboxLimit}
-	return actor.Internal(bridge.Key{}).NoRoom(policy, claim)
+	return actor.Internal(hooks.Key{}).NoRoom(policy, claim)
 }
 
 // NeedsStart reports whether id must start before this member takes new one-way messages for it. That is so while failed starts have

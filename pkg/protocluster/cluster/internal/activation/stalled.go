@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 )
 
 // Stalled implements inspect.Stalls.
@@ -18,7 +18,7 @@ func (t *Table) Stalled() (all []inspect.Stall) {
 
 	for a, s := range stalls {
 		all = append(all, inspect.Stall{ID: inspect.Identity(a.ID), Since: s.since, Error: describe(s.cause()),
-			Queued: t.System.Internal(bridge.Key{}).Queued(PID(a.ID, t.System.Address()))})
+			Queued: t.System.Internal(hooks.Key{}).Queued(PID(a.ID, t.System.Address()))})
 	}
 	return append(all, t.Parking.stalled()...)
 }

@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 )
 
 const (
@@ -138,7 +138,7 @@ func (t *Table) Status(id inspect.Identity) inspect.Status {
 	}
 	t.mu.Unlock()
 	if a != nil && !s.Starting {
-		s.Queued = t.System.Internal(bridge.Key{}).Queued(a.pid)
+		s.Queued = t.System.Internal(hooks.Key{}).Queued(a.pid)
 	}
 	return s
 }

@@ -8,9 +8,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/window"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
@@ -33,7 +33,7 @@ func (s *Sender) Pack(ctx context.Context, id identity, to *actor.PID, e actor.E
 }
 
 func (s *Sender) pack(ctx context.Context, k key, to *actor.PID, e actor.Envelope) (Message, error) {
-	p, err := s.Remote.Internal(bridge.Key{}).Pack(to, e)
+	p, err := s.Remote.Internal(hooks.Key{}).Pack(to, e)
 	if err != nil {
 		return Message{}, err
 	}
@@ -136,7 +136,7 @@ func (s *Sender) admit(ctx context.Context, until time.Time, m *Message) error {
 func (s *Sender) waitForRoom(ctx context.Context, until time.Time, c window.Claim[key]) error {
 	ctx, cancel := timers.Bound(ctx, until)
 	defer cancel()
-	defer s.System.Internal(bridge.Key{}).Yield(ctx)()
+	defer s.System.Internal(hooks.Key{}).Yield(ctx)()
 
 	from := activation.Of(ctx)
 	if from == nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/window"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
@@ -81,7 +81,7 @@ func (r *Receiver) Open(from string) *clusterpb.ContractReply {
 
 	s := &session{id: rand.Uint64() | 1, used: now} // random, so that no other process at this address recognizes it
 	r.sessions[from] = s
-	return &clusterpb.ContractReply{Session: s.id, MaxMessageBytes: uint64(r.Remote.Internal(bridge.Key{}).MaxPacked())}
+	return &clusterpb.ContractReply{Session: s.id, MaxMessageBytes: uint64(r.Remote.Internal(hooks.Key{}).MaxPacked())}
 }
 
 // sweep forgets old sessions. r.mu must be held, and there must be more than keptSessions.
@@ -161,7 +161,7 @@ func (in *intake) take(a arrival) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, actor.ErrPermanent):
-		in.Remote.Internal(bridge.Key{}).CountRejected(a.Message, err)
+		in.Remote.Internal(hooks.Key{}).CountRejected(a.Message, err)
 		return err
 	case errors.Is(err, actor.ErrMailboxFull):
 		return window.ErrFull
@@ -190,7 +190,7 @@ func (in *intake) queue(a arrival) error {
 
 	a.To = grain
 	if wire.IsStop(a.Envelope.Message) {
-		return in.Remote.Internal(bridge.Key{}).Receive(in.from, a.Message)
+		return in.Remote.Internal(hooks.Key{}).Receive(in.from, a.Message)
 	}
 	if slices.Contains(in.overdrawn, grain) {
 		return in.Table.Parking.AcceptPromised(grain, a.Envelope)

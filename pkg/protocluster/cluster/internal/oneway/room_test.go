@@ -16,7 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/oneway"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
@@ -149,7 +149,7 @@ func TestWindow_ClosesAConnectionThatConfirmsNothing(t *testing.T) {
 	kind := counter(new(atomic.Int64))
 	run(t, 1, []cluster.Kind{kind}, func(t *testing.T, c *testkit.Cluster) {
 		var batches atomic.Int64
-		member := c.Node(0).System().Internal(bridge.Key{})
+		member := c.Node(0).System().Internal(hooks.Key{})
 		member.HandleMissing(oneway.ReceiverID, nil)
 		member.HandleMissing(oneway.ReceiverID, func(string, actor.Envelope) bool {
 			batches.Add(1)

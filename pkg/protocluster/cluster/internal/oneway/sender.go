@@ -14,10 +14,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/window"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
@@ -177,7 +177,7 @@ func (s *Sender) wait(ctx context.Context, until time.Time, c <-chan struct{}) e
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	defer s.System.Internal(bridge.Key{}).Yield(ctx)()
+	defer s.System.Internal(hooks.Key{}).Yield(ctx)()
 	select {
 	case <-c:
 		return nil

@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/window"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
@@ -170,7 +170,7 @@ func (s *Sender) reportRejected(address string, rejected []window.Rejection[*wir
 		if e.Message, err = s.Remote.Types().Decode(raw.Type, raw.Payload); err != nil {
 			e.Message = wire.Bounced{Type: raw.Type}
 		}
-		s.System.Internal(bridge.Key{}).Refuse(actor.NewPID(address, r.Message.Target), e, r.Err)
+		s.System.Internal(hooks.Key{}).Refuse(actor.NewPID(address, r.Message.Target), e, r.Err)
 	}
 }
 

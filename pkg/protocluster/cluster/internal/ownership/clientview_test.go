@@ -14,10 +14,10 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/latest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/watchable"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
 )
 
 // A dyingStore returns its record once, and is down from then on.
@@ -70,7 +70,7 @@ func TestClient_AdoptsOnlyALaterViewOfItsOwnCluster(t *testing.T) {
 				}), roster.EndpointName)
 				require.NoError(t, err)
 				known := &roster.View{Members: []roster.Member{{Address: system.Address()}}}
-				s := &Sealed{Config: &Config{System: system, Roster: roster.New(true, latest.New(known), nil, nil)}}
+				s := &Sealed{Config: &Config{System: system, Roster: roster.New(true, watchable.New(known), nil, nil)}}
 
 				var epochs []uint64
 				ctx, cancel := context.WithCancel(t.Context())

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
 )
 
 // The model of package sealedview has one identity, so it cannot tell a staying list from a barrier. This model has two, and

@@ -9,10 +9,10 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/latest"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/watchable"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
 const (
@@ -40,7 +40,7 @@ type Clock struct {
 	stores []store
 	began  time.Time
 	skew   atomic.Pointer[func() time.Duration] // added to the wall clock; nil until Enable
-	state  *latest.Value[clockState]            // only holdVote replaces it
+	state  *watchable.Value[clockState]         // only holdVote replaces it
 	jumped chan struct{}                        // asks for the vote after a jump
 	ended  chan struct{}                        // closed once no more votes are held
 	warned logs.Throttle
@@ -66,7 +66,7 @@ const (
 )
 
 func newClock(c Config, stores []store) *Clock {
-	return &Clock{Config: c, stores: stores, began: time.Now(), state: latest.New(clockState{}),
+	return &Clock{Config: c, stores: stores, began: time.Now(), state: watchable.New(clockState{}),
 		jumped: make(chan struct{}, 1), ended: make(chan struct{})}
 }
 

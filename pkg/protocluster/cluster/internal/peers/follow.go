@@ -11,8 +11,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
@@ -64,7 +64,7 @@ func (f *Follower) Run(ctx context.Context) {
 		if view != nil && view != f.Roster.View() {
 			f.Ownership.Prepare(view)
 			if self := f.Roster.Self().ID; self != f.System.ID() {
-				f.System.Internal(bridge.Key{}).Rename(self)
+				f.System.Internal(hooks.Key{}).Rename(self)
 			}
 			f.install(view, joined)
 			f.Ownership.Installed(view)
@@ -105,7 +105,7 @@ func (f *Follower) install(view *roster.View, joined map[string]bool) {
 		if !lost && !restarted {
 			f.disconnectLater(m, cause)
 		} else {
-			f.Remote.Internal(bridge.Key{}).Disconnect(m.Address, id, cause)
+			f.Remote.Internal(hooks.Key{}).Disconnect(m.Address, id, cause)
 		}
 		if joined[m.ID] && view.Stamp.Epoch == 0 {
 			f.logDeparture(m, view)
@@ -126,7 +126,7 @@ func (f *Follower) DisconnectRemoved() {
 	for _, m := range others(f.Roster) {
 		if !report.View.Has(m.ID) {
 			left := fmt.Errorf("cluster: member %s at %s left by epoch %d", m.ID, m.Address, report.View.Epoch)
-			f.Remote.Internal(bridge.Key{}).Disconnect(m.Address, "", left)
+			f.Remote.Internal(hooks.Key{}).Disconnect(m.Address, "", left)
 		}
 	}
 }
@@ -138,13 +138,13 @@ const disconnectGrace = 2 * time.Second
 // disconnectLater disconnects from a member that left gracefully after a grace period,
 // unless its address has rejoined by then.
 func (f *Follower) disconnectLater(m roster.Member, cause error) {
-	f.Remote.Internal(bridge.Key{}).Redirect(m.Address, cause) // reroute messages that have not reached it yet
+	f.Remote.Internal(hooks.Key{}).Redirect(m.Address, cause) // reroute messages that have not reached it yet
 	f.Tasks.Go("delayed disconnect", func(ctx context.Context) {
 		if !background.Sleep(ctx, disconnectGrace) {
 			return
 		}
 		if _, back := f.Roster.View().At(m.Address); !back {
-			f.Remote.Internal(bridge.Key{}).Disconnect(m.Address, "", cause)
+			f.Remote.Internal(hooks.Key{}).Disconnect(m.Address, "", cause)
 		}
 	})
 }
@@ -217,7 +217,7 @@ func (f *Follower) RecordDeparture(ctx context.Context, id, from string) {
 		return !in || m.Status >= roster.Leaving || m.Address != from
 	})
 	if m, in := f.Roster.View().Member(id); in {
-		f.Remote.Internal(bridge.Key{}).Settle(ctx, m.Address)
+		f.Remote.Internal(hooks.Key{}).Settle(ctx, m.Address)
 	}
 }
 

@@ -11,8 +11,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/gossip"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 )
 
 // Loads spreads each member's load to all nodes.
@@ -38,7 +38,7 @@ func (l *Loads) Run(ctx context.Context) {
 			}
 		case len(view.Members) > 0:
 			// an unconnected member may have just left
-			if m := view.Members[rand.IntN(len(view.Members))]; l.Remote.Internal(bridge.Key{}).Connected(m.Address) {
+			if m := view.Members[rand.IntN(len(view.Members))]; l.Remote.Internal(hooks.Key{}).Connected(m.Address) {
 				l.fetch(ctx, m, l.Interval)
 			}
 		}
@@ -92,7 +92,7 @@ func (l *Loads) Connect(ctx context.Context, done chan<- struct{}) {
 		var answers sync.WaitGroup
 		for _, m := range view.Members {
 			last, known := met[m.ID]
-			if l.Remote.Internal(bridge.Key{}).Connected(m.Address) {
+			if l.Remote.Internal(hooks.Key{}).Connected(m.Address) {
 				last = time.Now()
 			} else if !known || time.Since(last) > reconnectInterval*3/2 {
 				last = time.Now()

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/latest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/watchable"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 )
 
@@ -19,7 +19,7 @@ func TestDepartures_CountOnlyFromTheMember(t *testing.T) {
 }
 
 func TestLoads_IgnoreGossipAboutSelfAndStrangers(t *testing.T) {
-	r := roster.New(false, latest.New(&roster.View{Members: []roster.Member{{ID: "a"}, {ID: "b"}}}), nil, nil)
+	r := roster.New(false, watchable.New(&roster.View{Members: []roster.Member{{ID: "a"}, {ID: "b"}}}), nil, nil)
 	r.SetSelf(roster.Member{ID: "a"})
 	l, b := Loads{Roster: r}, &clusterpb.Load{Member: "b", Heartbeat: 1}
 	l.Hear(&clusterpb.Gossip{Loads: []*clusterpb.Load{{Member: "a", Heartbeat: 1}, b, {Member: "c", Heartbeat: 1}}})

@@ -13,8 +13,8 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
 const (
@@ -146,7 +146,7 @@ func (r *Reach) redirect(ctx context.Context) {
 			}
 			if m.Status == roster.Joining {
 				aside := errors.New("the member has stepped aside")
-				r.Remote.Internal(bridge.Key{}).Redirect(m.Address, aside)
+				r.Remote.Internal(hooks.Key{}).Redirect(m.Address, aside)
 				r.redirectLater(m.ID, roster.Joining, fallbackTimeout, aside) // for the handoff's own requests
 				continue
 			}
@@ -164,7 +164,7 @@ func (r *Reach) redirectLater(id string, status roster.Status, delay time.Durati
 			return
 		}
 		if m, in := r.Roster.View().Member(id); in && m.Status == status {
-			r.Remote.Internal(bridge.Key{}).Redirect(m.Address, reason)
+			r.Remote.Internal(hooks.Key{}).Redirect(m.Address, reason)
 		}
 	})
 }
@@ -173,12 +173,12 @@ func (r *Reach) redirectLater(id string, status roster.Status, delay time.Durati
 // is false, it waits until there is none. It returns nil when ctx is done.
 func (r *Reach) verdict(ctx context.Context, against bool) error {
 	for ctx.Err() == nil {
-		look, unreached := r.Remote.Internal(bridge.Key{}).Unreached()
+		look, unreached := r.Remote.Internal(hooks.Key{}).Unreached()
 		_, accessChanged := r.Access.lost.Load()
 		_, clockChanged := r.Access.Clock.state.Load()
 		if (cmp.Or(unreached, r.Access.Lost()) != nil) == against {
 			background.Sleep(ctx, settling)
-			_, unreached = r.Remote.Internal(bridge.Key{}).Unreached()
+			_, unreached = r.Remote.Internal(hooks.Key{}).Unreached()
 			if cause := cmp.Or(unreached, r.Access.Lost()); (cause != nil) == against {
 				return cause
 			}
@@ -229,7 +229,7 @@ func (r *Reach) proven(ctx context.Context) error {
 	var reached atomic.Bool
 	for i, m := range members {
 		asked.Go(func() {
-			proven, err := r.Remote.Internal(bridge.Key{}).Prove(ctx, m.Address)
+			proven, err := r.Remote.Internal(hooks.Key{}).Prove(ctx, m.Address)
 			if errs[i] = err; proven {
 				reached.Store(true)
 				cancel()

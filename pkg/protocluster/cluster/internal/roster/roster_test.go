@@ -5,11 +5,11 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/latest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/watchable"
 )
 
 func TestNext(t *testing.T) {
-	r := New(false, latest.New(new(View)), func(v *View) any { return v.Epoch }, nil)
+	r := New(false, watchable.New(new(View)), func(v *View) any { return v.Epoch }, nil)
 	self, restarted := Member{ID: "b", Address: "b:1"}, Member{ID: "a2", Address: "a:1"}
 	r.SetSelf(self)
 	report := []Member{self, {ID: "a1", Address: "a:1"}, restarted, {ID: "old b", Address: "b:1"}, {ID: "c", Status: Down}}

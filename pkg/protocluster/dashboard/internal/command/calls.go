@@ -16,7 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/reporter"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/survey"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 )
 
 // maxScanPages limits the search for one page of results, since no index serves every filter.
@@ -58,7 +58,7 @@ type messageRow struct {
 	cause  string // equal for the messages that are stuck for the same reason
 }
 
-// A messageStatus is a delivery.Status, refined by what the members and the pauses show. Scripts read these names.
+// A messageStatus is a callstatus.Status, refined by what the members and the pauses show. Scripts read these names.
 type messageStatus string
 
 const (

@@ -13,10 +13,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/survey"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/census"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/callstatus"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/census"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 )
 
 // This file determines why outbox messages wait.
@@ -27,34 +27,34 @@ const maxReceivers = 10
 // storedReason returns why m waits, as far as the database shows.
 func (m *messageRow) storedReason(now time.Time) (messageStatus, string) {
 	e := &m.entry
-	if onlyPaused := e.Call.Status == delivery.Queued || !e.Call.HasSaved() && m.isDue(now); e.Paused && onlyPaused {
+	if onlyPaused := e.Call.Status == callstatus.Queued || !e.Call.HasSaved() && m.isDue(now); e.Paused && onlyPaused {
 		return paused, "an operator has paused its method or its receiver's kind" + m.lastFailure()
 	}
 	late := now.Sub(e.Due) >= survey.LateThreshold
 	switch e.Call.Status {
-	case delivery.Delayed:
+	case callstatus.Delayed:
 		return delayed, "it was posted with a delay"
-	case delivery.Behind:
+	case callstatus.Behind:
 		return held, "it must follow call " + e.Behind + ", which is failing, parked, queued or unfinished"
-	case delivery.Queued:
+	case callstatus.Queued:
 		return queued, "it has waited " + display.Span(now.Sub(e.Call.Row().Queued).Seconds()) +
 			" for its turn, because its method has a limit or was paused" + m.lastFailure()
-	case delivery.Running:
+	case callstatus.Running:
 		if late {
 			return overdue, "it was due " + display.Relative(e.Due, now) + "; its handler has begun, and has not finished"
 		}
 		return waiting, "its handler has begun, and has not finished"
-	case delivery.Failing:
+	case callstatus.Failing:
 		return failing, fmt.Sprintf("it failed %s, and %s: %s", display.Number(m.Attempts, "time", "times"), m.nextAttempt(now), m.Error)
-	case delivery.Suspect:
+	case callstatus.Suspect:
 		if crashes := e.Call.Row().Crashes - 1; crashes > 0 { // the latest attempt is counted in advance
 			return failing, fmt.Sprintf("it met %s in a row, and %s: %s",
 				display.Number(crashes, "crash", "crashes"), m.nextAttempt(now), m.Error)
 		}
 		return waiting, m.Error
-	case delivery.Parked:
+	case callstatus.Parked:
 		return parked, fmt.Sprintf("it failed %s, and waits for an operator: %s", display.Number(m.Attempts, "time", "times"), m.Error)
-	case delivery.Ready:
+	case callstatus.Ready:
 	}
 	switch {
 	case e.Call.Retried:
@@ -67,7 +67,7 @@ func (m *messageRow) storedReason(now time.Time) (messageStatus, string) {
 
 // isDue reports whether the time for the next attempt at m has come.
 func (m *messageRow) isDue(now time.Time) bool {
-	return m.entry.Call.Status != delivery.Parked && !m.entry.Call.Row().Wake.After(now)
+	return m.entry.Call.Status != callstatus.Parked && !m.entry.Call.Row().Wake.After(now)
 }
 
 // nextAttempt says when m is retried.
@@ -132,7 +132,7 @@ func (c *Commands) explainRunning(ctx context.Context, lists []*messageList) {
 		for i := range list.Messages {
 			m := &list.Messages[i]
 			attempts := reports[m.entry.To.Kind].Running
-			if a, ok := attempts[delivery.OriginalID(m.entry.ID)]; ok {
+			if a, ok := attempts[callstatus.OriginalID(m.entry.ID)]; ok {
 				m.run(a.For)
 			} else if _, ok := attempts[m.entry.Behind]; ok && m.Status == held {
 				m.Reason = "it must follow call " + m.entry.Behind + ", which is running"
@@ -199,7 +199,7 @@ func (m *messageRow) earlierAttempts() string {
 	switch {
 	case m.Attempts == 0:
 		return ""
-	case call.Status == delivery.Queued:
+	case call.Status == callstatus.Queued:
 		return m.lastFailure()
 	}
 	return fmt.Sprintf("; attempt %d was due %s%s, and the last one failed: %s",

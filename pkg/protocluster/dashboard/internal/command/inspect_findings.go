@@ -9,13 +9,13 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/document"
-	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/journal"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/recorder"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/survey"
 )
 
 const (
 	// slowCall is the time from which the inspector calls a call, or a part of one, slow.
-	slowCall = journal.Slow
+	slowCall = recorder.Slow
 	// recentFault is how long a fault that has not recurred remains a problem, unless a call succeeds first.
 	recentFault = time.Minute
 	// maxCauses limits the findings about the messages of one direction and status.

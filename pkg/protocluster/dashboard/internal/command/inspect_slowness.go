@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
-	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/journal"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/recorder"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
@@ -101,7 +101,7 @@ func (d *diagnosis) checkSlowState() bool {
 	case bulk:
 		d.problem("Its saves are large: saving after %s takes %s, with %s in one save. Spread them over several calls.",
 			m.Method, display.Elapsed(m.Save.Recent), describeRows(m.detail.GetRows()))
-	case blamed && m.Method == journal.Reading:
+	case blamed && m.Method == recorder.Reading:
 		d.problem("The database is slow: reading its data takes %s.", display.Elapsed(m.Save.Recent))
 	case blamed:
 		d.problem("The database is slow: saving after %s takes %s, and its handler takes %s.",
@@ -160,7 +160,7 @@ func describeRows(r *dashboardpb.Rows) string {
 
 // action returns the words for the row of the reads, or else the prefix followed by the method's name.
 func (m *methodRow) action(prefix, reading string) string {
-	if m.Method == journal.Reading {
+	if m.Method == recorder.Reading {
 		return reading
 	}
 	return prefix + m.Method

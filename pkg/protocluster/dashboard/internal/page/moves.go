@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/journal"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/recorder"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/reporter"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/survey"
 )
@@ -55,7 +55,7 @@ func (s *sample) count(level int) (n int) {
 		return len(s.hashes)
 	}
 	for _, hash := range s.hashes {
-		if journal.Level(hash) >= level {
+		if recorder.Level(hash) >= level {
 			n++
 		}
 	}
@@ -72,7 +72,7 @@ func (w *moveTracker) follow(now time.Time, all map[string]pollResult, emit func
 			continue
 		}
 		for _, hash := range s.sample.hashes {
-			if journal.Level(hash) < w.level {
+			if recorder.Level(hash) < w.level {
 				continue
 			}
 			if other, two := seen[hash]; two {

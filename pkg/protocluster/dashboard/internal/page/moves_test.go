@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/journal"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/recorder"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/reporter"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
@@ -118,7 +118,7 @@ func TestMoveTracker_LimitsSampleSize(t *testing.T) {
 	s := newScenario()
 	var all []uint64
 	for i := range 40_000 {
-		all = append(all, journal.Hash(cluster.Identity{Kind: "user", Identity: fmt.Sprint(i)}))
+		all = append(all, recorder.Hash(cluster.Identity{Kind: "user", Identity: fmt.Sprint(i)}))
 	}
 	for m := range 20 { // each member's sample is within its own limit
 		own := all[m*2000 : (m+1)*2000]

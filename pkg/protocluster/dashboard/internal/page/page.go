@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/command"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/reporter"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/latest"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/watchable"
 )
 
 // linger is how long a member is still shown and polled after it leaves the view.
@@ -32,7 +32,7 @@ type Page struct {
 	config      Config
 	pages       *template.Template
 	routes      http.Handler
-	now         *latest.Value[*snapshot]
+	now         *watchable.Value[*snapshot]
 	viewers     chan struct{} // semaphore for event streams
 	searches    chan struct{} // semaphore for searches
 	searchCache searchCache
@@ -47,7 +47,7 @@ func New(node *cluster.Cluster, r *reporter.Reporter, config Config) *Page {
 		config.Interval = 250 * time.Millisecond
 	}
 	p := &Page{node: node, reporter: r, commands: command.New(r), config: config,
-		now:     latest.New(&snapshot{Cluster: r.Cluster()}),
+		now:     watchable.New(&snapshot{Cluster: r.Cluster()}),
 		viewers: make(chan struct{}, maxViewers), searches: make(chan struct{}, maxSearches), over: make(chan struct{})}
 	p.pages, p.routes = templates(), p.router()
 	return p

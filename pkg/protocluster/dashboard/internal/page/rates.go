@@ -6,7 +6,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/survey"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/tally"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/histogram"
 )
 
 // maxPoints is the number of seconds shown in the charts.
@@ -19,7 +19,7 @@ type counters struct {
 	requests                   uint64
 	failures, unknown, handled uint64
 	shed                       uint64
-	latency, saves             tally.Counts
+	latency, saves             histogram.Counts
 }
 
 func count(s pollResult) counters {
@@ -61,7 +61,7 @@ func (r *rates) add(now time.Time, all map[string]pollResult) {
 	}
 	first := r.at.IsZero()
 	var p survey.Point
-	var latency, saves tally.Counts
+	var latency, saves histogram.Counts
 	next, each := make(map[string]counters, len(all)), make(map[string]float64, len(all))
 	for address, s := range all {
 		if s.Reply == nil {

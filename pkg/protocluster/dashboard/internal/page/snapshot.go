@@ -3,7 +3,7 @@ package page
 import (
 	"encoding/json"
 
-	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/journal"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/recorder"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/survey"
 )
 
@@ -45,7 +45,7 @@ func (s *snapshot) dots(address string, version uint64) dots {
 		return d
 	}
 	for i, hash := range from.hashes {
-		if journal.Level(hash) < s.level {
+		if recorder.Level(hash) < s.level {
 			continue
 		}
 		d.IDs = append(d.IDs, survey.Dot(hash))

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 )
 
 // TokenHeader is the metadata key that carries the token.
@@ -71,7 +71,7 @@ func (r *Reporter) AuthorizeChange(ctx context.Context) error {
 	}
 	var why error
 	for _, m := range node.View().Members {
-		if why = remote.Internal(bridge.Key{}).Verify(ctx, m.Address); why == nil {
+		if why = remote.Internal(hooks.Key{}).Verify(ctx, m.Address); why == nil {
 			return nil
 		}
 	}

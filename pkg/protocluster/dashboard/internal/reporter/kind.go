@@ -9,8 +9,8 @@ import (
 
 	"github.com/protocluster/workshop/internal/grainoptions"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 )
 
 // A Kind is a kind in the configuration of the reporter's node.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
-	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/journal"
+	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/recorder"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/reporter"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
@@ -25,7 +25,7 @@ type SearchResult struct {
 // NewSearchResult describes id, given its history and its latest sighting. The reporter is the local node's.
 func NewSearchResult(r *reporter.Reporter, id cluster.Identity, activations []Activation, seen *Sighting) *SearchResult {
 	f := &SearchResult{
-		Identity: display.Shorten(id.String()), Dot: Dot(journal.Hash(id)),
+		Identity: display.Shorten(id.String()), Dot: Dot(recorder.Hash(id)),
 		Stays: append([]Activation{}, activations...), Unasked: seen.Unasked, Failure: seen.Failure,
 	}
 	f.summarize(seen.Starting)

@@ -9,8 +9,8 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/document"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/callstatus"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 )
 
 // stuckThreshold is how long a call must have been running or failing, or a queue stalled, to be pointed out.
@@ -68,7 +68,7 @@ func NewRow(w *inspect.MethodWork) Row {
 	}
 	for status, t := range w.ByStatus {
 		if t.Count > 0 {
-			r.Calls[delivery.Status(status).String()] = Tally{t.Count, t.Oldest.Seconds()}
+			r.Calls[callstatus.Status(status).String()] = Tally{t.Count, t.Oldest.Seconds()}
 		}
 	}
 	return r
@@ -78,11 +78,11 @@ func NewRow(w *inspect.MethodWork) Row {
 func (r *Row) Name() string { return strings.TrimSuffix(r.Kind+"."+r.Method, ".") }
 
 // Tally returns the tally of the calls with status s.
-func (r *Row) Tally(s delivery.Status) Tally { return r.Calls[s.String()] }
+func (r *Row) Tally(s callstatus.Status) Tally { return r.Calls[s.String()] }
 
 // waiting returns the number of calls that Remaining is about.
 func (r *Row) waiting() int {
-	return r.Tally(delivery.Queued).Count + r.Tally(delivery.Behind).Count - r.BlockedByFailure
+	return r.Tally(callstatus.Queued).Count + r.Tally(callstatus.Behind).Count - r.BlockedByFailure
 }
 
 // IsStalled reports whether the method's queue has stopped for long enough to be pointed out.
@@ -112,12 +112,12 @@ func (r *Row) Findings(detailed bool) (all []document.Finding) {
 		}
 		return text
 	}
-	running := r.Tally(delivery.Running)
+	running := r.Tally(callstatus.Running)
 	runsLong := running.Oldest >= stuckThreshold.Seconds()
 	aboutLongest := "; the longest is call " + r.LongestID + " to " + r.LongestReceiver
 
 	// A detailed report also mentions what is not yet a problem.
-	hasWaitingCalls := r.Tally(delivery.Queued).Count+r.Tally(delivery.Ready).Count > 0
+	hasWaitingCalls := r.Tally(callstatus.Queued).Count+r.Tally(callstatus.Ready).Count > 0
 	mentionWaiting := r.IsStalled() || detailed && hasWaitingCalls
 	mentionLongCall := r.Overrun || detailed && runsLong
 	switch {
@@ -145,7 +145,7 @@ func (r *Row) Findings(detailed bool) (all []document.Finding) {
 		all = append(all, document.Finding{Problem: true,
 			Text: fmt.Sprintf("Calls of %s have been failing for up to %s%s", r.Name(), display.Span(r.Failing), ifDetailed(": "+r.Error))})
 	}
-	if parked := r.Tally(delivery.Parked); parked.Count > 0 && detailed {
+	if parked := r.Tally(callstatus.Parked); parked.Count > 0 && detailed {
 		all = append(all, document.Finding{Problem: true, Text: fmt.Sprintf("%s has parked calls, which wait for an operator", r.Name())})
 	}
 	if r.Remaining >= stuckThreshold.Seconds() && !r.IsStalled() {

@@ -13,12 +13,12 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/seatpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/family"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/parentlink"
 )
 
 // withParent gives a node a parent process whose secret is derived from name.
 func withParent(name string) func(*membership.Config) {
-	return func(c *membership.Config) { c.Self.Parent = family.Digest("secret of " + name) }
+	return func(c *membership.Config) { c.Self.Parent = parentlink.Digest("secret of " + name) }
 }
 
 // threeWithParents is like three, but each node has a parent process.
@@ -99,12 +99,12 @@ func TestParent_ReportCannotBeForged(t *testing.T) {
 		nodes := append(w.threeWithParents(), w.start("d")) // d has no parent
 		w.converge(10*time.Second, nodes...)
 		_, view := nodes[0].View()
-		for _, secret := range []string{"", "secret of x", family.Digest("secret of b"), view.Members[1].ID, view.Members[1].Process} {
+		for _, secret := range []string{"", "secret of x", parentlink.Digest("secret of b"), view.Members[1].ID, view.Members[1].Process} {
 			members, err := w.reportExit(nodes[0], secret)
 			require.NoError(t, err)
 			assert.Zero(t, members, "%q", secret)
 		}
-		_, err := w.reportExit(nodes[0], strings.Repeat("x", family.MaxSecret+1))
+		_, err := w.reportExit(nodes[0], strings.Repeat("x", parentlink.MaxSecret+1))
 		assert.Equal(t, codes.InvalidArgument, status.Code(err))
 		w.pass(3 * time.Second)
 		_, after := nodes[0].View()

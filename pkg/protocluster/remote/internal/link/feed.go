@@ -3,7 +3,7 @@ package link
 import (
 	"sync"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 

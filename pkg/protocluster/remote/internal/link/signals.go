@@ -7,8 +7,8 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
@@ -37,7 +37,7 @@ func (s *session) sendBounce(bounce *remotepb.Signal) error {
 			return nil
 		}
 		var err error
-		if actor.Internal(bridge.Key{}).IsFuture(actor.NewPID(s.Address, bounce.To)) {
+		if actor.Internal(hooks.Key{}).IsFuture(actor.NewPID(s.Address, bounce.To)) {
 			select {
 			case <-room:
 				continue
@@ -142,7 +142,7 @@ func (s *session) bounced(signal *remotepb.Signal) {
 	switch f := s.asked(signal.To); {
 	case f != nil && wire.FailRequest(f, err):
 		s.e.node.Failed(s.Address, m, err)
-	case s.link == nil && !actor.Internal(bridge.Key{}).IsFuture(to) && !s.e.table.route(s.Address).both:
+	case s.link == nil && !actor.Internal(hooks.Key{}).IsFuture(to) && !s.e.table.route(s.Address).both:
 		// This session carried only replies.
 		s.e.Reject("bounce of nothing")
 	default:

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
@@ -40,7 +40,7 @@ func TestBounceOfARequestWaitsForRoom(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				bounce := &remotepb.Signal{Kind: remotepb.Signal_BOUNCE, To: "$future-1"}
-				require.True(t, actor.Internal(bridge.Key{}).IsFuture(actor.NewPID("", bounce.To)))
+				require.True(t, actor.Internal(hooks.Key{}).IsFuture(actor.NewPID("", bounce.To)))
 				e := New(rejectingNode{bounce: bounce}, Config{QueueBytes: sizeOf(bounce), DeadAfter: deadAfter})
 				s := newSession(e, Peer{Address: "client-x"}, nil, 1)
 				read, frame := s.laneReader(), &inbound{Batch: []byte{}}

@@ -9,7 +9,7 @@ import (
 // Copy returns a copy of v, a *T, that shares no memory that can be modified. It reports false if T has no quick way to make one,
 // in which case the caller should decode the value again.
 //
-// Package detach would not do. It shares some parts, such as an event that is also an error, and is no faster than decoding.
+// Package deepcopy would not do. It shares some parts, such as an event that is also an error, and is no faster than decoding.
 func (c *Codec) Copy(v any) (copied any, ok bool) {
 	value := reflect.ValueOf(v).Elem()
 	held := value

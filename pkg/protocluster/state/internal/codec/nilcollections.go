@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/deepcopy"
 )
 
 // This file keeps a handler that only allocates a nil map or slice from counting as one that has changed the state.
@@ -30,7 +30,7 @@ func collectionPathsOf(t reflect.Type, path []int) (paths [][]int) {
 
 func fieldAt(v reflect.Value, path []int) reflect.Value {
 	for _, i := range path {
-		v = detach.Field(v, i)
+		v = deepcopy.Field(v, i)
 	}
 	return v
 }

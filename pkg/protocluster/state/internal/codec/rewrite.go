@@ -3,7 +3,7 @@ package codec
 import (
 	"reflect"
 
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/deepcopy"
 )
 
 // This file is the second half of Unalias (unalias.go). Given the memory to which several references lead, it lets one reference keep
@@ -31,7 +31,7 @@ func (r rewriter) setInPlace(v reflect.Value, at container) {
 	}
 
 	for _, i := range plan.fieldsToVisit {
-		r.setInPlace(detach.Field(v, i), at.ofFields())
+		r.setInPlace(deepcopy.Field(v, i), at.ofFields())
 	}
 }
 
@@ -45,7 +45,7 @@ func (r rewriter) rewritten(v reflect.Value, at container) (reflect.Value, bool)
 
 	switch kind := v.Kind(); {
 	case plan.hasOwnMarshaler && r.mustCopy:
-		return reflect.ValueOf(detach.Copy(v.Interface())), true
+		return reflect.ValueOf(deepcopy.Copy(v.Interface())), true
 	case plan.hasOwnMarshaler:
 		return v, false
 	case kind == reflect.Struct:
@@ -101,11 +101,11 @@ func (r rewriter) rewriteFields(v reflect.Value, plan *walkPlan, at container) (
 		result = copyOfStruct(v, plan)
 	}
 	for _, i := range plan.fieldsToVisit {
-		if f, ok := r.rewritten(detach.Field(v, i), at.ofFields()); ok {
+		if f, ok := r.rewritten(deepcopy.Field(v, i), at.ofFields()); ok {
 			if !changed {
 				result, changed = copyOfStruct(v, plan), true
 			}
-			detach.Field(result, i).Set(f)
+			deepcopy.Field(result, i).Set(f)
 		}
 	}
 	return result, changed
@@ -114,7 +114,7 @@ func (r rewriter) rewriteFields(v reflect.Value, plan *walkPlan, at container) (
 func copyOfStruct(v reflect.Value, plan *walkPlan) reflect.Value {
 	copied := reflect.New(v.Type()).Elem()
 	for _, i := range plan.fieldsToCopy {
-		detach.Field(copied, i).Set(detach.Field(v, i))
+		deepcopy.Field(copied, i).Set(deepcopy.Field(v, i))
 	}
 	return copied
 }

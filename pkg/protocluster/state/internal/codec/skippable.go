@@ -9,7 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/deepcopy"
 )
 
 // This file makes it cheaper to check that a state will load as it was saved. One field, such as a UUID or a time, can make it
@@ -49,7 +49,7 @@ func fieldDecodesIdentically(f reflect.StructField) bool {
 // decodesIdentically reports whether every value of t, a type for which loadsExactly is true, is identical to its stored copy. loadsExactly
 // overlooks a few rare values, such as an empty json.Number, which decoding the whole state would reveal.
 func decodesIdentically(t reflect.Type) bool {
-	notCopiedByField := implements[error](t) || implements[proto.Message](t) // see detach.Copy
+	notCopiedByField := implements[error](t) || implements[proto.Message](t) // see deepcopy.Copy
 	if t == reflect.TypeFor[json.Number]() || notCopiedByField {
 		return false
 	}
@@ -140,7 +140,7 @@ func (c *Codec) reload(v any, version int, data []byte) (any, error) {
 	}
 
 	for _, i := range toDecode.omitted {
-		field := detach.Copy(reflect.ValueOf(v).Elem().Field(i).Interface())
+		field := deepcopy.Copy(reflect.ValueOf(v).Elem().Field(i).Interface())
 		reflect.ValueOf(loaded).Elem().Field(i).Set(reflect.ValueOf(field))
 	}
 	if len(toDecode.omitted) > 0 {

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/reflect/protopath"
 	"google.golang.org/protobuf/reflect/protorange"
 
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/deepcopy"
 )
 
 // This file finds aliases in a state: pointers, slices and maps that lead to the same memory. JSON doesn't keep that sharing. So that
@@ -105,7 +105,7 @@ var errUnknownProtobuf = errors.New(" has a protobuf field that this release doe
 	"try again once every member is updated, or copy only the known fields from the request")
 
 func (f *aliasFinder) visit(v reflect.Value, plan *walkPlan, at container) (enter bool, _ error) {
-	hasUnknownFields := plan.unknownFieldsPath != nil && detach.Field(v, plan.unknownFieldsPath[0]).Len() > 0
+	hasUnknownFields := plan.unknownFieldsPath != nil && deepcopy.Field(v, plan.unknownFieldsPath[0]).Len() > 0
 	if hasUnknownFields {
 		return false, errUnknownProtobuf
 	}

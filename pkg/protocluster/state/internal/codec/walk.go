@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"reflect"
 
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/deepcopy"
 )
 
 // This file traverses a value by reflection, to find its times (times.go) and its pointers, slices and maps (unalias.go). It covers
@@ -67,7 +67,7 @@ func (w *walker) walkContents(v reflect.Value, plan *walkPlan, at container) err
 	switch kind := v.Kind(); {
 	case kind == reflect.Struct:
 		for _, i := range plan.fieldsToVisit {
-			f := detach.Field(v, i)
+			f := deepcopy.Field(v, i)
 			if err := w.walk(f, walkPlanOf(f.Type()), at.ofFields()); err != nil {
 				return fmt.Errorf(".%s%.300w", v.Type().Field(i).Name, err)
 			}

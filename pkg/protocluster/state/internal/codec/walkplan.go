@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/anypb"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/deepcopy"
 )
 
 // This file works out once for each type which parts of its values walk.go has to visit. That traversal looks for times and for
@@ -86,7 +86,7 @@ func dataFields(t reflect.Type) (fields []reflect.StructField) {
 func hasNothingToVisit(t reflect.Type) bool {
 	switch t.Kind() {
 	case reflect.Pointer:
-		return detach.IsHandle(t.Elem()) // such as a PID, which is never modified
+		return deepcopy.IsHandle(t.Elem()) // such as a PID, which is never modified
 	case reflect.Slice, reflect.Map, reflect.Interface:
 		return false
 	case reflect.Array:

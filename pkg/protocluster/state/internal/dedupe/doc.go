@@ -9,7 +9,7 @@
 // A store orders the replies by identity. Ordering them by expiry would let inserts only append, which makes requests faster, but
 // every activation and lookup would have to scan the table.
 //
-// Package stored deals with a repeat that arrives while the first request is still in progress.
+// Package persistence deals with a repeat that arrives while the first request is still in progress.
 //
 // The following rules complete docs/reference/messages.md, and package model checks them. A call is "safe to repeat" if it was
 // not delivered, is marked idempotent, or is a request to a kind that deduplicates. Only the calls and messages that use the

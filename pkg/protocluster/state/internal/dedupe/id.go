@@ -6,8 +6,8 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/digest"
 )
 
@@ -33,7 +33,7 @@ func MessageID(ctx context.Context, ownID func(message any) string) string {
 
 	id, virtual := cluster.IdentityOf(handler)
 	if !virtual || handler.Header(grains.Key) == "" {
-		return digest.Of([]byte(handler.System().Internal(bridge.Key{}).DeliveryID(handler)))
+		return digest.Of([]byte(handler.System().Internal(hooks.Key{}).DeliveryID(handler)))
 	}
 	key, alias := KeysOf(handler.Envelope().Meta.Header) // both include the key's principal
 	if alias != "" && len(alias) < len(key) {

@@ -10,8 +10,8 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/digest"
@@ -47,7 +47,7 @@ func (r *KeyedRequest) HandlerContext(ctx actor.Context) actor.Context {
 	r.nested.mu.Lock()
 	defer r.nested.mu.Unlock()
 	r.nested.deadline, _ = ctx.Deadline()
-	return actor.Internal(bridge.Key{}).WithValues(ctx, &callsContext{ctx, &r.nested})
+	return actor.Internal(hooks.Key{}).WithValues(ctx, &callsContext{ctx, &r.nested})
 }
 
 // NoteSend records that a one-way message of the request leaves. Another run would send it again.

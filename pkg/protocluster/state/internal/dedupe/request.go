@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/digest"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
 
 // This file describes a request with an idempotency key, and encodes the row that stores its reply. The caller has chosen the key, or
@@ -22,7 +22,7 @@ import (
 
 // A KeyedRequest is one request with an idempotency key.
 type KeyedRequest struct {
-	client     *storecall.Client
+	client     *storeclient.Client
 	key, alias string       // see KeysOf
 	row        driver.Reply // as it is stored, but without the payload
 
@@ -34,7 +34,7 @@ type KeyedRequest struct {
 }
 
 // NewKeyedRequest describes the request of ctx, which has a key and is addressed to client. It also returns what sort of key that is.
-func NewKeyedRequest(ctx actor.Context, client *storecall.Client, retention time.Duration) (*KeyedRequest, commit.Arrival) {
+func NewKeyedRequest(ctx actor.Context, client *storeclient.Client, retention time.Duration) (*KeyedRequest, commit.Arrival) {
 	r := &KeyedRequest{client: client}
 	arrival := commit.RetriedKey
 	r.key, r.alias = KeysOf(ctx.Envelope().Meta.Header)

@@ -17,7 +17,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/codec"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/journal"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
 
 // A Format is a state.Type or a state.Journal, without its type parameters. It never changes.
@@ -51,7 +51,7 @@ func (f Format) Equals(other Format) bool {
 func (f Format) Read(ctx context.Context, store driver.Store, id cluster.Identity, r *driver.Record) (value any, err error) {
 	defer func() {
 		if v := recover(); v != nil { // in Lift or Apply
-			logs.Panic(storecall.Logger(ctx), "state: reading a stored state panicked", v, "identity", id.String())
+			logs.Panic(storeclient.Logger(ctx), "state: reading a stored state panicked", v, "identity", id.String())
 			err = fmt.Errorf("%w: panic: %v", wire.ErrUnreadable, v)
 		}
 		if err != nil {
@@ -102,7 +102,7 @@ func (f Format) DecodeEvent(stored driver.Value) (any, error) {
 	return f.journal.Events().Read(stored.Type, stored.JSON)
 }
 
-// ReplayTwice is [journal.Journal.ReplayTwice]. The kind must have a journal.
+// ReplayTwice is [recorder.Journal.ReplayTwice]. The kind must have a journal.
 func (f Format) ReplayTwice(events []driver.Value, between func()) (event driver.Value, field string) {
 	return f.journal.ReplayTwice(events, between)
 }

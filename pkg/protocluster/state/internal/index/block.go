@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/index/agreement"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
 
 // This file blocks an index that has a wrong entry, so that its queries and claims fail as if it were being built. The store already
@@ -19,7 +19,7 @@ import (
 var errBlocked = errors.New("its keys have changed, and it is being repaired")
 
 // blocker returns the identity that is stale while ix is blocked. It is part of the stored format.
-func (ix *Index) blocker() string { return storecall.IndexRecordKind + "/" + ix.id.Name }
+func (ix *Index) blocker() string { return storeclient.IndexRecordKind + "/" + ix.id.Name }
 
 // block blocks the index, and starts its repair.
 func (in indexer) block(ctx context.Context) error {

@@ -11,7 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/index/agreement"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
 
 // This file rewrites an index's entries after the code that computes their keys may have changed. A host is a member that hosts
@@ -43,7 +43,7 @@ func (rp *repairer) run(ctx context.Context) {
 	for {
 		began := time.Now()
 		var more bool
-		err := storecall.Once(ctx, reindexTimeout, func(ctx context.Context) (err error) {
+		err := storeclient.Once(ctx, reindexTimeout, func(ctx context.Context) (err error) {
 			more, err = rp.step(ctx)
 			return err
 		})

@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/indexkey"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
 
 // This file spot-checks an index when a member starts, by comparing a few stored entries with the keys that this program computes. A
@@ -63,7 +63,7 @@ func (in indexer) checkSample(ctx context.Context) (correct bool, _ error) {
 	}
 
 	wrong := make([]bool, len(batch))
-	err = storecall.ReadEach(len(batch), func(i int) (err error) {
+	err = storeclient.ReadEach(len(batch), func(i int) (err error) {
 		r := batch[i]
 		wrong[i] = slices.ContainsFunc(entries, func(e driver.IndexEntry) bool {
 			return e.Identity == r.Identity && e.Record.Version == r.Version && !slices.Contains(r.Keys, e.Key)

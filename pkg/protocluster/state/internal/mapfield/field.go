@@ -3,7 +3,7 @@ package mapfield
 import (
 	"reflect"
 
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/deepcopy"
 )
 
 // This file finds the table of a state.Map by reflection. That type is a struct with exactly two fields: an empty array of map[K]*V,
@@ -59,7 +59,7 @@ func (f *Field) in(state any) reflect.Value {
 }
 
 func (f *Field) setTable(state any, t *Table) {
-	detach.Field(f.in(state), tableField).Set(reflect.ValueOf(t))
+	deepcopy.Field(f.in(state), tableField).Set(reflect.ValueOf(t))
 }
 
 // ShareView gives the field in the state to a read-only view of its entries in from. The view returns each value as a load would.

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/detach"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/deepcopy"
 )
 
 // This file converts a table to and from the JSON of the ordinary map with the same entries, and copies it.
@@ -38,8 +38,8 @@ func (t *Table) MarshalJSON() ([]byte, error) {
 	return append(data, '}'), nil
 }
 
-// Detach implements [detach.Detacher]. The copy is an ordinary container. An entry that can't be decoded fails the step, and stays JSON.
-func (t *Table) Detach(copyOf detach.CopyFunc) any {
+// Detach implements [deepcopy.Detacher]. The copy is an ordinary container. An entry that can't be decoded fails the step, and stays JSON.
+func (t *Table) Detach(copyOf deepcopy.CopyFunc) any {
 	copied := NewTable(t.typ)
 	for key := range t.Keys(nil) {
 		value, err := t.peek(t.entries[key])

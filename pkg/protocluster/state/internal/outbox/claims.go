@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter/semaphore"
 )
 
 // This file gets a member's claims for permits decided. A permit is the right to run one call of a limited method, and a claim is granted
@@ -68,7 +68,7 @@ func (mp *memberPermits) decideClaims(ctx context.Context) {
 
 // sendClaims sends one update with the given claims. Unless it fails, it sets the result of each.
 func (mp *memberPermits) sendClaims(ctx context.Context, pending []*permit, via route) error {
-	claims := make([]ledger.Claim, len(pending))
+	claims := make([]semaphore.Claim, len(pending))
 	for i, pm := range pending {
 		claims[i] = pm.Claim
 	}
@@ -86,7 +86,7 @@ func (mp *memberPermits) sendClaims(ctx context.Context, pending []*permit, via 
 		reply = mp.node.System().RequestFuture(leader, n.toProto(mp.name), timeout)
 	default:
 		reply = mp.node.System().NewFuture(0)
-		mp.ledgerWriter.submit(n, func(grants []ledger.Grant, err error) {
+		mp.ledgerWriter.submit(n, func(grants []semaphore.Grant, err error) {
 			if err != nil {
 				reply.Fail(err)
 			} else {
@@ -121,7 +121,7 @@ func (mp *memberPermits) expectedStoreTime() time.Duration {
 
 // stillWanted returns grants without those of the claims that have been given up, so that the ledger can take back their start.
 // The caller must hold memberPermits.mu.
-func stillWanted(grants []ledger.Grant, pending []*permit) []ledger.Grant {
+func stillWanted(grants []semaphore.Grant, pending []*permit) []semaphore.Grant {
 	wanted := slices.Clone(grants)
 	for i := range min(len(wanted), len(pending)) {
 		wanted[i].OK = wanted[i].OK && !pending[i].freed
@@ -130,7 +130,7 @@ func stillWanted(grants []ledger.Grant, pending []*permit) []ledger.Grant {
 }
 
 // applyGrants sets the result of each claim, and returns the IDs of the calls that now hold a permit. The caller must hold mp.mu.
-func (mp *memberPermits) applyGrants(pending []*permit, grants []ledger.Grant) (started []string) {
+func (mp *memberPermits) applyGrants(pending []*permit, grants []semaphore.Grant) (started []string) {
 	for i, pm := range pending {
 		pm.startAt = time.Now().Add(grants[i].Wait)
 		switch {
@@ -150,7 +150,7 @@ func (mp *memberPermits) applyGrants(pending []*permit, grants []ledger.Grant) (
 }
 
 // awaitGrants waits for the reply to an update.
-func (mp *memberPermits) awaitGrants(ctx context.Context, reply *actor.Future) ([]ledger.Grant, error) {
+func (mp *memberPermits) awaitGrants(ctx context.Context, reply *actor.Future) ([]semaphore.Grant, error) {
 	result, err := reply.Wait(ctx)
 	m, _ := result.(*statepb.Grants)
 	return grantsFromProto(m), err

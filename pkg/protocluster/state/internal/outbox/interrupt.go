@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 )
 
 // This file interrupts a running attempt whose call an operator has dropped: it cancels the handler's context, and keeps the
@@ -99,7 +99,7 @@ func (in *Inbox) Interruptible(ctx actor.Context, p *Attempt) actor.Context {
 		s = in.takeScope(ctx)
 		p.interruption.withLock(func(i *interruption) { i.scope = s })
 	}
-	return ctx.System().Internal(bridge.Key{}).WithScope(ctx, s.ctx)
+	return ctx.System().Internal(hooks.Key{}).WithScope(ctx, s.ctx)
 }
 
 // takeScope returns a scope that no attempt is using.
@@ -111,7 +111,7 @@ func (in *Inbox) takeScope(ctx actor.Context) *cancelScope {
 		}
 	}
 	s := new(cancelScope)
-	s.ctx, s.cancel = ctx.System().Internal(bridge.Key{}).NewScope(ctx)
+	s.ctx, s.cancel = ctx.System().Internal(hooks.Key{}).NewScope(ctx)
 	return s
 }
 

@@ -10,14 +10,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/census"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/census"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter/planning"
 )
 
-// This file is the leader's side of a limit. Calls that found no free permit wait in a stored queue. A dispatch.Planner decides
+// This file is the leader's side of a limit. Calls that found no free permit wait in a stored queue. A planning.Planner decides
 // which of them goes next, and the inviter does the I/O: it reads the queue, invites each call's receiver to claim a permit and run
 // the call, and passes the answers back as events.
 
@@ -33,7 +33,7 @@ const (
 	surveyEvery = time.Second
 )
 
-// An inviter carries out the actions of a method's dispatch.Planner. It runs while this member leads and the method has a queue.
+// An inviter carries out the actions of a method's planning.Planner. It runs while this member leads and the method has a queue.
 type inviter struct {
 	*method
 
@@ -44,15 +44,15 @@ type inviter struct {
 	events  []plannerEvent // for run; empty unless active
 	isAsync bool           // an attempt at the method has let its receiver go on with other calls, as grain.Await does
 
-	openInvitations sync.Map // the time of each open invitation, by its *dispatch.Call
+	openInvitations sync.Map // the time of each open invitation, by its *planning.Call
 
 	// Only run uses these.
 	surveyedEpoch uint64 // the view's epoch when the members were last asked what they are running; zero before the first time
 	surveyedAt    time.Time
 }
 
-// A plannerEvent tells a dispatch.Planner something.
-type plannerEvent func(planner *dispatch.Planner, now time.Time)
+// A plannerEvent tells a planning.Planner something.
+type plannerEvent func(planner *planning.Planner, now time.Time)
 
 func newInviter(m *method) *inviter { return &inviter{method: m, wake: make(chan struct{}, 1)} }
 
@@ -80,7 +80,7 @@ func (iv *inviter) handleQueued(m *statepb.Queued) {
 	if iv.isLeader() {
 		iv.start()
 	}
-	iv.sendEvent(func(planner *dispatch.Planner, _ time.Time) {
+	iv.sendEvent(func(planner *planning.Planner, _ time.Time) {
 		for _, ms := range m.GetQueuedMs() {
 			planner.OnQueued(time.UnixMilli(ms))
 		}
@@ -97,7 +97,7 @@ func (iv *inviter) noteAsync() {
 }
 
 // passEvents passes the events to planner.
-func (iv *inviter) passEvents(planner *dispatch.Planner) {
+func (iv *inviter) passEvents(planner *planning.Planner) {
 	iv.mu.Lock()
 	events, isAsync := iv.events, iv.isAsync
 	iv.events = nil
@@ -121,7 +121,7 @@ func (iv *inviter) run(ctx context.Context) {
 
 	iv.ledgerWriter.refresh()
 	saved := iv.loadCheckpoint(ctx)
-	planner := dispatch.NewPlanner(iv.limit, iv.groupOf, saved.LastStart, iv.now())
+	planner := planning.NewPlanner(iv.limit, iv.groupOf, saved.LastStart, iv.now())
 	var (
 		paused   bool
 		pauseErr error // why paused is unknown
@@ -149,17 +149,17 @@ func (iv *inviter) run(ctx context.Context) {
 		action := planner.Next(iv.now(), mustNotInvite)
 		iv.ledgerWriter.setWaiting(paused || planner.HasWaitingCalls())
 		switch a := action.(type) {
-		case dispatch.Read:
+		case planning.Read:
 			iv.readQueue(ctx, planner, a)
-		case dispatch.Invite:
+		case planning.Invite:
 			iv.inviteAll(ctx, a, saved.Resumed, &requests)
-		case dispatch.Probe:
+		case planning.Probe:
 			requests.Go(func() { iv.probe(ctx, a.Call) })
-		case dispatch.Release:
+		case planning.Release:
 			iv.release(ctx, a.Call)
-		case dispatch.Wait:
+		case planning.Wait:
 			iv.waitForEvent(ctx, min(a.Until.Sub(iv.now()), refreshEvery-time.Since(refreshedAt)))
-		case dispatch.Stop:
+		case planning.Stop:
 			iv.reportEmpty()
 			return
 		}
@@ -188,7 +188,7 @@ func (iv *inviter) waitForEvent(ctx context.Context, d time.Duration) {
 
 // surveyIfDue asks the members what they are running, if they have changed or planner depends on that. The first time, it waits a
 // moment for their answers.
-func (iv *inviter) surveyIfDue(ctx context.Context, planner *dispatch.Planner, requests *sync.WaitGroup) {
+func (iv *inviter) surveyIfDue(ctx context.Context, planner *planning.Planner, requests *sync.WaitGroup) {
 	epoch := iv.node.View().Epoch
 	if isCurrent := epoch == iv.surveyedEpoch && !planner.NeedsSurvey(); isCurrent || time.Since(iv.surveyedAt) < surveyEvery {
 		return
@@ -202,7 +202,7 @@ func (iv *inviter) surveyIfDue(ctx context.Context, planner *dispatch.Planner, r
 	requests.Go(func() {
 		defer done()
 		s := iv.collectSurvey(ctx, replies)
-		iv.sendEvent(func(planner *dispatch.Planner, now time.Time) { planner.OnSurvey(now, s) })
+		iv.sendEvent(func(planner *planning.Planner, now time.Time) { planner.OnSurvey(now, s) })
 	})
 	if first {
 		<-firstAnswers.Done()
@@ -210,8 +210,8 @@ func (iv *inviter) surveyIfDue(ctx context.Context, planner *dispatch.Planner, r
 }
 
 // collectSurvey returns the survey that results from the members' replies to a census.
-func (iv *inviter) collectSurvey(ctx context.Context, replies map[string]*actor.Future) dispatch.Survey {
-	s := dispatch.Survey{Running: make(map[string]bool)}
+func (iv *inviter) collectSurvey(ctx context.Context, replies map[string]*actor.Future) planning.Survey {
+	s := planning.Survey{Running: make(map[string]bool)}
 	for _, f := range replies {
 		reply, _ := f.Wait(ctx)
 		m, _ := reply.(*statepb.Attempts)
@@ -235,7 +235,7 @@ func (iv *inviter) isPaused(ctx context.Context) (bool, error) {
 }
 
 // readQueue reads a part of the stored queue, and passes it to planner.
-func (iv *inviter) readQueue(ctx context.Context, planner *dispatch.Planner, r dispatch.Read) {
+func (iv *inviter) readQueue(ctx context.Context, planner *planning.Planner, r planning.Read) {
 	var holds []driver.Hold
 	err := iv.callStore(ctx, func(ctx context.Context) (err error) {
 		holds, err = iv.backend.Store.Queue(ctx, driver.QueueQuery{Kind: iv.kind, Method: iv.name, From: r.From, Limit: r.Limit})
@@ -245,20 +245,20 @@ func (iv *inviter) readQueue(ctx context.Context, planner *dispatch.Planner, r d
 		background.Sleep(ctx, queuePollEvery)
 		return
 	}
-	calls := make([]dispatch.Call, len(holds))
+	calls := make([]planning.Call, len(holds))
 	for i := range holds {
 		h := &holds[i]
-		calls[i] = dispatch.Call{ID: h.ID, Receiver: h.To.Identity, Queued: h.Queued, Wake: h.Wake}
+		calls[i] = planning.Call{ID: h.ID, Receiver: h.To.Identity, Queued: h.Queued, Wake: h.Wake}
 	}
 	planner.OnRead(iv.now(), r, calls)
 }
 
-func (iv *inviter) receiverOf(c dispatch.Call) cluster.Identity {
+func (iv *inviter) receiverOf(c planning.Call) cluster.Identity {
 	return cluster.Identity{Kind: iv.kind, Identity: c.Receiver}
 }
 
 // request sends m to the receiver of c, and waits up to timeout for the answer.
-func (iv *inviter) request(ctx context.Context, c dispatch.Call, m *statepb.Look, timeout time.Duration, opts ...cluster.CallOption,
+func (iv *inviter) request(ctx context.Context, c planning.Call, m *statepb.Look, timeout time.Duration, opts ...cluster.CallOption,
 ) (*statepb.Done, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -266,7 +266,7 @@ func (iv *inviter) request(ctx context.Context, c dispatch.Call, m *statepb.Look
 }
 
 // invitationsFor returns a message for each call of a. The last pause of the method has ended at resumed.
-func (iv *inviter) invitationsFor(a dispatch.Invite, resumed time.Time) (invitations []*statepb.Look) {
+func (iv *inviter) invitationsFor(a planning.Invite, resumed time.Time) (invitations []*statepb.Look) {
 	for i, c := range a.Calls {
 		invitations = append(invitations, &statepb.Look{TurnOf: c.ID, Method: iv.name, WakeMs: c.Wake.UnixMilli(),
 			ResumedMs: max(resumed.UnixMilli(), 0)})
@@ -284,7 +284,7 @@ func (iv *inviter) reportEmpty() {
 }
 
 // inviteAll carries out a in the background.
-func (iv *inviter) inviteAll(ctx context.Context, a dispatch.Invite, resumed time.Time, requests *sync.WaitGroup) {
+func (iv *inviter) inviteAll(ctx context.Context, a planning.Invite, resumed time.Time, requests *sync.WaitGroup) {
 	for i, invitation := range iv.invitationsFor(a, resumed) {
 		requests.Go(func() { iv.invite(ctx, a.Calls[i], invitation) })
 	}
@@ -299,7 +299,7 @@ func (iv *inviter) isWindingDown() bool {
 }
 
 // invite asks the receiver to attempt a call, and reports the result once that has ended or the receiver cannot be reached.
-func (iv *inviter) invite(ctx context.Context, c dispatch.Call, invitation *statepb.Look) {
+func (iv *inviter) invite(ctx context.Context, c planning.Call, invitation *statepb.Look) {
 	iv.openInvitations.Store(&c, time.Now())
 	defer iv.openInvitations.Delete(&c)
 	done, err := iv.request(ctx, c, invitation, inviteTimeout)
@@ -313,31 +313,31 @@ func (iv *inviter) invite(ctx context.Context, c dispatch.Call, invitation *stat
 	}
 	iv.warnIfSilent(ctx, c, err)
 
-	a := dispatch.Answer{
+	a := planning.Answer{
 		NotAttempted: unused || done.GetNoRoom(),
 		StillQueued:  err != nil || done.GetStaysQueued(),
 		NoRoom:       done.GetNoRoom(),
 	}
-	iv.sendEvent(func(planner *dispatch.Planner, now time.Time) { planner.OnAnswer(now, c.ID, a) })
+	iv.sendEvent(func(planner *planning.Planner, now time.Time) { planner.OnAnswer(now, c.ID, a) })
 }
 
 // awaitActive reports when the receiver of an invitation is active. Unlike a message, a lookup doesn't wait in a busy mailbox.
-func (iv *inviter) awaitActive(ctx context.Context, c dispatch.Call) {
+func (iv *inviter) awaitActive(ctx context.Context, c planning.Call) {
 	forgetAddress := *inspect.Of(iv.node).Uncache.Load()
 	forgetAddress(inspect.Identity(iv.receiverOf(c))) // a cached address outlives its activation
 	if _, err := iv.node.Locate(ctx, iv.receiverOf(c)); err == nil {
-		iv.sendEvent(func(planner *dispatch.Planner, _ time.Time) { planner.OnReceiverActive() })
+		iv.sendEvent(func(planner *planning.Planner, _ time.Time) { planner.OnReceiverActive() })
 	}
 }
 
 // probe nudges the receiver of a call, and reports whether it has answered.
-func (iv *inviter) probe(ctx context.Context, c dispatch.Call) {
+func (iv *inviter) probe(ctx context.Context, c planning.Call) {
 	_, err := iv.request(ctx, c, newNudge(iv.receiverOf(c)), inviteTimeout)
 	iv.warnIfSilent(ctx, c, err)
-	iv.sendEvent(func(planner *dispatch.Planner, now time.Time) { planner.OnProbeResult(now, c.ID, err == nil) })
+	iv.sendEvent(func(planner *planning.Planner, now time.Time) { planner.OnProbeResult(now, c.ID, err == nil) })
 }
 
-func (iv *inviter) warnIfSilent(ctx context.Context, c dispatch.Call, err error) {
+func (iv *inviter) warnIfSilent(ctx context.Context, c planning.Call, err error) {
 	if err != nil {
 		iv.warn(ctx, "state: a queued call is delayed because its receiver is not responding",
 			"to", iv.receiverOf(c).String(), "error", err)
@@ -345,7 +345,7 @@ func (iv *inviter) warnIfSilent(ctx context.Context, c dispatch.Call, err error)
 }
 
 // release takes c out of the queue. It joins the back once its receiver reads its inbox.
-func (iv *inviter) release(ctx context.Context, c dispatch.Call) {
+func (iv *inviter) release(ctx context.Context, c planning.Call) {
 	_ = iv.callStore(ctx, func(ctx context.Context) error { // on error, the inviter finds the call again
 		h := driver.Hold{ID: c.ID, Wake: c.Wake}
 		return iv.backend.Store.Release(ctx, h, iv.now().Truncate(time.Millisecond))

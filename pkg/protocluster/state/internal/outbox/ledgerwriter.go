@@ -16,16 +16,16 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter/planning"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter/semaphore"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
 
 // This file stores the ledger of a limited method: the record of how many permits each member holds, where a permit is the right to
 // run one call. Members send updates with their counts and their claims for more permits. The writer applies them by the rules of
-// package ledger, saves the result with a compare-and-swap, and then answers the claims.
+// package semaphore, saves the result with a compare-and-swap, and then answers the claims.
 
 const (
 	// cacheTTL is how long a writer with nothing to save relies on its copy of the ledger. A save checks the version anyway.
@@ -58,20 +58,20 @@ type ledgerWriter struct {
 	callsWaiting bool           // whether the inviter has last said that calls are waiting
 
 	// Only run uses these.
-	ledger         ledger.Ledger
+	ledger         semaphore.Ledger
 	version        uint64
-	verifiedAt     time.Time             // when ledger was last known to be stored; zero if it may be out of date
-	clock          ledger.Clock          // corrects this member's time for the skew of the others
-	unknownMembers ledger.UnknownMembers // those in the ledger that this member's view lacks
-	everStored     bool                  // the store has had the ledger
-	rejections     int                   // see maxRejections
-	inMemoryUntil  time.Time             // until then, the ledger is only in memory
+	verifiedAt     time.Time                // when ledger was last known to be stored; zero if it may be out of date
+	clock          semaphore.Clock          // corrects this member's time for the skew of the others
+	unknownMembers semaphore.UnknownMembers // those in the ledger that this member's view lacks
+	everStored     bool                     // the store has had the ledger
+	rejections     int                      // see maxRejections
+	inMemoryUntil  time.Time                // until then, the ledger is only in memory
 }
 
 // A ledgerChange is either a member's update, or a new value for Ledger.Waiting.
 type ledgerChange struct {
-	update  ledger.Update
-	reply   func([]ledger.Grant, error) // nil unless the update has claims
+	update  semaphore.Update
+	reply   func([]semaphore.Grant, error) // nil unless the update has claims
 	waiting *bool
 }
 
@@ -81,9 +81,9 @@ func newLedgerWriter(m *method) *ledgerWriter {
 
 // receive handles another member's update. It answers one without claims at once, which shows that the link works.
 func (w *ledgerWriter) receive(ctx actor.Context, m *statepb.Places) {
-	var reply func([]ledger.Grant, error)
+	var reply func([]semaphore.Grant, error)
 	if len(m.GetClaims()) > 0 {
-		reply = func(grants []ledger.Grant, err error) {
+		reply = func(grants []semaphore.Grant, err error) {
 			if err != nil {
 				ctx.Respond(err)
 			} else {
@@ -98,7 +98,7 @@ func (w *ledgerWriter) receive(ctx actor.Context, m *statepb.Places) {
 
 // submit passes n to the inviter, and adds its update to the next write. An update with claims, or with n.saveNow set, starts that
 // write. Any other waits for one.
-func (w *ledgerWriter) submit(n permitNotice, reply func([]ledger.Grant, error)) {
+func (w *ledgerWriter) submit(n permitNotice, reply func([]semaphore.Grant, error)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.changes = append(w.changes, ledgerChange{update: n.Update, reply: reply})
@@ -108,7 +108,7 @@ func (w *ledgerWriter) submit(n permitNotice, reply func([]ledger.Grant, error))
 	if n.isAsync {
 		w.inviter.noteAsync()
 	}
-	w.inviter.sendEvent(func(planner *dispatch.Planner, now time.Time) {
+	w.inviter.sendEvent(func(planner *planning.Planner, now time.Time) {
 		planner.OnUpdate(n.Update)
 		for _, id := range n.startedIDs {
 			planner.OnStarted(now, id)
@@ -167,7 +167,7 @@ func (w *ledgerWriter) run(ctx context.Context) {
 }
 
 // informInviter tells the inviter of the ledger and of the calls that have got a permit.
-func (w *ledgerWriter) informInviter(changes []ledgerChange, grants [][]ledger.Grant) {
+func (w *ledgerWriter) informInviter(changes []ledgerChange, grants [][]semaphore.Grant) {
 	l := w.ledger
 	took := w.saveTime()
 
@@ -178,7 +178,7 @@ func (w *ledgerWriter) informInviter(changes []ledgerChange, grants [][]ledger.G
 	}
 
 	w.permits.noteStart(l.LastStart)
-	w.inviter.sendEvent(func(planner *dispatch.Planner, now time.Time) {
+	w.inviter.sendEvent(func(planner *planning.Planner, now time.Time) {
 		planner.OnLedger(l)
 		planner.OnLedgerWrite(took)
 		for i := range changes {
@@ -192,8 +192,8 @@ func (w *ledgerWriter) informInviter(changes []ledgerChange, grants [][]ledger.G
 }
 
 // write applies changes to the stored ledger, and returns the grants for each. It starts over if another writer has come first.
-func (w *ledgerWriter) write(ctx context.Context, changes []ledgerChange) (grants [][]ledger.Grant, err error) {
-	deadline := time.Now().Add(storecall.Timeout)
+func (w *ledgerWriter) write(ctx context.Context, changes []ledgerChange) (grants [][]semaphore.Grant, err error) {
+	deadline := time.Now().Add(storeclient.Timeout)
 	for conflicts := 0; ; {
 		began := time.Now()
 		// A ledger in memory knows of the other members only if it is the leader's.
@@ -220,7 +220,7 @@ func (w *ledgerWriter) write(ctx context.Context, changes []ledgerChange) (grant
 }
 
 // writeOnce applies changes to the writer's copy of the ledger, which it first loads if necessary, and saves the result if it differs.
-func (w *ledgerWriter) writeOnce(ctx context.Context, changes []ledgerChange) ([][]ledger.Grant, error) {
+func (w *ledgerWriter) writeOnce(ctx context.Context, changes []ledgerChange) ([][]semaphore.Grant, error) {
 	inMemory := time.Now().Before(w.inMemoryUntil)
 	if w.verifiedAt.IsZero() && !inMemory {
 		if err := w.load(ctx); err != nil {
@@ -247,9 +247,9 @@ func (w *ledgerWriter) writeOnce(ctx context.Context, changes []ledgerChange) ([
 }
 
 // apply returns the ledger that results from changes and the view.
-func (w *ledgerWriter) apply(changes []ledgerChange, inMemory bool) (next ledger.Ledger, grants [][]ledger.Grant, changed bool) {
+func (w *ledgerWriter) apply(changes []ledgerChange, inMemory bool) (next semaphore.Ledger, grants [][]semaphore.Grant, changed bool) {
 	next = w.ledger.Clone()
-	grants = make([][]ledger.Grant, len(changes))
+	grants = make([][]semaphore.Grant, len(changes))
 	now := w.clock.Stamp(&next, w.now().Round(0))
 	changed = w.freeDeparted(&next)
 	if inMemory && !w.isLeader() {
@@ -270,7 +270,7 @@ func (w *ledgerWriter) apply(changes []ledgerChange, inMemory bool) (next ledger
 }
 
 // freeDeparted deletes the members of l that have left the cluster, and reports whether there were any.
-func (w *ledgerWriter) freeDeparted(l *ledger.Ledger) bool {
+func (w *ledgerWriter) freeDeparted(l *semaphore.Ledger) bool {
 	now := time.Now()
 	hasLease := w.mayServe() // read before the view, which the lease vouches for
 	view := w.node.View()
@@ -285,7 +285,7 @@ func (w *ledgerWriter) freeDeparted(l *ledger.Ledger) bool {
 
 	changed := l.FreeDeparted(view.Epoch, inView)
 	if !hasLease {
-		w.unknownMembers = ledger.UnknownMembers{}
+		w.unknownMembers = semaphore.UnknownMembers{}
 		return changed
 	}
 	return w.unknownMembers.FreeExpired(l, inView, now) || changed
@@ -307,11 +307,11 @@ func (w *ledgerWriter) load(ctx context.Context) error {
 		return err
 	}
 
-	var l ledger.Ledger
+	var l semaphore.Ledger
 	if stored.Version == 0 {
 		l = w.ledger // it has only been in memory, if at all
 	} else if err := json.Unmarshal(stored.State.JSON, &l); err != nil {
-		l = ledger.Ledger{} // it has been edited or erased, and the members will restore their permits
+		l = semaphore.Ledger{} // it has been edited or erased, and the members will restore their permits
 	}
 
 	if !w.everStored && w.limit.Interval() >= minCheckpointInterval {
@@ -327,7 +327,7 @@ func (w *ledgerWriter) load(ctx context.Context) error {
 	return nil
 }
 
-func (w *ledgerWriter) save(ctx context.Context, next ledger.Ledger) error {
+func (w *ledgerWriter) save(ctx context.Context, next semaphore.Ledger) error {
 	data, err := json.Marshal(next)
 	if err != nil {
 		return fmt.Errorf("state: encode the limit's ledger: %w", err)

@@ -5,13 +5,13 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/callstatus"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/dispatch"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter/planning"
 )
 
 // This file is the receiver's side of a limit. A call of a limited method needs a permit to run. If the receiver's claim for one is
@@ -63,7 +63,7 @@ func (in *Inbox) claimPermit(ctx actor.Context, p *Attempt) bool {
 	if m == nil {
 		return false
 	}
-	resume := ctx.System().Internal(bridge.Key{}).Yield(ctx) // other actors may use this worker while the claim blocks
+	resume := ctx.System().Internal(hooks.Key{}).Yield(ctx) // other actors may use this worker while the claim blocks
 	defer resume()
 
 	pm, err := m.permits.claim(p)
@@ -99,9 +99,9 @@ func (in *Inbox) freePermit(p *Attempt) {
 }
 
 // queueCall puts p in its method's queue with the row r. The messages of one page share a write.
-func (in *Inbox) queueCall(p *Attempt, r delivery.Row) {
+func (in *Inbox) queueCall(p *Attempt, r callstatus.Row) {
 	r.Queued = p.call.Row().Queued // if this is zero, saveQueuedCalls sets the time, and so the position
-	mayHaveRunBeforeCrash := p.readAtActivation && p.call.Status == delivery.Ready && in.isSuspect(p)
+	mayHaveRunBeforeCrash := p.readAtActivation && p.call.Status == callstatus.Ready && in.isSuspect(p)
 	if mayHaveRunBeforeCrash && r.Queued.IsZero() {
 		r.Queued = timers.Later(p.Due, p.Wake) // it may have started without joining the queue, and a crash must not cost it its position
 	}
@@ -171,7 +171,7 @@ func (in *Inbox) handleInvitation(ctx actor.Context, invitation *statepb.Look) {
 	}
 
 	if !in.activation.Flush() {
-		answerInvitation(ctx.System(), ctx.Sender(), dispatch.Answer{NotAttempted: true, StillQueued: true})
+		answerInvitation(ctx.System(), ctx.Sender(), planning.Answer{NotAttempted: true, StillQueued: true})
 		return
 	}
 
@@ -184,7 +184,7 @@ func (in *Inbox) handleInvitation(ctx actor.Context, invitation *statepb.Look) {
 		if m != nil {
 			m.permits.cancelClaimAhead(invitation.GetTurnOf())
 		}
-		answerInvitation(ctx.System(), ctx.Sender(), dispatch.Answer{NotAttempted: true, StillQueued: err != nil || !leftQueue})
+		answerInvitation(ctx.System(), ctx.Sender(), planning.Answer{NotAttempted: true, StillQueued: err != nil || !leftQueue})
 		return
 	}
 
@@ -213,11 +213,11 @@ func (in *Inbox) enqueueInvited(ctx actor.Context, h *driver.Hold, pauseEnded ti
 
 	p.invited = true
 	p.dispatcher = ctx.Sender()
-	p.invitationAnswer = dispatch.Answer{NotAttempted: true, StillQueued: true}
+	p.invitationAnswer = planning.Answer{NotAttempted: true, StillQueued: true}
 	p.blocksSuccessor = !p.Delayed
 	in.track(p)
 
-	actor.Internal(bridge.Key{}).HandleNext(ctx, []actor.Envelope{envelope})
+	actor.Internal(hooks.Key{}).HandleNext(ctx, []actor.Envelope{envelope})
 	if p.reply.Completed() { // the mailbox is full
 		in.endAttempt(p)
 		return
@@ -241,7 +241,7 @@ func (in *Inbox) claimAheadForInvitation(invitation *statepb.Look) *method {
 	return m
 }
 
-func answerInvitation(system *actor.System, dispatcher *actor.PID, a dispatch.Answer) {
+func answerInvitation(system *actor.System, dispatcher *actor.PID, a planning.Answer) {
 	done := &statepb.Done{TurnUnused: a.NotAttempted, StaysQueued: a.StillQueued, NoRoom: a.NoRoom}
 	_ = system.TrySend(dispatcher, done) // fails if the request has timed out
 }
@@ -249,7 +249,7 @@ func answerInvitation(system *actor.System, dispatcher *actor.PID, a dispatch.An
 // giveUpIfStashed ends the attempt at p, which won't run again, if it may never leave the stash.
 func (in *Inbox) giveUpIfStashed(p *Attempt) {
 	if p.stashed.Load() && (p.invited || p.permit != nil) {
-		p.invitationAnswer = dispatch.Answer{}
+		p.invitationAnswer = planning.Answer{}
 		in.freePermit(p)
 		in.endAttempt(p)
 	}

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 )
 
@@ -31,7 +31,7 @@ type lostNudge struct {
 
 // nudgeAndRepeatIfLost sends look to id, and has the sweeper repeat it if it is lost.
 func nudgeAndRepeatIfLost(node *cluster.Cluster, id cluster.Identity, look *statepb.Look) {
-	node.System().Internal(bridge.Key{}).OnDone(NudgeWith(node, id, look), func(_ any, err error) {
+	node.System().Internal(hooks.Key{}).OnDone(NudgeWith(node, id, look), func(_ any, err error) {
 		if isUnanswered(err) {
 			reportLost(node, id, sendersOf(look))
 		}

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter/semaphore"
 )
 
 // This file keeps count of the permits that this member holds in one method's limit, where a permit is the right to run one call. The
@@ -46,7 +46,7 @@ type memberPermits struct {
 	methodIsAsync   atomic.Bool // an attempt has let its receiver go on with other calls, as grain.Await does
 
 	mu            sync.Mutex // also held while sending an update, so that they arrive in order
-	holder        ledger.Holder
+	holder        semaphore.Holder
 	held          map[*permit]bool   // invariant: holder counts exactly these
 	claims        []*permit          // for the next update
 	claimedAhead  map[string]*permit // the claims that no attempt has taken yet, by ID
@@ -125,7 +125,7 @@ func runningMean(mean, sample time.Duration) time.Duration {
 }
 
 // newNotice adds this member's ID, view and limit to u. The caller must hold mp.mu.
-func (mp *memberPermits) newNotice(u ledger.Update, started []string) permitNotice {
+func (mp *memberPermits) newNotice(u semaphore.Update, started []string) permitNotice {
 	view := mp.node.View() // read before the ID, so that a member which has just been renamed is not taken to have left
 	u.Member = mp.node.System().ID()
 	u.Limit = mp.limit
@@ -207,7 +207,7 @@ func (mp *memberPermits) repeatReport() {
 	}
 	reply := mp.node.System().RequestFuture(leader, n.toProto(mp.name), leaderTimeout)
 	mp.mu.Unlock()
-	mp.node.System().Internal(bridge.Key{}).OnDone(reply, func(reply any, _ error) { mp.noteReply(reply) })
+	mp.node.System().Internal(hooks.Key{}).OnDone(reply, func(reply any, _ error) { mp.noteReply(reply) })
 }
 
 // noteReply records how the leader has answered. The reply is nil if it has not.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/callstatus"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
 
@@ -36,7 +36,7 @@ func (in *Inbox) HoldBack(p *Attempt) {
 
 	// A call that would have to wait for its method's limit joins that queue now, so that the move doesn't cost it its position.
 	facts.Budget = nil // no retry is made, so none is paid for
-	if decision, row := p.call.Begin(facts, in.client.Now()); decision == delivery.Enqueue {
+	if decision, row := p.call.Begin(facts, in.client.Now()); decision == callstatus.Enqueue {
 		in.queueCall(p, row)
 		in.finish(p, commit.Retry)
 		return

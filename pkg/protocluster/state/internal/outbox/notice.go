@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter/semaphore"
 )
 
 // This file converts the messages about a method's limit to and from their wire format. A member sends a notice of the permits that
@@ -14,7 +14,7 @@ import (
 
 // A permitNotice is a member's update for the ledger, with what else the member tells the leader.
 type permitNotice struct {
-	ledger.Update
+	semaphore.Update
 
 	startedIDs []string // the IDs of the calls that the update newly counts, so that the leader stops keeping room for them
 	isAsync    bool     // the receiver handles other calls while an attempt is waiting, as with grain.Await
@@ -44,20 +44,20 @@ func (n permitNotice) toProto(method string) *statepb.Census {
 func noticeFromProto(m *statepb.Places) permitNotice {
 	n := permitNotice{
 		Member: m.GetMember(), Epoch: m.GetEpoch(), Serial: m.GetSerial(), LastUsedSerial: m.GetUsed(),
-		Permits: make(ledger.PermitCounts), StartedUnqueued: int(m.GetUnqueued()),
-		Limit:      ledger.Limit{InProgress: int(m.GetInProgress()), PerSecond: m.GetPerSecond(), PerGroup: int(m.GetPerGroup())},
+		Permits: make(semaphore.PermitCounts), StartedUnqueued: int(m.GetUnqueued()),
+		Limit:      semaphore.Limit{InProgress: int(m.GetInProgress()), PerSecond: m.GetPerSecond(), PerGroup: int(m.GetPerGroup())},
 		startedIDs: m.GetStarted(), isAsync: m.GetAwaits(), saveNow: m.GetFlush(),
 	}
 	for group, count := range m.GetHeld() {
 		n.Permits[group] = int(count)
 	}
 	for _, c := range m.GetClaims() {
-		n.Claims = append(n.Claims, ledger.Claim{ID: c.GetId(), GroupKey: c.GetKey(), Invited: c.GetInvited()})
+		n.Claims = append(n.Claims, semaphore.Claim{ID: c.GetId(), GroupKey: c.GetKey(), Invited: c.GetInvited()})
 	}
 	return n
 }
 
-func grantsToProto(grants []ledger.Grant) *statepb.Grants {
+func grantsToProto(grants []semaphore.Grant) *statepb.Grants {
 	m := &statepb.Grants{Waits: slices.Repeat([]int64{refusedClaim}, len(grants))}
 	for i, g := range grants {
 		if g.OK {
@@ -67,9 +67,9 @@ func grantsToProto(grants []ledger.Grant) *statepb.Grants {
 	return m
 }
 
-func grantsFromProto(m *statepb.Grants) (grants []ledger.Grant) {
+func grantsFromProto(m *statepb.Grants) (grants []semaphore.Grant) {
 	for _, wait := range m.GetWaits() {
-		grants = append(grants, ledger.Grant{OK: wait > refusedClaim, Wait: time.Duration(max(wait, 0))})
+		grants = append(grants, semaphore.Grant{OK: wait > refusedClaim, Wait: time.Duration(max(wait, 0))})
 	}
 	return grants
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox/ledger"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter/semaphore"
 )
 
 // This file follows one call's permit, the right to run under its method's limit, from the claim until it is freed. Each claim costs
@@ -30,7 +30,7 @@ var errNoRoom = errors.New("state: the limit has no room")
 
 // A permit is a claim to run one call of a limited method, and once that is granted, the right to run it.
 type permit struct {
-	ledger.Claim
+	semaphore.Claim
 
 	owner    *memberPermits
 	deadline time.Time     // see claimTimeout
@@ -61,7 +61,7 @@ func (mp *memberPermits) claimAhead(receiver string, origin callOrigin, ids ...s
 	defer mp.mu.Unlock()
 	for _, id := range ids {
 		if mp.claimedAhead[id] == nil && (invited || !mp.mustQueue()) {
-			mp.claimedAhead[id] = mp.addClaim(ledger.Claim{ID: id, GroupKey: key, Invited: invited})
+			mp.claimedAhead[id] = mp.addClaim(semaphore.Claim{ID: id, GroupKey: key, Invited: invited})
 		}
 	}
 }
@@ -95,7 +95,7 @@ func (mp *memberPermits) claim(p *Attempt) (*permit, error) {
 		pm.freeLocked()
 	}
 	if pm == nil || pm.freed {
-		pm = mp.addClaim(ledger.Claim{ID: p.ID, GroupKey: key, Invited: p.invited})
+		pm = mp.addClaim(semaphore.Claim{ID: p.ID, GroupKey: key, Invited: p.invited})
 	}
 
 	delete(mp.claimedAhead, p.ID)
@@ -133,7 +133,7 @@ func (mp *memberPermits) groupKey(receiver string) string {
 }
 
 // addClaim adds a claim to the next update. The caller must hold mp.mu.
-func (mp *memberPermits) addClaim(c ledger.Claim) *permit {
+func (mp *memberPermits) addClaim(c semaphore.Claim) *permit {
 	timeout := claimTimeout + max(mp.expectedStoreTime(), 2*mp.lastGrantTime)
 	pm := &permit{Claim: c, owner: mp, deadline: time.Now().Add(timeout), decided: make(chan struct{})}
 	if !c.Invited && mp.mustQueue() {

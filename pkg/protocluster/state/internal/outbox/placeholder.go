@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/delivery"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/callstatus"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
@@ -35,9 +35,9 @@ func (p *Attempt) Record(record commit.Record, erases bool, now time.Time) (cons
 	}
 
 	now = now.Truncate(time.Millisecond)
-	placeholder = &driver.Message{ID: OriginalID(p.ID) + delivery.PlaceholderSeparator + rand.Text()[:8],
+	placeholder = &driver.Message{ID: OriginalID(p.ID) + callstatus.PlaceholderSeparator + rand.Text()[:8],
 		From: p.From, To: p.To, Method: p.Method, TraceParent: p.TraceParent,
-		Payload: driver.Payload{Type: delivery.PlaceholderPrefix + messageType(&p.Message), Data: p.Payload.Data},
+		Payload: driver.Payload{Type: callstatus.PlaceholderPrefix + messageType(&p.Message), Data: p.Payload.Data},
 		Due:     now, Wake: now, Delayed: true}
 	if IsScheduled(&p.Message) {
 		placeholder.Due = p.Due // for ScheduledFor
@@ -62,7 +62,7 @@ func (p *Attempt) currentRow() driver.Message {
 
 // messageType returns the type of the message that was posted.
 func messageType(m *driver.Message) string {
-	return strings.TrimPrefix(m.Payload.Type, delivery.PlaceholderPrefix)
+	return strings.TrimPrefix(m.Payload.Type, callstatus.PlaceholderPrefix)
 }
 
 // IsPlaceholder reports whether m stands for a message that has saved some of its changes.
@@ -74,7 +74,7 @@ func isAbandonedPlaceholder(m *driver.Message, now time.Time) bool {
 }
 
 // OriginalID returns the ID with which the message was posted.
-func OriginalID(id string) string { return delivery.OriginalID(id) }
+func OriginalID(id string) string { return callstatus.OriginalID(id) }
 
 // Saved sets p.placeholderSaved if posts, which have just been saved, include the placeholder of p. It does nothing if p is nil.
 func (p *Attempt) Saved(posts []driver.Message) {

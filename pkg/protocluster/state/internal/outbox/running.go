@@ -9,8 +9,8 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/inspect"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
 
 // An operator drops a call by deleting its row, and notifies no grain. Each member therefore checks that the rows of its slow
@@ -88,11 +88,11 @@ func (k *Kind) WatchDrops(ctx context.Context, node *cluster.Cluster, tables ins
 		if len(slow) == 0 {
 			continue
 		}
-		err := storecall.Once(ctx, storecall.Timeout, func(ctx context.Context) error { return interruptDropped(ctx, tables, slow) })
+		err := storeclient.Once(ctx, storeclient.Timeout, func(ctx context.Context) error { return interruptDropped(ctx, tables, slow) })
 		if errors.Is(err, inspect.ErrUnsupported) { // only parked calls can be dropped from such a store
 			return
 		}
-		_ = storecall.Observe(node, err) // on error, the next check retries
+		_ = storeclient.Observe(node, err) // on error, the next check retries
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/statefixture"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/testrig/statefixture"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )

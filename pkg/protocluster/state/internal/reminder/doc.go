@@ -17,8 +17,8 @@
 // Invariants:
 //
 //   - Delivery is at least once. An occurrence keeps its ID through every retry. A handler that makes changes advances or
-//     deletes the row itself, in their transaction (package stored).
-//   - A scheduler reads ahead, so what it sends may have been canceled. The receiver, in package stored, checks the store first.
+//     deletes the row itself, in their transaction (package persistence).
+//   - A scheduler reads ahead, so what it sends may have been canceled. The receiver, in package persistence, checks the store first.
 //   - Setting a reminder gives it a new random serial, and the store ignores a scheduler's update for any other serial. A late
 //     scheduler therefore never overwrites a reminder that its identity has replaced.
 package reminder

@@ -9,21 +9,21 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
 
 // A Source is one of the library's stores, or a type that embeds one.
 type Source interface {
 	// Internal returns the store's scan, or nil if store is another value, such as a wrapper that has inherited this method.
-	Internal(key bridge.Key, store any) Func
+	Internal(key hooks.Key, store any) Func
 }
 
 // Of returns the scan of store's base, or nil if that is not one of the library's stores.
 func Of(store driver.Store) Func {
 	base := store.Base()
 	if source, ok := base.(Source); ok {
-		return source.Internal(bridge.Key{}, base)
+		return source.Internal(hooks.Key{}, base)
 	}
 	return nil
 }

@@ -10,7 +10,7 @@
 //     That handler runs just before the first message that is admitted. If none is, no handler runs. From then on, restarts and
 //     further attempts after a failed start are ordinary ones.
 //
-// A [Gate] decides what is admitted, and package stored does the rest. The package starts no goroutines.
+// A [Gate] decides what is admitted, and package persistence does the rest. The package starts no goroutines.
 package subscriber
 
 import (
@@ -20,10 +20,10 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/subscriptions"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
 
 // ErasedType is the driver.Value.Type of an erased grain's state, whose JSON is nil. It is part of the stored format. Earlier releases
@@ -52,7 +52,7 @@ type retry struct{}
 
 // Admits reports whether the activation should handle the message of ctx now. The argument erasedAt is zero unless the grain is
 // erased, and changes with each erasure.
-func (g *Gate) Admits(ctx actor.Context, client *storecall.Client, erasedAt uint64) bool {
+func (g *Gate) Admits(ctx actor.Context, client *storeclient.Client, erasedAt uint64) bool {
 	if tick, ok := ctx.Message().(*grains.Tick); ok && tick.Timer == (retry{}) {
 		g.retryPending = false
 		g.Release(ctx)
@@ -95,21 +95,21 @@ func (g *Gate) hold(ctx actor.Context) {
 	}
 	if !g.retryPending {
 		g.retryPending = true
-		ctx.System().Internal(bridge.Key{}).SendTick(ctx, retryDelay, &grains.Tick{Timer: retry{}})
+		ctx.System().Internal(hooks.Key{}).SendTick(ctx, retryDelay, &grains.Tick{Timer: retry{}})
 	}
 }
 
 // Release returns the publications that were set aside to the front of the mailbox.
 func (g *Gate) Release(ctx actor.Context) {
 	if len(g.held) > 0 {
-		actor.Internal(bridge.Key{}).HandleNext(ctx, g.held)
+		actor.Internal(hooks.Key{}).HandleNext(ctx, g.held)
 		g.held = nil
 	}
 }
 
 // hasEnded reports whether the subscription of client's grain to topic has ended. It gives the store the time of one attempt.
-func hasEnded(ctx context.Context, client *storecall.Client, topic subscriptions.Mark) (bool, error) {
-	reading, cancel := context.WithTimeout(ctx, storecall.AttemptTimeout)
+func hasEnded(ctx context.Context, client *storeclient.Client, topic subscriptions.Mark) (bool, error) {
+	reading, cancel := context.WithTimeout(ctx, storeclient.AttemptTimeout)
 	defer cancel()
 
 	var status subscriptions.Status

@@ -18,7 +18,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/partition"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
@@ -235,11 +235,11 @@ func TestPost_LearnsOfAStoreThatWasDownAtTheLastSurvey(t *testing.T) {
 		far.down.Store(true)
 		node := c.Add(cluster.WithKinds(counterIn("near", open(t, d))))
 		testkit.Advance(10 * time.Second)
-		require.Empty(t, node.Internal(bridge.Key{}).KnownStores()["far"])
+		require.Empty(t, node.Internal(hooks.Key{}).KnownStores()["far"])
 
 		far.down.Store(false)
 		testkit.Advance(time.Minute)
-		assert.NotEmpty(t, node.Internal(bridge.Key{}).KnownStores()["far"])
+		assert.NotEmpty(t, node.Internal(hooks.Key{}).KnownStores()["far"])
 	})
 }
 

@@ -12,8 +12,8 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/bridge"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit/internal/rig"
@@ -40,7 +40,7 @@ func (r *trial) instrument(n *rig.Node, c *cluster.Config) *cluster.Config {
 	h := &nodeHooks{r, n}
 	return rig.WithProps(c.With(cluster.WithOutgoingFilters(h.call)),
 		actor.WithValue(hooksKey{}, h), actor.WithReceiverMiddleware(h.receive), actor.WithSenderMiddleware(h.send),
-		actor.Internal(bridge.Key{}).WithOuterSenderMiddleware(h.respond), actor.Internal(bridge.Key{}).WithReentry(h.reenter))
+		actor.Internal(hooks.Key{}).WithOuterSenderMiddleware(h.respond), actor.Internal(hooks.Key{}).WithReentry(h.reenter))
 }
 
 func (h *nodeHooks) killed() bool { return h.node.Killed.Load() }
@@ -94,7 +94,7 @@ func orderKey(call *cluster.Call) string {
 // exitIfKilled ends the calling handler if its member has been killed. The handler would
 // otherwise see its call fail and could react, which a dead process cannot.
 func (h *nodeHooks) exitIfKilled() {
-	if h.killed() && h.node.System().Internal(bridge.Key{}).Caller() != nil {
+	if h.killed() && h.node.System().Internal(hooks.Key{}).Caller() != nil {
 		runtime.Goexit()
 	}
 }
@@ -199,7 +199,7 @@ func (h *nodeHooks) respond(next actor.SendFunc) actor.SendFunc {
 func (h *nodeHooks) send(next actor.SendFunc) actor.SendFunc {
 	r, n := h.trial, h.node
 	return func(from actor.Context, to *actor.PID, e actor.Envelope) {
-		if !actor.Internal(bridge.Key{}).IsFuture(to) || isInternal(e.Message) {
+		if !actor.Internal(hooks.Key{}).IsFuture(to) || isInternal(e.Message) {
 			next(from, to, e)
 			return
 		}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/protocluster/workshop/internal/ports"
 	"github.com/protocluster/workshop/internal/servers"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/daemon"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/testrig/testserver/daemon"
 )
 
 // An Agent is a real Consul process that acts as both agent and server. Call its methods

@@ -16,7 +16,7 @@ import (
 
 	"github.com/protocluster/workshop/internal/ports"
 	"github.com/protocluster/workshop/internal/servers"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/daemon"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/testrig/testserver/daemon"
 )
 
 // Config configures [Servers].

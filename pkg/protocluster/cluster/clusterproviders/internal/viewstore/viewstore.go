@@ -11,7 +11,7 @@ import (
 	"syscall"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/sealedview"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
 )
 
 // ErrTooLarge must be wrapped by the error for a request that exceeds a size limit. The members

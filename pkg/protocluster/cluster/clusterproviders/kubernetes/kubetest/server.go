@@ -21,7 +21,7 @@ import (
 	"github.com/protocluster/workshop/internal/ports"
 	"github.com/protocluster/workshop/internal/servers"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/clusterproviders/etcd/etcdtest"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/testserver/daemon"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/testrig/testserver/daemon"
 )
 
 // adminToken is the bearer token of a cluster administrator.

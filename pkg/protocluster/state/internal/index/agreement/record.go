@@ -13,7 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storecall"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
 
 // A Record says which members write the entries of an index, and how far its scan has come.
@@ -37,7 +37,7 @@ type Host struct {
 }
 
 func recordID(id driver.IndexID) cluster.Identity {
-	return cluster.Identity{Kind: storecall.IndexRecordKind, Identity: id.Kind + "/" + id.Name}
+	return cluster.Identity{Kind: storeclient.IndexRecordKind, Identity: id.Kind + "/" + id.Name}
 }
 
 // Load reads the record of the index id.

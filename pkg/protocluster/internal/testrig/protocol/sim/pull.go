@@ -1,0 +1,61 @@
+package sim
+
+import (
+	"slices"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
+)
+
+// pull asks a previous owner to release one identity ahead of its barrier, or answers
+// that the identity is not held.
+type pull struct {
+	view     sealedview.Stamp // the requester's installed view
+	identity int
+	answer   bool
+}
+
+// askFor sends a pull for identity k to each member whose barrier is missing.
+func (c *cluster) askFor(p *process, k int) {
+	owing, mine := p.node.Owing(p.clock.local(c.now), c.placement.ownerOf(k))
+	if !mine {
+		return
+	}
+	for _, id := range owing {
+		if p.host.answers[id]&(1<<k) == 0 {
+			c.net.carry(p, c.procs.byID[id], pull{view: p.host.view.Stamp, identity: k})
+		}
+	}
+}
+
+// pulled handles a pull or its answer. Both are ignored unless the views match.
+func (c *cluster) pulled(p, from *process, m pull) {
+	h, bit := &p.host, identities(1)<<m.identity
+	if h.view == nil || h.view.Stamp != m.view {
+		return
+	}
+	if m.answer {
+		c.trace.add(note{what: notePulled, proc: p.id, from: from.id, number: uint64(m.identity)})
+		h.answers[from.self.ID] |= bit
+		h.pulls |= bit
+		c.activate(p, p.clock.local(c.now))
+		return
+	}
+	if c.plan.lie != HeldPulls {
+		c.released(p, m.identity)
+	}
+	if !p.dead && h.view.Stamp == m.view && (h.held&bit == 0 || c.plan.lie == HeldPulls) {
+		m.answer = true
+		c.net.carry(p, from, m)
+	}
+}
+
+// mayActivate reports whether every previous owner of identity k has sent a barrier or an
+// answer.
+func (c *cluster) mayActivate(p *process, k int) bool {
+	local, h := p.clock.local(c.now), &p.host
+	if h.pulls&(1<<k) == 0 {
+		return p.node.MayActivate(local, c.placement.ownerOf(k))
+	}
+	owing, mine := p.node.Owing(local, c.placement.ownerOf(k))
+	return mine && !slices.ContainsFunc(owing, func(id string) bool { return h.answers[id]&(1<<k) == 0 })
+}

@@ -1,0 +1,254 @@
+package persistence
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/reminder"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
+)
+
+// This file groups finished steps into transactions. A step is one run of a handler or continuation, and its batchEntry holds the
+// changes to save and the replies to send afterward.
+
+// A batch is committed once it has maxBatch steps, or its first step ended maxBatchAge ago. If the
+// actor is too busy to notice, a timer commits the batch after overdueAfter.
+const (
+	maxBatch     = 256
+	maxBatchAge  = 50 * time.Millisecond
+	overdueAfter = 2 * maxBatchAge
+)
+
+// A batch holds the steps that wait for the next commit, and commits them. Without BatchCommits, it has at most one.
+//
+// The actor commits it. If the actor is still busy when the batch is overdue, a timer does, because the
+// running handler may be waiting for one of the batch's callers.
+type batch struct {
+	*activationInfo
+
+	saver   *saver
+	replier *replier
+
+	mu      sync.Mutex
+	entries []*batchEntry // in the order in which their steps ended
+	// The actor reserves the batch from when it begins to finish a step or to commit, until it has added the entry or flushed.
+	// Invariant: at most one of these two fields is set, so a save never overlaps another save or the finishing of a step.
+	reserved    bool
+	timerCommit *actor.Future // not nil while the timer commits, and completes afterward
+
+	// Only the actor uses these.
+	began          time.Time   // when the first entry began to wait; zero after a flush
+	timer          *time.Timer // calls commitOverdue; nil unless the actor has begun other work while entries wait
+	suspendedUntil time.Time   // no entry waits before this time; see stopBatching
+}
+
+var errEarlierSave = fmt.Errorf("%w: an earlier save failed, or the actor stopped", actor.ErrNotDelivered)
+
+// reserve keeps the timer from committing, after waiting for any commit in progress.
+func (b *batch) reserve() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.awaitTimer()
+	b.reserved = true
+}
+
+// awaitTimer waits until the timer is not committing. The caller holds b.mu, which is released during the wait.
+func (b *batch) awaitTimer() {
+	for b.timerCommit != nil {
+		timerCommit := b.timerCommit
+		b.mu.Unlock()
+		_, _ = timerCommit.Wait(context.WithoutCancel(b.actorCtx))
+		b.mu.Lock()
+	}
+}
+
+// add appends e to the batch, which must be reserved. If e may wait, and the batch has something to save and room
+// for more, add ends the reservation and returns true. Otherwise the caller must flush.
+func (b *batch) add(e *batchEntry, mayWait bool) (waits bool) {
+	if e.erase { // an erasure must delete the earlier steps' replies and events, so save those first
+		b.commitWaiting()
+	}
+
+	failure := b.replier.markAwaitingSave(e)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.entries = append(b.entries, e)
+	mustBeLast := e.erase || e.leavesStateUnusable
+	nothingToSave := b.entries[0].empty()
+	switch {
+	case !mayWait, failure != nil, mustBeLast, nothingToSave:
+		return false
+	case len(b.entries) == 1:
+		b.began = time.Now()
+		b.timer = nil // any earlier timer has fired
+	case len(b.entries) >= maxBatch, time.Since(b.began) >= maxBatchAge:
+		return false
+	}
+	b.reserved = false
+	return true
+}
+
+// flush commits the batch and ends the reservation. It reports whether its last step has left the state unusable.
+func (b *batch) flush() (unusable bool) {
+	if b.timer != nil {
+		b.timer.Stop()
+	}
+	b.began = time.Time{}
+	b.timer = nil
+	unusable = b.commitWaiting()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.reserved = false
+	return unusable
+}
+
+// commitWaiting is like flush, but leaves the batch reserved.
+func (b *batch) commitWaiting() (unusable bool) {
+	b.reserve()
+	entries := b.entries // the timer leaves them alone while the batch is reserved
+	b.entries = nil
+	unusable = len(entries) > 0 && entries[len(entries)-1].leavesStateUnusable
+	b.commit(entries)
+	return unusable
+}
+
+// commit saves entries in one transaction, and reports their outcomes.
+func (b *batch) commit(entries []*batchEntry) {
+	if len(entries) == 0 {
+		return
+	}
+
+	last := entries[len(entries)-1]
+	if b.replier.fatalError() != nil && !last.savedEarly {
+		b.replier.reportNotSaved(entries, errEarlierSave)
+		return
+	}
+
+	merged := &last.changes
+	if len(entries) > 1 {
+		merged = new(changes)
+		for _, e := range entries {
+			merged.merge(&e.changes)
+		}
+	}
+
+	err := last.saveErr
+	if !merged.empty() {
+		if !last.savedEarly {
+			err = b.saveAndTime(last.ctx, merged, pacingOf(entries))
+		}
+		if !errors.Is(err, wire.ErrRowLocked) { // a lock makes its own requests late, however short the store's queue is
+			b.reportMissedDeadlines(entries)
+		}
+		b.reportSaveTime(entries, merged, err)
+	}
+
+	switch {
+	case err == nil:
+		b.replier.reportSaved(entries)
+	case errors.Is(err, driver.ErrRefused) && len(entries) > 1: // find the step that is at fault
+		for i := range entries {
+			b.commit(entries[i : i+1])
+		}
+	default:
+		if errors.Is(err, driver.ErrRefused) {
+			b.stopBatching()
+		}
+		if failureOf(err) == commit.MaybeWritten {
+			b.keepInDoubt(entries, err)
+		}
+		b.replier.failAndStop(err)
+		b.replier.reportNotSaved(entries, err)
+	}
+}
+
+// hasEntries reports whether any steps are waiting for a commit.
+func (b *batch) hasEntries() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return len(b.entries) > 0
+}
+
+// lastReminderChange returns the last change that the waiting steps make to the reminder with the given name, if there is one.
+func (b *batch) lastReminderChange(name string) (r reminder.Rows, ok bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.awaitTimer() // the steps that the timer is committing are neither in b.entries nor in the store
+	for _, e := range slices.Backward(b.entries) {
+		if r, ok := e.reminders.Last(name); ok {
+			return r, true
+		}
+	}
+	return reminder.Rows{}, false
+}
+
+// enabled reports whether steps may share a commit now.
+func (b *batch) enabled() bool {
+	suspended := !b.suspendedUntil.IsZero() && time.Now().Before(b.suspendedUntil)
+	return b.batchesCommits && !suspended
+}
+
+// stopBatching makes the identity's next activations save each step separately for a while. It is called when the store has
+// refused a step. The step may be retried and refused again, and each refusal in a batch also wastes the steps that follow it.
+func (b *batch) stopBatching() {
+	const duration = 2 * time.Minute // outlasts the first retries of a posted message
+	until := time.Now().Add(duration)
+	at := b.nodeIdentity()
+	b.unbatchedUntil.Store(at, until)
+	time.AfterFunc(duration, func() { b.unbatchedUntil.CompareAndDelete(at, until) })
+}
+
+// startOverdueTimer starts the timer for the waiting entries, because the actor is about to do other work, which may take any time.
+func (b *batch) startOverdueTimer() {
+	if !b.began.IsZero() && b.timer == nil {
+		b.timer = time.AfterFunc(overdueAfter-time.Since(b.began), b.commitOverdue)
+	}
+}
+
+// commitOverdue commits the batch from the timer's goroutine, unless the actor is about to.
+func (b *batch) commitOverdue() {
+	b.mu.Lock()
+	if b.reserved || b.timerCommit != nil || len(b.entries) == 0 {
+		b.mu.Unlock()
+		return
+	}
+
+	entries := b.entries
+	timerCommit := b.actorCtx.System().NewFuture(0)
+	b.entries = nil
+	b.timerCommit = timerCommit
+	b.mu.Unlock()
+	b.commit(entries)
+	if b.outputGate != nil && b.replier.fatalError() == nil {
+		b.outputGate.ReleaseKept()
+	}
+
+	b.mu.Lock()
+	b.timerCommit = nil
+	b.mu.Unlock()
+	timerCommit.Complete(true)
+}
+
+// pacingOf says how the save of entries waits for an overloaded store. If a step has no caller that could retry it, a failure
+// would lose that step, so the whole save queues for its turn and is retried.
+func pacingOf(entries []*batchEntry) (p storeclient.Pacing) {
+	callerWaits := false
+	for _, e := range entries {
+		own := e.results[0].request // any further results are outputs for other callers
+
+		if p.Turn == nil { // only the first step can have waited for its turn
+			p = own.pacing()
+		}
+		callerWaits = callerWaits || !own.noCallerWaits || len(e.results) > 1
+	}
+	p.CallerWaits = callerWaits && p.Turn != nil
+	return p
+}

@@ -1,0 +1,106 @@
+package persistence
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
+)
+
+// While a save is in doubt, its record is read every rereadEvery. After maxRereads answers, the store is unlikely to apply it.
+const (
+	rereadEvery = 2 * time.Second
+	maxRereads  = 30
+)
+
+// A doubt holds the one-way messages and publications of a save whose outcome is unknown, until a later read of the record shows
+// whether the store has applied it. They can be neither sent nor dropped before: a caller's retry runs the handler again only if it hasn't.
+type doubt struct {
+	from, writer uint64 // those of the driver.Change
+	cause        error
+	sends        []grains.HeldSend
+	published    []grains.Publication
+
+	resolved sync.Once
+	done     atomic.Bool // set by resolved
+}
+
+// resolve sends what d holds if the save is the latest one in stored, and otherwise reports it as lost.
+func (d *doubt) resolve(stored driver.Record) {
+	d.resolved.Do(func() {
+		d.done.Store(true)
+		applied := stored.Version > d.from && stored.Writer == d.writer
+		for _, m := range d.sends {
+			if applied {
+				m.Send()
+			} else {
+				m.Drop(d.cause)
+			}
+		}
+		for _, p := range d.published {
+			if applied {
+				p.Send()
+			} else {
+				p.Lose(d.cause)
+			}
+		}
+	})
+}
+
+// keepInDoubt takes the messages and publications of entries, whose save has failed with cause and may have been applied.
+func (b *batch) keepInDoubt(entries []*batchEntry, cause error) {
+	d := &doubt{from: b.saver.version, writer: b.saver.lastWriter, cause: cause}
+	for _, e := range entries {
+		b.replier.endSends(e.sends, func(m grains.HeldSend) { d.sends = append(d.sends, m) })
+		d.published = append(d.published, e.published...)
+		e.sends, e.published = nil, nil
+	}
+	if len(d.sends) == 0 && len(d.published) == 0 {
+		return
+	}
+
+	k, at := b.Kind, b.nodeIdentity() // so that the task doesn't keep the activation in memory
+	k.doubts.Store(at, d)
+	end := func(stored driver.Record) {
+		d.resolve(stored)
+		k.doubts.CompareAndDelete(at, d)
+	}
+	if !b.client.Node().Internal(hooks.Key{}).Go("save in doubt", func(ctx context.Context) { end(k.reread(ctx, at, d)) }) {
+		end(driver.Record{})
+	}
+}
+
+// resolveDoubt resolves any doubt about the identity's previous activation on this member, before the new one can send or save.
+func (i *activationInfo) resolveDoubt(stored driver.Record) {
+	if d, ok := i.doubts.LoadAndDelete(i.nodeIdentity()); ok {
+		d.(*doubt).resolve(stored)
+	}
+}
+
+// reread returns the record of the identity once its version has changed. It returns the zero Record if it gives up.
+func (k *Kind) reread(ctx context.Context, at nodeIdentity, d *doubt) driver.Record {
+	for answers := 0; answers < maxRereads && background.Sleep(ctx, rereadEvery); {
+		if d.done.Load() {
+			break
+		}
+
+		attempt, cancel := context.WithTimeout(ctx, storeclient.Timeout)
+		stored, err := k.backend.Store.Load(attempt, at.id, actor.Token{})
+		cancel()
+		if err != nil {
+			continue
+		}
+		if stored.Version != d.from {
+			return stored
+		}
+		answers++
+	}
+	return driver.Record{}
+}
