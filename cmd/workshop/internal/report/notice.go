@@ -70,7 +70,7 @@ func partsNotice(term *terminal.Terminal, r *suite.Result) string {
 
 func standInNotice(r *suite.Result) string {
 	parts := terminal.Series(course.Titles(r.StandIns), "and")
-	if n := len(r.StandIns); n > 1 && n == len(r.Exercise.Parts) {
+	if n := len(r.StandIns); n > 1 && n == len(r.Exercise.Parts) && len(r.Exercise.Runs) == 0 {
 		parts = "each part"
 	}
 	return "The reference solution stands in for " + parts + " until yours passes."
