@@ -105,6 +105,8 @@ func failAs(ctx context.Context, how string) error {
 		return status.Error(code, secret)
 	case "not signed in":
 		return status.Error(codes.Unauthenticated, "declined")
+	case "session has expired":
+		return expiredSession{}
 	case "key is refused":
 		return fmt.Errorf("ask the bank: %w", status.Error(codes.Unauthenticated, secret))
 	case "wrapped sentinel":
@@ -115,6 +117,14 @@ func failAs(ctx context.Context, how string) error {
 		return fmt.Errorf("insert: %w", sqlError("57P01"))
 	}
 	return failedQuery(ctx)
+}
+
+// An expiredSession has one text for the log, and another for its caller.
+type expiredSession struct{}
+
+func (expiredSession) Error() string { return secret }
+func (expiredSession) GRPCStatus() *status.Status {
+	return status.New(codes.Unauthenticated, "declined")
 }
 
 // failures lists the arguments of failAs, with the code and the message that the caller gets. The message is "" if it is neutral.
@@ -131,6 +141,7 @@ var failures = []struct{ how, code, message string }{
 	{"DataLoss", "data_loss", ""},
 	{"DeadlineExceeded", "deadline_exceeded", ""},
 	{"not signed in", "unauthenticated", "declined"},
+	{"session has expired", "unauthenticated", "declined"},
 	{"key is refused", "internal", ""},
 	{"bad statement", "unknown", ""},
 	{"database is down", "unavailable", ""},

@@ -127,8 +127,9 @@ func isServerFailure(code codes.Code) bool {
 // wrapsUnauthenticated reports whether the application has wrapped a status with that code. The status is then about the
 // application's credentials for another service, and not about the caller's.
 func wrapsUnauthenticated(err error) bool {
-	s, _ := grpcstatus.Of(err) // its message includes the text of the wrapping errors
-	return s.Code() == codes.Unauthenticated && s.Message() != wire.OriginalStatus(cmp.Or(startFailure(err), err)).Message()
+	s, _ := grpcstatus.Of(err) // if it is wrapped, its message is the whole text, which quotes the original error
+	original := wire.OriginalStatus(cmp.Or(startFailure(err), err))
+	return original.Code() == codes.Unauthenticated && strings.Contains(s.Message(), original.String())
 }
 
 // fromTransport reports whether a gRPC client has created s itself, because it got no answer from a gRPC server. Such a status has the

@@ -51,7 +51,7 @@ type clockState struct {
 	origin    time.Time // what the wall clock would have shown at Clock.began; a jump changes it
 	winner    time.Time // the origin of the clock that has won; zero until a vote has been decided
 	lastJump  time.Time // when the wall clock last jumped, or Clock.began
-	voteIsDue bool      // no vote has ended since that jump
+	voteIsDue bool      // no vote has been decided since that jump
 	status    clockStatus
 	reason    error // why the wall clock is wrong, or why it is undecided, if that is known
 }
@@ -115,14 +115,13 @@ func (c *Clock) awaitsVote(s clockState, now time.Time) bool {
 	return !s.winner.IsZero() && (s.voteIsDue || c.hasJumped(s, now))
 }
 
-// awaitVote returns the state after the vote about a jump, or after the longest time that such a vote takes.
+// awaitVote returns the state after the vote about a jump. That takes as long as the database and the other members are silent.
 func (c *Clock) awaitVote() clockState {
 	select {
 	case c.jumped <- struct{}{}:
 	default:
 	}
 
-	overdue := time.After(2 * askTimeout) // an earlier vote may be in progress
 	for {
 		s, changed := c.state.Load()
 		if !c.awaitsVote(s, time.Now()) {
@@ -131,8 +130,6 @@ func (c *Clock) awaitVote() clockState {
 		select {
 		case <-changed:
 		case <-c.ended:
-			return s
-		case <-overdue:
 			return s
 		}
 	}
@@ -223,8 +220,8 @@ func (c *Clock) holdVote(ctx context.Context, members []roster.Member) {
 	}
 
 	s.origin = c.origin(time.Now())
-	s.voteIsDue = false
 	noWitnessAnswered := len(v.readings) == 0 && len(v.silent) > 0
+	s.voteIsDue = s.voteIsDue && noWitnessAnswered
 	if s.status != clockTrusted && noWitnessAnswered {
 		// A member that has stepped aside returns, since its view may be too old to name a witness.
 		s.status, s.reason = clockUndecided, v.silent[0]

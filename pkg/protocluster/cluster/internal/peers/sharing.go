@@ -238,7 +238,8 @@ func (s *Sharing) Survey(ctx context.Context) grains.StoreIDs {
 		return s.Known()
 	}
 	view := s.Roster.View()
-	if last := s.known.Load(); last.view == view && time.Since(last.ended) < surveyEvery {
+	last := s.known.Load()
+	if last.view == view && time.Since(last.ended) < surveyEvery {
 		return s.Known()
 	}
 
@@ -252,6 +253,11 @@ func (s *Sharing) Survey(ctx context.Context) grains.StoreIDs {
 		}
 		own, _ := s.readIDs(ctx)
 		maps.Copy(ids, own)
+	}
+	for kind, id := range last.ids {
+		if _, answered := ids[kind]; !answered && last.view == view { // the same members still have the same stores
+			ids[kind] = id
+		}
 	}
 	if ctx.Err() == nil {
 		s.known.Store(&survey{view, time.Now(), ids})

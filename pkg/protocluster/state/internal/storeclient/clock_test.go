@@ -2,6 +2,7 @@ package storeclient_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"testing"
@@ -77,11 +78,15 @@ type server struct {
 	driver.Store
 
 	skew atomic.Int64
+	down atomic.Bool // it doesn't tell the time
 }
 
 func (s *server) Base() driver.Store { return s }
 
 func (s *server) ServerTime(context.Context, hooks.Key) (time.Time, error) {
+	if s.down.Load() {
+		return time.Time{}, errors.New("the database is reconnecting")
+	}
 	return time.Now().Add(time.Duration(s.skew.Load())), nil
 }
 

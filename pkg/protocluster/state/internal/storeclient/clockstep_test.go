@@ -241,10 +241,13 @@ func TestClock_TellsTheNewTimeRightAfterASleep(t *testing.T) {
 			}
 			if database, hasClock := s.store.(*server); hasClock {
 				database.skew.Store(int64(day))
+				database.down.Store(true)
+				time.AfterFunc(20*time.Second, func() { database.down.Store(false) })
 			}
 
 			for _, m := range all {
-				assert.WithinDuration(t, time.Now().Add(day), inspect.Of(m.Cluster).Now(), 5*time.Second)
+				now := inspect.Of(m.Cluster).Now()
+				assert.WithinDuration(t, time.Now().Add(day), now, time.Second)
 			}
 		})
 	}

@@ -240,6 +240,10 @@ func TestPost_LearnsOfAStoreThatWasDownAtTheLastSurvey(t *testing.T) {
 		far.down.Store(false)
 		testkit.Advance(time.Minute)
 		assert.NotEmpty(t, node.Internal(hooks.Key{}).KnownStores()["far"])
+
+		far.down.Store(true)
+		testkit.Advance(2 * time.Minute)
+		assert.NotEmpty(t, node.Internal(hooks.Key{}).KnownStores()["far"], "after another outage")
 	})
 }
 
