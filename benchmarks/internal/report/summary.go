@@ -14,21 +14,12 @@ import (
 const summary = `
 {{- define "path"}}{{median . "protocluster" | rate}} | {{median . "net/http + pgx" | rate}}{{end}}
 {{- $remote := "cluster/request/remote/64"}}
-The project template on PostgreSQL, called over HTTP with JSON, a token and an idempotency key, compared with a
-` + "`net/http`" + ` and pgx handler that has the same duties:
-
-| Requests per second, with 64 callers and one member | This library | Plain SQL |
+| Changes per second, over HTTP on PostgreSQL | This library | Plain SQL |
 |---|--:|--:|
-| Change one of 1,000 active grains | {{template "path" "path/change"}} |
-| Read an active grain | {{template "path" "path/read"}} |
-| Change the grains of 25,000 users, some much busier than others | {{template "path" "path/users"}} |
-| The same, with three members on the same cores | {{template "path" "path/users-3"}} |
-| Change an active grain, with 1 caller | {{template "path" "path/1-caller"}} |
-| Make a small change to a state of 50 kB | {{template "path" "path/large"}} |
-| The same, with a ` + "`state.Map`" + ` | {{template "path" "path/map-50kB"}} |
+| 1,000 active grains, 64 callers | {{template "path" "path/change"}} |
+| An active grain, 1 caller | {{template "path" "path/1-caller"}} |
+| 25,000 users, 64 callers, three members | {{template "path" "path/users-3"}} |
 
-Each request [costs more](docs/choosing.md#a-plain-sql-transaction) on several members, so plain SQL is faster on the same cores,
-or about as fast if each member has many callers.
 Without a database, 64 callers make {{median $remote "protocluster" | rate}} requests per second to virtual actors in another process, and
 {{median $remote "protoactor-go" | rate}} with protoactor-go.
 
