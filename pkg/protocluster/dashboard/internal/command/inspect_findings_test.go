@@ -14,7 +14,10 @@ func TestDiagnosis_ReportsADoubleActivation(t *testing.T) {
 	none := new(messageList)
 	in := &inspection{At: time.Now(), hosted: true, Incoming: none, Outgoing: none,
 		incoming: checkedMessages{first: none}, outgoing: checkedMessages{first: none},
-		Activations: []survey.Activation{{Name: "m1", Lives: true, Seen: true}, {Name: "m2", Lives: true, Seen: true}}}
+		Activations: []survey.Activation{
+			{Name: "m1", Lives: true, Seen: true, Detail: new(dashboardpb.Activation)},
+			{Name: "m2", Lives: true, Seen: true, Detail: new(dashboardpb.Activation)},
+		}}
 	in.diagnose(new(survey.SearchResult), new(survey.Sighting), "")
 	assert.Contains(t, in.String(), "! It is active on m1 and m2 at the same time.")
 	assert.NotContains(t, in.String(), "No problem")
