@@ -43,6 +43,8 @@ func TestDeactivate_ReloadsARepairedState(t *testing.T) {
 		}
 		_, err := g.deactivate(0, "user")
 		assert.ErrorContains(t, err, "use the form kind/identity")
+		_, err = g.deactivate(0, "User/ada")
+		assert.ErrorContains(t, err, "No member hosts kind User. Did you mean user?")
 	}, withWriters(store))
 }
 

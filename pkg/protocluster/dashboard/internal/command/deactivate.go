@@ -47,6 +47,9 @@ func (c *Commands) deactivate(ctx context.Context, now *survey.Snapshot, about s
 		return nil, status.Errorf(codes.FailedPrecondition, "%s may be active on a member that is not responding: %s",
 			d.Identity, strings.Join(seen.Unasked, ", "))
 	}
+	if len(d.Members) == 0 && !c.reporter.IsHosted(id.Kind) {
+		return nil, status.Error(codes.NotFound, c.unhosted(id.Kind))
+	}
 	return d, nil
 }
 
