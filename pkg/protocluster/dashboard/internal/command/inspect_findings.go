@@ -80,8 +80,13 @@ func (d *diagnosis) checkActivations(where *survey.SearchResult, seen *survey.Si
 	switch f := d.Failure; {
 	case !d.hosted:
 		d.problem("%s", unhosted)
+	case where.Where != "":
+		d.Findings = append(d.Findings, document.Finding{Problem: f != nil, Text: where.Answer + "."})
+		if d.unreadable != "" {
+			d.problem("It is active, but the member that you asked can't decode all of its stored data: %s", display.Field(d.unreadable))
+		}
 	case (f == nil || f.Times == 0) && d.unreadable != "":
-		d.problem("%s is not active, and can't start: %s", d.Identity, display.Field(d.unreadable))
+		d.problem("%s is not active, and can't start, or can't use an entry of a state.Map: %s", d.Identity, display.Field(d.unreadable))
 	case f != nil && d.readable && seen.Starting == "" && d.At.Sub(f.Last) >= survey.StaleFailure && f.IsLoad():
 		d.note(d.Identity + " is not active; the next message will activate it.")
 		d.fault(false, "Its state could not be loaded, but can be read now: %s", f.Describe(d.At))

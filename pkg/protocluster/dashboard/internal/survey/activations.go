@@ -137,7 +137,7 @@ func newActivationInfo(m Member, system string, a *dashboardpb.Activation, now t
 
 var ends = map[dashboardpb.End]string{ //nolint:gochecknoglobals // Constant table.
 	dashboardpb.End_STOPPED: "stopped",
-	dashboardpb.End_DROPPED: "dropped without saving because its member lost ownership",
+	dashboardpb.End_DROPPED: "dropped because its member lost ownership, or to reload its state",
 	dashboardpb.End_DRAINED: "handed off because its member was leaving",
 	dashboardpb.End_FAILED:  "failed to start",
 }
