@@ -9,6 +9,9 @@ import (
 	"testing"
 )
 
+// announcement is the code for which the presence recipe has only a comment.
+const announcement = "\nif err := announceDeparture(); err != nil { return err }"
+
 // TestStreamReader runs testdata/stream_test.go against the follow function and the presence recipe in the streams guide.
 func TestStreamReader(t *testing.T) {
 	if testing.Short() {
@@ -21,7 +24,7 @@ func TestStreamReader(t *testing.T) {
 	source := readFile(t, "testdata/stream_test.go")
 	for _, f := range parse("streams.md", string(readFile(t, filepath.Join(root, "docs/guides/streams.md")))).fences {
 		if strings.HasPrefix(f.text, "func follow(") || strings.HasPrefix(f.text, "const grace ") {
-			source = append(source, f.text...)
+			source = append(source, strings.Replace(f.text, "// and announce that", announcement, 1)...)
 		}
 	}
 	const dir = "pkg/protocluster/cluster/grain/internal" // as in TestShop
