@@ -57,7 +57,7 @@ type content struct {
 	Exists bool
 	Value  any    // nil unless the entry is decoded
 	JSON   string // empty if Value is set
-	Copy   any    `undo:"-"` // the next Value, if decoding would lose its unstored fields; see ValueRules.CopyIfUnstored
+	Copy   any    // the next Value, if decoding would lose its unstored fields; see ValueRules.CopyIfUnstored
 }
 
 func encoded(data string) content { return content{Exists: data != "", JSON: data} }
