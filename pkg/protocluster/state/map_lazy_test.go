@@ -268,3 +268,31 @@ func TestMap_FailureRestoresAnEntryThatWasNeverDecoded(t *testing.T) {
 		wantStock(s, store, initialStock)
 	})
 }
+
+func TestMap_ContinuationKeepsAPointerIntoAReplacedValue(t *testing.T) {
+	for name, tt := range map[string]struct {
+		from, to int
+		want     string
+	}{
+		"the start of its list":  {0, 2, `["x","changed"]`},
+		"the middle of its list": {1, 2, `["changed"]`},
+		"the end of its list":    {1, 3, `["changed","z"]`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withStock(t, func(s statefixture.Script, store *memory.Store) {
+				s.Do(func(ctx actor.Context) { stockOf(ctx).Products.Get("a").Tags = []string{"x", "y", "z"} })
+				s.Do(func(ctx actor.Context) {
+					tag := &stockOf(ctx).Products.Get("a").Tags[1]
+					later(ctx, func() { *tag = "changed" })
+				})
+				s.Do(func(ctx actor.Context) {
+					products := &stockOf(ctx).Products
+					products.Set("a", &product{Tags: products.Get("a").Tags[tt.from:tt.to]})
+				})
+
+				testkit.Advance(time.Second)
+				wantStock(s, store, `{"Products":{"a":{"Count":0,"Tags":`+tt.want+`},"b":{"Count":2}},"Retired":{}}`)
+			})
+		})
+	}
+}

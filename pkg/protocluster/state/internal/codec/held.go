@@ -1,16 +1,16 @@
 package codec
 
 import (
-	"cmp"
 	"maps"
 	"reflect"
 	"slices"
+	"sort"
 )
 
 // Held describes the memory of a state that pending continuations may have pointers to. UnaliasState changes such memory in place, where
 // it would otherwise replace it with a copy, and so lose a continuation's changes. The zero value holds nothing.
 type Held struct {
-	references []reference // of the state, when the last continuation was registered; sorted by their start
+	spans []memorySpan // of the state, when the last continuation was registered; sorted, and without overlaps
 	// sharedBy has the memory to which several references lead, and the waiting message that has made them. They stay shared until it ends.
 	sharedBy map[memorySpan]any
 }
@@ -21,12 +21,23 @@ func (h *Held) Add(message, v any, mapValues ...*any) {
 		h.sharedBy = map[memorySpan]any{}
 	}
 	_ = withReferences(v, mapValues, func(references []reference) { // such a value can't be saved
-		h.references = append(h.references[:0], references...)
+		for span := range overlappingSpans(references) {
+			if h.sharedBy[span] == nil {
+				h.sharedBy[span] = message
+			}
+		}
+		h.setSpans(references)
 	})
+}
 
-	for span := range overlappingSpans(h.references) {
-		if h.sharedBy[span] == nil {
-			h.sharedBy[span] = message
+// setSpans holds the memory of references, which are sorted by their start.
+func (h *Held) setSpans(references []reference) {
+	h.spans = h.spans[:0]
+	for _, r := range references {
+		if last := len(h.spans) - 1; last >= 0 && r.start < h.spans[last].end {
+			h.spans[last].end = max(h.spans[last].end, r.end)
+		} else {
+			h.spans = append(h.spans, r.memorySpan)
 		}
 	}
 }
@@ -39,15 +50,12 @@ func (h *Held) Release(message any) {
 // IsZero reports whether Add has never been called.
 func (h *Held) IsZero() bool { return h.sharedBy == nil }
 
-// SharesMemoryWith reports whether value, which is a pointer, or one of the references in it leads to where a held reference does.
+// SharesMemoryWith reports whether value, which is a pointer, or one of the references in it leads to memory that is held.
 func (h *Held) SharesMemoryWith(value any) (shares bool) {
-	if len(h.references) == 0 {
+	if len(h.spans) == 0 {
 		return false
 	}
-	isHeld := func(r reference) bool {
-		_, found := slices.BinarySearchFunc(h.references, r, func(a, b reference) int { return cmp.Compare(a.start, b.start) })
-		return found
-	}
+	isHeld := func(r reference) bool { return h.overlaps(r.memorySpan) }
 	_ = withReferences(&value, nil, func(references []reference) { shares = slices.ContainsFunc(references[1:], isHeld) }) // as in Add
 	return shares
 }
@@ -55,5 +63,10 @@ func (h *Held) SharesMemoryWith(value any) (shares bool) {
 // includes reports whether the pointer, slice or map v leads to memory that is held.
 func (h *Held) includes(v reflect.Value) bool {
 	start := spanOf(v).start
-	return slices.ContainsFunc(h.references, func(r reference) bool { return r.start <= start && start < r.end })
+	return h.overlaps(memorySpan{start, start + 1})
+}
+
+func (h *Held) overlaps(s memorySpan) bool {
+	i := sort.Search(len(h.spans), func(i int) bool { return h.spans[i].end > s.start })
+	return i < len(h.spans) && h.spans[i].start < s.end
 }
