@@ -131,6 +131,20 @@ func TestMap_LiftCanGiveEntriesOneValue(t *testing.T) {
 	wantStored(t, store, `{"Name":"","Scores":{"1":11,"2":10}}`, "Scores")
 }
 
+func TestMap_RefusesALiftedValueThatWouldLoadDifferently(t *testing.T) {
+	type attributes struct{ ByName state.Map[string, any] }
+	store := memory.New()
+	require.NoError(t, release(t, store, state.Type[attributes]{}, func(a *attributes) { a.ByName.Set("id", new(any("1"))) }))
+
+	second := state.Type[attributes]{Version: 2, Lift: func(_ int, _ []byte, a *attributes) error {
+		a.ByName.Set("id", new(any(int64(1<<60+1))))
+		return nil
+	}}
+	err := release(t, store, second, func(a *attributes) { a.ByName.Set("name", new(any("ada"))) })
+	require.ErrorContains(t, err, "attributes.ByName[id] would load as a different value")
+	wantStored(t, store, `{"ByName":{"id":"1"}}`, "ByName")
+}
+
 func TestMap_RowsThatWereEditedByHand(t *testing.T) {
 	row := func(key, value string) driver.MapEntry {
 		return driver.MapEntry{Field: "Scores", Key: key, JSON: []byte(value)}

@@ -159,7 +159,11 @@ func (c *Codec) Activate(r driver.Record, onUnreadable mapfield.UnreadableFunc) 
 		r.State.JSON = rest
 	}
 
-	if v, u, err = c.ReadRecord(r); err == nil {
+	v, u, err = c.ReadRecord(r)
+	if err == nil && r.State.Type != c.version { // Track encodes what Lift has made, so no save would check it
+		err = c.checkMapValues(v)
+	}
+	if err == nil {
 		maps, err = c.maps.Track(v, load, onUnreadable)
 	}
 	return v, u, maps, err
