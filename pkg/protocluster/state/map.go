@@ -60,7 +60,7 @@ func (m Map[K, V]) Delete(key K) { m.table.Delete(textOf(key)) }
 func (m Map[K, V]) Len() int { return m.table.Len() }
 
 // Keys returns the keys in order: integers by their value, and other keys by the bytes of their text. The loop may add and delete entries,
-// and doesn't visit the keys that are new to the map.
+// and doesn't visit the keys that it adds.
 func (m Map[K, V]) Keys() iter.Seq[K] {
 	return func(yield func(K) bool) {
 		for key := range m.keysFrom(nil) {

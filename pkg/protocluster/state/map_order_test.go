@@ -95,6 +95,31 @@ func TestMap_LoopMayAddAndDeleteEntries(t *testing.T) {
 	})
 }
 
+func TestMap_LoopSkipsAKeyThatItAddsAgain(t *testing.T) {
+	deleteB := func(ctx actor.Context) {
+		products := stockOf(ctx).Products
+		assert.NotEmpty(t, slices.Collect(products.Keys())) // the map now has its keys sorted
+		products.Delete("b")
+	}
+	loop := func(ctx actor.Context) {
+		products := &stockOf(ctx).Products
+		for key := range products.Keys() {
+			assert.Equal(t, "a", key)
+			products.Set("b", new(product))
+		}
+		assert.Equal(t, []string{"a", "b"}, slices.Collect(products.Keys()))
+	}
+
+	withStock(t, func(s statefixture.Script, _ *memory.Store) {
+		s.Do(deleteB)
+		s.Do(loop)
+		s.Do(func(ctx actor.Context) {
+			deleteB(ctx)
+			loop(ctx)
+		})
+	})
+}
+
 func TestMap_PageCostsTheSameInALargerMap(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes several seconds")

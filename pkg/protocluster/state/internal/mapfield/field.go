@@ -66,7 +66,8 @@ func (f *Field) setTable(state any, t *Table) {
 func (f *Field) ShareView(from, to any) {
 	t := f.Table(from)
 	if t != nil {
-		f.setTable(to, &Table{typ: t.typ, entries: t.entries, length: t.length, isView: true, field: f, order: t.order})
+		f.setTable(to, &Table{typ: t.typ, entries: t.entries, length: t.length, additions: t.additions,
+			isView: true, field: f, order: t.order})
 	}
 }
 

@@ -33,13 +33,15 @@ func (t *Table) Keys(first *string) iter.Seq[string] {
 			return keys[i:]
 		}
 
+		additions := t.additions
 		next, other := t.sortedKeys()
 		next, other = from(next), from(other)
 		for len(next)+len(other) > 0 {
 			if len(next) == 0 || len(other) > 0 && compare(other[0], next[0]) < 0 {
 				next, other = other, next
 			}
-			if t.has(next[0]) && !yield(next[0]) {
+			key := next[0]
+			if t.has(key) && t.entries[key].addition <= additions && !yield(key) {
 				return
 			}
 			next = next[1:]

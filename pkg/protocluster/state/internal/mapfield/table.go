@@ -18,6 +18,8 @@ type Table struct {
 	entries map[string]*entry // includes those that are deleted but still open
 	length  int               // the number of entries that exist
 
+	additions int // how often Set has added a key
+
 	unknownFieldErr error // names a field that the values lack, and that Decode has skipped
 
 	isMarker bool   // the table stands for entries that are in rows; see WithMarkers
@@ -47,6 +49,7 @@ type entry struct {
 	viewed   any // the decoded value that views share, or nil
 	lastLent any // keeps the value of the entry's latest loan from being collected
 	replaced int // how often the value has been replaced or deleted, which ends its loans
+	addition int // Table.additions when Set last added the key; a loop that began earlier skips it
 
 	isOpen       bool // it is in Table.open
 	isNormalized bool // accepted is what this release encodes, which the stored JSON need not be
@@ -218,6 +221,8 @@ func (t *Table) Set(key string, value any) {
 
 	if !e.Exists {
 		t.length++
+		t.additions++
+		e.addition = t.additions
 	}
 	t.replace(e, content{Exists: true, Value: value})
 }
