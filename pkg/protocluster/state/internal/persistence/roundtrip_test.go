@@ -144,5 +144,5 @@ func TestKeep_RejectsLossyLower(t *testing.T) {
 	_, err := runOnce(t, store, both, int64(700))
 	require.NoError(t, err)
 	_, err = runOnce(t, store, both, int64(750))
-	require.ErrorContains(t, err, "Lift does not restore stored_test.Price.Amount")
+	require.ErrorContains(t, err, "Lift does not restore persistence_test.Price.Amount")
 }

@@ -135,7 +135,7 @@ func TestKeep_LowerReturnsNothing(t *testing.T) {
 		"nothing, typed":    func(*Price) any { return (*Price)(nil) },
 	} {
 		_, err = runOnce(t, store, state.Type[Price]{Version: 2, Lift: euros, Lower: lower}, int64(700))
-		require.ErrorContains(t, err, "the result of Lower for stored_test.Price", want)
+		require.ErrorContains(t, err, "the result of Lower for persistence_test.Price", want)
 		amount, err := runOnce(t, store, state.Type[Price]{}, "how much?")
 		require.NoError(t, err)
 		assert.EqualValues(t, 5, amount, want)
