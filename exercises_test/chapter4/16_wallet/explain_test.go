@@ -58,8 +58,9 @@ func (w *world) whyLost() (f story.Failure, found bool) {
 		case a.unsaved == neverSaved && w.looksLikeRetry(a):
 			f = story.Failure{
 				Misconception: "similar-ids-are-the-same",
-				Lesson: fmt.Sprintf("Your wallet saves other deposits, and this was the first time that it got %s. Check whether it mistook "+
-					"%[1]s for a retry: only exactly the same ID is one, and IDs come in no order.", a.ID),
+				Lesson: fmt.Sprintf("Your wallet saves other deposits, but didn't save %s even the first time. Check whether it mistook "+
+					"%[1]s for a retry: only exactly the same ID is one. IDs can contain any character, and come in no order.",
+					showID(a.ID)),
 			}
 		case a.unsaved == neverSaved:
 			f.Lesson = "A member's memory ends with the member. An acknowledgment promises that the deposit outlives it."
@@ -71,7 +72,7 @@ func (w *world) whyLost() (f story.Failure, found bool) {
 				Lesson:        "The client stops retrying once a deposit is acknowledged, so return nil only if this very deposit is in the store.",
 			}
 		}
-		f.Happened = fmt.Sprintf("%s acknowledged %s %s.", a.node.name, a.ID, a.unsaved)
+		f.Happened = fmt.Sprintf("%s acknowledged %s %s.", a.node.name, showID(a.ID), a.unsaved)
 		return f, true
 	}
 	for _, a := range w.attempts {
@@ -105,11 +106,12 @@ func (w *world) whyLost() (f story.Failure, found bool) {
 	}, true
 }
 
-// looksLikeRetry reports whether a was the first attempt at its deposit, and got the same balance as an earlier
-// deposit that was saved.
+// looksLikeRetry reports whether the first attempt at a's deposit succeeded without a Save, and got the same balance as an earlier
+// deposit that was saved. Its reply may have been lost.
 func (w *world) looksLikeRetry(a *attempt) bool {
-	return w.attemptsAt(a.ID)[0] == a &&
-		slices.ContainsFunc(w.attempts[:a.call-1], func(other *attempt) bool { return other.written > 0 && other.balance == a.balance })
+	first := w.attemptsAt(a.ID)[0]
+	hasSameBalance := func(other *attempt) bool { return other.written > 0 && other.balance == first.balance }
+	return first.err == nil && first.saves == 0 && slices.ContainsFunc(w.attempts[:first.call-1], hasSameBalance)
 }
 
 // highlight makes the steps of o the key steps of the trace, and ends the report's table with them.
@@ -135,7 +137,7 @@ func (w *world) whyTorn() (story.Failure, bool) {
 			return story.Failure{
 				Misconception: "the-id-is-saved-first",
 				Happened: fmt.Sprintf("%s was interrupted after a save for %s, and %s acknowledged the retry without saving it.",
-					a.node.name, a.ID, retry.node.name),
+					a.node.name, showID(a.ID), retry.node.name),
 				Lesson: "The first save was enough to make the retry look like a duplicate, but not to put the money in the balance.",
 			}, true
 		}
@@ -209,7 +211,7 @@ func (w *world) whyDoubled(excess int64) (story.Failure, bool) {
 					"that already had it. A check for a duplicate holds only for the state that was checked.",
 			}
 		}
-		f.Happened = fmt.Sprintf("%s was saved by %s, and then saved again by %s.", a.ID, saved[0].node.name, saved[1].node.name)
+		f.Happened = fmt.Sprintf("%s was saved by %s, and then saved again by %s.", showID(a.ID), saved[0].node.name, saved[1].node.name)
 		for i, e := range w.entries {
 			if call := e.event.Call; e.event.Lane == "client" && (call == saved[0].call || call == saved[1].call) {
 				w.entries[i].event.Step, w.entries[i].event.Again = 1, call == saved[1].call
@@ -244,7 +246,7 @@ func (w *world) whyMisreported() story.Failure {
 	return story.Failure{
 		Misconception: "a-duplicate-needs-no-balance",
 		Happened: fmt.Sprintf("The money is safe, but %s answered %s with a balance of %d, which the wallet never had after that deposit.",
-			a.node.name, a.ID, a.balance),
+			a.node.name, showID(a.ID), a.balance),
 		Lesson: "The client may never have seen the first reply, so it relies on the reply to its retry. " +
 			"Return the current balance, or the one in the first reply.",
 		Otherwise: "Deposit must return a balance that includes the deposit, and all that were acknowledged before it was sent.",
@@ -254,10 +256,15 @@ func (w *world) whyMisreported() story.Failure {
 // whyRefused returns the failure for a deposit whose last attempt a has failed.
 func (w *world) whyRefused(a *attempt) story.Failure {
 	f := story.Failure{
-		Happened:  fmt.Sprintf("%s failed %d times in a row, the last time without any fault.", a.ID, maxAttempts),
+		Happened:  fmt.Sprintf("%s failed %d times in a row, the last time without any fault.", showID(a.ID), maxAttempts),
 		Got:       a.err,
 		Want:      "an acknowledgment",
 		Otherwise: "Once the faults are over, every deposit must be acknowledged, even one that is already in the balance.",
+	}
+	if a.Amount == 0 && !w.disturbed && w.total > 0 {
+		f.Misconception = "every-deposit-adds-money"
+		f.Lesson = "Your wallet acknowledges other deposits, but not one of 0, which is valid too. " + w.rejection()
+		return f
 	}
 	if !errors.Is(a.err, wallet.ErrRejected) {
 		return f.If(false)
@@ -273,7 +280,7 @@ func (w *world) whyRefused(a *attempt) story.Failure {
 
 // whyStuck returns the failure for an attempt that doesn't return.
 func (w *world) whyStuck(a *attempt) story.Failure {
-	f := story.Failure{Happened: fmt.Sprintf("On %s, %s had not returned after %v.", a.node.name, a.ID, patience)}
+	f := story.Failure{Happened: fmt.Sprintf("On %s, %s had not returned after %v.", a.node.name, showID(a.ID), patience)}
 	if rejection := w.rejection(); rejection != "" {
 		f.Lesson = rejection + " Repeating a rejected Save changes nothing. Return the error, or start over from Load."
 	}

@@ -9,6 +9,7 @@ import (
 	"os"
 	"strings"
 	"syscall"
+	"testing"
 	"time"
 
 	wallet "github.com/protocluster/workshop/chapters/chapter4/16_wallet"
@@ -40,6 +41,19 @@ func withEachError(scenarios []func(*world)) (all []func(*world)) {
 		}
 	}
 	return all
+}
+
+// zeroAmount is a search for a wallet that takes other deposits but not one of 0, with which every audit reads the balance.
+func zeroAmount(t *testing.T) *world {
+	t.Helper()
+	w := simulate(t, func(w *world) {
+		w.deposit(d1)
+		w.deposit(wallet.Deposit{ID: "d2", Amount: 0})
+	})
+	if w.failure == nil || w.total == 0 {
+		return nil
+	}
+	return w
 }
 
 // largeAmounts makes deposits that fit neither an int32 nor a float64.

@@ -44,7 +44,7 @@ func (w *world) loseReply(a *attempt) {
 	w.wait(a)
 	e := story.Message(a.node.name, "client", "reply")
 	e.Lost, e.Call, w.disturbed = true, a.call, true
-	w.note(e, fmt.Sprintf("the reply to %s is lost", a.ID))
+	w.note(e, fmt.Sprintf("the reply to %s is lost", showID(a.ID)))
 	story.Advance(time.Second)
 }
 

@@ -2,7 +2,9 @@ package wallet_test
 
 import (
 	"errors"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -76,6 +78,17 @@ func accepts(stored, next []byte) bool {
 	a, _ := decode(stored)
 	b, _ := decode(next)
 	return wallet.Accept(a, b)
+}
+
+// plainID matches the IDs of the ordinary scenarios.
+var plainID = regexp.MustCompile(`^([a-z]\d+|audit)$`)
+
+// showID quotes an unusual ID, so that similar ones look different.
+func showID(id string) string {
+	if plainID.MatchString(id) {
+		return id
+	}
+	return strconv.QuoteToASCII(id)
 }
 
 // show formats a stored state like a Go value, and shortens a long one.

@@ -17,7 +17,8 @@ func TestRound1_CrashLosesNothing(t *testing.T) {
 		w.crash(w.owner, "")                            // n1 loses its memory, and n2 takes over
 		w.audit()                                       // the balance on n2 must be 30
 	}
-	play(t, "An acknowledged deposit is still there after a crash.", each(crash), each(round1()...), each(anyError()...), each(largeAmounts))
+	play(t, "An acknowledged deposit is still there after a crash.",
+		zeroAmount, each(crash), each(round1()...), each(anyError()...), each(largeAmounts))
 }
 
 // The reply to a deposit of 20 is lost, so the client sends it again. A balance of 10 must become 30, not 50.

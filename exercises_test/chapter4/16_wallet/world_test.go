@@ -203,7 +203,7 @@ func (w *world) send(d wallet.Deposit, trap func(point) bool) *attempt {
 	if w.failure != nil {
 		return a
 	}
-	e := story.Message("client", n.name, fmt.Sprintf("%s +%d", d.ID, d.Amount))
+	e := story.Message("client", n.name, fmt.Sprintf("%s +%d", showID(d.ID), d.Amount))
 	if _, again := w.least[d.ID]; again {
 		e.Text += " again"
 	} else {
@@ -258,10 +258,10 @@ func (w *world) receive(a *attempt) bool {
 	e := story.Reply(a.node.name, "client", fmt.Sprint("ok, balance ", a.balance), a.err)
 	e.Call = a.call
 	if a.err != nil {
-		w.note(e, fmt.Sprintf("%s fails %s: %v", a.node.name, a.ID, a.err))
+		w.note(e, fmt.Sprintf("%s fails %s: %v", a.node.name, showID(a.ID), a.err))
 		return false
 	}
-	w.note(e, fmt.Sprintf("%s acknowledges %s: balance %d", a.node.name, a.ID, a.balance))
+	w.note(e, fmt.Sprintf("%s acknowledges %s: balance %d", a.node.name, showID(a.ID), a.balance))
 	if !w.acknowledged[a.ID] {
 		w.acknowledged[a.ID], w.total = true, w.total+a.Amount
 	}
@@ -286,7 +286,7 @@ func (w *world) deposit(d wallet.Deposit) int64 {
 		w.fail(w.whyRefused(a))
 	case !w.disturbed && a.balance != w.total:
 		w.fail(story.Failure{
-			Happened: fmt.Sprintf("Without any fault, the reply to %s had the wrong balance.", d.ID), Got: a.balance, Want: w.total,
+			Happened: fmt.Sprintf("Without any fault, the reply to %s had the wrong balance.", showID(d.ID)), Got: a.balance, Want: w.total,
 			Lesson: "Deposit must return the balance with the new deposit in it. Deposits with different IDs all count.",
 		})
 	}

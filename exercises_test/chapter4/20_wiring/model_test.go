@@ -41,7 +41,8 @@ func TestMember_FollowsAllRules(t *testing.T) {
 }
 
 func TestCall_HasNoLimitOfItsOwn(t *testing.T) {
-	advice := story.Failure{Lesson: "Only ctx limits how often and for how long a call tries."}
+	advice := story.Failure{Lesson: "A call must keep trying until ctx is done, and no pause may grow beyond a second. " +
+		"Check for a limit on the attempts or the time, and for a backoff without a maximum."}
 	story.Script(t, "A call outlasts any number of refusals, and any wait for its reply.", advice, func(play *story.Play) {
 		p := playPuppet(play)
 		c := p.call(0)

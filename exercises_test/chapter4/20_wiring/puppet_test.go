@@ -181,6 +181,10 @@ func (p *puppet) beginLookup(id cluster.Identity) (*call, error) {
 	if pause := time.Since(c.lastAt); c.shouldRetry() && pause < shortestPause && c.ctx.Err() == nil {
 		f := hasty
 		f.Got, f.Want = pause, "a pause of 10ms to 1s"
+		if c.took >= shortestPause {
+			f.Lesson = "A whole pause must follow even a slow attempt. If you use a ticker, or start a timer before the attempt, " +
+				"it has fired by then."
+		}
 		p.fail(f, "%s tried again too soon after %s.", c, c.last)
 	}
 	if pause := time.Since(p.since[c]); p.view == hosted && pause > longestPause {
@@ -449,8 +453,9 @@ var sluggish = story.Failure{
 var patient = story.Failure{
 	Misconception: "a-host-will-come",
 	Want:          "an error that wraps ErrUnknownKind", Got: "more attempts",
-	Lesson: "A mistyped kind never gets a host, so its caller would wait for its whole timeout. Ask Hosts in every attempt.",
-	Read:   "one-attempt",
+	Lesson: "Only the epoch 0 is a reason to wait for a host. In any later view without one, even an empty view or during a retry, " +
+		"return ErrUnknownKind. A mistyped kind would otherwise wait for its whole timeout.",
+	Read: "one-attempt",
 }
 
 // settle waits until the learner's code is blocked, and ends the test if it has broken a rule. It calls check with p.mu held.

@@ -56,10 +56,11 @@ type call struct {
 
 	last       step
 	lastAt     time.Time
-	cause      error        // of the last step, if it failed
-	answer     string       // the actor's reply, once Send has returned it
-	steps      map[step]int // how often it has taken each
-	mustNotice bool         // Send has returned on the goroutine of Call, so its reply counts even if ctx is done
+	took       time.Duration // from the step before the last until lastAt
+	cause      error         // of the last step, if it failed
+	answer     string        // the actor's reply, once Send has returned it
+	steps      map[step]int  // how often it has taken each
+	mustNotice bool          // Send has returned on the goroutine of Call, so its reply counts even if ctx is done
 	returned   bool
 	err        error // that Call returned
 }
@@ -68,6 +69,7 @@ func (c *call) String() string { return fmt.Sprintf("The call to %s", c.id) }
 
 func (c *call) take(s step, cause error) {
 	c.last = s
+	c.took = time.Since(c.lastAt)
 	c.lastAt = time.Now()
 	c.cause = cause
 	c.steps[s]++
@@ -224,7 +226,10 @@ func (r *referee) checkResult(c *call, view hosting, reply string, err error) {
 	case c.last == replied && !gaveUpAsReplyArrived:
 		if err != nil || reply != c.answer {
 			f := story.Failure{Got: result(reply, err), Want: result(c.answer, nil), Read: "when-to-retry"}
-			r.fail(f, "%s did not return the actor's reply.", c)
+			f.Misconception = "a-reply-can-be-too-late"
+			f.Lesson = "The actor has handled the message, so return its reply even if ctx is done by now."
+			f.Otherwise = "A Reply without a Refusal means that the actor has handled the message. Return its Message unchanged."
+			r.fail(f.If(err != nil && c.ctx.Err() != nil), "%s did not return the actor's reply.", c)
 		}
 	case err == nil:
 		r.fail(story.Failure{
@@ -240,19 +245,38 @@ func (r *referee) checkResult(c *call, view hosting, reply string, err error) {
 		r.checkUnknownKind(c, view)
 	case c.ctx.Err() == nil:
 		r.failToRetry(c, view)
-	case errors.Is(err, actor.ErrUnknownOutcome) && errors.Is(c.cause, actor.ErrUnknownOutcome):
-		r.fail(story.Failure{
-			Got: err, Want: "an error that doesn't wrap actor.ErrUnknownOutcome",
-			Lesson: "The outcome of the lookup is unknown, but the message was never sent. Keep only the text of Locate's error, as refuse does.",
-			Read:   "when-to-retry",
-		}, "%s gave up after %s, and reported an unknown outcome.", c, c.last)
-	case !errors.Is(err, c.ctx.Err()) || !errors.Is(err, actor.ErrNotDelivered) || errors.Is(err, actor.ErrUnknownOutcome):
-		r.fail(story.Failure{
-			Misconception: "a-timeout-says-enough",
-			Got:           err, Want: "an error that wraps ctx.Err() and actor.ErrNotDelivered, but not actor.ErrUnknownOutcome",
-			Lesson: "The caller needs to know both why the call ended and that it is safe to repeat. Use %w for each error.",
-			Read:   "pausing-and-giving-up",
-		}, "%s gave up before its message could reach the actor, but its error doesn't show that.", c)
+	default:
+		r.checkGivingUp(c)
+	}
+}
+
+// checkGivingUp checks the error of a call whose context was done before its message could reach the actor.
+func (r *referee) checkGivingUp(c *call) {
+	f := story.Failure{
+		Got: c.err, Want: "an error that wraps ctx.Err() and actor.ErrNotDelivered, but not actor.ErrUnknownOutcome",
+		Read: "pausing-and-giving-up",
+	}
+	isInDoubt := errors.Is(c.err, actor.ErrUnknownOutcome)
+
+	switch {
+	case isInDoubt && errors.Is(c.cause, actor.ErrUnknownOutcome):
+		f.Want, f.Read = "an error that doesn't wrap actor.ErrUnknownOutcome", "when-to-retry"
+		f.Lesson = "The outcome of the lookup is unknown, but the message was never sent. Keep only the text of Locate's error, as refuse does."
+		r.fail(f, "%s gave up after %s, and reported an unknown outcome.", c, c.last)
+	case isInDoubt:
+		f.Misconception = "a-timeout-is-always-in-doubt"
+		f.Lesson = "Only the error of Send can make an outcome unknown. A message that was not delivered stays so when ctx is done."
+		r.fail(f, "%s reported an unknown outcome after %s.", c, c.last)
+	case !errors.Is(c.err, actor.ErrNotDelivered):
+		f.Misconception = "a-timeout-says-enough"
+		f.Lesson = "The caller needs to know both why the call ended and that it is safe to repeat. Use %w for each error."
+		r.fail(f, "%s gave up before its message could reach the actor, but its error doesn't wrap ErrNotDelivered.", c)
+	case !errors.Is(c.err, c.ctx.Err()):
+		f.Lesson = "The caller needs to know why the call ended. Wrap ctx.Err() itself, with %w."
+		if errors.Is(c.err, context.Cause(c.ctx)) {
+			f.Lesson = "context.Cause(ctx) can be any error that the caller chose. Wrap ctx.Err() itself."
+		}
+		r.fail(f, "%s gave up, but its error doesn't wrap ctx.Err(), which is %q.", c, c.ctx.Err())
 	}
 }
 

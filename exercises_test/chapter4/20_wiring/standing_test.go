@@ -184,6 +184,8 @@ func (p *puppet) try(t trial) {
 		p.note("the error is: %s", describeError(t.reason))
 	case t.isLeaving:
 		p.note("Owner returns this member's ID, although Self is leaving")
+	case t.startErr != nil:
+		p.note("the actor will fail to start: %s", describeError(t.startErr))
 	case t.takes > 0:
 		p.note("the actor needs %v", t.takes)
 	}
@@ -234,6 +236,7 @@ func (p *puppet) checkAdmitted(t *trial) {
 		p.fail(f, "%s rejected %s, although this member is the owner, has a lease and is admitted by the gate.", t.method, t.id)
 	case t.method == check:
 	case t.runs != 1:
+		f.Lesson = "Once the check has passed, call the function once and return its result, even an error. Only Call retries."
 		p.fail(f, "%s called its function %d times instead of once.", t.method, t.runs)
 	case t.wasHeld:
 		f.Lesson = "Hold keeps out the heartbeats and every other actor. Use Check, which has unlocked by the time it returns."
