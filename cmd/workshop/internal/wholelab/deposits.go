@@ -145,6 +145,11 @@ func (book *ledger) noteAccepted(id string) {
 	}
 }
 
+// awaitsReplyToSave reports whether a wallet has accepted a deposit that is not yet acknowledged.
+func (book *ledger) awaitsReplyToSave() bool {
+	return slices.ContainsFunc(book.open, func(d *deposit) bool { return d.accepted > 0 })
+}
+
 // abandon makes Ada retry the attempts of a member that has been killed.
 func (book *ledger) abandon(member string) {
 	for _, d := range book.open {

@@ -179,8 +179,12 @@ func (l *Live) noteFault(row *Row, e wholewire.Event) {
 		row.State, row.View, row.Waiting = Killed, nil, 0 // its calls have died with it
 		l.ledger.abandon(e.Member)
 		l.isActive = l.isActive && e.Member != l.answer.Member
-		l.Tell(e.At, "You kill %s after a save, but before the reply. New calls are not delivered, so Wiring keeps retrying them.",
-			e.Member)
+
+		moment := ""
+		if l.ledger.awaitsReplyToSave() {
+			moment = " after a save, but before the reply"
+		}
+		l.Tell(e.At, "You kill %s%s. New calls are not delivered, so Wiring keeps retrying them.", e.Member, moment)
 	case wholewire.Launched:
 		row.State = Starting
 		l.Tell(e.At, "You restart %s. It remembers nothing, so its gate waits for %.0f s.", e.Member, gateWait.Seconds())

@@ -97,6 +97,17 @@ func TestLive_FollowsATakeover(t *testing.T) {
 	assert.Equal(t, labproc.Passed, l.Safety.Outcome)
 }
 
+// No deposit reaches the last member before it is killed, nor a host that has just lost the wallet.
+func TestLive_MentionsASaveOnlyIfTheKillInterruptsOne(t *testing.T) {
+	l := live()
+	answered, interrupted := deposit(t, l, "n3"), deposit(t, l, "n3")
+	note(l, accepted("n1", answered), reply("n3", answered, wholewire.Event{}), event("n1", wholewire.Killed, 1))
+	assert.Contains(t, lastEntry(l), "You kill n1.")
+
+	note(l, accepted("n2", interrupted), event("n2", wholewire.Killed, 2))
+	assert.Contains(t, lastEntry(l), "You kill n2 after a save")
+}
+
 func TestLive_CountsLostAndDoubledDollarsForGood(t *testing.T) {
 	l := live()
 	early := l.Reload()

@@ -52,17 +52,21 @@ func (l *partsLab) testLive(t *testing.T) {
 
 	var board wholelab.Board
 	wasCountedOnce := false
-	awaitHost := func(isWanted func(host string) bool) string {
+	await := func(isDone func() bool) {
 		for {
 			next, err := lab.Next(ctx)
 			require.NoError(t, err, "the last board was %+v", board)
 			for _, entry := range next.Entries {
 				wasCountedOnce = wasCountedOnce || strings.Contains(entry.Text, "before its retry, and counts it once")
 			}
-			if board = next; board.Host != "" && isWanted(board.Host) {
-				return board.Host
+			if board = next; isDone() {
+				return
 			}
 		}
+	}
+	awaitHost := func(isWanted func(host string) bool) string {
+		await(func() bool { return board.Host != "" && isWanted(board.Host) })
+		return board.Host
 	}
 
 	first := awaitHost(func(string) bool { return true })
@@ -71,6 +75,13 @@ func (l *partsLab) testLive(t *testing.T) {
 		awaitHost(func(host string) bool { return host != first })
 		lab.Send(wholelab.BringBack)
 		lab.Send(wholelab.BringBack) // a key may be pressed twice
+		awaitHost(func(host string) bool { return host == first })
+	}
+
+	for _, fault := range []wholelab.Action{wholelab.KillHost, wholelab.PauseHost} {
+		lab.Send(fault)
+		lab.Send(wholelab.BringBack) // before the fault has taken effect
+		await(func() bool { return board.Host == "" })
 		awaitHost(func(host string) bool { return host == first })
 	}
 

@@ -29,6 +29,7 @@ type liveCluster struct {
 
 	target     string               // the host that is about to be killed or paused, or ""
 	killAt     time.Time            // zero unless target is to be killed
+	wantsBack  bool                 // the learner has asked to bring the members back, which waits until there is no target
 	reconnects map[string]time.Time // when each member that has been woken may send heartbeats again
 }
 
@@ -53,13 +54,18 @@ func playLive(ctx context.Context, consul string, members wholelab.Programs, act
 		case <-ctx.Done():
 			err = context.Cause(ctx)
 		case action := <-actions:
-			err = l.act(ctx, action)
+			l.act(action)
 		case <-polls:
 			l.finishActions()
 			if err = l.update(); err == nil {
 				l.request()
 				err = output.Encode(l.state.Board)
 			}
+		}
+
+		if err == nil && l.wantsBack && l.target == "" {
+			l.wantsBack = false
+			err = l.bringBack(ctx)
 		}
 	}
 	return err
@@ -114,13 +120,11 @@ func (l *liveCluster) mayCall(name string) bool {
 }
 
 // act begins an action.
-func (l *liveCluster) act(ctx context.Context, action wholelab.Action) error {
-	if action == wholelab.BringBack {
-		return l.bringBack(ctx)
-	}
-
+func (l *liveCluster) act(action wholelab.Action) {
 	host := l.state.Host
 	switch {
+	case action == wholelab.BringBack:
+		l.wantsBack = true
 	case l.target != "": // the previous action is under way
 	case host == "":
 		l.state.Tell(time.Now(), "%s has no host to %s at the moment.", wholewire.Wallet, action)
@@ -131,12 +135,11 @@ func (l *liveCluster) act(ctx context.Context, action wholelab.Action) error {
 		l.target = host
 		l.live[host].Send(wholewire.Command{Verb: wholewire.Pause, Point: wholewire.AtAnswer})
 	}
-	return nil
 }
 
 // bringBack restarts or wakes every member that is down. The board may not show yet that one is already on its way back.
 func (l *liveCluster) bringBack(ctx context.Context) error {
-	allAreUp := l.target == ""
+	allAreUp := true
 	for _, row := range l.state.Rows {
 		_, isWaking := l.reconnects[row.Name]
 		switch {
