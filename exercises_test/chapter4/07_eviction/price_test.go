@@ -60,8 +60,9 @@ func TestPrice(t *testing.T) {
 			}
 			return []price.Cost{{
 				What: "actors started", Is: int64(starts), Least: int64(optimalStarts(order, most)),
-				Why:    "An optimal policy would know the future, and evict the actor whose next message is furthest away.",
-				Source: "Least recently used is a heuristic. Some of the evicted actors were needed again soon.",
+				Why: "An optimal policy would know the future, and evict the actor whose next message is furthest away.",
+				Source: "Least recently used is a heuristic. Some of the evicted actors were needed again soon. " +
+					"It pays off when the busy users change. Here they don't, so ending the newest actor can cost less.",
 			}}
 		})
 }
