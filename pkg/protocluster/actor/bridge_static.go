@@ -30,7 +30,7 @@ func (statics) Limits(p *Props) (policy *grains.Shedding, mailboxLimit int) {
 	return p.shedding, p.mailboxLimit
 }
 
-func (statics) NoRoom(policy *grains.Shedding, c grains.Claim) error { return noRoom(policy, c) }
+func (statics) NoRoom(policy *grains.Shedding, c grains.QuotaRequest) error { return noRoom(policy, c) }
 
 func (statics) Cost(policy *grains.Shedding, e Envelope) int64 { return backlogBytes(policy, e) }
 

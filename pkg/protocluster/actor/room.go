@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
-// This file counts the one-way messages in the mailbox of a virtual actor toward the [grains.Room] of its kind, and rejects those
+// This file counts the one-way messages in the mailbox of a virtual actor toward the [grains.MemoryQuota] of its kind, and rejects those
 // that don't fit. Counting costs an allocation, so an actor that is making progress counts neither a message that finds it idle, nor
 // the first grains.Unweighed unless they are heavy. It also counts small messages in runs, of which the first pays for all.
 //
@@ -72,20 +72,20 @@ func (c *cell) weigh(e Envelope, weight int64, access grains.Access) (item any, 
 }
 
 // claim returns a claim on the bytes of a virtual actor.
-func (c *cell) claim(access grains.Access) grains.Claim {
-	claim := grains.Claim{Access: access}
+func (c *cell) claim(access grains.Access) grains.QuotaRequest {
+	claim := grains.QuotaRequest{Access: access}
 	if m := c.meter.Load(); m != nil {
 		claim.Held = m.bytes.Load()
 	}
 	if c.checkFrom.has(starting) {
-		parked, _ := c.props.Value(grains.ParkedBytes{}).(int64)
+		parked, _ := c.props.Value(grains.BufferedBytes{}).(int64)
 		claim.Held += parked
 	}
 	return claim
 }
 
 // Claim returns the claim of an ordinary one-way message on the virtual actor with the given ID, and reports whether that exists.
-func (i internals) Claim(id string) (claim grains.Claim, found bool) {
+func (i internals) Claim(id string) (claim grains.QuotaRequest, found bool) {
 	c := cellOf(i.s.registry.Get(id))
 	if c == nil {
 		return claim, false
@@ -111,7 +111,7 @@ func (c *cell) postPromised(e Envelope) error {
 func (m *meter) count(bytes int64) {
 	total := m.bytes.Add(bytes)
 	if granules := total/granule - (total-bytes)/granule; granules != 0 {
-		m.policy.Room.Add(granules * granule)
+		m.policy.Quota.Add(granules * granule)
 	}
 }
 
@@ -127,9 +127,9 @@ func (c *cell) release(item any) any {
 }
 
 // noRoom returns an error if c doesn't fit.
-func noRoom(policy *grains.Shedding, c grains.Claim) error {
+func noRoom(policy *grains.Shedding, c grains.QuotaRequest) error {
 	var reason error
-	switch room := policy.Room; {
+	switch room := policy.Quota; {
 	case c.ExceedsMailbox():
 		return &RejectedError{Reason: ErrMailboxFull}
 	case room.Exceeds(c):
@@ -156,11 +156,11 @@ func (e Envelope) forwarded() bool {
 func (c *cell) stall(bytes int) (end func()) {
 	m := c.ensureMeter()
 	own := int64(bytes + grains.WaitCost)
-	m.policy.Room.Add(own)
+	m.policy.Quota.Add(own)
 	m.addStalls(1)
 	return func() {
 		m.addStalls(-1)
-		m.policy.Room.Add(-own)
+		m.policy.Quota.Add(-own)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 // pageSize is the number of inherited messages in one batch.
 const pageSize = 64
 
-type backlog = grains.Backlog[Envelope]
+type backlog = grains.MessageQueue[Envelope]
 
 // A succession connects the activations of one identity.
 type succession struct {

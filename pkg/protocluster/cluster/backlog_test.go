@@ -151,7 +151,7 @@ func TestBacklog_IsDroppedIfHopeless(t *testing.T) {
 	}
 }
 
-// Each start has a mailbox, whose messages join the parked ones when it fails.
+// Each start has a mailbox, whose messages join the buffered ones when it fails.
 func TestBacklog_DoesNotGrowWithEachFailedStart(t *testing.T) {
 	const size, fit = 1000, 20
 	var f fragile

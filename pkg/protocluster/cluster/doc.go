@@ -95,7 +95,7 @@
 //     bounced because the activation was slow to start. Concurrent callers share one
 //     lookup.
 //   - A message that reaches a member after the activation has stopped or moved is
-//     parked. That member looks up the identity and forwards the message.
+//     buffered. That member looks up the identity and forwards the message.
 //
 // A one-way message goes to the owner in a numbered batch, and its node keeps it until the owner has confirmed it.
 //
@@ -107,7 +107,7 @@
 //
 // A node runs goroutines for its provider, its view, gossip and idle deactivation, and a
 // client runs one to connect to new members. Short-lived goroutines perform lookups, send one-way messages,
-// answer other nodes, time out direct requests and forward parked messages. Leave and
+// answer other nodes, time out direct requests and forward buffered messages. Leave and
 // Close stop them all and wait for them. Calling Leave or Close from a handler starts one
 // more goroutine, which the next Leave or Close waits for.
 //

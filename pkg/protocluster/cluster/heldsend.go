@@ -32,7 +32,7 @@ func (c *Call) waitsForSave() bool { return c.OneWay && !c.resumed && !isTick(c.
 // of earlier steps leave first, if that may help.
 func (d *delivery) checkRoomAfterSave(ctx context.Context) error {
 	unsaved := d.unsaved(ctx)
-	full := d.node.table.Parking.CheckRoom(d.id.internal(), unsaved)
+	full := d.node.table.Buffer.CheckRoom(d.id.internal(), unsaved)
 	if full == nil || !unsaved.Earlier {
 		return full
 	}
@@ -113,7 +113,7 @@ func (h *heldSend) send() (err error) {
 			return n.sends.Add(&h.packed)
 		}
 	}
-	return n.table.Parking.AcceptPromised(pid.ID, h.envelope)
+	return n.table.Buffer.AcceptPromised(pid.ID, h.envelope)
 }
 
 // Drop implements [grains.HeldSend].

@@ -21,12 +21,12 @@ type lines struct {
 }
 
 type line struct {
-	places list.List // of *place
-	full   error     // the latest refusal
+	positions list.List // of *place
+	full      error     // the latest refusal
 }
 
-// A place is the position of one call in a line.
-type place struct {
+// A position is the position of one call in a line.
+type position struct {
 	element *list.Element
 	turn    chan struct{} // receives once the call is first
 	tries   int           // attempts since then; only the call uses it
@@ -39,11 +39,11 @@ func (ls *lines) ahead(d *delivery) error {
 	}
 	ls.mu.Lock()
 	defer ls.mu.Unlock()
-	if l := ls.byGrain[d.id]; l != nil && l.places.Front().Value != d.place {
+	if l := ls.byGrain[d.id]; l != nil && l.positions.Front().Value != d.position {
 		return l.full
 	}
-	if d.place != nil {
-		d.place.tries++
+	if d.position != nil {
+		d.position.tries++
 	}
 	return nil
 }
@@ -65,19 +65,19 @@ func (ls *lines) join(d *delivery, err error) {
 
 	l := ls.byGrain[d.id]
 	l.full = err
-	if d.place == nil {
-		d.place = &place{turn: make(chan struct{}, 1)}
-		d.place.element = l.places.PushBack(d.place)
+	if d.position == nil {
+		d.position = &position{turn: make(chan struct{}, 1)}
+		d.position.element = l.positions.PushBack(d.position)
 	}
 }
 
 // pause waits before the next attempt of d, which has a place.
 func (ls *lines) pause(ctx context.Context, d *delivery) error {
-	if d.place.tries == 0 {
-		return backOff(ctx, d.until, d.failed.Tries, maxBackoff, nil, d.place.turn)
+	if d.position.tries == 0 {
+		return backOff(ctx, d.until, d.failed.Tries, maxBackoff, nil, d.position.turn)
 	}
 	// The first in line starts its backoff over, or the grain would be idle meanwhile.
-	return backOff(ctx, d.until, d.place.tries, oneway.FullPause(int(ls.count.Load())), nil, nil)
+	return backOff(ctx, d.until, d.position.tries, oneway.FullPause(int(ls.count.Load())), nil, nil)
 }
 
 // leave gives up the place of d.
@@ -85,13 +85,13 @@ func (ls *lines) leave(d *delivery) {
 	ls.mu.Lock()
 	defer ls.mu.Unlock()
 	l := ls.byGrain[d.id]
-	wasFirst := l.places.Front() == d.place.element
-	l.places.Remove(d.place.element)
+	wasFirst := l.positions.Front() == d.position.element
+	l.positions.Remove(d.position.element)
 
-	if l.places.Len() == 0 {
+	if l.positions.Len() == 0 {
 		delete(ls.byGrain, d.id)
 		ls.count.Add(-1)
 	} else if wasFirst {
-		l.places.Front().Value.(*place).turn <- struct{}{}
+		l.positions.Front().Value.(*position).turn <- struct{}{}
 	}
 }

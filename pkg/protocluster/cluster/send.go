@@ -88,7 +88,7 @@ func (d *delivery) sendAtOnce(ctx context.Context, e actor.Envelope) (*actor.PID
 		return nil, errNeedsLookup
 	}
 
-	err := d.hold(ctx, pid, e)
+	err := d.sendRemotely(ctx, pid, e)
 	if local && wire.Unsendable(err) { // it may not have to leave this node
 		return nil, errNeedsLookup
 	}
@@ -108,7 +108,7 @@ func (d *delivery) sendAfterLookup(ctx context.Context, e actor.Envelope) (*acto
 		return nil, err
 	}
 	if pid.Address != d.node.system.Address() {
-		return pid, d.hold(ctx, pid, e)
+		return pid, d.sendRemotely(ctx, pid, e)
 	}
 	if err := d.node.sends.Await(ctx, d.until, d.id.internal()); err != nil {
 		return pid, err
@@ -116,8 +116,8 @@ func (d *delivery) sendAfterLookup(ctx context.Context, e actor.Envelope) (*acto
 	return pid, d.sendLocally(ctx, pid, true, e)
 }
 
-// hold passes e to the node's sender.
-func (d *delivery) hold(ctx context.Context, to *actor.PID, e actor.Envelope) error {
+// sendRemotely passes e to the node's sender.
+func (d *delivery) sendRemotely(ctx context.Context, to *actor.PID, e actor.Envelope) error {
 	if d.steps != nil {
 		return d.holdRemote(ctx, to, e)
 	}
@@ -131,7 +131,7 @@ func (d *delivery) hold(ctx context.Context, to *actor.PID, e actor.Envelope) er
 // queuesLocally reports whether a message for id, whose destination is this member, can bypass the node's sender. The argument located
 // reports whether id is known to be active.
 func (n *node) queuesLocally(id activation.Identity, located bool) bool {
-	return !n.sends.Holds(id) && (located || n.owners.Takes(id, false))
+	return !n.sends.HasUnacked(id) && (located || n.owners.Accepts(id, false))
 }
 
 // sendLocally queues e on this member. The argument located reports whether pid belongs to an activation.
@@ -156,7 +156,7 @@ func (d *delivery) sendLocally(ctx context.Context, pid *actor.PID, located bool
 	if d.steps != nil {
 		return d.holdLocal(ctx, e)
 	}
-	return d.node.table.Parking.AcceptPromised(pid.ID, e)
+	return d.node.table.Buffer.AcceptPromised(pid.ID, e)
 }
 
 // tryLocally is like sendLocally, for a message that is first in line, and needs no overdraft.
@@ -170,7 +170,7 @@ func (d *delivery) tryLocally(ctx context.Context, pid *actor.PID, located bool,
 	case located:
 		return d.node.system.Internal(hooks.Key{}).TrySendEnvelope(pid, e)
 	}
-	return d.node.table.Parking.Accept(pid.ID, e)
+	return d.node.table.Buffer.Accept(pid.ID, e)
 }
 
 // overdraw returns nil if e may exceed the limits of its receiver on this member, to break a deadlock. Otherwise it returns the
@@ -200,7 +200,7 @@ func (d *delivery) overdraw(ctx context.Context, e actor.Envelope, full error) e
 func (n *node) weightOf(e actor.Envelope) int { return max(n.sizeOf(e.Message), grains.MessageCost) }
 
 func (d *delivery) endWait() {
-	if d.place != nil {
+	if d.position != nil {
 		d.node.lines.leave(d)
 	}
 	if d.waiting != nil {
@@ -210,7 +210,7 @@ func (d *delivery) endWait() {
 
 // lacksLease reports whether this member needs a lease to run kind, and has none.
 func (n *node) lacksLease(kind string) bool {
-	k, m := n.table.Kinds[kind], n.owners.Sealed.Membership()
+	k, m := n.table.Kinds[kind], n.owners.Leased.Membership()
 	return k != nil && k.Strict && m != nil && !m.Serves()
 }
 
@@ -228,7 +228,7 @@ func (n *node) newSender(ctx context.Context) *oneway.Sender {
 		},
 		Uncache:    func(id activation.Identity) { n.uncache(inspect.Identity(id)) },
 		IsOwnFault: func(err error) bool { return n.table.IsOwnFault(err) },
-		Backlog:    func(id activation.Identity) (int64, float64) { return n.table.Parking.Backlog(id) },
+		Backlog:    func(id activation.Identity) (int64, float64) { return n.table.Buffer.Backlog(id) },
 	})
 }
 

@@ -72,8 +72,8 @@ func Keep(ctx context.Context, self Node, store Store) error {
 		return errors.New("cluster: Keep must be called with the Node that was passed to Run")
 	}
 	n := p.n
-	inspect.Of(n.cluster).Sealed.Store(&inspect.Sealed{Serves: n.owners.Sealed.ServesKind})
-	err := n.owners.Sealed.Keep(ctx, ownership.Transport{
+	inspect.Of(n.cluster).Sealed.Store(&inspect.Sealed{Serves: n.owners.Leased.ServesKind})
+	err := n.owners.Leased.Keep(ctx, ownership.Transport{
 		Store: store, Service: n.service, Remote: n.remote, Network: p.Network(),
 		Show: func(ctx context.Context, m roster.Member) error { return store.Show(ctx, exportMember(m)) },
 	})

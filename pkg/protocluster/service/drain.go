@@ -28,7 +28,7 @@ func (d *drain) callsEnd() time.Time {
 func (d *drain) awaitLastCalls(ctx context.Context) {
 	if member := inspect.Of(d.node).Drainer.Load(); member != nil {
 		began := time.Now()
-		(*member).AwaitLastCalls(ctx, d.callsEnd())
+		(*member).AwaitCallsAsSoleHost(ctx, d.callsEnd())
 		d.spent += time.Since(began)
 	}
 }
@@ -56,7 +56,7 @@ func (d *drain) whileReady(running context.Context) (ready context.Context, stop
 func (d *drain) leave(ctx context.Context, logger *slog.Logger) error {
 	logger.Info("draining", "timeout", d.limit.String())
 	deadline := time.Now().Add(d.limit)
-	if member := inspect.Of(d.node).Drainer.Load(); member != nil && (*member).LimitStays(d.callsEnd()) {
+	if member := inspect.Of(d.node).Drainer.Load(); member != nil && (*member).LimitDeferrals(d.callsEnd()) {
 		deadline = d.callsEnd().Add(min(d.limit, grains.AfterStay))
 	}
 	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), deadline)

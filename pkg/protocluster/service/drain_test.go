@@ -24,13 +24,13 @@ import (
 // A loneMember has running calls until callsEnd.
 type loneMember struct{ callsEnd, staysEnd time.Time }
 
-func (m *loneMember) AwaitLastCalls(_ context.Context, until time.Time) {
+func (m *loneMember) AwaitCallsAsSoleHost(_ context.Context, until time.Time) {
 	<-time.After(min(time.Until(m.callsEnd), time.Until(until)))
 }
 
 func (*loneMember) WindsDown() bool { return false }
 
-func (m *loneMember) LimitStays(until time.Time) bool {
+func (m *loneMember) LimitDeferrals(until time.Time) bool {
 	m.staysEnd = until
 	return true
 }
@@ -63,11 +63,11 @@ func TestDrain_LoneMemberIsReadyUntilItsCallsEnd(t *testing.T) {
 // A waitHook is a member that calls the function instead of waiting for its calls.
 type waitHook func()
 
-func (h waitHook) AwaitLastCalls(context.Context, time.Time) { h() }
+func (h waitHook) AwaitCallsAsSoleHost(context.Context, time.Time) { h() }
 
 func (waitHook) WindsDown() bool { return false }
 
-func (waitHook) LimitStays(time.Time) bool { return false }
+func (waitHook) LimitDeferrals(time.Time) bool { return false }
 
 func TestDrain_APIStaysOpenForCallsThatBeginDuringTheDelay(t *testing.T) {
 	member, api := unusedAddress(t), unusedAddress(t)

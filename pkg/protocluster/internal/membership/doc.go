@@ -6,7 +6,7 @@
 // # Guarantees
 //
 // Membership.Serves returns true only if the node holds a lease at the time of the
-// call. It reads the clock and never blocks. [Membership.Claim] registers an activation
+// call. It reads the clock and never blocks. [Membership.TryAcquire] registers an activation
 // under the lock that is also held to install views, so the host sees the activation when
 // it is notified of the next view. Lease traffic never waits for the host, the store or a
 // slow peer. Host methods are called one at a time and in order, so a slow call delays

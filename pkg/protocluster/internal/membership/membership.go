@@ -115,28 +115,28 @@ func (m *Membership) renew() {
 	m.announcer.set(&joinRequest)
 }
 
-// Answer is another member's confirmation, for one identity, that it has installed View,
+// Release is another member's confirmation, for one identity, that it has installed View,
 // does not hold the identity, and will not activate it under an older view.
-type Answer struct {
+type Release struct {
 	View   sealedview.Stamp
 	Member string
 }
 
-// Claimed is the result of Claim.
-type Claimed struct {
+// AcquireResult is the result of Claim.
+type AcquireResult struct {
 	sealedview.Stamp          // the installed view, or zero if there is none
 	Leased           bool     // the node has a lease in that view, and not only one from an earlier view
-	Mine             bool     // it is leased, and the view assigns the identity to this node
-	Owing            []string // members that may still hold it; ask them or wait for their barriers
+	Assigned         bool     // it is leased, and the view assigns the identity to this node
+	PendingReleases  []string // members that may still hold it; ask them or wait for their barriers
 	// Changed is closed when another Claim might have a different result. It is nil if
 	// hold was called.
 	Changed <-chan struct{}
 }
 
-// Held reports whether hold was called.
-func (c Claimed) Held() bool { return c.Mine && len(c.Owing) == 0 }
+// Granted reports whether hold was called.
+func (c AcquireResult) Granted() bool { return c.Assigned && len(c.PendingReleases) == 0 }
 
-// Claim calls hold if an identity may be activated on this node now. owner returns the
+// TryAcquire calls hold if an identity may be activated on this node now. owner returns the
 // member to which a view assigns the identity. hold registers the activation, and
 // receives the installed view's epoch for use in fencing tokens.
 //
@@ -146,13 +146,13 @@ func (c Claimed) Held() bool { return c.Mine && len(c.Owing) == 0 }
 //
 // Each answer substitutes for its sender's barrier, for this identity only. Claims under
 // a view fail until Host.Installed has returned for that view.
-func (m *Membership) Claim(owner func(*sealedview.View) string, hold func(epoch uint64), answers ...Answer) Claimed {
-	c, todo := m.claim(owner, hold, answers)
+func (m *Membership) TryAcquire(owner func(*sealedview.View) string, hold func(epoch uint64), answers ...Release) AcquireResult {
+	c, todo := m.tryAcquire(owner, hold, answers)
 	m.do(todo)
 	return c
 }
 
-func (m *Membership) claim(owner func(*sealedview.View) string, hold func(epoch uint64), answers []Answer) (c Claimed, todo followUp) {
+func (m *Membership) tryAcquire(owner func(*sealedview.View) string, hold func(epoch uint64), answers []Release) (c AcquireResult, todo followUp) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.suspendPending() {
@@ -165,22 +165,22 @@ func (m *Membership) claim(owner func(*sealedview.View) string, hold func(epoch 
 	}
 	now := m.clock.Now()
 	c.Stamp, c.Leased = view.Stamp, m.node.Leased(now)
-	c.Owing, c.Mine = m.node.Owing(now, owner)
-	c.Owing = slices.DeleteFunc(c.Owing, func(member string) bool { return slices.Contains(answers, Answer{view.Stamp, member}) })
-	if c.Held() {
+	c.PendingReleases, c.Assigned = m.node.PendingReleases(now, owner)
+	c.PendingReleases = slices.DeleteFunc(c.PendingReleases, func(member string) bool { return slices.Contains(answers, Release{view.Stamp, member}) })
+	if c.Granted() {
 		c.Changed = nil
 		hold(view.Epoch)
 	}
 	return c, todo
 }
 
-// Expects reports whether a [Membership.Claim] with these arguments would succeed if the node had a lease.
-func (m *Membership) Expects(owner func(*sealedview.View) string, answers ...Answer) bool {
+// WouldAcquire reports whether a [Membership.TryAcquire] with these arguments would succeed if the node had a lease.
+func (m *Membership) WouldAcquire(owner func(*sealedview.View) string, answers ...Release) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	view := m.place.Load().view
 	owing, mine := m.node.Expects(owner)
-	unanswered := func(member string) bool { return !slices.Contains(answers, Answer{view.Stamp, member}) }
+	unanswered := func(member string) bool { return !slices.Contains(answers, Release{view.Stamp, member}) }
 	return view != nil && mine && !slices.ContainsFunc(owing, unanswered)
 }
 

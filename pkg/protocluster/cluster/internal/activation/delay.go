@@ -8,11 +8,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
 )
 
-// After a setback, parked messages pause for about as long as they have already waited, up to maxPause. The limit is maxStartPause
+// After a setback, buffered messages pause for about as long as they have already waited, up to maxPause. The limit is maxStartPause
 // if the actor's own code has failed, because that code may be costly or have side effects.
 const maxPause, maxStartPause = 2 * time.Second, time.Minute
 
-// A delay records why the messages that are parked for an identity have not reached an activation, and when to retry.
+// A delay records why the messages that are buffered for an identity have not reached an activation, and when to retry.
 // The zero value is no delay.
 type delay struct {
 	cause error     // of the latest setback

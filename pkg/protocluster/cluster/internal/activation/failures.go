@@ -16,7 +16,7 @@ const (
 
 	// A start during which the lease lapses may be what causes the lapse, by keeping every processor busy, and then stalls the whole
 	// member. If it recurs, the next start waits firstLapsePause, and each further one four times as long, up to maxLapseBackoff.
-	// Parked messages, which no caller waits for, go on to maxStartPause.
+	// Buffered messages, which no caller waits for, go on to maxStartPause.
 	firstLapsePause = time.Second
 	maxLapseBackoff = 10 * time.Second
 
@@ -31,8 +31,8 @@ const (
 type Failures struct {
 	count atomic.Uint64 // total number of failures; lets readers skip the lock while it is 0
 
-	unstarted   unstarted
-	startedLate unstarted // those that have failed in Activation.StartLate
+	history     failureHistory
+	lazyHistory failureHistory // those that have failed in Activation.StartLate
 
 	mu      sync.Mutex
 	records map[Identity]startFailure
@@ -74,8 +74,8 @@ func (s *Failures) started(id Identity) {
 	if s.count.Load() == 0 {
 		return
 	}
-	s.unstarted.remove(id)
-	s.startedLate.remove(id)
+	s.history.remove(id)
+	s.lazyHistory.remove(id)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -84,17 +84,17 @@ func (s *Failures) started(id Identity) {
 	}
 }
 
-// retriesLateStart reports whether a late start of id has failed, and the attempts since then have followed each other closely.
-func (s *Failures) retriesLateStart(id Identity) bool {
-	late, latest := s.startedLate.of(id).Failure, s.unstarted.of(id).Failure
+// retriesLazyStart reports whether a lazy start of id has failed, and the attempts since then have followed each other closely.
+func (s *Failures) retriesLazyStart(id Identity) bool {
+	late, latest := s.lazyHistory.of(id).Failure, s.history.of(id).Failure
 	return late.Times > 0 && min(time.Since(late.Last), time.Since(latest.Last)) <= 2*maxStartPause
 }
 
 func (s *Failures) record(id Identity, cause error, lapsed bool) (lapses int) {
-	if !s.retriesLateStart(id) {
-		s.startedLate.remove(id) // this failure must not make it look recent
+	if !s.retriesLazyStart(id) {
+		s.lazyHistory.remove(id) // this failure must not make it look recent
 	}
-	defer s.unstarted.add(id, cause) // after the backoff, which other callers are about to check
+	defer s.history.add(id, cause) // after the backoff, which other callers are about to check
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
@@ -128,14 +128,14 @@ func (s *Failures) record(id Identity, cause error, lapsed bool) (lapses int) {
 	return last.lapses
 }
 
-// Mark returns the present moment in the sequence of failures. A mark is never 0.
-func (s *Failures) Mark() uint64 { return s.count.Load() + 1 }
+// Seq returns the present moment in the sequence of failures. A mark is never 0.
+func (s *Failures) Seq() uint64 { return s.count.Load() + 1 }
 
 // since returns the error of a start of id that failed after the given mark was taken, or
 // nil if there was none. A caller that was already waiting then gets that error instead
 // of triggering another start.
 func (s *Failures) since(id Identity, mark uint64) error {
-	if s.Mark() == mark {
+	if s.Seq() == mark {
 		return nil
 	}
 	s.mu.Lock()

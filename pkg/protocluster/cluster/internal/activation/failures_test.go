@@ -18,7 +18,7 @@ func TestStartFailures(t *testing.T) {
 		var s Failures
 		tries := func(d time.Duration) (n int) {
 			for begin := time.Now(); time.Since(begin) < d; n++ {
-				if err := s.Wait(t.Context(), Identity{"user", "a"}, s.Mark()); err != nil {
+				if err := s.Wait(t.Context(), Identity{"user", "a"}, s.Seq()); err != nil {
 					t.Fatalf("wait = %v, want nil", err)
 				}
 				s.add(Identity{"user", "a"}, errDown)
@@ -46,14 +46,14 @@ func TestStartFailures_AreShared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s Failures
 		s.add(Identity{"user", "a"}, errDown)
-		id, mark, waiting := Identity{"user", "a"}, s.Mark(), make(chan error)
+		id, mark, waiting := Identity{"user", "a"}, s.Seq(), make(chan error)
 		go func() { waiting <- s.Wait(t.Context(), id, mark) }()
 		synctest.Wait()
 		s.add(id, errDown) // another caller's attempt fails before this one has resumed
 		if during, after := <-waiting, s.Wait(t.Context(), id, mark); !errors.Is(during, errDown) || !errors.Is(after, errDown) {
 			t.Errorf("Wait = %v and %v, want both callers to share the failure", during, after)
 		}
-		if err := s.Wait(t.Context(), id, s.Mark()); err != nil {
+		if err := s.Wait(t.Context(), id, s.Seq()); err != nil {
 			t.Errorf("Wait = %v for a new caller, want it to make the next attempt", err)
 		}
 	})
@@ -68,7 +68,7 @@ func TestStartFailures_WaitReturnsLastError(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 		defer cancel()
 		begin := time.Now()
-		if err := s.Wait(ctx, Identity{"user", "a"}, s.Mark()); !errors.Is(err, errDown) || time.Since(begin) > 0 {
+		if err := s.Wait(ctx, Identity{"user", "a"}, s.Seq()); !errors.Is(err, errDown) || time.Since(begin) > 0 {
 			t.Errorf("wait = %v after %v, want the start error immediately", err, time.Since(begin))
 		}
 	})
@@ -94,9 +94,9 @@ func TestStartFailures_ReachEarlierCallers(t *testing.T) {
 		id, other := Identity{"user", "a"}, Identity{"user", "b"}
 		all := &Table{active: make(map[Identity]*Activation)}
 		kind := &Kind{Name: "user", Props: actor.PropsFromFunc(func(actor.Context) {})}
-		before := all.Failures.Mark()
+		before := all.Failures.Seq()
 		all.Failures.add(id, errDown)
-		after := all.Failures.Mark()
+		after := all.Failures.Seq()
 		for _, row := range []struct {
 			id   Identity
 			mark uint64

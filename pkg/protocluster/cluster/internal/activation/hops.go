@@ -48,7 +48,7 @@ func withHops(e actor.Envelope, n int) actor.Envelope {
 // or two identities with a stash could evict each other forever.
 //
 // nextHop reports whether b is going in circles: its first message has exceeded maxHops, and none has a better prospect.
-func nextHop(b *backlog, stashed int, progress bool) (circles bool) {
+func nextHop(b *messageQueue, stashed int, progress bool) (circles bool) {
 	for i := range min(stashed+1, b.Len()) {
 		e, hops := b.At(i), 0
 		if i < stashed || !progress {

@@ -18,7 +18,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 )
 
-// A stay's own timer and the drain's can end a stay at the same instant. Whichever gets there first, a request that is
+// A deferral's own timer and the drain's can end a deferral at the same instant. Whichever gets there first, a request that is
 // waiting is interrupted on time.
 func TestAwaitStays_InterruptsAStayThatItsTimerIsEnding(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -39,7 +39,7 @@ func TestAwaitStays_InterruptsAStayThatItsTimerIsEnding(t *testing.T) {
 		table := NewTable(Config{System: system, Roster: members, Tasks: tasks, Counters: new(inspect.Counters),
 			Forwarder: new(forwarded), Forget: func(Identity, *actor.PID) {}}, []*Kind{kind})
 
-		claim, err := table.Begin(Identity{"user", "ada"}, kind, table.Failures.Mark(), nil, actor.Token{})
+		claim, err := table.Begin(Identity{"user", "ada"}, kind, table.Failures.Seq(), nil, actor.Token{})
 		require.NoError(t, err)
 		pid, err := claim.Await(t.Context())
 		require.NoError(t, err)
@@ -47,15 +47,15 @@ func TestAwaitStays_InterruptsAStayThatItsTimerIsEnding(t *testing.T) {
 		synctest.Wait()
 		list := []*Activation{claim.Activation}
 
-		// The timer's call of EndStays is held between its two halves, while the drain runs out of time.
+		// The timer's call of EndDeferrals is held between its two halves, while the drain runs out of time.
 		table.mu.Lock()
-		claim.Activation.life.advance(stayOver)
+		claim.Activation.life.advance(deferralOver)
 		table.mu.Unlock()
 		began := time.Now()
 		drain, cancel := context.WithDeadline(t.Context(), began)
 		defer cancel()
-		table.awaitStays(drain, list)
-		table.beginFinish(list)
+		table.awaitDeferrals(drain, list)
+		table.beginHandoff(list)
 
 		_, err = request.Result()
 		assert.ErrorIs(t, err, actor.ErrUnknownOutcome)

@@ -13,15 +13,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
-// maxSlowStart is how long parked requests wait for an activation that is slow to start. After that, it is worth a warning too.
+// maxSlowStart is how long buffered requests wait for an activation that is slow to start. After that, it is worth a warning too.
 const maxSlowStart = time.Minute
 
-// deliver is the stepFunc of the parked messages. It passes them to the member that owns id. If that is this one or unknown, it
+// deliver is the stepFunc of the buffered messages. It passes them to the member that owns id. If that is this one or unknown, it
 // activates id after any pause, and forwards the messages unless the activation has taken them.
-func (p *Parking) deliver(task, step context.Context, id Identity, d delay) {
+func (p *MessageBuffer) deliver(task, step context.Context, id Identity, d delay) {
 	if task.Err() != nil {
 		if owner, ok := p.ownerElsewhere(id); ok { // the forwarder stops later
-			p.passToOwner(task, context.WithoutCancel(step), id, PID(id, owner))
+			p.forwardToOwner(task, context.WithoutCancel(step), id, PID(id, owner))
 		}
 		p.drop(id, roster.ErrClosed)
 		return
@@ -30,7 +30,7 @@ func (p *Parking) deliver(task, step context.Context, id Identity, d delay) {
 
 	pause := time.Until(d.until)
 	if owner, ok := p.ownerElsewhere(id); ok && (pause <= 0 || !d.circles()) {
-		p.passToOwner(task, step, id, PID(id, owner))
+		p.forwardToOwner(task, step, id, PID(id, owner))
 		pause = 0
 	}
 	if waiting, _ := p.status(id); !waiting || pause > 0 && !background.Sleep(step, pause) {
@@ -47,15 +47,15 @@ func (p *Parking) deliver(task, step context.Context, id Identity, d delay) {
 }
 
 // ownerElsewhere returns the address of the member that owns id, if that is known and is not this one.
-func (p *Parking) ownerElsewhere(id Identity) (address string, ok bool) {
+func (p *MessageBuffer) ownerElsewhere(id Identity) (address string, ok bool) {
 	owner, ok := p.Route(id)
 	return owner.Address, ok && owner.Address != p.System.Address() && p.Roster.IsMember(owner.Address) // the view changes after the route
 }
 
-// passToOwner forwards the messages for id that need no lookup. They overtake the requests that do, because the owner answers a
-// lookup only after the handover.
-func (p *Parking) passToOwner(task, step context.Context, id Identity, pid *actor.PID) {
-	var kept backlog
+// forwardToOwner forwards the messages for id that need no lookup. They overtake the requests that do, because the owner answers a
+// lookup only after the handoff.
+func (p *MessageBuffer) forwardToOwner(task, step context.Context, id Identity, pid *actor.PID) {
+	var kept messageQueue
 	pass := func(e actor.Envelope) {
 		if p.needsNoLookup(e) {
 			p.forward(task, id, pid, e)
@@ -67,19 +67,19 @@ func (p *Parking) passToOwner(task, step context.Context, id Identity, pid *acto
 	for _, e := range p.takeRequests(id) { // first, because forwarding a backlog can take long
 		pass(e)
 	}
-	p.passOn(task, step, id, pass)
+	p.forwardEach(task, step, id, pass)
 	p.keep(id, kept, nil)
 }
 
 // needsNoLookup reports whether e may go to an owner that has not confirmed an activation. Only a request that would be forwarded waits for
 // that, so that its caller learns that it was not delivered if the owner has failed.
-func (p *Parking) needsNoLookup(e actor.Envelope) bool {
+func (p *MessageBuffer) needsNoLookup(e actor.Envelope) bool {
 	return !isFuture(e.Sender) || p.staysHere(e)
 }
 
-// Reroute ends the pauses and lookups of the parked messages that now belong on another member, or of all if this one is leaving.
+// Reroute ends the pauses and lookups of the buffered messages that now belong on another member, or of all if this one is leaving.
 // Call it when either may have changed.
-func (p *Parking) Reroute() {
+func (p *MessageBuffer) Reroute() {
 	for _, id := range p.identities() {
 		if _, moved := p.ownerElsewhere(id); moved || p.leaving() {
 			p.with(id, func(w *queue) {
@@ -93,12 +93,12 @@ func (p *Parking) Reroute() {
 var errStale = errors.New("cluster: the identity lookup returns an activation that has stopped")
 
 // tryDeliver looks up id, and forwards its messages if the activation is on another member.
-func (p *Parking) tryDeliver(task, step context.Context, id Identity) error {
+func (p *MessageBuffer) tryDeliver(task, step context.Context, id Identity) error {
 	here, stale := PID(id, p.System.Address()), false
 	_, before := p.status(id)
 	err := p.Locate(step, id, func(pid *actor.PID) {
 		if !pid.Equal(here) {
-			p.passOn(task, step, id, func(e actor.Envelope) { p.forward(task, id, pid, e) })
+			p.forwardEach(task, step, id, func(e actor.Envelope) { p.forward(task, id, pid, e) })
 		} else if waiting, takes := p.status(id); waiting { // that activation has stopped, so they are for the next one
 			p.Forget(id, here)
 			stale = takes == before
@@ -112,7 +112,7 @@ func (p *Parking) tryDeliver(task, step context.Context, id Identity) error {
 
 // setBack records that a lookup of id has failed with err, after its messages had already waited for the given time. It rejects the
 // requests unless the start is only slow, and the other messages only if they are hopeless.
-func (p *Parking) setBack(id Identity, err error, waited time.Duration) {
+func (p *MessageBuffer) setBack(id Identity, err error, waited time.Duration) {
 	if p.hopeless(id, err, waited) {
 		p.drop(id, err)
 		return
@@ -132,7 +132,7 @@ func (p *Parking) setBack(id Identity, err error, waited time.Duration) {
 }
 
 // hopeless reports whether the messages for id can never be delivered from here, now that a lookup has failed with err.
-func (p *Parking) hopeless(id Identity, err error, waited time.Duration) bool {
+func (p *MessageBuffer) hopeless(id Identity, err error, waited time.Duration) bool {
 	if errors.Is(err, actor.ErrPermanent) || p.Check(id) != nil {
 		return true
 	}
@@ -144,17 +144,17 @@ func (p *Parking) hopeless(id Identity, err error, waited time.Duration) bool {
 }
 
 // pauseLimit returns the longest pause after err.
-func (p *Parking) pauseLimit(err error) time.Duration {
+func (p *MessageBuffer) pauseLimit(err error) time.Duration {
 	if p.IsOwnFault(err) && !p.leaving() {
 		return maxStartPause
 	}
 	return maxPause
 }
 
-func (p *Parking) leaving() bool { return p.Roster.Self().Status == roster.Leaving }
+func (p *MessageBuffer) leaving() bool { return p.Roster.Self().Status == roster.Leaving }
 
 // warnOfDelay logs that the messages for id are waiting, unless that may still be a passing fault or a slow start.
-func (p *Parking) warnOfDelay(id Identity, d delay) {
+func (p *MessageBuffer) warnOfDelay(id Identity, d delay) {
 	failing := d.waited() >= maxPause && p.Errors.IsFailed(d.cause)
 	if (failing || d.circles() || d.waited() >= maxSlowStart) && p.warnedWaiting.Allow(warnInterval) {
 		p.System.Logger().Warn("cluster: one-way messages are waiting, because no activation can take them yet",
@@ -162,22 +162,22 @@ func (p *Parking) warnOfDelay(id Identity, d delay) {
 	}
 }
 
-// drop reports the messages that are parked for id as not delivered, and returns their number.
-func (p *Parking) drop(id Identity, cause error) int {
+// drop reports the messages that are buffered for id as not delivered, and returns their number.
+func (p *MessageBuffer) drop(id Identity, cause error) int {
 	b := p.takeAndReset(id)
 	all := b.Take()
 	p.refuse(id, all, cause)
 	return len(all)
 }
 
-// passOn calls pass with each message for id, which belongs on another member. Each counts in the kind's room until its turn,
+// forwardEach calls pass with each message for id, which belongs on another member. Each counts in the kind's room until its turn,
 // because sending can block.
-func (p *Parking) passOn(task, step context.Context, id Identity, pass func(actor.Envelope)) {
+func (p *MessageBuffer) forwardEach(task, step context.Context, id Identity, pass func(actor.Envelope)) {
 	var oneWay bool
 	p.with(id, func(w *queue) { oneWay = hasOneWay(&w.messages) })
 	if oneWay {
 		if a := p.bypass(id); a != nil && task.Err() == nil {
-			_ = a.ended.Wait(step) // the next step finds all messages parked, or waits again
+			_ = a.ended.Wait(step) // the next step finds all messages buffered, or waits again
 			return
 		}
 	}
@@ -192,7 +192,7 @@ func (p *Parking) passOn(task, step context.Context, id Identity, pass func(acto
 }
 
 // forward sends e to pid, which is on another member.
-func (p *Parking) forward(ctx context.Context, id Identity, pid *actor.PID, e actor.Envelope) {
+func (p *MessageBuffer) forward(ctx context.Context, id Identity, pid *actor.PID, e actor.Envelope) {
 	switch made := hopsOf(e) + 1; {
 	case isFuture(e.Sender) && made > maxHops:
 		p.refuse(id, []actor.Envelope{e}, errTooManyHops)
@@ -205,6 +205,6 @@ func (p *Parking) forward(ctx context.Context, id Identity, pid *actor.PID, e ac
 
 // staysHere reports whether the request e must be rejected rather than forwarded. If it is from another node, its caller retries on
 // the new host, and can then track the outcome. If it has an idempotency key, that host might ignore it.
-func (p *Parking) staysHere(e actor.Envelope) bool {
+func (p *MessageBuffer) staysHere(e actor.Envelope) bool {
 	return e.Sender.Address != p.System.Address() || HasKey(e)
 }

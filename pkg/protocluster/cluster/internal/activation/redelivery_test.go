@@ -37,9 +37,9 @@ func (f *forwarded) Forward(_ context.Context, _ Identity, _ *actor.PID, e actor
 }
 
 func (*forwarded) AwaitForwarded(context.Context, Identity)             {}
-func (*forwarded) AwaitAuthor(context.Context, Identity, time.Duration) {}
+func (*forwarded) AwaitOrigin(context.Context, Identity, time.Duration) {}
 func (*forwarded) Forwards(Identity) bool                               { return false }
-func (*forwarded) Authors() []Identity                                  { return nil }
+func (*forwarded) Origins() []Identity                                  { return nil }
 func (*forwarded) Forwarding() []Identity                               { return nil }
 
 // A local request without a key, such as a reminder, is forwarded only once the new owner has started the grain. That can take
@@ -59,16 +59,16 @@ func TestParking_OneWayMessagesDoNotWaitForTheLookupOfARequest(t *testing.T) {
 				<-ctx.Done()
 				return ctx.Err()
 			},
-		}, nil).Parking
+		}, nil).Buffer
 		reply := system.NewFuture(time.Minute)
-		p.Park(id.Grain(), actor.Envelope{Message: "request", Sender: reply.PID()})
+		p.Add(id.Grain(), actor.Envelope{Message: "request", Sender: reply.PID()})
 		synctest.Wait()
 
 		p.requeue(id, backlogOf(actor.Envelope{Message: 1}, actor.Envelope{Message: 2}), 0, true)
 		synctest.Wait()
 		assert.Equal(t, []any{1, 2}, sent.messages(), "after the activation has stopped")
 
-		p.Park(id.Grain(), actor.Envelope{Message: 3})
+		p.Add(id.Grain(), actor.Envelope{Message: 3})
 		assert.NoError(t, tasks.Stop(t.Context()))
 		assert.Equal(t, []any{1, 2, 3}, sent.messages(), "after the member has stopped")
 		_, err := reply.Wait(t.Context())
@@ -101,9 +101,9 @@ func TestParking_PausesOnlyIfTheLookupKeepsReturningAStoppedActivation(t *testin
 					}
 					return nil
 				},
-			}, nil).Parking
+			}, nil).Buffer
 
-			p.Park(id.Grain(), actor.Envelope{Message: 1})
+			p.Add(id.Grain(), actor.Envelope{Message: 1})
 			synctest.Wait()
 			assert.Equal(t, pauses, len(sent.messages()) == 0, "after %d stale answers", stale)
 			synctest.Sleep(retryPause)

@@ -14,22 +14,22 @@ import (
 const failedPart = 4
 
 // CheckRoom returns an error that matches [actor.ErrMailboxFull] if id is full for a sender with the given unsaved messages.
-func (p *Parking) CheckRoom(id Identity, unsaved grains.Unsaved) error {
+func (p *MessageBuffer) CheckRoom(id Identity, unsaved grains.Unsaved) error {
 	policy, _ := p.limits(id.Kind)
-	claim := p.claim(id)
+	claim := p.quotaRequest(id)
 	claim.Unsaved = unsaved
 	return actor.Internal(hooks.Key{}).NoRoom(policy, claim)
 }
 
-// Backlog returns the bytes of the one-way messages that wait for id, and its [grains.Room.Fill].
-func (p *Parking) Backlog(id Identity) (bytes int64, fill float64) {
+// Backlog returns the bytes of the one-way messages that wait for id, and its [grains.MemoryQuota.Fill].
+func (p *MessageBuffer) Backlog(id Identity) (bytes int64, fill float64) {
 	policy, _ := p.limits(id.Kind)
-	claim := p.claim(id)
-	return claim.Held, policy.Room.Fill(claim)
+	claim := p.quotaRequest(id)
+	return claim.Held, policy.Quota.Fill(claim)
 }
 
-// claim returns the claim of an ordinary message on id.
-func (p *Parking) claim(id Identity) grains.Claim {
+// quotaRequest returns the claim of an ordinary message on id.
+func (p *MessageBuffer) quotaRequest(id Identity) grains.QuotaRequest {
 	claim, isActive := p.System.Internal(hooks.Key{}).Claim(id.Grain())
 	if !isActive {
 		p.with(id, func(w *queue) { claim.Held, claim.Queued = w.messages.Bytes(), w.messages.Len() })
@@ -38,21 +38,21 @@ func (p *Parking) claim(id Identity) grains.Claim {
 	return claim
 }
 
-// checkParked is like CheckRoom for an identity that is not active, and has the given messages.
-func (p *Parking) checkParked(id Identity, parked *backlog, access grains.Access) error {
+// checkBuffered is like CheckRoom for an identity that is not active, and has the given messages.
+func (p *MessageBuffer) checkBuffered(id Identity, parked *messageQueue, access grains.Access) error {
 	policy, mailboxLimit := p.limits(id.Kind)
-	claim := grains.Claim{Access: access, Held: parked.Bytes(), Queued: parked.Len(), MailboxLimit: mailboxLimit}
+	claim := grains.QuotaRequest{Access: access, Held: parked.Bytes(), Queued: parked.Len(), MailboxLimit: mailboxLimit}
 	return actor.Internal(hooks.Key{}).NoRoom(policy, claim)
 }
 
 // NeedsStart reports whether id must start before this member takes new one-way messages for it. That is so while failed starts have
 // used up their part of the kind's memory, because a message that has been accepted is never dropped.
 func (t *Table) NeedsStart(id Identity) bool {
-	failed := t.Parking.failed[id.Kind]
+	failed := t.Buffer.failed[id.Kind]
 	if failed == nil || failed.Used() == 0 {
 		return false
 	}
-	if policy, _ := t.Parking.limits(id.Kind); failed.Used() < policy.Room.Limit()/failedPart {
+	if policy, _ := t.Buffer.limits(id.Kind); failed.Used() < policy.Quota.Limit()/failedPart {
 		return false
 	}
 	a := t.get(id)

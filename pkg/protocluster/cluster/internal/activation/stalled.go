@@ -13,25 +13,25 @@ import (
 // Stalled implements inspect.Stalls.
 func (t *Table) Stalled() (all []inspect.Stall) {
 	t.mu.Lock()
-	stalls := maps.Clone(t.holds.stalls)
+	stalls := maps.Clone(t.stalledSaves.stalls)
 	t.mu.Unlock()
 
 	for a, s := range stalls {
 		all = append(all, inspect.Stall{ID: inspect.Identity(a.ID), Since: s.since, Error: describe(s.cause()),
 			Queued: t.System.Internal(hooks.Key{}).Queued(PID(a.ID, t.System.Address()))})
 	}
-	return append(all, t.Parking.stalled()...)
+	return append(all, t.Buffer.stalled()...)
 }
 
 // AnyStalled reports whether any of the given activations is ending, and waiting for its store.
 func (t *Table) AnyStalled(list []*Activation) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return slices.ContainsFunc(list, func(a *Activation) bool { return a.life.ending() && t.holds.stalls[a] != nil })
+	return slices.ContainsFunc(list, func(a *Activation) bool { return a.life.ending() && t.stalledSaves.stalls[a] != nil })
 }
 
-// stalled returns the identities whose parked messages are waiting for a start that has failed.
-func (p *Parking) stalled() (all []inspect.Stall) {
+// stalled returns the identities whose buffered messages are waiting for a start that has failed.
+func (p *MessageBuffer) stalled() (all []inspect.Stall) {
 	for _, id := range p.identities() {
 		var d delay
 		var queued int
@@ -54,10 +54,10 @@ func (t *Table) DropStalled(id inspect.Identity, queued bool) []inspect.Stall {
 	for i, s := range ended {
 		switch {
 		case s.Starting:
-			ended[i].Queued = t.Parking.drop(Identity(id), errDiscarded)
+			ended[i].Queued = t.Buffer.drop(Identity(id), errDiscarded)
 		case a != nil:
 			a.discards.CompareAndSwap(false, queued)
-			t.Drop([]*Activation{a})
+			t.StopWithoutSaving([]*Activation{a})
 		}
 	}
 	return ended

@@ -20,10 +20,10 @@ const (
 	countPeriod = 5 * time.Minute
 )
 
-// unstarted remembers for operators why identities have failed to start, until they do start or many
+// failureHistory remembers for operators why identities have failed to start, until they do start or many
 // others have failed. A summary of each kind outlasts those records. The zero value is ready to use,
 // and it is safe for concurrent use.
-type unstarted struct {
+type failureHistory struct {
 	used atomic.Bool // lets successful starts skip the lock
 
 	mu           sync.Mutex
@@ -50,7 +50,7 @@ func (k *kindFailures) add(f inspect.StartFailure) {
 	k.recent = inspect.StartFailure{Times: k.recent.Times + 1, Last: f.Last, Error: f.Error}
 }
 
-func (u *unstarted) add(id Identity, cause error) {
+func (u *failureHistory) add(id Identity, cause error) {
 	times, text := u.of(id).Failure.Times+1, fmt.Sprintf("%.1000v", cause)
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -69,7 +69,7 @@ func (u *unstarted) add(id Identity, cause error) {
 }
 
 // discardOlder begins a new generation. The caller must hold u.mu.
-func (u *unstarted) discardOlder() {
+func (u *failureHistory) discardOlder() {
 	for id, f := range u.older {
 		if k := u.kinds[id.Kind]; f.Last.After(k.discarded) {
 			k.discarded = f.Last
@@ -78,7 +78,7 @@ func (u *unstarted) discardOlder() {
 	u.newer, u.older = make(map[Identity]inspect.StartFailure), u.newer
 }
 
-func (u *unstarted) remove(id Identity) {
+func (u *failureHistory) remove(id Identity) {
 	if !u.used.Load() {
 		return
 	}
@@ -89,7 +89,7 @@ func (u *unstarted) remove(id Identity) {
 }
 
 // of returns a status that has only the fields about failures.
-func (u *unstarted) of(id Identity) (s inspect.Status) {
+func (u *failureHistory) of(id Identity) (s inspect.Status) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if k := u.kinds[id.Kind]; k != nil && !k.discarded.IsZero() {
@@ -101,7 +101,7 @@ func (u *unstarted) of(id Identity) (s inspect.Status) {
 
 // FailingKinds implements inspect.Activations.
 func (t *Table) FailingKinds() (kinds []string) {
-	u, since := &t.Failures.unstarted, time.Now().Add(-inspect.StaleFailure)
+	u, since := &t.Failures.history, time.Now().Add(-inspect.StaleFailure)
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	for _, generation := range []map[Identity]inspect.StartFailure{u.newer, u.older} {
@@ -117,7 +117,7 @@ func (t *Table) FailingKinds() (kinds []string) {
 
 // Deactivate implements inspect.Activations.
 func (t *Table) Deactivate(ctx context.Context, id inspect.Identity) error {
-	if a := t.get(Identity(id)); a != nil && !t.Finish(ctx, []*Activation{a}) {
+	if a := t.get(Identity(id)); a != nil && !t.HandOff(ctx, []*Activation{a}) {
 		return ctx.Err()
 	}
 	return nil
@@ -125,7 +125,7 @@ func (t *Table) Deactivate(ctx context.Context, id inspect.Identity) error {
 
 // Status implements inspect.Activations.
 func (t *Table) Status(id inspect.Identity) inspect.Status {
-	s := t.Failures.unstarted.of(Identity(id))
+	s := t.Failures.history.of(Identity(id))
 	if k := t.Kinds[id.Kind]; k != nil {
 		s.Strict = k.Strict
 	}
@@ -134,7 +134,7 @@ func (t *Table) Status(id inspect.Identity) inspect.Status {
 	if s.Starting = a != nil && a.life.start != serving; s.Starting {
 		s.Queued = len(a.waiting)
 	} else if a != nil {
-		s.Stay = a.stay()
+		s.Stay = a.describeDeferral()
 	}
 	t.mu.Unlock()
 	if a != nil && !s.Starting {

@@ -13,7 +13,7 @@ import (
 
 func TestUnstarted_SummarizesTheKindsOfDiscardedRecords(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var u unstarted
+		var u failureHistory
 		began, rare, first := time.Now(), Identity{Kind: "rare", Identity: "1"}, Identity{Kind: "user", Identity: "0"}
 		u.add(rare, errDown)
 		assert.Zero(t, u.of(Identity{Kind: "rare", Identity: "2"}), "no record has been discarded")

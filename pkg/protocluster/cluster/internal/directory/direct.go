@@ -26,7 +26,7 @@ const MinDirectTimeout = 2 * activation.MaxStartDelay
 // already in progress.
 type BouncedError struct {
 	by       string // address of the member that bounced the request
-	failures uint64 // that member's activation.Failures.Mark at the time; 0 if unknown
+	failures uint64 // that member's activation.Failures.Seq at the time; 0 if unknown
 }
 
 func (*BouncedError) Error() string { return activation.ErrBounced.Error() }
@@ -46,13 +46,13 @@ func bouncedFrom(ctx context.Context) *BouncedError {
 	return e
 }
 
-// Mark returns the failure mark (see [activation.Failures.Mark]) from when the caller began
+// Mark returns the failure mark (see [activation.Failures.Seq]) from when the caller began
 // waiting for an activation on this node.
 func (d *Directory) Mark(ctx context.Context) uint64 {
 	if bounced := bouncedFrom(ctx); bounced != nil && bounced.by == d.System.Address() {
 		return bounced.failures
 	}
-	return d.Table.Failures.Mark()
+	return d.Table.Failures.Seq()
 }
 
 // direct returns the destination of a direct request for id, or nil if the owner is
@@ -100,10 +100,10 @@ func (d *Directory) TakeDirect(name string, e actor.Envelope) (taken bool) {
 	if !ok {
 		return false
 	}
-	mark := d.Table.Failures.Mark()
+	mark := d.Table.Failures.Seq()
 	keyless := !activation.HasKey(e) && d.Deduplicates(id.Kind, d.System.Address()) // the lookup tells the caller to add a key
 	if keyless || !d.Table.Shed(id, e) && !d.attach(id, grain, mark, e) {
-		d.Table.Parking.Bounce(id, []actor.Envelope{e}, activation.ErrBounced, mark)
+		d.Table.Buffer.Bounce(id, []actor.Envelope{e}, activation.ErrBounced, mark)
 	}
 	return true
 }
@@ -111,7 +111,7 @@ func (d *Directory) TakeDirect(name string, e actor.Envelope) (taken bool) {
 // attach delivers e to the activation of id, creating it if necessary. The argument grain
 // is the actor ID as the message spells it. attach returns false if it would have to wait.
 func (d *Directory) attach(id identity, grain string, mark uint64, e actor.Envelope) bool {
-	c, ok := d.Owners.TryClaim(id, mark)
+	c, ok := d.Owners.TryAcquire(id, mark)
 	if !ok {
 		return false
 	}

@@ -22,7 +22,7 @@ func (k key) target(p *wire.Parcel) string {
 }
 
 // encode returns the encoding of b.
-func (c *channel) encode(b *batch) []byte {
+func (c *hostSender) encode(b *batch) []byte {
 	defer c.encoder.Reset()
 	for k, p := range b.All() {
 		if p.Size() > c.limit || c.isRevoked(p) {
@@ -39,14 +39,14 @@ func (c *channel) encode(b *batch) []byte {
 
 // placeholder stands in for a message that is revoked, or is too large for the member and would keep its batch from arriving.
 // It has no type, so the member rejects it when its turn comes.
-func (c *channel) placeholder(p *wire.Parcel) *wire.Parcel {
+func (c *hostSender) placeholder(p *wire.Parcel) *wire.Parcel {
 	empty := &wire.Parcel{Target: p.Target}
 	_ = empty.Pack(c.Remote.Types(), new([]byte), new(wire.Raw), c.limit) // an identity is far shorter than any limit
 	return empty
 }
 
-// decode returns the verdict on b that reply holds.
-func (c *channel) decode(b *batch, reply *clusterpb.SendsReply) (verdict window.Verdict) {
+// decode returns the ack on b that reply holds.
+func (c *hostSender) decode(b *batch, reply *clusterpb.SendsReply) (verdict window.Ack) {
 	for _, e := range reply.GetExceptions() {
 		err := window.ErrElsewhere
 		switch e.GetReason() {
@@ -56,13 +56,13 @@ func (c *channel) decode(b *batch, reply *clusterpb.SendsReply) (verdict window.
 			err = c.rejection(b, e)
 		case clusterpb.SendsReply_Exception_ELSEWHERE:
 		}
-		verdict = append(verdict, window.Exception{Index: int(e.GetIndex()), Err: err})
+		verdict = append(verdict, window.Nack{Index: int(e.GetIndex()), Err: err})
 	}
 	return verdict
 }
 
 // rejection returns why the member has rejected a message of b.
-func (c *channel) rejection(b *batch, e *clusterpb.SendsReply_Exception) error {
+func (c *hostSender) rejection(b *batch, e *clusterpb.SendsReply_Exception) error {
 	for _, p := range b.All() {
 		if p.Size() > c.limit {
 			return wire.Fault(wire.ErrTooLarge, "message of %d bytes exceeds the limit of %d on %s; raise WithMaxMessageBytes there",
@@ -76,8 +76,8 @@ func (c *channel) rejection(b *batch, e *clusterpb.SendsReply_Exception) error {
 	return fmt.Errorf("cluster: %s rejected the message: %w", c.address, actor.ErrPermanent)
 }
 
-// encodeVerdict is the inverse of channel.decode.
-func encodeVerdict(types *wire.Types, verdict window.Verdict) *clusterpb.SendsReply {
+// encodeAck is the inverse of hostSender.decode.
+func encodeAck(types *wire.Types, verdict window.Ack) *clusterpb.SendsReply {
 	reply := &clusterpb.SendsReply{Outcome: clusterpb.SendsReply_JUDGED}
 	for _, e := range verdict {
 		encoded := &clusterpb.SendsReply_Exception{Index: uint32(e.Index)}

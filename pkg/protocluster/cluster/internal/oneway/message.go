@@ -19,15 +19,15 @@ var errNoRoom = &actor.RejectedError{Reason: fmt.Errorf("%w: its host has yet to
 
 // A Message is an encoded one-way message on its way into the window.
 type Message struct {
-	parcel *wire.Parcel
-	author *identity // nil unless a move must wait for it
-	claim  window.Claim[key]
+	parcel  *wire.Parcel
+	origin  *identity // nil unless a move must wait for it
+	request window.Request[key]
 
 	reserves bool // once it has room, it waits for a call of Sender.Add
 }
 
 // Pack encodes e for id, which is probably at to. The address of to may be empty. If ctx belongs to a grain, that grain is the
-// author of e; see [Sender.AwaitAuthor].
+// author of e; see [Sender.AwaitOrigin].
 func (s *Sender) Pack(ctx context.Context, id identity, to *actor.PID, e actor.Envelope) (Message, error) {
 	return s.pack(ctx, key{id: id}, to, e)
 }
@@ -39,13 +39,13 @@ func (s *Sender) pack(ctx context.Context, k key, to *actor.PID, e actor.Envelop
 	}
 	p.Term = termOf(ctx, e)
 
-	claim := window.Claim[key]{Grain: k, Size: p.Size() + grains.MessageCost,
+	claim := window.Request[key]{Grain: k, Size: p.Size() + grains.MessageCost,
 		To: window.Destination{Kind: k.id.Kind, Host: to.Address, Forwarded: k.forwarded}}
-	return Message{parcel: p, author: authorOf(activation.Of(ctx), k, e), claim: claim}, nil
+	return Message{parcel: p, origin: originOf(activation.Of(ctx), k, e), request: claim}, nil
 }
 
 // Size returns the size of m in bytes.
-func (m *Message) Size() int { return m.claim.Size }
+func (m *Message) Size() int { return m.request.Size }
 
 // Send is like Pack, and then accepts e. If there is no room, it waits until ctx is done or until passes, unless that is zero, and then
 // returns an error that matches [actor.ErrOverloaded].
@@ -69,13 +69,13 @@ func (s *Sender) send(ctx context.Context, until time.Time, k key, to *actor.PID
 // Reserve waits for room like Send, and only promises to accept m in [Sender.Add]. The argument unsaved is the size of the caller's
 // other such messages for the same grain.
 func (s *Sender) Reserve(ctx context.Context, until time.Time, m *Message, unsaved int) error {
-	m.reserves, m.claim.Unsaved = true, unsaved
+	m.reserves, m.request.Unsaved = true, unsaved
 	return s.admit(ctx, until, m)
 }
 
 // HasRoom reports whether Reserve would find room at once, even if it counted all of unsaved.
 func (s *Sender) HasRoom(m *Message, unsaved int) bool {
-	claim := m.claim
+	claim := m.request
 	claim.Unsaved = unsaved
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -96,7 +96,7 @@ func (s *Sender) Add(m *Message) error {
 // admit adds or reserves m once there is room.
 func (s *Sender) admit(ctx context.Context, until time.Time, m *Message) error {
 	s.mu.Lock()
-	if s.window.HasRoom(m.claim) || s.stopped {
+	if s.window.HasRoom(m.request) || s.stopped {
 		defer s.mu.Unlock()
 		return s.enter(m)
 	}
@@ -109,14 +109,14 @@ func (s *Sender) admit(ctx context.Context, until time.Time, m *Message) error {
 	defer endWait()
 	waiting := *m // so that m stays on the stack of a sender that doesn't wait
 	var entered error
-	w := &window.Waiter[key]{Claim: m.claim, Admit: func() {
+	w := &window.Waiter[key]{Request: m.request, Admit: func() {
 		entered = s.enter(&waiting)
 		endWait()
 	}}
 	s.window.Wait(w)
 	s.mu.Unlock()
 
-	err := s.waitForRoom(ctx, until, m.claim)
+	err := s.waitForRoom(ctx, until, m.request)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -127,13 +127,13 @@ func (s *Sender) admit(ctx context.Context, until time.Time, m *Message) error {
 	if err != nil {
 		return err
 	}
-	m.claim.Overdraft = true
+	m.request.Overdraft = true
 	return s.enter(m)
 }
 
 // waitForRoom waits until ctx is done or until passes, and returns the error for c in case it still has no room then. It returns nil if
 // the caller is a handler that gets an overdraft first. Other actors may use that handler's worker meanwhile.
-func (s *Sender) waitForRoom(ctx context.Context, until time.Time, c window.Claim[key]) error {
+func (s *Sender) waitForRoom(ctx context.Context, until time.Time, c window.Request[key]) error {
 	ctx, cancel := timers.Bound(ctx, until)
 	defer cancel()
 	defer s.System.Internal(hooks.Key{}).Yield(ctx)()
@@ -167,18 +167,18 @@ func (s *Sender) enter(m *Message) error {
 
 // add adds m to the window. s.mu must be held, and s not stopped.
 func (s *Sender) add(m *Message) {
-	k := m.claim.Grain
-	opened, host := s.window.Add(m.claim, m.parcel)
+	k := m.request.Grain
+	opened, host := s.window.Add(m.request, m.parcel)
 	if opened {
 		s.filter.add(k.id, 1)
 	}
-	if m.author != nil {
-		s.authors.add(*m.author, k, s.window.Mark())
+	if m.origin != nil {
+		s.origins.add(*m.origin, k, s.window.Seq())
 	}
 
 	if host != "" {
-		s.wakeChannel(host)
+		s.wakeHostSender(host)
 	} else if opened {
-		s.adopt(window.Stray[key]{Grain: k, Refusal: window.ErrElsewhere})
+		s.startRouting(window.Unrouted[key]{Grain: k, Refusal: window.ErrElsewhere})
 	}
 }

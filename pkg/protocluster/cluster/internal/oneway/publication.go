@@ -12,7 +12,7 @@ import (
 
 // This file keeps a removed member from delivering the publications of its topics, which have since published newer ones elsewhere.
 // Until the member learns of its removal, the hosts refuse them. From then on they are revoked, and it sends placeholders instead.
-// The verdict on each placeholder shows whether the host had already taken the publication, so the window needs no rule for this.
+// The ack on each placeholder shows whether the host had already taken the publication, so the window needs no rule for this.
 
 func isPublication(e actor.Envelope) bool {
 	return e.Meta != nil && e.Meta.Header[grains.TopicHeader] != ""
@@ -43,11 +43,11 @@ func (s *Sender) countRevoked(rejected []window.Rejection[*wire.Parcel]) []windo
 func (s *Sender) Unconfirmed(id identity) func() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	mark := s.window.Mark()
+	mark := s.window.Seq()
 
 	return func() bool {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		return s.window.Holds(key{id: id}, mark)
+		return s.window.HasUnacked(key{id: id}, mark)
 	}
 }

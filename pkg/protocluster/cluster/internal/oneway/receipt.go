@@ -29,9 +29,9 @@ type keptReceipt struct {
 	since time.Time
 }
 
-// Retire makes r take no more messages, and sends the receipts of its sessions to the other members. It waits until one of them has
+// Close makes r take no more messages, and sends the receipts of its sessions to the other members. It waits until one of them has
 // those, for at most grains.HandOnFor, or until ctx is done.
-func (r *Receiver) Retire(ctx context.Context) {
+func (r *Receiver) Close(ctx context.Context) {
 	news := &clusterpb.Retiring{Member: r.Roster.Self().ID, Receipts: r.closeSessions()}
 	if len(news.GetReceipts()) == 0 {
 		return
@@ -53,18 +53,18 @@ func (r *Receiver) Retire(ctx context.Context) {
 // closeSessions makes r take no more messages, and returns the receipts of its sessions.
 func (r *Receiver) closeSessions() (receipts []*clusterpb.Receipt) {
 	r.mu.Lock()
-	r.retired.Store(true)
+	r.closed.Store(true)
 	sessions := slices.Collect(maps.Values(r.sessions))
 	r.mu.Unlock()
 
 	for _, s := range sessions {
 		s.mu.Lock() // a batch that is being judged may have been taken in part
-		floor, verdicts := s.Verdicts()
+		floor, verdicts := s.Acks()
 		s.mu.Unlock()
 
 		receipt := &clusterpb.Receipt{Session: s.id, Floor: floor}
 		for _, v := range verdicts {
-			receipt.Verdicts = append(receipt.Verdicts, encodeVerdict(r.Remote.Types(), v))
+			receipt.Verdicts = append(receipt.Verdicts, encodeAck(r.Remote.Types(), v))
 		}
 		receipts = append(receipts, receipt)
 	}
@@ -94,7 +94,7 @@ func (r *Receiver) Receipt(session uint64) *clusterpb.Receipt {
 
 // findReceipt asks all members for the receipt of the session, if any of its batches is in doubt. It returns nil if they have none, as
 // after a crash. It keeps asking for up to maxSearch while this node is cut off from all the others.
-func (c *channel) findReceipt(ctx context.Context) (receipt *clusterpb.Receipt) {
+func (c *hostSender) findReceipt(ctx context.Context) (receipt *clusterpb.Receipt) {
 	c.mu.Lock()
 	inDoubt := c.window.InDoubt(c.address)
 	c.mu.Unlock()
@@ -124,9 +124,9 @@ func (c *channel) findReceipt(ctx context.Context) (receipt *clusterpb.Receipt) 
 	return receipt
 }
 
-// settle ends the session by its receipt. c.mu must be held.
-func (c *channel) settle(receipt *clusterpb.Receipt) report {
-	return c.window.Settle(c.address, func(b *batch) (window.Verdict, bool) {
+// applyReceipt ends the session by its receipt. c.mu must be held.
+func (c *hostSender) applyReceipt(receipt *clusterpb.Receipt) report {
+	return c.window.ApplyFinalAcks(c.address, func(b *batch) (window.Ack, bool) {
 		i := b.Number - receipt.GetFloor()
 		if i >= uint64(len(receipt.GetVerdicts())) {
 			return nil, false

@@ -36,10 +36,10 @@ type Receiver struct {
 	Remote *remote.Remote
 	Roster *roster.Roster
 	Table  *activation.Table
-	// Takes reports whether id belongs on this member, so that it should queue a message for it. It does not block.
-	Takes func(id identity, forwarded bool) bool
+	// Accepts reports whether id belongs on this member, so that it should queue a message for it. It does not block.
+	Accepts func(id identity, forwarded bool) bool
 
-	retired atomic.Bool // it takes no more messages, and opens no sessions; set with mu held
+	closed atomic.Bool // it takes no more messages, and opens no sessions; set with mu held
 
 	mu       sync.Mutex
 	receipts map[uint64]keptReceipt // of other members, by session
@@ -62,11 +62,11 @@ type arrival struct {
 }
 
 // Open begins a session with the node at the given address, and forgets that node's previous one. It returns nil after
-// [Receiver.Retire], because the session would have no receipt.
+// [Receiver.Close], because the session would have no receipt.
 func (r *Receiver) Open(from string) *clusterpb.ContractReply {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.retired.Load() {
+	if r.closed.Load() {
 		return nil
 	}
 
@@ -133,16 +133,16 @@ func (r *Receiver) answer(from string, sends *clusterpb.Sends, reader *wire.Read
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	in := intake{Receiver: r, from: from, overdrawn: sends.GetOverdrawn(), removed: r.Roster.Excludes(sends.GetMember())}
-	verdict, ok := s.Receive(window.Header{Number: sends.GetNumber(), Floor: sends.GetFloor()}, arrivals, in.take)
+	in := batchHandler{Receiver: r, from: from, overdrawn: sends.GetOverdrawn(), removed: r.Roster.Excludes(sends.GetMember())}
+	verdict, ok := s.Receive(window.Header{Number: sends.GetNumber(), OldestUnacked: sends.GetFloor()}, arrivals, in.take)
 	if !ok {
 		return &clusterpb.SendsReply{Outcome: clusterpb.SendsReply_OUT_OF_ORDER}
 	}
-	return encodeVerdict(r.Remote.Types(), verdict)
+	return encodeAck(r.Remote.Types(), verdict)
 }
 
-// intake queues the messages of one batch.
-type intake struct {
+// batchHandler queues the messages of one batch.
+type batchHandler struct {
 	*Receiver
 	from      string
 	removed   bool     // the sender has lost its topics, or has only just joined
@@ -151,8 +151,8 @@ type intake struct {
 }
 
 // take queues a message. It returns nil, one of the window's refusals, or a permanent error.
-func (in *intake) take(a arrival) error {
-	if in.retired.Load() {
+func (in *batchHandler) take(a arrival) error {
+	if in.closed.Load() {
 		return window.ErrElsewhere
 	}
 
@@ -169,7 +169,7 @@ func (in *intake) take(a arrival) error {
 	return window.ErrElsewhere
 }
 
-func (in *intake) queue(a arrival) error {
+func (in *batchHandler) queue(a arrival) error {
 	if a.err != nil {
 		return a.err
 	}
@@ -182,7 +182,7 @@ func (in *intake) queue(a arrival) error {
 		if !ok {
 			return wire.Fault(wire.ErrMalformed, "%.100q is not the ID of a virtual actor", a.To)
 		}
-		if !in.Takes(id, forwarded) || !forwarded && in.Table.NeedsStart(id) { // the sender then looks it up, which starts it
+		if !in.Accepts(id, forwarded) || !forwarded && in.Table.NeedsStart(id) { // the sender then looks it up, which starts it
 			return window.ErrElsewhere
 		}
 		in.admitted = a.To
@@ -193,7 +193,7 @@ func (in *intake) queue(a arrival) error {
 		return in.Remote.Internal(hooks.Key{}).Receive(in.from, a.Message)
 	}
 	if slices.Contains(in.overdrawn, grain) {
-		return in.Table.Parking.AcceptPromised(grain, a.Envelope)
+		return in.Table.Buffer.AcceptPromised(grain, a.Envelope)
 	}
-	return in.Table.Parking.Accept(grain, a.Envelope)
+	return in.Table.Buffer.Accept(grain, a.Envelope)
 }

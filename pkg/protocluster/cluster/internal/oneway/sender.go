@@ -28,7 +28,7 @@ const (
 	maxPool    = 64 << 20
 	maxFlight  = 4 << 20 // a quarter of the transport's default queue, which leaves room for requests
 	maxBatch   = wire.BatchBytes - wire.NestingOverhead
-	queueCost  = 4 << 10 // a stray has a goroutine
+	queueCost  = 4 << 10 // an unrouted queue has a goroutine
 	maxFailing = maxPool / 4
 )
 
@@ -65,7 +65,7 @@ type Config struct {
 	Uncache func(id identity)
 	// IsOwnFault is [activation.Config.IsOwnFault].
 	IsOwnFault func(err error) bool
-	// Backlog is [activation.Parking.Backlog].
+	// Backlog is [activation.MessageBuffer.Backlog].
 	Backlog func(id identity) (bytes int64, fill float64)
 }
 
@@ -82,39 +82,39 @@ type Sender struct {
 
 	warnedHeld, warnedDropped logs.Throttle
 
-	mu       sync.Mutex
-	window   *window.Sender[key, *wire.Parcel]
-	authors  authors
-	channels map[string]*channel            // by address; there is one for each host that the window has messages for
-	watchers map[key]chan struct{}          // each is closed when its queue shrinks; that of the zero key, when the window is empty
-	unhosted map[string][]window.Stray[key] // by kind; see awaitHost
-	cycles   cycles
-	stopped  bool
+	mu          sync.Mutex
+	window      *window.Sender[key, *wire.Parcel]
+	origins     origins
+	hostSenders map[string]*hostSender            // by address; there is one for each host that the window has messages for
+	watchers    map[key]chan struct{}             // each is closed when its queue shrinks; that of the zero key, when the window is empty
+	unhosted    map[string][]window.Unrouted[key] // by kind; see awaitHost
+	cycles      cycles
+	stopped     bool
 }
 
 // NewSender returns a sender whose goroutines have the values of ctx.
 func NewSender(ctx context.Context, config Config) *Sender {
 	limits := window.Limits{Queue: maxQueue, Pool: maxPool, QueueCost: queueCost, Batch: maxBatch, Flight: maxFlight}
 	return &Sender{Config: config, tasks: background.NewTasks(ctx), filter: filter{seed: maphash.MakeSeed()},
-		authors: authors{byID: make(map[identity]*author), spans: make(map[key][]span)},
-		window:  window.NewSender[key, *wire.Parcel](limits), channels: make(map[string]*channel), watchers: make(map[key]chan struct{}),
+		origins: origins{byID: make(map[identity]*origin), spans: make(map[key][]span)},
+		window:  window.NewSender[key, *wire.Parcel](limits), hostSenders: make(map[string]*hostSender), watchers: make(map[key]chan struct{}),
 		cycles:   cycles{waits: make(map[identity]identity), overdrafts: make(map[edge]int)},
-		unhosted: make(map[string][]window.Stray[key])}
+		unhosted: make(map[string][]window.Unrouted[key])}
 }
 
-// Holds reports whether any of this node's own messages for id is unconfirmed. It usually takes no lock if none is.
-func (s *Sender) Holds(id identity) bool { return s.holds(key{id: id}) }
+// HasUnacked reports whether any of this node's own messages for id is unconfirmed. It usually takes no lock if none is.
+func (s *Sender) HasUnacked(id identity) bool { return s.hasUnacked(key{id: id}) }
 
 // Forwards implements [activation.Forwarder].
-func (s *Sender) Forwards(id identity) bool { return s.holds(key{id, true}) }
+func (s *Sender) Forwards(id identity) bool { return s.hasUnacked(key{id, true}) }
 
-func (s *Sender) holds(k key) bool {
+func (s *Sender) hasUnacked(k key) bool {
 	if !s.filter.mayHave(k.id) {
 		return false
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.window.Holds(k, s.window.Mark())
+	return s.window.HasUnacked(k, s.window.Seq())
 }
 
 // Await waits until the messages that this node has sent to id so far are confirmed or given up. It returns an error that
@@ -148,9 +148,9 @@ func (s *Sender) await(ctx context.Context, until time.Time, k key) error {
 		return nil
 	}
 	s.mu.Lock()
-	mark := s.window.Mark()
+	mark := s.window.Seq()
 	s.mu.Unlock()
-	return s.waitWhile(ctx, until, k, func() bool { return s.window.Holds(k, mark) })
+	return s.waitWhile(ctx, until, k, func() bool { return s.window.HasUnacked(k, mark) })
 }
 
 // waitWhile waits until blocked, which it calls with s.mu held, returns false. It checks whenever the watchers of k are woken.
@@ -213,24 +213,24 @@ func (s *Sender) update(address string, change func() report) {
 		s.unknown.Add(int64(len(r.Unknown)))
 	}
 	for _, k := range r.Advanced {
-		s.authors.trim(k, s.window.Holds)
+		s.origins.trim(k, s.window.HasUnacked)
 		s.wake(k)
 	}
 	s.window.Wake()
 	if s.window.Len() == 0 {
 		s.wake(key{})
 	}
-	var unadopted []key
-	for _, stray := range r.Strays {
-		if !s.adopt(stray) {
-			unadopted = append(unadopted, stray.Grain)
+	var abandoned []key
+	for _, unrouted := range r.Unrouted {
+		if !s.startRouting(unrouted) {
+			abandoned = append(abandoned, unrouted.Grain)
 		}
 	}
 	s.mu.Unlock()
 
 	s.reportUnknown(address, r.Unknown)
 	s.reportRejected(address, r.Rejected)
-	for _, k := range unadopted {
+	for _, k := range abandoned {
 		s.drop(k, errStopped)
 	}
 }
@@ -247,11 +247,11 @@ func (s *Sender) Flush(ctx context.Context) {
 // ignores later ones.
 func (s *Sender) AwaitSent(ctx context.Context) {
 	s.mu.Lock()
-	keys, mark := slices.Collect(s.window.Grains()), s.window.Mark()
+	keys, mark := slices.Collect(s.window.Grains()), s.window.Seq()
 	s.mu.Unlock()
 
 	for _, k := range keys {
-		_ = s.waitWhile(ctx, time.Time{}, k, func() bool { return s.window.Holds(k, mark) }) // the error is that of ctx
+		_ = s.waitWhile(ctx, time.Time{}, k, func() bool { return s.window.HasUnacked(k, mark) }) // the error is that of ctx
 	}
 }
 

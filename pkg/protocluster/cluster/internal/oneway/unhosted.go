@@ -16,12 +16,12 @@ func (s *Sender) isListed(kind string) bool {
 	return slices.ContainsFunc(s.Roster.View().Members, func(m roster.Member) bool { return slices.Contains(m.Kinds, kind) })
 }
 
-// awaitHost sets stray aside until a member hosts its kind, or this node shuts down. Only the first call for a kind waits for that,
-// so the strays of a kind that has been removed share one goroutine.
-func (s *Sender) awaitHost(ctx context.Context, stray window.Stray[key]) {
-	kind := stray.Grain.id.Kind
+// awaitHost sets an unrouted queue aside until a member hosts its kind, or this node shuts down. Only the first call for a kind waits for that,
+// so the queues of a kind that has been removed share one goroutine.
+func (s *Sender) awaitHost(ctx context.Context, unrouted window.Unrouted[key]) {
+	kind := unrouted.Grain.id.Kind
 	s.mu.Lock()
-	s.unhosted[kind] = append(s.unhosted[kind], stray)
+	s.unhosted[kind] = append(s.unhosted[kind], unrouted)
 	isFirst := len(s.unhosted[kind]) == 1
 	s.mu.Unlock()
 	if !isFirst {
@@ -35,6 +35,6 @@ func (s *Sender) awaitHost(ctx context.Context, stray window.Stray[key]) {
 	}
 	s.update("", func() report {
 		defer delete(s.unhosted, kind)
-		return report{Strays: s.unhosted[kind]}
+		return report{Unrouted: s.unhosted[kind]}
 	})
 }

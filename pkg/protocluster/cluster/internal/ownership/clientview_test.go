@@ -70,7 +70,7 @@ func TestClient_AdoptsOnlyALaterViewOfItsOwnCluster(t *testing.T) {
 				}), roster.EndpointName)
 				require.NoError(t, err)
 				known := &roster.View{Members: []roster.Member{{Address: system.Address()}}}
-				s := &Sealed{Config: &Config{System: system, Roster: roster.New(true, watchable.New(known), nil, nil)}}
+				s := &LeasedMembership{Config: &Config{System: system, Roster: roster.New(true, watchable.New(known), nil, nil)}}
 
 				var epochs []uint64
 				ctx, cancel := context.WithCancel(t.Context())

@@ -3,15 +3,15 @@
 // one for eventual kinds, and [Owners] selects between them.
 //
 // The package's goroutines all belong to [Config.Tasks]. They ask previous owners to
-// release identities, send barriers and staying lists, and reconcile with returning members.
-// The exceptions are a client's requests for a view (clientview.go), which [Sealed.Keep] waits for.
+// release identities, send barriers and deferred lists, and reconcile with returning members.
+// The exceptions are a client's requests for a view (clientview.go), which [LeasedMembership.Keep] waits for.
 //
 // Read the files in this order:
 //
 //   - owners.go: the entry point, and the interface of the two protocols.
 //   - eventual.go, previous.go: eventual kinds.
 //   - absences.go, tracker.go: members that return after a pause or a partition.
-//   - sealed.go, incarnation.go: sealed views and leases, as package membership provides them.
+//   - leased.go, incarnation.go: sealed views and leases, as package membership provides them.
 //   - strict.go, handoff.go: strict kinds, on the new owner. docs/protocol.md explains why they are safe.
-//   - release.go, staylist.go: strict kinds, on the previous owner.
+//   - release.go, deferredlist.go: strict kinds, on the previous owner.
 package ownership

@@ -39,18 +39,18 @@ type handoffs struct {
 }
 
 // askToRelease asks a member to release id in a view, directly or through another member. It returns an error if no answer came.
-type askToRelease func(ctx context.Context, id identity, of membership.Answer, indirect bool) (ruling, error)
+type askToRelease func(ctx context.Context, id identity, of membership.Release, indirect bool) (releaseResult, error)
 
-// A ruling is what a member has answered to a release request. The zero value is a refusal.
-type ruling struct {
-	released bool
-	staying  *actor.PID // the activation, if it is staying on that member
+// A releaseResult is what a member has answered to a release request. The zero value is a refusal.
+type releaseResult struct {
+	released   bool
+	deferredAt *actor.PID // the activation, if it is staying on that member
 }
 
-// An answer is a ruling, with the member and view that it is from.
-type answer struct {
-	membership.Answer
-	ruling
+// An memberResult is a ruling, with the member and view that it is from.
+type memberResult struct {
+	membership.Release
+	releaseResult
 }
 
 func newHandoffs(tasks *background.Tasks, ask askToRelease) *handoffs {
@@ -67,7 +67,7 @@ func (hs *handoffs) begin(id identity) *handoff {
 	}
 	hs.waiting[id]++
 	return &handoff{
-		all: hs, id: id, deadline: time.Now().Add(handoffTimeout), answers: make(chan answer), over: make(chan struct{}),
+		all: hs, id: id, deadline: time.Now().Add(handoffTimeout), results: make(chan memberResult), closed: make(chan struct{}),
 	}
 }
 
@@ -82,53 +82,53 @@ func (hs *handoffs) end(id identity) {
 // handoff is one lookup's wait for one identity. It is not safe for concurrent use. A
 // nil value means that the wait has not started.
 type handoff struct {
-	all      *handoffs
-	id       identity
-	deadline time.Time
-	stamp    sealedview.Stamp    // the view that the next two fields refer to
-	asked    map[string]bool     // members that have been asked
-	got      []membership.Answer // confirmations received so far
-	staying  *actor.PID          // set once a member has answered that the activation is staying there
-	answers  chan answer
-	over     chan struct{}
+	all        *handoffs
+	id         identity
+	deadline   time.Time
+	stamp      sealedview.Stamp     // the view that the next two fields refer to
+	asked      map[string]bool      // members that have been asked
+	releases   []membership.Release // confirmations received so far
+	deferredAt *actor.PID           // set once a member has answered that the activation is staying there
+	results    chan memberResult
+	closed     chan struct{}
 }
 
 // close ends the wait.
 func (h *handoff) close() {
 	if h != nil {
-		close(h.over)
+		close(h.closed)
 		h.all.end(h.id)
 	}
 }
 
-// confirmations returns the release confirmations received so far.
-func (h *handoff) confirmations() []membership.Answer {
+// releasesSoFar returns the release confirmations received so far.
+func (h *handoff) releasesSoFar() []membership.Release {
 	if h == nil {
 		return nil
 	}
-	return h.got
+	return h.releases
 }
 
 // wait sends a release request to each member that blocked the claim c. It returns nil
 // when the claim should be retried or h.staying is set, or an error if the handoff times out or ctx is done.
-func (h *handoff) wait(ctx context.Context, c membership.Claimed) error {
+func (h *handoff) wait(ctx context.Context, c membership.AcquireResult) error {
 	if h.stamp != c.Stamp {
-		h.stamp, h.asked, h.got = c.Stamp, make(map[string]bool), nil
+		h.stamp, h.asked, h.releases = c.Stamp, make(map[string]bool), nil
 	}
-	for _, member := range c.Owing {
+	for _, member := range c.PendingReleases {
 		if !h.asked[member] {
 			h.asked[member] = true
-			h.send(membership.Answer{View: h.stamp, Member: member})
+			h.send(membership.Release{View: h.stamp, Member: member})
 		}
 	}
 	enough := time.NewTimer(time.Until(h.deadline))
 	defer enough.Stop()
 	select {
-	case a := <-h.answers:
+	case a := <-h.results:
 		if a.released {
-			h.got = append(h.got, a.Answer)
+			h.releases = append(h.releases, a.Release)
 		}
-		h.staying = a.staying
+		h.deferredAt = a.deferredAt
 	case <-c.Changed:
 	case <-enough.C:
 		return errHandoffTimeout
@@ -140,7 +140,7 @@ func (h *handoff) wait(ctx context.Context, c membership.Claimed) error {
 
 // send asks one member to release the identity. If it refuses, the lookup falls back to waiting for that member's barrier. If
 // it is slow to answer, the link to it may be down, so send also asks it through another member.
-func (h *handoff) send(a membership.Answer) {
+func (h *handoff) send(a membership.Release) {
 	h.all.tasks.Go("handoff", func(ctx context.Context) {
 		ctx, cancel := context.WithDeadline(ctx, h.deadline)
 		var asking sync.WaitGroup
@@ -156,29 +156,29 @@ func (h *handoff) send(a membership.Answer) {
 }
 
 // ask passes a member's ruling to wait, and reports whether there was one.
-func (h *handoff) ask(ctx context.Context, a membership.Answer, indirect bool) bool {
-	r, _ := insist(ctx, func() (ruling, error) {
+func (h *handoff) ask(ctx context.Context, a membership.Release, indirect bool) bool {
+	r, _ := retry(ctx, func() (releaseResult, error) {
 		select {
-		case <-h.over:
-			return ruling{}, nil
+		case <-h.closed:
+			return releaseResult{}, nil
 		default:
 			return h.all.ask(ctx, h.id, a, indirect)
 		}
 	})
-	if r == (ruling{}) {
+	if r == (releaseResult{}) {
 		return false
 	}
 	select {
-	case h.answers <- answer{a, r}:
-	case <-h.over:
+	case h.results <- memberResult{a, r}:
+	case <-h.closed:
 	case <-ctx.Done():
 	}
 	return true
 }
 
-// insist calls try until it succeeds, it fails permanently or ctx is done. A barrier is no fallback for a lost
-// message, because a stay may withhold it for long.
-func insist[T any](ctx context.Context, try func() (T, error)) (T, error) {
+// retry calls try until it succeeds, it fails permanently or ctx is done. A barrier is no fallback for a lost
+// message, because a deferral may withhold it for long.
+func retry[T any](ctx context.Context, try func() (T, error)) (T, error) {
 	for tries := 1; ; tries++ {
 		result, err := try()
 		if err == nil || errors.Is(err, actor.ErrPermanent) || !background.Sleep(ctx, backoff.Delay(tries, minResend, maxResend)) {

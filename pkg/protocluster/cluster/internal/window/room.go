@@ -4,8 +4,8 @@ import "container/list"
 
 // This file decides which messages a [Sender] has room for, and keeps the others' senders waiting in order.
 
-// A Claim describes a message that needs room.
-type Claim[K comparable] struct {
+// A Request describes a message that needs room.
+type Request[K comparable] struct {
 	Grain K
 	To    Destination // matters only if the grain has no queue
 	Size  int
@@ -17,12 +17,12 @@ type Claim[K comparable] struct {
 }
 
 // HasRoom reports whether there is room for c, behind any waiters.
-func (s *Sender[K, M]) HasRoom(c Claim[K]) bool {
-	othersWait := len(s.waiting) > 0 && s.waiting[s.placeOf(c)] != nil
+func (s *Sender[K, M]) HasRoom(c Request[K]) bool {
+	othersWait := len(s.waiting) > 0 && s.waiting[s.positionOf(c)] != nil
 	return !othersWait && s.fits(c)
 }
 
-func (s *Sender[K, M]) fits(c Claim[K]) bool {
+func (s *Sender[K, M]) fits(c Request[K]) bool {
 	q := s.queues[c.Grain]
 	if q == nil {
 		return s.poolSize(c.To) < s.limits.Pool
@@ -71,36 +71,36 @@ func (s *Sender[K, M]) Failing(kind string) int {
 
 // A Waiter is a sender that has found no room.
 type Waiter[K comparable] struct {
-	Claim[K]
+	Request[K]
 	// Admit is called once there is room, unless the waiter is canceled first. It may call Add.
 	Admit func()
 
-	place   place[K]
-	element *list.Element // nil unless it is waiting
+	position position[K]
+	element  *list.Element // nil unless it is waiting
 }
 
-// A place is what a waiter needs room in: a pool, if that is too full for a new queue, and otherwise its grain. Waiters take turns
-// in each place, so one for a full grain holds up no other.
-type place[K comparable] struct {
+// A position is what a waiter needs room in: a pool, if that is too full for a new queue, and otherwise its grain. Waiters take turns
+// in each position, so one for a full grain holds up no other.
+type position[K comparable] struct {
 	grain  K
 	pool   Destination
 	isPool bool
 }
 
-func (s *Sender[K, M]) placeOf(c Claim[K]) place[K] {
+func (s *Sender[K, M]) positionOf(c Request[K]) position[K] {
 	if s.queues[c.Grain] == nil && s.poolSize(c.To) >= s.limits.Pool {
-		return place[K]{pool: c.To, isPool: true}
+		return position[K]{pool: c.To, isPool: true}
 	}
-	return place[K]{grain: c.Grain}
+	return position[K]{grain: c.Grain}
 }
 
 // Wait makes w wait behind the earlier waiters.
 func (s *Sender[K, M]) Wait(w *Waiter[K]) {
-	w.place = s.placeOf(w.Claim)
-	if s.waiting[w.place] == nil {
-		s.waiting[w.place] = list.New()
+	w.position = s.positionOf(w.Request)
+	if s.waiting[w.position] == nil {
+		s.waiting[w.position] = list.New()
 	}
-	w.element = s.waiting[w.place].PushBack(w)
+	w.element = s.waiting[w.position].PushBack(w)
 }
 
 // Cancel ends the wait of w, and reports whether it was still waiting.
@@ -109,34 +109,34 @@ func (s *Sender[K, M]) Cancel(w *Waiter[K]) bool {
 		return false
 	}
 	s.dequeue(w)
-	s.noteChange(w.place)
+	s.noteChange(w.position)
 	return true
 }
 
 func (s *Sender[K, M]) dequeue(w *Waiter[K]) {
-	waiters := s.waiting[w.place]
+	waiters := s.waiting[w.position]
 	waiters.Remove(w.element)
 	w.element = nil
 	if waiters.Len() == 0 {
-		delete(s.waiting, w.place)
+		delete(s.waiting, w.position)
 	}
 }
 
 // Wake admits the waiters that now have room. Call it after any other method that changes the sender, except for Add and Next.
-// It looks at no more than one waiter in each place that it doesn't admit or move.
+// It looks at no more than one waiter in each position that it doesn't admit or move.
 func (s *Sender[K, M]) Wake() {
-	for len(s.changed) > 0 { // moving a waiter can add a place
+	for len(s.changed) > 0 { // moving a waiter can add a position
 		p := s.changed[0]
 		s.changed = s.changed[1:]
 		s.wakeAt(p)
 	}
 }
 
-func (s *Sender[K, M]) wakeAt(p place[K]) {
+func (s *Sender[K, M]) wakeAt(p position[K]) {
 	for s.waiting[p] != nil {
 		w := s.waiting[p].Front().Value.(*Waiter[K])
-		fits := s.fits(w.Claim)
-		if !fits && s.placeOf(w.Claim) == p {
+		fits := s.fits(w.Request)
+		if !fits && s.positionOf(w.Request) == p {
 			return
 		}
 
@@ -151,11 +151,11 @@ func (s *Sender[K, M]) wakeAt(p place[K]) {
 
 // noteRoom records that q and its pool may have got room. The pool comes first, so that a queue that has emptied waits its turn.
 func (s *Sender[K, M]) noteRoom(q *queue[K, M]) {
-	s.noteChange(place[K]{pool: q.pool.key, isPool: true})
-	s.noteChange(place[K]{grain: q.grain})
+	s.noteChange(position[K]{pool: q.pool.key, isPool: true})
+	s.noteChange(position[K]{grain: q.grain})
 }
 
-func (s *Sender[K, M]) noteChange(p place[K]) {
+func (s *Sender[K, M]) noteChange(p position[K]) {
 	if len(s.waiting) > 0 && s.waiting[p] != nil {
 		s.changed = append(s.changed, p)
 	}

@@ -40,8 +40,8 @@ func newCrowd(words string, faults int) *crowd {
 	return c
 }
 
-func (c *crowd) claim(i int) Claim[string] {
-	return Claim[string]{Grain: c.words[i][:1], To: Destination{Host: "A"}, Size: 1000, Overdraft: c.overdrawn[i]}
+func (c *crowd) claim(i int) Request[string] {
+	return Request[string]{Grain: c.words[i][:1], To: Destination{Host: "A"}, Size: 1000, Overdraft: c.overdrawn[i]}
 }
 
 func (c *crowd) steps() (steps []step) {
@@ -67,7 +67,7 @@ func (c *crowd) steps() (steps []step) {
 	}
 
 	add("confirm", func() { c.answer(nil) })
-	fault("refuse", func() { c.answer(Verdict{{Err: ErrFull}}) })
+	fault("refuse", func() { c.answer(Ack{{Err: ErrFull}}) })
 	for _, g := range slices.Sorted(maps.Keys(c.strays)) {
 		add("route "+g, func() { c.route(g) })
 		fault("fail "+g, func() { c.sender.MarkFailing(g) })
@@ -89,7 +89,7 @@ func (c *crowd) send(i int) {
 		return
 	}
 	c.states[i], c.queue = waiting, append(c.queue, i)
-	c.waiters[i] = &Waiter[string]{Claim: c.claim(i), Admit: func() { c.enter(i) }}
+	c.waiters[i] = &Waiter[string]{Request: c.claim(i), Admit: func() { c.enter(i) }}
 	c.sender.Wait(c.waiters[i])
 }
 
@@ -102,7 +102,7 @@ func (c *crowd) enter(i int) {
 		if earlier == i {
 			break
 		}
-		if c.claim(earlier).Grain == claim.Grain && (c.waiters[i] == nil || c.waiters[i].place == c.waiters[earlier].place) {
+		if c.claim(earlier).Grain == claim.Grain && (c.waiters[i] == nil || c.waiters[i].position == c.waiters[earlier].position) {
 			c.problem = fmt.Sprintf("sender %d has overtaken %d", i, earlier)
 		}
 	}
@@ -141,9 +141,9 @@ func (c *crowd) endReservation(i int, saved bool) {
 	c.states[i] = done
 }
 
-func (c *crowd) answer(verdict Verdict) {
+func (c *crowd) answer(verdict Ack) {
 	if b := c.sender.Next("A"); b != nil {
-		for _, s := range c.sender.Confirm("A", b, verdict).Strays {
+		for _, s := range c.sender.Confirm("A", b, verdict).Unrouted {
 			c.strays[s.Grain] = true
 		}
 	}
@@ -191,13 +191,13 @@ func (c *crowd) String() string {
 	var s strings.Builder
 	fmt.Fprintf(&s, "%s %v %v %v %d", c.states, c.overdrawn, c.queue, c.strays, c.faults)
 	for _, i := range c.queue {
-		fmt.Fprint(&s, c.waiters[i].place, c.waiters[i].element.Prev() == nil)
+		fmt.Fprint(&s, c.waiters[i].position, c.waiters[i].element.Prev() == nil)
 	}
 	for _, g := range slices.Sorted(maps.Keys(c.sender.queues)) {
 		q := c.sender.queues[g]
 		fmt.Fprint(&s, g, len(q.entries), q.full, q.credit, q.overdrafts, q.pool.key)
 	}
-	if l := c.sender.lines["A"]; l != nil {
+	if l := c.sender.hosts["A"]; l != nil {
 		for _, q := range l.ready {
 			s.WriteString(q.grain)
 		}

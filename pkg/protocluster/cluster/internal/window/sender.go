@@ -20,7 +20,7 @@ type Limits struct {
 type Destination struct {
 	Kind      string
 	Forwarded bool   // the messages were left behind by a move, for which the others may be waiting
-	Host      string // empty if it is unknown, which makes the queue a stray
+	Host      string // empty if it is unknown, which makes the queue an unrouted queue
 
 	failing bool // see Sender.MarkFailing
 }
@@ -28,13 +28,13 @@ type Destination struct {
 // A Sender holds messages of type M for grains of type K, until their hosts have taken them.
 type Sender[K comparable, M any] struct {
 	limits Limits
-	queues map[K]*queue[K, M]     // none is empty
-	lines  map[string]*line[K, M] // by host
-	pools  map[Destination]*pool  // none is empty
-	serial uint64                 // of the latest message
+	queues map[K]*queue[K, M]          // none is empty
+	hosts  map[string]*hostState[K, M] // by host
+	pools  map[Destination]*pool       // none is empty
+	seq    uint64                      // of the latest message
 
-	waiting map[place[K]]*list.List // of *Waiter[K]; none is empty
-	changed []place[K]              // those that have waiters, and may have got room since the last Wake
+	waiting map[position[K]]*list.List // of *Waiter[K]; none is empty
+	changed []position[K]              // those that have waiters, and may have got room since the last Wake
 }
 
 type pool struct {
@@ -49,12 +49,12 @@ type queue[K comparable, M any] struct {
 	entries []entry[M]
 	size    int
 
-	line     *line[K, M] // nil while the queue is a stray
-	listed   *line[K, M] // the line that has the queue in its ready list, if any
-	inFlight int         // how many entries are in batches; they are the first ones, unless refusal is set
-	refusal  error       // set from a refusal until the queue is routed again; no entry joins a batch meanwhile
-	refusals int         // since a message was last taken
-	full     bool        // the last news is that the grain has no room, so no message is admitted
+	host     *hostState[K, M] // nil while the queue is an unrouted queue
+	listed   *hostState[K, M] // the host that has the queue in its ready list, if any
+	inFlight int              // how many entries are in batches; they are the first ones, unless refusal is set
+	refusal  error            // set from a refusal until the queue is routed again; no entry joins a batch meanwhile
+	refusals int              // since a message was last taken
+	full     bool             // the last news is that the grain has no room, so no message is admitted
 	// credit limits inFlight once the grain has been full, and is zero until then. It starts at one and grows by the messages
 	// that are taken, like TCP's slow start, so the host refuses hardly more than it takes.
 	credit int
@@ -66,20 +66,20 @@ type queue[K comparable, M any] struct {
 type entry[M any] struct {
 	message M
 	size    int
-	serial  uint64
+	seq     uint64
 }
 
-// A Report lists the effects of a verdict, of abandoning a session, or of dropping a queue.
+// A Report lists the effects of an ack, of abandoning a session, or of dropping a queue.
 type Report[K comparable, M any] struct {
-	Advanced []K        // the grains whose queues have become shorter
-	Emptied  []K        // those of them whose queues are gone, once each
-	Strays   []Stray[K] // each needs a call of [Sender.Route] or [Sender.Drop]
+	Advanced []K           // the grains whose queues have become shorter
+	Emptied  []K           // those of them whose queues are gone, once each
+	Unrouted []Unrouted[K] // each needs a call of [Sender.Route] or [Sender.Drop]
 	Rejected []Rejection[M]
 	Unknown  []M // given up, because the host may have taken them
 }
 
-// A Stray is a queue without a host.
-type Stray[K comparable] struct {
+// An Unrouted is a queue without a host.
+type Unrouted[K comparable] struct {
 	Grain    K
 	Refusal  error // nil if its session was abandoned
 	Refusals int   // in a row
@@ -93,38 +93,38 @@ type Rejection[M any] struct {
 
 // NewSender returns a sender that holds nothing.
 func NewSender[K comparable, M any](limits Limits) *Sender[K, M] {
-	return &Sender[K, M]{limits: limits, queues: make(map[K]*queue[K, M]), lines: make(map[string]*line[K, M]),
-		pools: make(map[Destination]*pool), waiting: make(map[place[K]]*list.List)}
+	return &Sender[K, M]{limits: limits, queues: make(map[K]*queue[K, M]), hosts: make(map[string]*hostState[K, M]),
+		pools: make(map[Destination]*pool), waiting: make(map[position[K]]*list.List)}
 }
 
 // Add appends m to the queue of its grain, whatever the limits are.
-// Add reports whether it has opened that queue, and returns the queue's host, which is empty for a stray.
-func (s *Sender[K, M]) Add(c Claim[K], m M) (opened bool, host string) {
+// Add reports whether it has opened that queue, and returns the queue's host, which is empty for an unrouted queue.
+func (s *Sender[K, M]) Add(c Request[K], m M) (opened bool, host string) {
 	q := s.queues[c.Grain]
 	if opened = q == nil; opened {
 		q = s.open(c.Grain, c.To)
 	}
 
-	s.serial++
-	q.entries = append(q.entries, entry[M]{m, c.Size, s.serial})
+	s.seq++
+	q.entries = append(q.entries, entry[M]{m, c.Size, s.seq})
 	q.size += c.Size
 	q.pool.size += c.Size
 	if c.Overdraft {
 		q.overdrafts++
 	}
 
-	if q.line == nil {
+	if q.host == nil {
 		return opened, ""
 	}
-	q.line.list(q)
-	return opened, q.line.host
+	q.host.list(q)
+	return opened, q.host.host
 }
 
 func (s *Sender[K, M]) open(grain K, to Destination) *queue[K, M] {
 	q := &queue[K, M]{grain: grain}
 	s.joinPool(q, to)
 	if to.Host != "" {
-		q.line = s.lineTo(to.Host)
+		q.host = s.stateOf(to.Host)
 	}
 	s.queues[grain] = q
 	return q
@@ -164,14 +164,14 @@ func (s *Sender[K, M]) remove(q *queue[K, M], n int, report *Report[K, M]) {
 	s.leavePool(q)
 }
 
-// Route gives a host to the stray queue of grain.
+// Route gives a host to the unrouted queue of grain.
 func (s *Sender[K, M]) Route(grain K, host string) {
 	q := s.queues[grain]
-	q.line, q.refusal = s.lineTo(host), nil
-	q.line.list(q)
+	q.host, q.refusal = s.stateOf(host), nil
+	q.host.list(q)
 }
 
-// Drop removes the stray queue of grain, and reports its messages as rejected for the given reason.
+// Drop removes the unrouted queue of grain, and reports its messages as rejected for the given reason.
 func (s *Sender[K, M]) Drop(grain K, why error) (report Report[K, M]) {
 	q := s.queues[grain]
 	for _, e := range q.entries {
@@ -181,13 +181,13 @@ func (s *Sender[K, M]) Drop(grain K, why error) (report Report[K, M]) {
 	return report
 }
 
-// Mark returns the present moment in the sequence of added messages.
-func (s *Sender[K, M]) Mark() uint64 { return s.serial }
+// Seq returns the present moment in the sequence of added messages.
+func (s *Sender[K, M]) Seq() uint64 { return s.seq }
 
-// Holds reports whether the sender still has a message for grain that was added before mark was taken.
-func (s *Sender[K, M]) Holds(grain K, mark uint64) bool {
+// HasUnacked reports whether the sender still has a message for grain that was added before mark was taken.
+func (s *Sender[K, M]) HasUnacked(grain K, mark uint64) bool {
 	q := s.queues[grain]
-	return q != nil && q.entries[0].serial <= mark
+	return q != nil && q.entries[0].seq <= mark
 }
 
 // Grains yields the grains for which the sender holds messages.

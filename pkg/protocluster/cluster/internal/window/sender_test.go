@@ -10,7 +10,7 @@ import (
 )
 
 // fill adds messages like c until there is no room, and returns their number.
-func fill[K comparable](s *window.Sender[K, int], c window.Claim[K]) (added int) {
+func fill[K comparable](s *window.Sender[K, int], c window.Request[K]) (added int) {
 	for s.HasRoom(c) {
 		s.Add(c, 0)
 		added++
@@ -36,12 +36,12 @@ func TestSender_KeepsRoomForOtherGrains(t *testing.T) {
 		{"h", window.Destination{Kind: "cart", Host: "B"}, 4},
 		{"i", window.Destination{Kind: "user", Host: "A"}, 4},
 	} {
-		assert.Equal(t, row.want, fill(s, window.Claim[string]{Grain: row.grain, To: row.to, Size: 1}), row.grain)
+		assert.Equal(t, row.want, fill(s, window.Request[string]{Grain: row.grain, To: row.to, Size: 1}), row.grain)
 	}
 
 	report := s.Confirm("A", s.Next("A"), nil)
 	assert.Equal(t, []string{"a", "b", "c", "d", "e", "f", "i"}, report.Emptied)
-	assert.Equal(t, 4, fill(s, window.Claim[string]{Grain: "g", To: here, Size: 1}))
+	assert.Equal(t, 4, fill(s, window.Request[string]{Grain: "g", To: here, Size: 1}))
 }
 
 func TestSender_StartsSlowlyAfterAGrainWasFull(t *testing.T) {
@@ -54,13 +54,13 @@ func TestSender_StartsSlowlyAfterAGrainWasFull(t *testing.T) {
 		}
 		return b, messages
 	}
-	claim := window.Claim[string]{Grain: "a", To: window.Destination{Host: "A"}, Size: 1}
+	claim := window.Request[string]{Grain: "a", To: window.Destination{Host: "A"}, Size: 1}
 	for m := range 10 {
 		s.Add(claim, m)
 	}
 	b, _ := next()
-	report := s.Confirm("A", b, window.Verdict{{Index: 1, Err: window.ErrFull}})
-	assert.Equal(t, []window.Stray[string]{{Grain: "a", Refusal: window.ErrFull, Refusals: 1}}, report.Strays)
+	report := s.Confirm("A", b, window.Ack{{Index: 1, Err: window.ErrFull}})
+	assert.Equal(t, []window.Unrouted[string]{{Grain: "a", Refusal: window.ErrFull, Refusals: 1}}, report.Unrouted)
 	assert.False(t, s.HasRoom(claim))
 
 	s.Route("a", "A")
@@ -76,15 +76,15 @@ func TestSender_LetsAHealthyGrainSendManyMessagesBesideFullOnes(t *testing.T) {
 	s := window.NewSender[int, int](window.Limits{Queue: 4 << 20, Pool: 64 << 20, QueueCost: 4 << 10})
 	to := window.Destination{Host: "A"}
 	for grain := range 50 {
-		fill(s, window.Claim[int]{Grain: grain, To: to, Size: 16 << 10})
+		fill(s, window.Request[int]{Grain: grain, To: to, Size: 16 << 10})
 	}
-	assert.Greater(t, fill(s, window.Claim[int]{Grain: -1, To: to, Size: 200}), 500)
+	assert.Greater(t, fill(s, window.Request[int]{Grain: -1, To: to, Size: 200}), 500)
 }
 
 func TestSender_UnsavedMessagesUseAtMostHalfOfAQueue(t *testing.T) {
 	for unsaved, want := range map[int]int{0: 10, 3: 7, 1000: 5} {
 		s := window.NewSender[string, int](window.Limits{Queue: 10, Pool: 100})
-		assert.Equal(t, want, fill(s, window.Claim[string]{Grain: "a", Size: 1, Unsaved: unsaved}), unsaved)
+		assert.Equal(t, want, fill(s, window.Request[string]{Grain: "a", Size: 1, Unsaved: unsaved}), unsaved)
 	}
 }
 
@@ -98,7 +98,7 @@ func TestSession_RemembersNoMoreThanMaxBatches(t *testing.T) {
 		require.True(t, receive(window.Header{Number: n}))
 	}
 	assert.False(t, receive(window.Header{Number: window.MaxBatches}))
-	assert.False(t, receive(window.Header{Number: window.MaxBatches, Floor: window.MaxBatches + 1}))
-	assert.True(t, receive(window.Header{Number: window.MaxBatches, Floor: 1}))
+	assert.False(t, receive(window.Header{Number: window.MaxBatches, OldestUnacked: window.MaxBatches + 1}))
+	assert.True(t, receive(window.Header{Number: window.MaxBatches, OldestUnacked: 1}))
 	assert.False(t, receive(window.Header{Number: 0}), "its verdict is forgotten")
 }

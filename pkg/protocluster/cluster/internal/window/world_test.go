@@ -41,9 +41,9 @@ type host struct {
 	session int // the only one that it recognizes
 	Session[int]
 
-	left     bool // it takes nothing more in this session, and has recorded floor and verdicts
+	left     bool // it takes nothing more in this session, and has recorded floor and acks
 	floor    uint64
-	verdicts []Verdict
+	verdicts []Ack
 }
 
 type attempt struct {
@@ -54,7 +54,7 @@ type attempt struct {
 	overdrawn     []string
 
 	arrived, answered, forgotten bool
-	verdict                      Verdict
+	verdict                      Ack
 }
 
 var errSpoiled = errors.New("cannot be decoded")
@@ -90,7 +90,7 @@ func (w *world) steps() (steps []step) {
 	}
 	for h := range w.hosts {
 		add("send to "+hostName(h), func() { w.send(h) })
-		if w.sender.lines[hostName(h)] != nil {
+		if w.sender.hosts[hostName(h)] != nil {
 			fault("restart "+hostName(h), func() { w.hosts[h] = host{session: -1} })
 			fault("abandon "+hostName(h), func() { w.abandon(h) })
 		}
@@ -139,15 +139,15 @@ func (w *world) take(s step) {
 	s.do()
 }
 
-func (w *world) claim(overdraft bool) Claim[string] {
+func (w *world) claim(overdraft bool) Request[string] {
 	g := w.grain(w.added)
-	return Claim[string]{Grain: g, To: Destination{Host: hostName(w.owner[g])}, Size: 1, Overdraft: overdraft}
+	return Request[string]{Grain: g, To: Destination{Host: hostName(w.owner[g])}, Size: 1, Overdraft: overdraft}
 }
 
 func (w *world) add(overdraft bool) {
 	c := w.claim(overdraft)
 	if !overdraft && !w.sender.HasRoom(c) {
-		if !w.sender.Holds(c.Grain, w.sender.Mark()) {
+		if !w.sender.HasUnacked(c.Grain, w.sender.Seq()) {
 			w.problem = "refused a message because of another grain"
 		}
 		return
@@ -262,7 +262,7 @@ func (w *world) abandon(h int) {
 func (w *world) leave(h int) {
 	host := &w.hosts[h]
 	host.left = true
-	host.floor, host.verdicts = host.Verdicts()
+	host.floor, host.verdicts = host.Acks()
 }
 
 func (w *world) hasLeft(h int) bool { return w.open[h] && w.hosts[h].left }
@@ -271,7 +271,7 @@ func (w *world) hasLeft(h int) bool { return w.open[h] && w.hosts[h].left }
 func (w *world) settle(h int) {
 	w.endSession(h)
 	host := &w.hosts[h]
-	report := w.sender.Settle(hostName(h), func(b *Batch[string, int]) (Verdict, bool) {
+	report := w.sender.ApplyFinalAcks(hostName(h), func(b *Batch[string, int]) (Ack, bool) {
 		if i := b.Number - host.floor; i < uint64(len(host.verdicts)) {
 			return host.verdicts[i], true
 		}
@@ -296,7 +296,7 @@ func (w *world) endSession(h int) {
 }
 
 func (w *world) note(r Report[string, int]) {
-	for _, s := range r.Strays {
+	for _, s := range r.Unrouted {
 		w.strays[s.Grain] = true
 	}
 	for _, m := range r.Unknown {
@@ -376,16 +376,16 @@ func (w *world) String() string {
 	}
 	for _, g := range slices.Sorted(maps.Keys(w.sender.queues)) {
 		q := w.sender.queues[g]
-		fmt.Fprint(&s, g, q.entries, q.inFlight, q.refusal, q.full, q.credit, q.overdrafts, hostOf(q.line), hostOf(q.listed))
+		fmt.Fprint(&s, g, q.entries, q.inFlight, q.refusal, q.full, q.credit, q.overdrafts, hostOf(q.host), hostOf(q.listed))
 	}
-	for _, name := range slices.Sorted(maps.Keys(w.sender.lines)) {
-		l := w.sender.lines[name]
-		fmt.Fprint(&s, name, l.floor)
+	for _, name := range slices.Sorted(maps.Keys(w.sender.hosts)) {
+		l := w.sender.hosts[name]
+		fmt.Fprint(&s, name, l.oldestUnacked)
 		for _, q := range l.ready {
 			fmt.Fprint(&s, q.grain, len(q.entries))
 		}
 		for _, b := range l.batches {
-			fmt.Fprint(&s, b.Header, b.stage, b.reached, b.verdict)
+			fmt.Fprint(&s, b.Header, b.stage, b.reached, b.ack)
 			for _, r := range b.runs {
 				fmt.Fprint(&s, r.entries, r.overdrawn)
 			}
@@ -394,7 +394,7 @@ func (w *world) String() string {
 	return s.String()
 }
 
-func hostOf(l *line[string, int]) string {
+func hostOf(l *hostState[string, int]) string {
 	if l == nil {
 		return "-"
 	}

@@ -20,8 +20,8 @@ type Activation interface {
 	End() End
 
 	// BeginCall makes a move wait for c until EndCall or EndCalls. If c is not admitted, its method should not run.
-	BeginCall(c *SlowCall) (admitted bool)
-	EndCall(c *SlowCall)
+	BeginCall(c *LongCall) (admitted bool)
+	EndCall(c *LongCall)
 	// EndCalls ends all slow calls, because the actor is stopping or restarting. It reports whether they have delayed a move.
 	EndCalls() (stayed bool)
 	// CountLimitedWork is like Awaiting.Working, for work that holds a place in a limit.

@@ -25,8 +25,8 @@ type Awaiting struct {
 	Working func(delta int)
 }
 
-// A SlowCall is a posted or scheduled call of a method that may use grain.Await. It has begun, and has not ended.
-type SlowCall struct {
+// A LongCall is a posted or scheduled call of a method that may use grain.Await. It has begun, and has not ended.
+type LongCall struct {
 	Method, ID string
 	Began      time.Time
 	Untried    bool // this process has seen its method neither await nor succeed

@@ -12,7 +12,7 @@ import (
 func TestBacklog_AgreesWithASlice(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	isRequest := func(m int) bool { return m%3 == 0 }
-	var b grains.Backlog[int]
+	var b grains.MessageQueue[int]
 	var want []int
 
 	for next := 0; next < 5000; {
@@ -29,7 +29,7 @@ func TestBacklog_AgreesWithASlice(t *testing.T) {
 			}
 			want = slices.DeleteFunc(want, isRequest)
 		default:
-			var tail grains.Backlog[int]
+			var tail grains.MessageQueue[int]
 			for range random.IntN(7) {
 				tail.Push(next, int64(next%3))
 				want = append(want, next)

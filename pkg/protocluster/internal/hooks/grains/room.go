@@ -23,28 +23,28 @@ const (
 // Hops is the header that counts how often a message has been forwarded. A one-way message that has it was accepted earlier.
 const Hops = "protocluster-hops" // part of the wire protocol
 
-// ParkedBytes is the key of a virtual actor's props value, an int64, that holds the bytes of the messages that were parked for it when
+// BufferedBytes is the key of a virtual actor's props value, an int64, that holds the bytes of the messages that were buffered for it when
 // it was spawned. They count toward its limit while it starts, or each failed start would add a mailbox full to them.
-type ParkedBytes struct{}
+type BufferedBytes struct{}
 
-// A Room counts the memory that one kind's waiting one-way messages and stalled saves hold on one member. It limits that memory
+// A MemoryQuota counts the memory that one kind's waiting one-way messages and stalled saves hold on one member. It limits that memory
 // only by refusing new messages. It is safe for concurrent use.
-type Room struct {
+type MemoryQuota struct {
 	MaxBytes int // the limit for one identity; constant
 
 	used atomic.Int64
 }
 
 // Limit returns the limit for all identities together.
-func (r *Room) Limit() int64 {
+func (r *MemoryQuota) Limit() int64 {
 	return roomFactor * min(max(int64(r.MaxBytes), DefaultMaxBytes), math.MaxInt64/roomFactor)
 }
 
 // Add counts bytes, which is negative for memory that has been freed.
-func (r *Room) Add(bytes int64) { r.used.Add(bytes) }
+func (r *MemoryQuota) Add(bytes int64) { r.used.Add(bytes) }
 
 // Used returns the bytes that are counted.
-func (r *Room) Used() int64 { return r.used.Load() }
+func (r *MemoryQuota) Used() int64 { return r.used.Load() }
 
 // An Access says how far a one-way message may exceed the limits of its receiver.
 type Access uint8
@@ -59,9 +59,9 @@ const (
 	Promised
 )
 
-// A Claim is a one-way message that needs room. Its own size is irrelevant, so an identity is either full or not, and can exceed a
+// A QuotaRequest is a one-way message that needs room. Its own size is irrelevant, so an identity is either full or not, and can exceed a
 // limit by one message.
-type Claim struct {
+type QuotaRequest struct {
 	Access Access
 	Held   int64 // the bytes that its identity already holds
 	// Queued is the number of messages that its identity already holds. MailboxLimit is their limit, or zero if there is none.
@@ -87,7 +87,7 @@ func (u Unsaved) weigh(n, limit int) int {
 }
 
 // scaled returns bytes as they count toward the limits for c.
-func (c Claim) scaled(bytes int64) int64 {
+func (c QuotaRequest) scaled(bytes int64) int64 {
 	switch c.Access {
 	case Ordinary:
 		return bytes
@@ -99,25 +99,25 @@ func (c Claim) scaled(bytes int64) int64 {
 }
 
 // ExceedsMailbox reports whether the identity of c has reached its limit on the number of messages.
-func (c Claim) ExceedsMailbox() bool {
+func (c QuotaRequest) ExceedsMailbox() bool {
 	queued := c.Queued + c.Unsaved.weigh(c.Unsaved.Messages, c.MailboxLimit)
 	return c.MailboxLimit > 0 && c.Access == Ordinary && queued >= c.MailboxLimit
 }
 
 // Exceeds reports whether the identity of c has reached its own limit on bytes.
-func (r *Room) Exceeds(c Claim) bool {
+func (r *MemoryQuota) Exceeds(c QuotaRequest) bool {
 	held := c.Held + int64(c.Unsaved.weigh(c.Unsaved.Bytes, r.MaxBytes))
 	return c.scaled(held) >= int64(r.MaxBytes)
 }
 
 // FullFor reports whether the kind has no more room for c.
-func (r *Room) FullFor(c Claim) bool {
+func (r *MemoryQuota) FullFor(c QuotaRequest) bool {
 	free := r.Limit() - c.scaled(r.Used())
 	return free <= r.Limit()/reservePart && c.Held*reserveShare >= free
 }
 
 // Fill returns the part of its nearest limit that the identity of c uses. That is 1 or more if it is full.
-func (r *Room) Fill(c Claim) float64 {
+func (r *MemoryQuota) Fill(c QuotaRequest) float64 {
 	fill := float64(c.Held) / float64(r.MaxBytes)
 	if c.MailboxLimit > 0 {
 		fill = max(fill, float64(c.Queued)/float64(c.MailboxLimit))

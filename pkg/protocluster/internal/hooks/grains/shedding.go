@@ -16,8 +16,8 @@ const (
 // Shedding is the overload policy of a kind's mailboxes. Passing a *Shedding to
 // actor.WithValue, with any key, enables it. Its functions are called concurrently.
 type Shedding struct {
-	Deadlines bool  // reject requests that cannot be answered before their deadline
-	Room      *Room // limits the one-way messages
+	Deadlines bool         // reject requests that cannot be answered before their deadline
+	Quota     *MemoryQuota // limits the one-way messages
 
 	Store *admission.Store // nil unless the kind has state
 	Timed time.Time        // if not zero, the wait of each message is measured, relative to this time

@@ -78,24 +78,24 @@ func TestClaim(t *testing.T) {
 				identity = k
 			}
 		}
-		claim := func(n *node, answers ...membership.Answer) membership.Claimed {
-			return n.Claim(func(v *sealedview.View) string { return owner(v, identity) }, func(epoch uint64) {
+		claim := func(n *node, answers ...membership.Release) membership.AcquireResult {
+			return n.TryAcquire(func(v *sealedview.View) string { return owner(v, identity) }, func(epoch uint64) {
 				if epoch != v.Epoch {
 					t.Errorf("hold(%d), want %d", epoch, v.Epoch)
 				}
 			}, answers...)
 		}
 		c := claim(b)
-		if c.Held() || !c.Leased || !c.Mine || !slices.Equal(c.Owing, []string{"a0"}) || c.Stamp != v.Stamp || c.Changed == nil {
+		if c.Granted() || !c.Leased || !c.Assigned || !slices.Equal(c.PendingReleases, []string{"a0"}) || c.Stamp != v.Stamp || c.Changed == nil {
 			t.Errorf("b's claim of an identity that a holds = %+v", c)
 		}
-		if c := claim(a); c.Held() || !c.Leased || c.Mine || len(c.Owing) > 0 {
+		if c := claim(a); c.Granted() || !c.Leased || c.Assigned || len(c.PendingReleases) > 0 {
 			t.Errorf("a's claim of an identity that b owns = %+v", c)
 		}
-		if c := claim(b, membership.Answer{View: v.Before, Member: "a0"}, membership.Answer{View: v.Stamp, Member: "c"}); c.Held() {
+		if c := claim(b, membership.Release{View: v.Before, Member: "a0"}, membership.Release{View: v.Stamp, Member: "c"}); c.Granted() {
 			t.Error("Claim accepted an answer from another member or view")
 		}
-		if c := claim(b, membership.Answer{View: v.Stamp, Member: "a0"}); !c.Held() || c.Changed != nil {
+		if c := claim(b, membership.Release{View: v.Stamp, Member: "a0"}); !c.Granted() || c.Changed != nil {
 			t.Errorf("Claim with a's answer = %+v, want held", c)
 		}
 		c = claim(b)
@@ -105,7 +105,7 @@ func TestClaim(t *testing.T) {
 			a.host.mu.Unlock()
 			a.Released(v.Stamp, "b1")
 		}()
-		for !c.Held() { // Changed may be closed for another reason
+		for !c.Granted() { // Changed may be closed for another reason
 			w.closes(c.Changed)
 			c = claim(b)
 		}
@@ -123,13 +123,13 @@ func TestClaim_OnACarriedLease(t *testing.T) {
 		w.start("d")
 		w.until(10*time.Second, "c has installed a view of four", func() bool { _, v := c.View(); return len(v.Members) == 4 })
 
-		claimed := c.Claim(mine, func(uint64) { t.Error("hold was called") })
-		if claimed.Leased || claimed.Mine || claimed.Epoch == 0 || !c.Serves() {
+		claimed := c.TryAcquire(mine, func(uint64) { t.Error("hold was called") })
+		if claimed.Leased || claimed.Assigned || claimed.Epoch == 0 || !c.Serves() {
 			t.Fatalf("Claim = %+v, Serves = %t, want a refusal while c serves", claimed, c.Serves())
 		}
-		for !claimed.Held() {
+		for !claimed.Granted() {
 			w.closes(claimed.Changed)
-			claimed = c.Claim(mine, func(uint64) {})
+			claimed = c.TryAcquire(mine, func(uint64) {})
 		}
 		if events := c.host.takeEvents(); slices.Contains(events, "lapsed") {
 			t.Errorf("host events = %q, want no lapse", events)
@@ -149,8 +149,8 @@ func TestClaim_AndViews(t *testing.T) {
 		blocked.Store(true)
 		b := w.start("b")
 		w.until(5*time.Second, "a has installed a view of two", func() bool { _, v := a.View(); return v != nil && len(v.Members) == 2 })
-		c := a.Claim(func(*sealedview.View) string { return "a0" }, func(uint64) { t.Error("hold was called") })
-		if c.Held() || c.Leased || c.Stamp != (sealedview.Stamp{}) {
+		c := a.TryAcquire(func(*sealedview.View) string { return "a0" }, func(uint64) { t.Error("hold was called") })
+		if c.Granted() || c.Leased || c.Stamp != (sealedview.Stamp{}) {
 			t.Errorf("Claim under a view that the host has not seen = %+v", c)
 		}
 		w.pass(2 * time.Second)
@@ -217,7 +217,7 @@ func TestSleep(t *testing.T) {
 		if b.Serves() {
 			t.Error("b serves after a suspension")
 		}
-		if c := b.Claim(func(*sealedview.View) string { return "b2" }, func(uint64) { t.Error("Claim succeeded after a suspension") }); c.Leased {
+		if c := b.TryAcquire(func(*sealedview.View) string { return "b2" }, func(uint64) { t.Error("Claim succeeded after a suspension") }); c.Leased {
 			t.Errorf("%+v", c)
 		}
 		w.HealAll()
@@ -283,7 +283,7 @@ func TestSleep_Claim(t *testing.T) {
 		w.converge(5*time.Second, a)
 		_, before := a.View()
 		clock.sleep(time.Hour)
-		if c := a.Claim(func(*sealedview.View) string { return "a0" }, func(uint64) { t.Error("Claim succeeded after a suspension") }); c.Leased {
+		if c := a.TryAcquire(func(*sealedview.View) string { return "a0" }, func(uint64) { t.Error("Claim succeeded after a suspension") }); c.Leased {
 			t.Errorf("%+v", c)
 		}
 		w.converge(5*time.Second, a, w.start("b"))
@@ -450,7 +450,7 @@ func BenchmarkClaim(b *testing.B) {
 	s := runningMembership(b)
 	b.ReportAllocs()
 	for b.Loop() {
-		if !s.Claim(func(*sealedview.View) string { return "a" }, func(uint64) {}).Held() {
+		if !s.TryAcquire(func(*sealedview.View) string { return "a" }, func(uint64) {}).Granted() {
 			b.Fatal("Claim failed")
 		}
 	}

@@ -46,6 +46,6 @@ func TestCarriedLease_AllowsNoActivation(t *testing.T) {
 	s, c := carrying(t)
 	owner := func(*sealedview.View) string { return "c" }
 	assert.False(t, c.MayActivate(s.now, owner))
-	_, mine := c.Owing(s.now, owner)
+	_, mine := c.PendingReleases(s.now, owner)
 	assert.False(t, mine)
 }

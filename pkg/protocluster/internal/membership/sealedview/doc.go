@@ -5,7 +5,7 @@
 // A [Node] is one member's state machine. It has no I/O, clocks or goroutines. Its driver
 // passes each event to [Node.Step] with a monotonic clock reading, and performs the
 // returned effects. The driver calls [Node.Serves] before each message and
-// [Node.Owing] before each activation. [Node.MayActivate] is true when nothing is owed.
+// [Node.PendingReleases] before each activation. [Node.MayActivate] is true when nothing is owed.
 //
 // # Guarantees
 //

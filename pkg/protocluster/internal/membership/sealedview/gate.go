@@ -141,10 +141,10 @@ func (g *Gate) Open(owner func(*View) string) bool {
 	return true
 }
 
-// Owing returns the distinct members whose barriers are still needed before an identity
+// PendingReleases returns the distinct members whose barriers are still needed before an identity
 // may be activated here, and whether the installed view assigns the identity to this
 // member. Open is equivalent to mine && len(members) == 0.
-func (g *Gate) Owing(owner func(*View) string) (members []string, mine bool) {
+func (g *Gate) PendingReleases(owner func(*View) string) (members []string, mine bool) {
 	if !g.assignedToSelf(owner) {
 		return nil, false
 	}

@@ -32,7 +32,7 @@ func openGate(t testing.TB, self string, views ...*View) *Gate {
 
 func checkOwing(t testing.TB, g *Gate, owner func(*View) string, want []string, wantMine bool) {
 	t.Helper()
-	members, mine := g.Owing(owner)
+	members, mine := g.PendingReleases(owner)
 	if !slices.Equal(members, want) || mine != wantMine {
 		t.Errorf("Owing = %v, %t, want %v, %t", members, mine, want, wantMine)
 	}

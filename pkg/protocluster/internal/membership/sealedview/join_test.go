@@ -42,7 +42,7 @@ func TestJoin_WaitsForRelease(t *testing.T) {
 	s.player("a").neverReleases = true
 	s.enter("b")
 	s.advance(10 * time.Second)
-	if owing, mine := s.player("b").Owing(s.now, s.owner); !mine || len(owing) != 1 || owing[0] != "a" || s.may("b") {
+	if owing, mine := s.player("b").PendingReleases(s.now, s.owner); !mine || len(owing) != 1 || owing[0] != "a" || s.may("b") {
 		t.Errorf("while a holds the identity, b has mine = %t, owing = %v, MayActivate = %t", mine, owing, s.may("b"))
 	}
 	a := s.player("a")
@@ -169,7 +169,7 @@ func TestJoin_MonitorsRelayBarriers(t *testing.T) {
 		}
 		s.enter("h")
 		if !s.may("h") {
-			owing, _ := s.player("h").Owing(s.now, s.owner)
+			owing, _ := s.player("h").PendingReleases(s.now, s.owner)
 			t.Errorf("with %v silent, h cannot activate the identity; waiting for %v", silent, owing)
 		}
 	}
@@ -184,7 +184,7 @@ func TestJoin_MonitorsRelayPartialBarriers(t *testing.T) {
 	s.player("g").neverReleases = true
 	s.cut([]string{"h"}, "f", "g")
 	s.enter("h")
-	if owing, mine := s.player("h").Owing(s.now, s.owner); !mine || !slices.Equal(owing, []string{"g"}) {
+	if owing, mine := s.player("h").PendingReleases(s.now, s.owner); !mine || !slices.Equal(owing, []string{"g"}) {
 		t.Errorf("h has mine = %t, owing = %v, want true, [g]", mine, owing)
 	}
 }

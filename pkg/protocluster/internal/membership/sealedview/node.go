@@ -106,7 +106,7 @@ func (n *Node) MayActivate(now time.Duration, owner func(*View) string) bool {
 	return n.Leased(now) && n.barriers.gate.Open(owner)
 }
 
-// Owing reports what an activation is waiting for. mine is true if the node is Leased
+// PendingReleases reports what an activation is waiting for. mine is true if the node is Leased
 // at now and the installed view assigns the identity to it. members lists the missing
 // barriers. MayActivate is equivalent to mine && len(members) == 0.
 //
@@ -116,11 +116,11 @@ func (n *Node) MayActivate(now time.Duration, owner func(*View) string) bool {
 // an older view. The answer is valid while that view remains installed here. With answers
 // from all of them, the host must call Owing again. If it returns mine for the same view
 // and no additional members, the host may activate the identity before the next Step.
-func (n *Node) Owing(now time.Duration, owner func(*View) string) (members []string, mine bool) {
+func (n *Node) PendingReleases(now time.Duration, owner func(*View) string) (members []string, mine bool) {
 	if !n.Leased(now) {
 		return nil, false
 	}
-	return n.barriers.gate.Owing(owner)
+	return n.barriers.gate.PendingReleases(owner)
 }
 
 // Expects is like Owing, but ignores the lease. It permits no activation, and only shows where one is likely to be.
@@ -128,7 +128,7 @@ func (n *Node) Expects(owner func(*View) string) (members []string, mine bool) {
 	if n.view == nil {
 		return nil, false
 	}
-	return n.barriers.gate.Owing(owner)
+	return n.barriers.gate.PendingReleases(owner)
 }
 
 // Promise returns when this voter's grants to member expire, and whether it excludes

@@ -142,7 +142,7 @@ func (s *stage) may(id string) bool {
 func (s *stage) activate(id string) {
 	s.Helper()
 	if !s.may(id) {
-		owing, mine := s.player(id).Owing(s.now, s.owner)
+		owing, mine := s.player(id).PendingReleases(s.now, s.owner)
 		s.Fatalf("at %v, %s cannot activate the identity: mine = %t, owing = %v", s.now, id, mine, owing)
 	}
 	s.player(id).holds = true

@@ -106,13 +106,13 @@ func (r Rows) Total() int { return int(r.Messages) + int(r.Events) + int(r.Remin
 
 // A Drainer lets a service, which has steps of its own before Leave, divide up the time for its shutdown.
 type Drainer interface {
-	// AwaitLastCalls waits for the slow calls of a member that has nowhere to move them, at most until the given time. If there are
+	// AwaitCallsAsSoleHost waits for the slow calls of a member that has nowhere to move them, at most until the given time. If there are
 	// any, it admits no further ones, so Leave must follow.
-	AwaitLastCalls(ctx context.Context, until time.Time)
-	// WindsDown reports whether AwaitLastCalls has stopped admitting slow calls.
+	AwaitCallsAsSoleHost(ctx context.Context, until time.Time)
+	// WindsDown reports whether AwaitCallsAsSoleHost has stopped admitting slow calls.
 	WindsDown() bool
-	// LimitStays reports whether the member has slow calls or has waited for some. If so, Leave ends its stays at the given time.
-	LimitStays(until time.Time) bool
+	// LimitDeferrals reports whether the member has slow calls or has waited for some. If so, Leave ends its stays at the given time.
+	LimitDeferrals(until time.Time) bool
 }
 
 // WindsDown is like [Drainer.WindsDown], and false until the node has started.

@@ -31,7 +31,7 @@ type request struct {
 
 	keyed     *dedupe.KeyedRequest // set if it has an idempotency key
 	posted    *outbox.Attempt      // set if it is from the outbox, or is a reminder with a placeholder there
-	slowCall  *grains.SlowCall     // set while a move to another member would wait for it
+	slowCall  *grains.LongCall     // set while a move to another member would wait for it
 	storeTurn *storeclient.Turn    // set if it has waited for the store before it ran
 
 	dueReminder *dueReminder // set if it is a plain reminder, unless the kind is Manual

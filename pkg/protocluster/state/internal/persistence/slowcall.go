@@ -54,7 +54,7 @@ func (i *activationInfo) admitSlowCall(r *request) bool {
 // beginSlowCall makes a move wait for r. It reports false if r should be held back instead.
 func (i *activationInfo) beginSlowCall(r *request) (admitted bool) {
 	_, known := i.slowMethods.Load(r.method())
-	r.slowCall = &grains.SlowCall{Method: r.ctx.Method(), ID: r.ctx.Header(grains.MessageID), Began: time.Now(), Untried: !known}
+	r.slowCall = &grains.LongCall{Method: r.ctx.Method(), ID: r.ctx.Header(grains.MessageID), Began: time.Now(), Untried: !known}
 	return i.moveDelayer().BeginCall(r.slowCall)
 }
 

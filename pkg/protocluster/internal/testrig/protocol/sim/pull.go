@@ -16,7 +16,7 @@ type pull struct {
 
 // askFor sends a pull for identity k to each member whose barrier is missing.
 func (c *cluster) askFor(p *process, k int) {
-	owing, mine := p.node.Owing(p.clock.local(c.now), c.placement.ownerOf(k))
+	owing, mine := p.node.PendingReleases(p.clock.local(c.now), c.placement.ownerOf(k))
 	if !mine {
 		return
 	}
@@ -56,6 +56,6 @@ func (c *cluster) mayActivate(p *process, k int) bool {
 	if h.pulls&(1<<k) == 0 {
 		return p.node.MayActivate(local, c.placement.ownerOf(k))
 	}
-	owing, mine := p.node.Owing(local, c.placement.ownerOf(k))
+	owing, mine := p.node.PendingReleases(local, c.placement.ownerOf(k))
 	return mine && !slices.ContainsFunc(owing, func(id string) bool { return h.answers[id]&(1<<k) == 0 })
 }

@@ -32,11 +32,11 @@ var (
 // maxViews limits the number of cached views. Far fewer are in use at any time.
 const maxViews = 256
 
-// Sealed connects a node to package membership, which maintains sealed views and the leases
+// LeasedMembership connects a node to package membership, which maintains sealed views and the leases
 // granted in them. A sealed view is one that is committed to the view store. A node with a
 // view store uses sealed views even if it hosts no strict kinds. On other nodes, Keep is
 // never called and the remaining methods do nothing.
-type Sealed struct {
+type LeasedMembership struct {
 	*Config
 	reset func() []*activation.Activation
 
@@ -47,13 +47,13 @@ type Sealed struct {
 
 	membersSilent atomic.Bool // no member has answered a client's latest request for a view; a successful store call resets it
 
-	views *memo.Memo[*sealedview.View, sealedview.Stamp, *roster.View] // returns the same pointer for the same stamp
-	held  mpsc.List[*actor.PID]                                        // actors that are waiting for the lease
+	views           *memo.Memo[*sealedview.View, sealedview.Stamp, *roster.View] // returns the same pointer for the same stamp
+	waitingForLease mpsc.List[*actor.PID]                                        // actors that are waiting for the lease
 }
 
-func newSealed(c *Config, reset func() []*activation.Activation) *Sealed {
+func newLeasedMembership(c *Config, reset func() []*activation.Activation) *LeasedMembership {
 	stamp := func(v *sealedview.View) sealedview.Stamp { return v.Stamp }
-	return &Sealed{Config: c, reset: reset, views: memo.New(maxViews, stamp, func(v *sealedview.View) *roster.View {
+	return &LeasedMembership{Config: c, reset: reset, views: memo.New(maxViews, stamp, func(v *sealedview.View) *roster.View {
 		var members []roster.Member
 		for i := range v.Members {
 			m := memberOf(&v.Members[i])
@@ -87,7 +87,7 @@ type rejection struct{ error }
 
 // Keep runs the membership protocol until ctx is done. A client only follows the stored
 // views.
-func (s *Sealed) Keep(ctx context.Context, t Transport) (err error) {
+func (s *LeasedMembership) Keep(ctx context.Context, t Transport) (err error) {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	witness, _ := t.Store.(membership.Witness)
@@ -104,7 +104,7 @@ func (s *Sealed) Keep(ctx context.Context, t Transport) (err error) {
 }
 
 // run runs the membership protocol for a member.
-func (s *Sealed) run(ctx context.Context, t Transport, witness membership.Witness, fail context.CancelCauseFunc) error {
+func (s *LeasedMembership) run(ctx context.Context, t Transport, witness membership.Witness, fail context.CancelCauseFunc) error {
 	self, log := s.Roster.Self(), s.System.Logger()
 	strict := s.strictKinds()
 	processes, _ := t.Network.(membership.Processes) // a simulated network provides its own process table
@@ -136,7 +136,7 @@ func (s *Sealed) run(ctx context.Context, t Transport, witness membership.Witnes
 }
 
 // strictKinds returns the sorted names of the strict kinds that this member hosts.
-func (s *Sealed) strictKinds() []string {
+func (s *LeasedMembership) strictKinds() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.Table.Kinds)), func(name string) bool { return !s.Table.Kinds[name].Strict })
 }
 
@@ -145,7 +145,7 @@ func (s *Sealed) strictKinds() []string {
 const replayWait, replayWaitAfterOutage = 5 * time.Second, 30 * time.Second
 
 // recordErrors wraps store to record its latest error, and to abort a join when access is denied.
-func (s *Sealed) recordErrors(store membership.Store, fail context.CancelCauseFunc) membership.Store {
+func (s *LeasedMembership) recordErrors(store membership.Store, fail context.CancelCauseFunc) membership.Store {
 	var wasDown atomic.Bool
 	firstDenial := sync.OnceValue(time.Now)
 	mayBeStarting := func(denial error) bool {
@@ -169,12 +169,12 @@ func (s *Sealed) recordErrors(store membership.Store, fail context.CancelCauseFu
 	}}
 }
 
-func (s *Sealed) report(v *sealedview.View) {
+func (s *LeasedMembership) report(v *sealedview.View) {
 	s.Roster.Reported.Store(roster.Report{View: s.views.Get(v)})
 }
 
 // installed returns the membership service's current view, or an empty view.
-func (s *Sealed) installed() *roster.View {
+func (s *LeasedMembership) installed() *roster.View {
 	if m := s.membership.Load(); m != nil {
 		if _, v := m.View(); v != nil {
 			return s.views.Get(v)
@@ -184,25 +184,25 @@ func (s *Sealed) installed() *roster.View {
 }
 
 // Active reports whether this node is a member that uses sealed views.
-func (s *Sealed) Active() bool { return s.membership.Load() != nil }
+func (s *LeasedMembership) Active() bool { return s.membership.Load() != nil }
 
 // Membership returns the running protocol, or nil if Active is false.
-func (s *Sealed) Membership() *membership.Membership { return s.membership.Load() }
+func (s *LeasedMembership) Membership() *membership.Membership { return s.membership.Load() }
 
 // ServesKind reports whether this member holds a lease or does not need one for the given kind.
-func (s *Sealed) ServesKind(name string) bool {
+func (s *LeasedMembership) ServesKind(name string) bool {
 	kind, hosted := s.Table.Kinds[name]
 	return !hosted || !kind.Strict || s.Serves()
 }
 
 // Serves reports whether this member holds a lease or does not need one.
-func (s *Sealed) Serves() bool {
+func (s *LeasedMembership) Serves() bool {
 	m := s.membership.Load()
 	return m != nil && m.Serves() || len(s.strictKinds()) == 0
 }
 
 // Explain appends to err any current problem with the view store or with the connections of r.
-func (s *Sealed) Explain(r *remote.Remote, err error) error {
+func (s *LeasedMembership) Explain(r *remote.Remote, err error) error {
 	if cause := s.storeErr.Load(); cause != nil && !errors.Is(err, *cause) {
 		err = fmt.Errorf("%w; view store: %w", err, *cause)
 	}
@@ -217,7 +217,7 @@ func (s *Sealed) Explain(r *remote.Remote, err error) error {
 }
 
 // Voters returns the IDs of the installed view's voters, or nil if this node is not in a sealed view.
-func (s *Sealed) Voters() []string {
+func (s *LeasedMembership) Voters() []string {
 	if m := s.membership.Load(); m != nil {
 		if _, v := m.View(); v != nil {
 			return v.Voters()
@@ -227,13 +227,13 @@ func (s *Sealed) Voters() []string {
 }
 
 // ReadsStore reports whether this member can read the view store now.
-func (s *Sealed) ReadsStore(ctx context.Context) bool {
+func (s *LeasedMembership) ReadsStore(ctx context.Context) bool {
 	m := s.membership.Load()
 	return m != nil && m.PingStore(ctx) == nil
 }
 
 // StayOut sets whether this member makes no attempt to rejoin once it is out of the view.
-func (s *Sealed) StayOut(out bool) {
+func (s *LeasedMembership) StayOut(out bool) {
 	if m := s.membership.Load(); m != nil {
 		m.StayOut(out)
 	}
@@ -241,7 +241,7 @@ func (s *Sealed) StayOut(out bool) {
 
 // FollowViews waits until this member is out of the view, and then installs the later views, as a client does. It returns when ctx is done,
 // which must be before the member stops staying out.
-func (s *Sealed) FollowViews(ctx context.Context) {
+func (s *LeasedMembership) FollowViews(ctx context.Context) {
 	isOut := func(v *roster.View) bool { return !v.Has(s.Roster.Self().ID) }
 	if !s.Active() || !s.Roster.Await(ctx, isOut) {
 		return
@@ -256,7 +256,7 @@ func (s *Sealed) FollowViews(ctx context.Context) {
 // StepAside hands this member's identities to other members. The member stays in the view
 // until all of its activations have stopped, so that the new owners wait for them. A strict
 // handler that never returns therefore blocks StepAside.
-func (s *Sealed) StepAside(ctx context.Context) {
+func (s *LeasedMembership) StepAside(ctx context.Context) {
 	m, r := s.membership.Load(), s.Roster
 	if m == nil {
 		return
@@ -266,18 +266,18 @@ func (s *Sealed) StepAside(ctx context.Context) {
 	if !r.Await(ctx, func(v *roster.View) bool { return !up(v) }) || !r.Seen(roster.Leaving)(r.View()) {
 		return // the node is stopping, or the others have already removed it
 	}
-	if !s.Table.Displace(ctx) {
+	if !s.Table.StopNow(ctx) {
 		return
 	}
 	bounded, cancel := context.WithTimeout(ctx, endTimeout)
 	defer cancel()
 	s.Table.AwaitEnding(bounded, s.Table.Filter((*activation.Activation).Eventual))
-	s.Table.Parking.AwaitHandovers(ctx)
+	s.Table.Buffer.AwaitAllForwarding(ctx)
 	m.Drained()
 }
 
 // Forfeit gives up this member's lease until the view no longer has it as up, or ctx is done.
-func (s *Sealed) Forfeit(ctx context.Context) {
+func (s *LeasedMembership) Forfeit(ctx context.Context) {
 	m, up := s.membership.Load(), s.Roster.Seen(roster.Up)
 	if m == nil || !up(s.Roster.View()) {
 		return
@@ -288,7 +288,7 @@ func (s *Sealed) Forfeit(ctx context.Context) {
 }
 
 // StepBack lets a member that has stepped aside rejoin.
-func (s *Sealed) StepBack() {
+func (s *LeasedMembership) StepBack() {
 	if m := s.membership.Load(); m != nil {
 		m.StepBack()
 	}

@@ -16,31 +16,31 @@ import (
 )
 
 const (
-	// parkingLimit is the number of parked messages at which a request is rejected. Its caller retries.
-	parkingLimit = 1024
+	// maxWaitingRequests is the number of buffered messages at which a request is rejected. Its caller retries.
+	maxWaitingRequests = 1024
 
 	retryPause   = time.Millisecond // the shortest pause before another attempt
 	warnInterval = 10 * time.Second
 )
 
-// Parking buffers messages for actors that are not active, and forwards them to the identity's next
+// MessageBuffer buffers messages for actors that are not active, and forwards them to the identity's next
 // activation. It keeps a one-way message however often that activation fails to start. The kind's
-// [grains.Room] limits them, by refusing new ones.
+// [grains.MemoryQuota] limits them, by refusing new ones.
 //
-// On this node, that preserves their order. An activation takes the parked messages as it starts, and
-// handles them ahead of its mailbox. Nothing is parked after that while it accepts messages, so it misses none. Until then, forwarded
-// messages are parked too, because they are older than those in its mailbox if they have left this member and come back.
-type Parking struct {
+// On this node, that preserves their order. An activation takes the buffered messages as it starts, and
+// handles them ahead of its mailbox. Nothing is buffered after that while it accepts messages, so it misses none. Until then, forwarded
+// messages are buffered too, because they are older than those in its mailbox if they have left this member and come back.
+type MessageBuffer struct {
 	*Config
 	*queues
 
 	kinds    map[string]*Kind
-	foreign  *grains.Shedding        // the policy that the kinds share that this member doesn't host
-	failed   map[string]*grains.Room // by hosted kind; counts the queues of the identities whose own start has failed
+	foreign  *grains.Shedding               // the policy that the kinds share that this member doesn't host
+	failed   map[string]*grains.MemoryQuota // by hosted kind; counts the queues of the identities whose own start has failed
 	failures *Failures
 	shed     func(id Identity, e actor.Envelope) bool // see Table.Shed
 	starting func(id Identity) bool                   // see Table.starting
-	willTake func(id Identity) bool                   // see Table.willTakeParked
+	willTake func(id Identity) bool                   // see Table.willTakeBuffered
 	active   func(id Identity) bool                   // see Table.has
 	bypass   func(id Identity) *Activation            // see Table.bypass
 	dropped  atomic.Int64                             // one-way messages that have become dead letters here
@@ -48,23 +48,23 @@ type Parking struct {
 	warnedFull, warnedWaiting, warnedDropped logs.Throttle
 }
 
-func newParking(t *Table) *Parking {
-	p := &Parking{Config: &t.Config, kinds: t.Kinds, failures: &t.Failures, shed: t.Shed, starting: t.starting,
-		willTake: t.willTakeParked, active: t.has, bypass: t.bypass}
-	p.foreign = &grains.Shedding{Room: &grains.Room{MaxBytes: grains.DefaultMaxBytes}, Size: t.Size, Shed: func() {}}
-	p.failed = make(map[string]*grains.Room)
+func newMessageBuffer(t *Table) *MessageBuffer {
+	p := &MessageBuffer{Config: &t.Config, kinds: t.Kinds, failures: &t.Failures, shed: t.Shed, starting: t.starting,
+		willTake: t.willTakeBuffered, active: t.has, bypass: t.bypass}
+	p.foreign = &grains.Shedding{Quota: &grains.MemoryQuota{MaxBytes: grains.DefaultMaxBytes}, Size: t.Size, Shed: func() {}}
+	p.failed = make(map[string]*grains.MemoryQuota)
 	for name := range t.Kinds {
-		p.failed[name] = new(grains.Room)
+		p.failed[name] = new(grains.MemoryQuota)
 	}
-	p.queues = newQueues(t.Forwarding, p.deliver, func(kind string) *grains.Room {
+	p.queues = newQueues(t.Forwarding, p.deliver, func(kind string) *grains.MemoryQuota {
 		policy, _ := p.limits(kind)
-		return policy.Room
+		return policy.Quota
 	})
 	return p
 }
 
 // limits returns the overload policy of a kind, and its mailbox limit or zero.
-func (p *Parking) limits(kind string) (policy *grains.Shedding, mailboxLimit int) {
+func (p *MessageBuffer) limits(kind string) (policy *grains.Shedding, mailboxLimit int) {
 	if k := p.kinds[kind]; k != nil {
 		return actor.Internal(hooks.Key{}).Limits(k.Props)
 	}
@@ -72,7 +72,7 @@ func (p *Parking) limits(kind string) (policy *grains.Shedding, mailboxLimit int
 }
 
 // offer sends e to the activation of id, in case one has been spawned since e found none.
-func (p *Parking) offer(id Identity, e actor.Envelope, promised bool) (found bool, err error) {
+func (p *MessageBuffer) offer(id Identity, e actor.Envelope, promised bool) (found bool, err error) {
 	grain := id.Grain()
 	if p.precedesMailbox(grain, e) {
 		return false, nil
@@ -81,8 +81,8 @@ func (p *Parking) offer(id Identity, e actor.Envelope, promised bool) (found boo
 	return !isMissing(err), err
 }
 
-// precedesMailbox reports whether e has been forwarded to an activation that has yet to take its parked messages.
-func (p *Parking) precedesMailbox(grain string, e actor.Envelope) bool {
+// precedesMailbox reports whether e has been forwarded to an activation that has yet to take its buffered messages.
+func (p *MessageBuffer) precedesMailbox(grain string, e actor.Envelope) bool {
 	if !actor.Internal(hooks.Key{}).Forwarded(e) {
 		return false
 	}
@@ -96,14 +96,16 @@ func isMissing(err error) bool {
 
 // Accept queues the one-way message e for the virtual actor with the ID grain, whether or not it is active. It does not block.
 // The error matches [actor.ErrMailboxFull] if the identity has no room, and otherwise [actor.ErrNotDelivered].
-func (p *Parking) Accept(grain string, e actor.Envelope) error { return p.accept(grain, e, false) }
+func (p *MessageBuffer) Accept(grain string, e actor.Envelope) error {
+	return p.accept(grain, e, false)
+}
 
 // AcceptPromised is like Accept for a message whose room has been checked, and to which no limit applies anymore.
-func (p *Parking) AcceptPromised(grain string, e actor.Envelope) error {
+func (p *MessageBuffer) AcceptPromised(grain string, e actor.Envelope) error {
 	return p.accept(grain, e, true)
 }
 
-func (p *Parking) accept(grain string, e actor.Envelope, promised bool) error {
+func (p *MessageBuffer) accept(grain string, e actor.Envelope, promised bool) error {
 	if !p.precedesMailbox(grain, e) {
 		if err := p.System.Internal(hooks.Key{}).Offer(grain, e, promised); err == nil || !isMissing(err) {
 			return err
@@ -117,20 +119,20 @@ func (p *Parking) accept(grain string, e actor.Envelope, promised bool) error {
 	if err := p.Check(id); err != nil {
 		return fmt.Errorf("%w: %w (%w)", actor.ErrNotDelivered, err, actor.ErrPermanent)
 	}
-	if err := p.park(id, e, promised); err != nil {
+	if err := p.buffer(id, e, promised); err != nil {
 		return notDelivered(err)
 	}
 	return nil
 }
 
-// Park parks a message addressed to a virtual actor that is not active on this node.
-func (p *Parking) Park(grain string, e actor.Envelope) (taken bool) {
+// Add buffers a message addressed to a virtual actor that is not active on this node.
+func (p *MessageBuffer) Add(grain string, e actor.Envelope) (taken bool) {
 	id, ok := ParseGrain(grain)
 	if !ok {
 		return false
 	}
 
-	err := p.park(id, e, false)
+	err := p.buffer(id, e, false)
 	if errors.Is(err, actor.ErrMailboxFull) && !isFuture(e.Sender) && p.warnedFull.Allow(warnInterval) {
 		p.System.Logger().Warn("cluster: rejected one-way messages, because too many are waiting for the next activation;"+
 			" send fewer, or raise cluster.WithMaxQueuedBytes", "identity", id.Text())
@@ -138,8 +140,8 @@ func (p *Parking) Park(grain string, e actor.Envelope) (taken bool) {
 	return err == nil
 }
 
-// park takes responsibility for e, or returns an error.
-func (p *Parking) park(id Identity, e actor.Envelope, promised bool) error {
+// buffer takes responsibility for e, or returns an error.
+func (p *MessageBuffer) buffer(id Identity, e actor.Envelope, promised bool) error {
 	if _, pill := e.Message.(*actor.PoisonPill); pill {
 		return nil // it was meant for the activation that has already stopped
 	}
@@ -149,12 +151,12 @@ func (p *Parking) park(id Identity, e actor.Envelope, promised bool) error {
 	}
 
 	if isFuture(e.Sender) {
-		return p.parkRequest(id, e)
+		return p.bufferRequest(id, e)
 	}
-	return p.parkOneWay(id, e, promised)
+	return p.bufferOneWay(id, e, promised)
 }
 
-func (p *Parking) parkRequest(id Identity, e actor.Envelope) error {
+func (p *MessageBuffer) bufferRequest(id Identity, e actor.Envelope) error {
 	if pause, cause := p.failures.Last(id); pause > 0 {
 		p.refuse(id, []actor.Envelope{e}, cause) // the caller can back off and retry by itself
 		return nil
@@ -164,18 +166,18 @@ func (p *Parking) parkRequest(id Identity, e actor.Envelope) error {
 	}
 
 	defer p.refuseDuringBackoff(id) // a start may have failed since the check above
-	return p.add(id, e, 0, func(ahead *backlog) (parks bool, err error) {
+	return p.add(id, e, 0, func(ahead *messageQueue) (parks bool, err error) {
 		if found, err := p.offer(id, e, false); found {
 			return false, err
 		}
-		if ahead.Len() >= parkingLimit {
+		if ahead.Len() >= maxWaitingRequests {
 			return false, actor.ErrMailboxFull
 		}
 		return true, nil
 	})
 }
 
-func (p *Parking) parkOneWay(id Identity, e actor.Envelope, promised bool) error {
+func (p *MessageBuffer) bufferOneWay(id Identity, e actor.Envelope, promised bool) error {
 	internal, access := actor.Internal(hooks.Key{}), grains.Ordinary
 	if promised {
 		access = grains.Promised
@@ -184,26 +186,26 @@ func (p *Parking) parkOneWay(id Identity, e actor.Envelope, promised bool) error
 	}
 
 	policy, _ := p.limits(id.Kind)
-	return p.add(id, e, internal.Cost(policy, e), func(ahead *backlog) (parks bool, err error) {
+	return p.add(id, e, internal.Cost(policy, e), func(ahead *messageQueue) (parks bool, err error) {
 		if found, err := p.offer(id, e, promised); found {
 			return false, err
 		}
-		err = p.checkParked(id, ahead, access)
+		err = p.checkBuffered(id, ahead, access)
 		return err == nil, err
 	})
 }
 
-// refuseDuringBackoff rejects the parked requests for id if its start is backing off. They could otherwise wait beyond their
+// refuseDuringBackoff rejects the buffered requests for id if its start is backing off. They could otherwise wait beyond their
 // deadlines, and their callers could not tell that they were never delivered.
-func (p *Parking) refuseDuringBackoff(id Identity) {
+func (p *MessageBuffer) refuseDuringBackoff(id Identity) {
 	if pause, cause := p.failures.Last(id); pause > 0 {
 		p.refuse(id, p.takeRequests(id), cause)
 	}
 }
 
-// requeue parks the messages that a stopped activation left unhandled, ahead of any that
+// requeue buffers the messages that a stopped activation left unhandled, ahead of any that
 // arrived later. They begin with the given number of stashed messages.
-func (p *Parking) requeue(id Identity, b backlog, stashed int, progress bool) {
+func (p *MessageBuffer) requeue(id Identity, b messageQueue, stashed int, progress bool) {
 	if circles := nextHop(&b, stashed, progress); !circles {
 		p.keep(id, b, nil)
 		return
@@ -213,9 +215,9 @@ func (p *Parking) requeue(id Identity, b backlog, stashed int, progress bool) {
 	p.pause(id, b, errTooManyHops, func(w *queue) { w.delay.noteCircle(hops) })
 }
 
-// keepForNextStart parks the one-way messages of an activation that could not start because of cause, and rejects the requests, whose
+// keepForNextStart buffers the one-way messages of an activation that could not start because of cause, and rejects the requests, whose
 // callers can retry by themselves. If the cause is a lapse of the lease, lapses is the result of [Failures.addLapse].
-func (p *Parking) keepForNextStart(id Identity, b backlog, cause error, lapses int) {
+func (p *MessageBuffer) keepForNextStart(id Identity, b messageQueue, cause error, lapses int) {
 	if errors.Is(cause, actor.ErrPermanent) {
 		p.refuse(id, b.Take(), cause)
 		return
@@ -235,21 +237,21 @@ func (p *Parking) keepForNextStart(id Identity, b backlog, cause error, lapses i
 }
 
 // pause is like keep, but rejects the requests in b and in the queue, which would otherwise wait out the delay.
-func (p *Parking) pause(id Identity, b backlog, cause error, change func(*queue)) {
+func (p *MessageBuffer) pause(id Identity, b messageQueue, cause error, change func(*queue)) {
 	p.refuse(id, b.TakeRequests(), cause)
 	p.keep(id, b, change)
 	p.refuse(id, p.takeRequests(id), cause) // a later one ends the pause
 }
 
-// keep parks b, whose messages have been accepted, ahead of any that arrived later; see [queues.putBack].
-func (p *Parking) keep(id Identity, b backlog, change func(*queue)) {
+// keep buffers b, whose messages have been accepted, ahead of any that arrived later; see [queues.putBack].
+func (p *MessageBuffer) keep(id Identity, b messageQueue, change func(*queue)) {
 	if !p.putBack(id, b, change) {
 		p.refuse(id, b.Take(), roster.ErrClosed)
 	}
 }
 
 // send forwards e to pid, which is on another member. It waits while there is no room, because a backlog can be large.
-func (p *Parking) send(ctx context.Context, id Identity, pid *actor.PID, e actor.Envelope) {
+func (p *MessageBuffer) send(ctx context.Context, id Identity, pid *actor.PID, e actor.Envelope) {
 	if !isFuture(e.Sender) {
 		if err := p.Forwarder.Forward(ctx, id, pid, e); err != nil {
 			p.refuse(id, []actor.Envelope{e}, err)
@@ -272,7 +274,7 @@ func (p *Parking) send(ctx context.Context, id Identity, pid *actor.PID, e actor
 func HasKey(e actor.Envelope) bool { return e.Meta != nil && e.Meta.Header[grains.Key] != "" }
 
 // refuse reports messages for id as not delivered, to their callers or as dead letters.
-func (p *Parking) refuse(id Identity, es []actor.Envelope, cause error) {
+func (p *MessageBuffer) refuse(id Identity, es []actor.Envelope, cause error) {
 	if len(es) == 0 {
 		return
 	}
@@ -302,7 +304,7 @@ func notDelivered(err error) error {
 // Bounce notifies callers that their direct requests were not handled. If they should
 // fall back to a lookup, mark is the failure mark from when they began waiting.
 // Otherwise it is 0.
-func (p *Parking) Bounce(id Identity, es []actor.Envelope, cause error, mark uint64) {
+func (p *MessageBuffer) Bounce(id Identity, es []actor.Envelope, cause error, mark uint64) {
 	for i, e := range es {
 		if isFuture(e.Sender) && (actor.FutureOf(e.Sender) == nil || mark != 0) {
 			refusal := p.Errors.Encode(cause) // this form distinguishes an ActivationError from other errors

@@ -18,8 +18,8 @@ import (
 // An identity can come back while its messages are on their way. They then return as forwarded messages, and are older than all others.
 // So a member keeps none back when it passes some on, takes no new ones while it is forwarding, and makes a start wait for them.
 
-// maxHandover is how long a release waits for that. The identity handles no calls meanwhile.
-const maxHandover = 3 * time.Second
+// maxForwardingWait is how long a release waits for that. The identity handles no calls meanwhile.
+const maxForwardingWait = 3 * time.Second
 
 // A Forwarder keeps the one-way messages that this member forwards until their new host has confirmed them.
 type Forwarder interface {
@@ -31,42 +31,42 @@ type Forwarder interface {
 	Forwards(id Identity) bool
 	// Forwarding returns the identities for which it has messages.
 	Forwarding() []Identity
-	// AwaitAuthor waits until the messages that the grain id has sent from this member are confirmed or given up, the last of them
+	// AwaitOrigin waits until the messages that the grain id has sent from this member are confirmed or given up, the last of them
 	// is as old as patience, or ctx is done.
-	AwaitAuthor(ctx context.Context, id Identity, patience time.Duration)
-	// Authors returns the grains that have such messages.
-	Authors() []Identity
+	AwaitOrigin(ctx context.Context, id Identity, patience time.Duration)
+	// Origins returns the grains that have such messages.
+	Origins() []Identity
 }
 
-// AwaitHandover waits until the owner of id has the one-way messages that this member held for it, and those that id has sent
+// AwaitForwarding waits until the owner of id has the one-way messages that this member held for it, and those that id has sent
 // are confirmed, or for a few seconds.
-func (p *Parking) AwaitHandover(ctx context.Context, id Identity) {
-	p.awaitHandovers(ctx, []Identity{id}, []Identity{id})
+func (p *MessageBuffer) AwaitForwarding(ctx context.Context, id Identity) {
+	p.awaitForwarding(ctx, []Identity{id}, []Identity{id})
 }
 
-// AwaitHandovers is like AwaitHandover, for all identities.
-func (p *Parking) AwaitHandovers(ctx context.Context) {
+// AwaitAllForwarding is like AwaitForwarding, for all identities.
+func (p *MessageBuffer) AwaitAllForwarding(ctx context.Context) {
 	parked := p.identities() // first, because messages pass from here to the forwarder
-	p.awaitHandovers(ctx, slices.Concat(parked, p.Forwarder.Forwarding()), p.Forwarder.Authors())
+	p.awaitForwarding(ctx, slices.Concat(parked, p.Forwarder.Forwarding()), p.Forwarder.Origins())
 }
 
-func (p *Parking) awaitHandovers(ctx context.Context, receivers, authors []Identity) {
-	ctx, cancel := context.WithTimeout(ctx, maxHandover)
+func (p *MessageBuffer) awaitForwarding(ctx context.Context, receivers, authors []Identity) {
+	ctx, cancel := context.WithTimeout(ctx, maxForwardingWait)
 	defer cancel()
 	for _, id := range receivers {
-		pollWhile(ctx, func() bool { return p.urge(id) })
+		pollWhile(ctx, func() bool { return p.hurryForwarding(id) })
 		p.Forwarder.AwaitForwarded(ctx, id)
 	}
 	for _, id := range authors {
 		if _, moved := p.ownerElsewhere(id); moved && !p.active(id) { // one that is staying keeps sending
-			p.Forwarder.AwaitAuthor(ctx, id, maxHandover)
+			p.Forwarder.AwaitOrigin(ctx, id, maxForwardingWait)
 		}
 	}
 }
 
-// urge reports whether id belongs elsewhere, and its task may have one-way messages left to forward. If those are parked with a
-// request, it interrupts that request's lookup, which is waiting for the handover.
-func (p *Parking) urge(id Identity) (pending bool) {
+// hurryForwarding reports whether id belongs elsewhere, and its task may have one-way messages left to forward. If those are buffered with
+// a request, it interrupts that request's lookup, which is waiting for the handoff.
+func (p *MessageBuffer) hurryForwarding(id Identity) (pending bool) {
 	if _, moved := p.ownerElsewhere(id); !moved {
 		return false
 	}
@@ -80,9 +80,9 @@ func (p *Parking) urge(id Identity) (pending bool) {
 	return pending
 }
 
-// bypass must be called before the parked messages for id go to another member. An activation that is starting here has newer ones
+// bypass must be called before the buffered messages for id go to another member. An activation that is starting here has newer ones
 // in its mailbox, so it must pass those on too, instead of handling them. If it has any, and id can come back, bypass returns that
-// activation, and the parked messages must wait for it to end.
+// activation, and the buffered messages must wait for it to end.
 func (t *Table) bypass(id Identity) (awaited *Activation) {
 	t.Failures.noteMove(id)
 	a := t.get(id)
@@ -91,40 +91,40 @@ func (t *Table) bypass(id Identity) (awaited *Activation) {
 	}
 
 	a.bypassed.Store(true)
-	t.end([]*Activation{a}, finished)
-	if t.Parking.leaving() || len(t.withBacklog([]*Activation{a})) == 0 {
+	t.stop([]*Activation{a}, stopAfterCurrent)
+	if t.Buffer.leaving() || len(t.withBacklog([]*Activation{a})) == 0 {
 		return nil
 	}
 	return a
 }
 
-// PassesOn reports whether this member is passing on the messages for id, which a new one could overtake. a is its activation, or nil.
-func (t *Table) PassesOn(id Identity, a *Activation) bool {
+// IsForwarding reports whether this member is passing on the messages for id, which a new one could overtake. a is its activation, or nil.
+func (t *Table) IsForwarding(id Identity, a *Activation) bool {
 	return a != nil && a.bypassed.Load() || t.Forwarder.Forwards(id)
 }
 
 // awaitReturns waits until the messages that this member has forwarded for id have arrived or come back, or for a few seconds.
-func (p *Parking) awaitReturns(ctx context.Context, id Identity) {
+func (p *MessageBuffer) awaitReturns(ctx context.Context, id Identity) {
 	if p.Forwarder.Forwards(id) {
-		ctx, cancel := context.WithTimeout(ctx, maxHandover)
+		ctx, cancel := context.WithTimeout(ctx, maxForwardingWait)
 		defer cancel()
 		p.Forwarder.AwaitForwarded(ctx, id)
 	}
 }
 
-// Dismiss is like Drop, for activations whose new owner has waited long enough. It reports whether that owner should still wait
+// StopForNewOwner is like Drop, for activations whose new owner has waited long enough. It reports whether that owner should still wait
 // for their queued messages, which follow only once a handler has returned. That ends grains.PassOnWithin after the first call.
-func (t *Table) Dismiss(list []*Activation) (passingOn bool) {
-	t.Drop(list)
+func (t *Table) StopForNewOwner(list []*Activation) (passingOn bool) {
+	t.StopWithoutSaving(list)
 	list = t.withBacklog(list)
 
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, a := range list {
-		if _, again := t.dismissed[a]; !again && !a.ended.IsOpen() {
-			t.dismissed[a] = time.Now()
+		if _, again := t.stoppedForNewOwner[a]; !again && !a.ended.IsOpen() {
+			t.stoppedForNewOwner[a] = time.Now()
 		}
-		passingOn = passingOn || a.ended.IsOpen() || time.Since(t.dismissed[a]) < grains.PassOnWithin
+		passingOn = passingOn || a.ended.IsOpen() || time.Since(t.stoppedForNewOwner[a]) < grains.PassOnWithin
 	}
 	return passingOn
 }
@@ -137,11 +137,11 @@ func (t *Table) withBacklog(list []*Activation) []*Activation {
 	})
 }
 
-// AwaitStarts waits for the starts that parked messages have asked for, unless they have already failed, or until ctx is done. A
+// AwaitStarts waits for the starts that buffered messages have asked for, unless they have already failed, or until ctx is done. A
 // member that is leaving begins none, and may have no host to forward the messages to. From now on, AboutToLeave returns true.
 func (t *Table) AwaitStarts(ctx context.Context) {
 	t.aboutToLeave.Store(true)
-	pollWhile(ctx, func() bool { return slices.ContainsFunc(t.Parking.identities(), t.awaitsFirstStart) })
+	pollWhile(ctx, func() bool { return slices.ContainsFunc(t.Buffer.identities(), t.awaitsFirstStart) })
 }
 
 // AboutToLeave reports whether this member must accept no new one-way messages for inactive identities. Their senders keep them, and
@@ -149,12 +149,12 @@ func (t *Table) AwaitStarts(ctx context.Context) {
 func (t *Table) AboutToLeave() bool { return t.aboutToLeave.Load() }
 
 func (t *Table) awaitsFirstStart(id Identity) (awaits bool) {
-	if _, moved := t.Parking.ownerElsewhere(id); moved {
+	if _, moved := t.Buffer.ownerElsewhere(id); moved {
 		return false
 	}
 	_, failure := t.Failures.Last(id)
 	onlySlow := failure == nil && t.starting(id) // a lookup may have timed out
-	t.Parking.with(id, func(w *queue) { awaits = w.messages.Len() > 0 && (w.delay.cause == nil || onlySlow) })
+	t.Buffer.with(id, func(w *queue) { awaits = w.messages.Len() > 0 && (w.delay.cause == nil || onlySlow) })
 	return awaits
 }
 
@@ -166,10 +166,10 @@ func (t *Table) starting(id Identity) bool {
 	return a != nil && !a.Started().IsOpen()
 }
 
-// willTakeParked reports whether id has an activation that has yet to take its parked messages.
-func (t *Table) willTakeParked(id Identity) bool {
+// willTakeBuffered reports whether id has an activation that has yet to take its buffered messages.
+func (t *Table) willTakeBuffered(id Identity) bool {
 	a := t.get(id)
-	return a != nil && !a.tookParked.Load()
+	return a != nil && !a.tookBuffered.Load()
 }
 
 // pollWhile returns once the condition is false, or ctx is done.

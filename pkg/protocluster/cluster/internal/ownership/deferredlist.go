@@ -10,12 +10,12 @@ import (
 )
 
 // A member withholds its barrier while any activation stays there. So that its other identities need not wait, it sends
-// a staying list instead, which is a barrier with exceptions: "I have installed this view, and of the identities that it assigns to
+// a deferred list instead, which is a barrier with exceptions: "I have installed this view, and of the identities that it assigns to
 // other members, I hold at most these." Like a barrier, that remains true forever, and counts only in the view that it names.
 
-// newStayList returns the staying list of a member that has installed view. All other activations that view assigns
+// newDeferredList returns the deferred list of a member that has installed view. All other activations that view assigns
 // elsewhere must have stopped.
-func newStayList(view sealedview.Stamp, staying []identity) *clusterpb.ReleaseRequest {
+func newDeferredList(view sealedview.Stamp, staying []identity) *clusterpb.ReleaseRequest {
 	list := &clusterpb.ReleaseRequest{Epoch: view.Epoch, Seal: view.Seal}
 	for _, id := range staying {
 		list.Staying = append(list.Staying, id.Grain())
@@ -27,16 +27,16 @@ func stampOf(m *clusterpb.ReleaseRequest) sealedview.Stamp {
 	return sealedview.Stamp{Epoch: m.GetEpoch(), Seal: m.GetSeal()}
 }
 
-// stayLists holds the staying lists that other members have sent for the newest view. It does no I/O. The zero value is
+// deferredLists holds the deferred lists that other members have sent for the newest view. It does no I/O. The zero value is
 // empty, and it is safe for concurrent use.
-type stayLists struct {
+type deferredLists struct {
 	mu      sync.Mutex
 	view    sealedview.Stamp
 	staying map[string]map[identity]bool // by member ID
 }
 
-// add records the staying list of a member.
-func (l *stayLists) add(member string, list *clusterpb.ReleaseRequest) {
+// add records the deferred list of a member.
+func (l *deferredLists) add(member string, list *clusterpb.ReleaseRequest) {
 	staying := make(map[identity]bool)
 	for _, grain := range list.GetStaying() {
 		id, _ := activation.ParseGrain(grain)
@@ -54,19 +54,19 @@ func (l *stayLists) add(member string, list *clusterpb.ReleaseRequest) {
 }
 
 // releases returns the releases of id that the lists imply.
-func (l *stayLists) releases(id identity) (answers []membership.Answer) {
+func (l *deferredLists) releases(id identity) (answers []membership.Release) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for member, staying := range l.staying {
 		if !staying[id] {
-			answers = append(answers, membership.Answer{View: l.view, Member: member})
+			answers = append(answers, membership.Release{View: l.view, Member: member})
 		}
 	}
 	return answers
 }
 
 // forgetBefore frees the lists of views that precede the given one.
-func (l *stayLists) forgetBefore(view sealedview.Stamp) {
+func (l *deferredLists) forgetBefore(view sealedview.Stamp) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.view.Epoch < view.Epoch {

@@ -5,17 +5,17 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 )
 
-// A lateStart is the outcome of [Activation.StartLate].
-type lateStart struct {
+// A lazyStart is the outcome of [Activation.StartLate].
+type lazyStart struct {
 	stopped bool  // the actor has stopped instead of handling its first message
 	err     error // why, if its start has failed
 }
 
 // MayStartLate reports whether a middleware may postpone the *Started handler that it has just received. A restart may not, and neither
-// may an attempt soon after a failed late start, because a message has already asked for that start.
+// may an attempt soon after a failed lazy start, because a message has already asked for that start.
 func (a *Activation) MayStartLate() bool {
 	isRestart := a.life.start == serving
-	return !isRestart && !a.table.Failures.retriesLateStart(a.ID)
+	return !isRestart && !a.table.Failures.retriesLazyStart(a.ID)
 }
 
 // StartLate runs a *Started handler that a middleware has postponed, and reports whether the message of ctx can now be handled. If not,
@@ -26,12 +26,12 @@ func (a *Activation) StartLate(ctx actor.Context, handler actor.ReceiveFunc) (ca
 
 	a.suspended.Store(false) // the lease has admitted the message
 	if err := a.runStarted(started, handler); err != nil {
-		a.late.err = a.blameLease(err)
+		a.lazy.err = a.blameLease(err)
 		system.Kill(ctx.Self())
 	}
-	a.late.stopped = system.Stopped(started)
+	a.lazy.stopped = system.Stopped(started)
 
-	if a.late.stopped || a.suspended.Load() || ctx.Err() != nil {
+	if a.lazy.stopped || a.suspended.Load() || ctx.Err() != nil {
 		actors.HandleNext(ctx, []actor.Envelope{ctx.Envelope()})
 		return false
 	}

@@ -10,23 +10,24 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
-// A member is alone if no other hosts any of its kinds with state. It has nowhere to move those grains, and their slow calls may need any
-// other grain. It therefore waits for the calls before it begins to leave, and serves as usual meanwhile, except that it admits no more.
+// A member is alone if no other hosts any of its kinds with state. It has nowhere to move those grains, and their long-running calls may
+// need any other grain. It therefore waits for the calls before it begins to leave, and serves as usual meanwhile, except that it admits no
+// more.
 
 // lastCallsEvery is how often the last host checks whether the calls have ended or another host is up.
 const lastCallsEvery = 100 * time.Millisecond
 
-// AwaitLastCalls implements inspect.Drainer.
-func (t *Table) AwaitLastCalls(ctx context.Context, until time.Time) {
+// AwaitCallsAsSoleHost implements inspect.Drainer.
+func (t *Table) AwaitCallsAsSoleHost(ctx context.Context, until time.Time) {
 	ctx, cancel := context.WithDeadline(ctx, until)
 	defer cancel()
-	list := t.withLastCalls()
+	list := t.withCallsAsSoleHost()
 	if len(list) == 0 || ctx.Err() != nil {
 		return
 	}
 	t.windsDown.Store(true)
-	for logged := (time.Time{}); len(list) > 0; list = t.withLastCalls() {
-		if time.Since(logged) >= logStaysEvery {
+	for logged := (time.Time{}); len(list) > 0; list = t.withCallsAsSoleHost() {
+		if time.Since(logged) >= logDeferralsEvery {
 			logged = time.Now()
 			t.logCalls(list, until)
 		}
@@ -40,8 +41,8 @@ func (t *Table) AwaitLastCalls(ctx context.Context, until time.Time) {
 // WindsDown implements inspect.Drainer.
 func (t *Table) WindsDown() bool { return t.windsDown.Load() }
 
-// withLastCalls returns the activations that have slow calls, provided that this member is alone.
-func (t *Table) withLastCalls() []*Activation {
+// withCallsAsSoleHost returns the activations that have long-running calls, provided that this member is alone.
+func (t *Table) withCallsAsSoleHost() []*Activation {
 	for name, k := range t.Kinds {
 		if grains.PersistenceOf(k.Props) != nil && t.Roster.HostedElsewhere(name) {
 			return nil
@@ -50,20 +51,20 @@ func (t *Table) withLastCalls() []*Activation {
 	return t.withCalls()
 }
 
-// withCalls returns the activations that have slow calls.
+// withCalls returns the activations that have long-running calls.
 func (t *Table) withCalls() (list []*Activation) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, a := range t.active {
-		if a.mayStay() {
+		if a.mayDefer() {
 			list = append(list, a)
 		}
 	}
 	return list
 }
 
-// NoteFailure reports that a call to the given kind has failed. If ctx is that of a slow call, that may strand it; see
-// [grains.SlowCall].
+// NoteFailure reports that a call to the given kind has failed. If ctx is that of a long-running call, that may strand it; see
+// [grains.LongCall].
 func NoteFailure(ctx context.Context, kind string) {
 	a := Of(ctx)
 	handler, ok := actor.FromContext(ctx)

@@ -13,64 +13,64 @@ import (
 // least recently used first. Handling a message only updates a timestamp. The heap is
 // corrected lazily, when the activation reaches the top.
 
-// limited reports whether the kind has an idle timeout or an activation limit.
-func (k *Kind) limited() bool { return k.IdleTimeout > 0 || k.MaxActive > 0 }
+// evicts reports whether the kind has an idle timeout or an activation limit.
+func (k *Kind) evicts() bool { return k.IdleTimeout > 0 || k.MaxActive > 0 }
 
-// push makes a eligible for deactivation unless it is connected, and returns the activations that must be
+// addCandidate makes a eligible for deactivation unless it is connected, and returns the activations that must be
 // evicted to stay within the limit. Like the other methods of Kind in this file, it
 // requires Table.mu to be held.
-func (k *Kind) push(a *Activation) (list []*Activation) {
-	if k.limited() && k.connected[a] == 0 {
+func (k *Kind) addCandidate(a *Activation) (list []*Activation) {
+	if k.evicts() && k.pinned[a] == 0 {
 		k.used.Push(&a.use, a)
 	}
 	if k.MaxActive > 0 {
 		list = k.used.Beyond(k.MaxActive)
 	}
-	return endingAll(list)
+	return markEvicted(list)
 }
 
-func endingAll(list []*Activation) []*Activation {
+func markEvicted(list []*Activation) []*Activation {
 	for _, a := range list {
 		a.life.evict()
 	}
 	return list
 }
 
-// spare takes back the eviction of a, which has pending continuations, waiting callers or a stream, unless it is also ending for
+// cancelEviction takes back the eviction of a, which has pending continuations, waiting callers or a stream, unless it is also ending for
 // another reason. It stays out of the heap until it settles, so it does not count toward the limit.
-func (a *Activation) spare() {
+func (a *Activation) cancelEviction() {
 	a.table.mu.Lock()
 	defer a.table.mu.Unlock()
-	a.life.spare()
+	a.life.cancelEviction()
 }
 
-// settle makes a spared or disconnected activation eligible for deactivation again.
-func (a *Activation) settle() {
+// allowEviction makes a spared or disconnected activation eligible for deactivation again.
+func (a *Activation) allowEviction() {
 	a.use.Use(time.Since(a.table.began))
 	var list []*Activation
 	a.table.mu.Lock()
 	if !a.life.ending() {
-		list = a.kind.push(a)
+		list = a.kind.addCandidate(a)
 	}
 	a.table.mu.Unlock()
 	for _, a := range list {
-		a.finish(evicted)
+		a.stopActor(stopIfIdle)
 	}
 }
 
-// drop makes a ineligible for deactivation.
-func (k *Kind) drop(a *Activation) { k.used.Remove(&a.use) }
+// removeCandidate makes a ineligible for deactivation.
+func (k *Kind) removeCandidate(a *Activation) { k.used.Remove(&a.use) }
 
 // Sweep deactivates idle activations until ctx is done. When there are no candidates, it
 // sleeps for the shortest idle timeout of any kind.
 func (t *Table) Sweep(ctx context.Context) {
-	for background.Sleep(ctx, max(t.deactivateIdle(time.Since(t.began)), time.Millisecond)) {
+	for background.Sleep(ctx, max(t.evictIdle(time.Since(t.began)), time.Millisecond)) {
 	}
 }
 
-// deactivateIdle ends the activations whose idle timeout has expired at now. It returns
+// evictIdle ends the activations whose idle timeout has expired at now. It returns
 // the time until the next one can expire.
-func (t *Table) deactivateIdle(now time.Duration) (pause time.Duration) {
+func (t *Table) evictIdle(now time.Duration) (pause time.Duration) {
 	pause = time.Hour
 	var list []*Activation
 	t.mu.Lock()
@@ -89,10 +89,10 @@ func (t *Table) deactivateIdle(now time.Duration) (pause time.Duration) {
 			}
 		}
 	}
-	endingAll(list)
+	markEvicted(list)
 	t.mu.Unlock()
 	for _, a := range list {
-		a.finish(evicted)
+		a.stopActor(stopIfIdle)
 	}
 	return pause
 }
@@ -102,9 +102,9 @@ func (a *Activation) busy() bool {
 	return !a.ticking.Load() && a.table.System.Internal(hooks.Key{}).Busy(a.pid)
 }
 
-// stamp is middleware that records the time of each use, and the size of the stash. Only kinds with an idle timeout
+// recordUse is middleware that records the time of each use, and the size of the stash. Only kinds with an idle timeout
 // or an activation limit have it.
-func (a *Activation) stamp(next actor.ReceiveFunc) actor.ReceiveFunc {
+func (a *Activation) recordUse(next actor.ReceiveFunc) actor.ReceiveFunc {
 	return func(ctx actor.Context) {
 		isTick := a.table.System.Internal(hooks.Key{}).IsQuietTick(ctx)
 		if isTick != a.ticking.Load() {

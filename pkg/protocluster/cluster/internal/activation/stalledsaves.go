@@ -12,9 +12,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
-// holds is a table's record of the saves that are retried because no caller would repeat their messages. The activation of such a
+// stalledSaves is a table's record of the saves that are retried because no caller would repeat their messages. The activation of such a
 // save is stalled: it is not evicted, and a move waits for it. The save gives up only when this member loses the identity.
-type holds struct {
+type stalledSaves struct {
 	lost atomic.Int64 // messages whose saves have given up
 
 	// These are guarded by Table.mu.
@@ -39,17 +39,17 @@ func (a *Activation) Hold() time.Duration {
 
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if a.life.how == dropped {
+	if a.life.mode == stopWithoutSaving {
 		return 0
 	}
 	if !a.life.stopping && !t.closed {
-		a.life.spare()
+		a.life.cancelEviction()
 	}
-	return max(t.holds.timeLeft(a), 0)
+	return max(t.stalledSaves.timeLeft(a), 0)
 }
 
 // timeLeft returns how long this member can still wait for a save of a.
-func (h *holds) timeLeft(a *Activation) time.Duration {
+func (h *stalledSaves) timeLeft(a *Activation) time.Duration {
 	s := h.stalls[a]
 	switch {
 	case !h.end.IsZero():
@@ -61,13 +61,13 @@ func (h *holds) timeLeft(a *Activation) time.Duration {
 	return grains.LeaveTimeout - min(time.Since(h.drained), time.Since(s.since))
 }
 
-// limitHolds makes the stalled saves give up in time for this member to leave by the deadline of ctx.
-func (t *Table) limitHolds(ctx context.Context) {
+// limitStalledSaves makes the stalled saves give up in time for this member to leave by the deadline of ctx.
+func (t *Table) limitStalledSaves(ctx context.Context) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.holds.drained = time.Now()
+	t.stalledSaves.drained = time.Now()
 	if deadline, ok := ctx.Deadline(); ok {
-		t.holds.end = deadline.Add(-grains.TimeToPassOn(time.Until(deadline)))
+		t.stalledSaves.end = deadline.Add(-grains.TimeToPassOn(time.Until(deadline)))
 	}
 }
 
@@ -76,13 +76,13 @@ func (a *Activation) Stall(cause func() error) (end func()) {
 	t := a.table
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.holds.stalls == nil {
-		t.holds.stalls = make(map[*Activation]*stall)
+	if t.stalledSaves.stalls == nil {
+		t.stalledSaves.stalls = make(map[*Activation]*stall)
 	}
-	s := t.holds.stalls[a]
+	s := t.stalledSaves.stalls[a]
 	if s == nil {
 		s = &stall{since: time.Now(), cause: cause}
-		t.holds.stalls[a] = s
+		t.stalledSaves.stalls[a] = s
 	}
 	s.calls++
 
@@ -90,17 +90,17 @@ func (a *Activation) Stall(cause func() error) (end func()) {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		if s.calls--; s.calls == 0 {
-			delete(t.holds.stalls, a)
+			delete(t.stalledSaves.stalls, a)
 		}
 	}
 }
 
 // NoteLoss implements grains.Activation.
-func (a *Activation) NoteLoss() { a.table.holds.lost.Add(1) }
+func (a *Activation) NoteLoss() { a.table.stalledSaves.lost.Add(1) }
 
 // WatchLosses returns a function that reports the messages without a caller that this member has lost since, or returns nil.
 func (t *Table) WatchLosses() (report func() error) {
-	total := func() int64 { return t.holds.lost.Load() + t.Parking.dropped.Load() }
+	total := func() int64 { return t.stalledSaves.lost.Load() + t.Buffer.dropped.Load() }
 	before := total()
 	return func() error {
 		if lost := total() - before; lost > 0 {

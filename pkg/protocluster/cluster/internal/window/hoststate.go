@@ -6,25 +6,25 @@ import (
 	"slices"
 )
 
-// line is the sender's side of its session with one host.
-type line[K comparable, M any] struct {
-	host    string
-	ready   []*queue[K, M] // includes every queue of this line that can add to a batch; they take turns
-	batches []*Batch[K, M] // those whose verdicts have not been applied, from number floor on
-	floor   uint64
-	size    int // of batches
+// hostState is the sender's side of its session with one host.
+type hostState[K comparable, M any] struct {
+	host          string
+	ready         []*queue[K, M] // includes every queue of this host that can add to a batch; they take turns
+	batches       []*Batch[K, M] // those whose acks have not been applied, from number oldestUnacked on
+	oldestUnacked uint64
+	size          int // of batches
 }
 
 // A Batch is a numbered set of messages for one host. Its header and messages never change, and another goroutine may
-// read them until its verdict is applied or its session is abandoned.
+// read them until its ack is applied or its session is abandoned.
 type Batch[K comparable, M any] struct {
 	Header
 	runs []run[K, M]
 	size int
 
 	stage   stage
-	reached bool    // an attempt that has ended may have reached the host
-	verdict Verdict // set if it is answered
+	reached bool // an attempt that has ended may have reached the host
+	ack     Ack  // set if it is answered
 }
 
 // run is the part of a batch that is for one grain.
@@ -39,7 +39,7 @@ type stage uint8
 const (
 	due      stage = iota // it must be sent
 	sending               // an attempt is in progress
-	answered              // its verdict waits for those of earlier batches
+	answered              // its ack waits for those of earlier batches
 )
 
 // All yields the messages of b with their grains.
@@ -66,24 +66,24 @@ func (b *Batch[K, M]) Overdrawn() iter.Seq2[K, M] {
 	}
 }
 
-func (s *Sender[K, M]) lineTo(host string) *line[K, M] {
-	l := s.lines[host]
+func (s *Sender[K, M]) stateOf(host string) *hostState[K, M] {
+	l := s.hosts[host]
 	if l == nil {
-		l = &line[K, M]{host: host}
-		s.lines[host] = l
+		l = &hostState[K, M]{host: host}
+		s.hosts[host] = l
 	}
 	return l
 }
 
-func (l *line[K, M]) list(q *queue[K, M]) {
+func (l *hostState[K, M]) list(q *queue[K, M]) {
 	if q.listed != l {
 		q.listed, l.ready = l, append(l.ready, q)
 	}
 }
 
 // sendable returns the entries of q that may join a batch of l.
-func (l *line[K, M]) sendable(q *queue[K, M]) []entry[M] {
-	if q.line != l || q.refusal != nil {
+func (l *hostState[K, M]) sendable(q *queue[K, M]) []entry[M] {
+	if q.host != l || q.refusal != nil {
 		return nil
 	}
 
@@ -100,7 +100,7 @@ func (l *line[K, M]) sendable(q *queue[K, M]) []entry[M] {
 // Next begins an attempt to send a batch to host, and returns that batch, or nil if there is none to send. Each attempt
 // must end with [Sender.Confirm] or [Sender.Fail].
 func (s *Sender[K, M]) Next(host string) *Batch[K, M] {
-	l := s.lines[host]
+	l := s.hosts[host]
 	if l == nil {
 		return nil
 	}
@@ -113,7 +113,7 @@ func (s *Sender[K, M]) Next(host string) *Batch[K, M] {
 		return nil
 	}
 
-	b := &Batch[K, M]{Number: l.floor + uint64(len(l.batches)), Floor: l.floor, stage: sending}
+	b := &Batch[K, M]{Number: l.oldestUnacked + uint64(len(l.batches)), OldestUnacked: l.oldestUnacked, stage: sending}
 	l.fill(b, s.limits.Batch)
 	if len(b.runs) == 0 {
 		return nil
@@ -124,7 +124,7 @@ func (s *Sender[K, M]) Next(host string) *Batch[K, M] {
 }
 
 // fill adds messages to b from the ready queues, up to the given size.
-func (l *line[K, M]) fill(b *Batch[K, M], limit int) {
+func (l *hostState[K, M]) fill(b *Batch[K, M], limit int) {
 	for len(l.ready) > 0 {
 		q := l.ready[0]
 		entries, n := l.sendable(q), 0
@@ -150,28 +150,28 @@ func (l *line[K, M]) fill(b *Batch[K, M], limit int) {
 	}
 }
 
-// Fail ends an attempt without a verdict, so that b is sent again. The argument reached reports whether the host may
+// Fail ends an attempt without an ack, so that b is sent again. The argument reached reports whether the host may
 // have taken b in this attempt, or may yet do so.
 func (s *Sender[K, M]) Fail(b *Batch[K, M], reached bool) {
 	b.stage, b.reached = due, b.reached || reached
 }
 
-// Confirm ends an attempt with the verdict of host on b.
-func (s *Sender[K, M]) Confirm(host string, b *Batch[K, M], verdict Verdict) (report Report[K, M]) {
-	b.stage, b.reached, b.verdict = answered, true, verdict
-	l := s.lines[host]
+// Confirm ends an attempt with the ack of host on b.
+func (s *Sender[K, M]) Confirm(host string, b *Batch[K, M], verdict Ack) (report Report[K, M]) {
+	b.stage, b.reached, b.ack = answered, true, verdict
+	l := s.hosts[host]
 	for len(l.batches) > 0 && l.batches[0].stage == answered {
 		s.apply(l.batches[0], &report)
 		l.size -= l.batches[0].size
 		l.batches[0], l.batches = nil, l.batches[1:]
-		l.floor++
+		l.oldestUnacked++
 	}
 	return report
 }
 
-// apply applies the verdict on b, which is the oldest batch of its line.
+// apply applies the ack on b, which is the oldest batch of its host.
 func (s *Sender[K, M]) apply(b *Batch[K, M], report *Report[K, M]) {
-	verdict, first := b.verdict, 0
+	verdict, first := b.ack, 0
 	for _, r := range b.runs {
 		q, taken := r.queue, len(r.entries)
 		var refusal error
@@ -191,7 +191,7 @@ func (s *Sender[K, M]) apply(b *Batch[K, M], report *Report[K, M]) {
 			s.advance(q, taken, refusal, report)
 		}
 		if q.refusal != nil && q.inFlight == 0 {
-			q.stray(report)
+			q.unroute(report)
 		}
 	}
 }
@@ -214,27 +214,27 @@ func (s *Sender[K, M]) advance(q *queue[K, M], n int, refusal error, report *Rep
 	if refusal != nil {
 		q.refusals++
 	} else if len(q.entries) > q.inFlight {
-		q.line.list(q)
+		q.host.list(q)
 	}
 }
 
-func (q *queue[K, M]) stray(report *Report[K, M]) {
-	q.line, q.inFlight = nil, 0
-	report.Strays = append(report.Strays, Stray[K]{q.grain, q.refusal, q.refusals})
+func (q *queue[K, M]) unroute(report *Report[K, M]) {
+	q.host, q.inFlight = nil, 0
+	report.Unrouted = append(report.Unrouted, Unrouted[K]{q.grain, q.refusal, q.refusals})
 }
 
 func (b *Batch[K, M]) mayBeTaken() bool { return b.reached || b.stage == sending }
 
-// InDoubt reports whether host may have taken a batch whose verdict has not been applied.
+// InDoubt reports whether host may have taken a batch whose ack has not been applied.
 func (s *Sender[K, M]) InDoubt(host string) bool {
-	l := s.lines[host]
+	l := s.hosts[host]
 	return l != nil && len(l.batches) > 0 && l.batches[0].mayBeTaken()
 }
 
-// Settle is like [Sender.Abandon], but gives up no message. The host must have stopped taking messages, and judged must return
-// the verdict that it had reached on a batch by then, or false if it had none.
-func (s *Sender[K, M]) Settle(host string, judged func(*Batch[K, M]) (Verdict, bool)) (report Report[K, M]) {
-	l := s.lines[host]
+// ApplyFinalAcks is like [Sender.Abandon], but gives up no message. The host must have stopped taking messages, and judged must return
+// the ack that it had reached on a batch by then, or false if it had none.
+func (s *Sender[K, M]) ApplyFinalAcks(host string, judged func(*Batch[K, M]) (Ack, bool)) (report Report[K, M]) {
+	l := s.hosts[host]
 	if l == nil {
 		return report
 	}
@@ -244,16 +244,16 @@ func (s *Sender[K, M]) Settle(host string, judged func(*Batch[K, M]) (Verdict, b
 		if !ok {
 			break
 		}
-		b.verdict = verdict
+		b.ack = verdict
 		s.apply(b, &report)
 	}
-	s.closeLine(l, &report)
+	s.closeHost(l, &report)
 	return report
 }
 
 // Abandon ends the session with host, along with its attempts. A later batch for host needs a new session.
 func (s *Sender[K, M]) Abandon(host string) (report Report[K, M]) {
-	l := s.lines[host]
+	l := s.hosts[host]
 	if l == nil {
 		return report
 	}
@@ -272,16 +272,16 @@ func (s *Sender[K, M]) Abandon(host string) (report Report[K, M]) {
 			s.remove(r.queue, len(r.entries), &report)
 		}
 	}
-	s.closeLine(l, &report)
+	s.closeHost(l, &report)
 	return report
 }
 
-// closeLine removes l, and makes strays of its queues.
-func (s *Sender[K, M]) closeLine(l *line[K, M], report *Report[K, M]) {
-	delete(s.lines, l.host)
+// closeHost removes l, and unroutes its queues.
+func (s *Sender[K, M]) closeHost(l *hostState[K, M], report *Report[K, M]) {
+	delete(s.hosts, l.host)
 	for _, q := range s.queues {
-		if q.line == l {
-			q.stray(report)
+		if q.host == l {
+			q.unroute(report)
 		}
 	}
 }

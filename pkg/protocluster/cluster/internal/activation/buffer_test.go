@@ -45,7 +45,7 @@ func TestWithHops_UnchangedDoesNotAllocate(t *testing.T) {
 	}
 }
 
-func backlogOf(es ...actor.Envelope) (b backlog) {
+func backlogOf(es ...actor.Envelope) (b messageQueue) {
 	for _, e := range es {
 		b.Push(e, 1)
 	}
@@ -66,7 +66,7 @@ func TestNextHop(t *testing.T) {
 		"a message behind a stash":  {hops: []int{maxHops, 1}, stashed: 1, progress: true, want: []int{maxHops + 1, 0}},
 		"a stash that has been cut": {hops: []int{0}, stashed: 3, progress: true, want: []int{1}},
 	} {
-		var b backlog
+		var b messageQueue
 		for _, n := range row.hops {
 			b.Push(withHops(actor.Envelope{Message: "m"}, n), 1)
 		}
@@ -84,14 +84,14 @@ func TestNextHop(t *testing.T) {
 
 func TestQueues_DrainInOrder(t *testing.T) {
 	a, b, c := Identity{"user", "a"}, Identity{"user", "b"}, Identity{"user", "c"}
-	messages := func(b backlog) (all []int) {
+	messages := func(b messageQueue) (all []int) {
 		for _, e := range b.Take() {
 			all = append(all, e.Message.(int))
 		}
 		return all
 	}
 	synctest.Test(t, func(t *testing.T) {
-		tasks, room := background.NewTasks(t.Context()), new(grains.Room)
+		tasks, room := background.NewTasks(t.Context()), new(grains.MemoryQuota)
 		var q *queues
 		var got []int
 		begin := make(chan struct{})
@@ -101,9 +101,9 @@ func TestQueues_DrainInOrder(t *testing.T) {
 				got = append(got, messages(q.take(id))...)
 			}
 		}
-		q = newQueues(tasks, step, func(string) *grains.Room { return room })
+		q = newQueues(tasks, step, func(string) *grains.MemoryQuota { return room })
 		add := func(id Identity, m int) bool {
-			return q.add(id, actor.Envelope{Message: m}, 1, func(ahead *backlog) (bool, error) {
+			return q.add(id, actor.Envelope{Message: m}, 1, func(ahead *messageQueue) (bool, error) {
 				if ahead.Bytes() >= 2 {
 					return false, actor.ErrMailboxFull
 				}
@@ -153,14 +153,14 @@ func TestParking_RequestDoesNotWaitOutABackoff(t *testing.T) {
 					<-ctx.Done()
 					return ctx.Err()
 				}}, nil)
-			table.Parking.shed = func(Identity, actor.Envelope) bool {
+			table.Buffer.shed = func(Identity, actor.Envelope) bool {
 				if recorded == "while it is being parked" {
 					table.stoppedEarly(id, nil)
 				}
 				return false
 			}
 			reply := system.NewFuture(time.Second)
-			table.Parking.Park(id.Grain(), actor.Envelope{Message: "m", Sender: reply.PID()})
+			table.Buffer.Add(id.Grain(), actor.Envelope{Message: "m", Sender: reply.PID()})
 			if recorded == "after it is parked" {
 				table.stoppedEarly(id, nil)
 			}

@@ -12,9 +12,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
-// owedReplies are the callers whose methods have returned grain.ErrLater. The next activation knows nothing of them, so they get
+// pendingReplies are the callers whose methods have returned grain.ErrLater. The next activation knows nothing of them, so they get
 // an error when this one ends, as they would if its member crashed.
-type owedReplies struct {
+type pendingReplies struct {
 	mu        sync.Mutex
 	deadlines map[*actor.PID]time.Time // by caller
 	pruneAt   int                      // the number of callers at which they are next pruned
@@ -28,10 +28,10 @@ func (a *Activation) Owe(ctx actor.Context) {
 	if passedOn || !waits || !isFuture(caller) {
 		return
 	}
-	o := a.owed.Load()
+	o := a.pendingReplies.Load()
 	if o == nil {
-		o = &owedReplies{deadlines: make(map[*actor.PID]time.Time)}
-		a.owed.Store(o)
+		o = &pendingReplies{deadlines: make(map[*actor.PID]time.Time)}
+		a.pendingReplies.Store(o)
 		ctx.System().Internal(hooks.Key{}).TrackReplies(ctx)
 	}
 	o.mu.Lock()
@@ -44,7 +44,7 @@ func (a *Activation) Owe(ctx actor.Context) {
 
 // Answered records that caller has been sent its reply.
 func (a *Activation) Answered(caller *actor.PID) {
-	if o := a.owed.Load(); o != nil {
+	if o := a.pendingReplies.Load(); o != nil {
 		o.mu.Lock()
 		defer o.mu.Unlock()
 		delete(o.deadlines, caller)
@@ -58,10 +58,10 @@ func (a *Activation) PassedOn(caller *actor.PID) {
 }
 
 // OwesReplies reports whether any caller may still be waiting.
-func (a *Activation) OwesReplies() bool { return len(a.owed.Load().waiting()) > 0 }
+func (a *Activation) OwesReplies() bool { return len(a.pendingReplies.Load().waiting()) > 0 }
 
 // waiting returns the callers that may still be waiting. The receiver may be nil.
-func (o *owedReplies) waiting() []*actor.PID {
+func (o *pendingReplies) waiting() []*actor.PID {
 	if o == nil {
 		return nil
 	}
@@ -72,7 +72,7 @@ func (o *owedReplies) waiting() []*actor.PID {
 }
 
 // prune removes the callers that have stopped waiting. It requires o.mu to be held.
-func (o *owedReplies) prune() {
+func (o *pendingReplies) prune() {
 	now := time.Now()
 	maps.DeleteFunc(o.deadlines, func(caller *actor.PID, deadline time.Time) bool {
 		local := actor.FutureOf(caller)
@@ -81,10 +81,10 @@ func (o *owedReplies) prune() {
 	o.pruneAt = 2*len(o.deadlines) + 16
 }
 
-// failOwed fails the requests that are waiting for an instance that has ended. One of its goroutines may be about to
+// failPendingReplies fails the requests that are waiting for an instance that has ended. One of its goroutines may be about to
 // reply, so they first get as much time as a request in grain.Await.
-func (a *Activation) failOwed() {
-	callers := a.owed.Load().waiting()
+func (a *Activation) failPendingReplies() {
+	callers := a.pendingReplies.Load().waiting()
 	if len(callers) == 0 {
 		return
 	}

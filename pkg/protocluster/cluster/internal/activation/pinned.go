@@ -16,7 +16,7 @@ const connectAgainAfter = time.Second
 
 // mayConnect reports whether a has room for a stream. It requires Table.mu to be held.
 func (k *Kind) mayConnect(a *Activation) bool {
-	return k.MaxActive <= 0 || len(k.connected) < k.MaxActive || k.connected[a] > 0
+	return k.MaxActive <= 0 || len(k.pinned) < k.MaxActive || k.pinned[a] > 0
 }
 
 // AdmitStream returns the rejection for the caller of a streaming method if Connect would fail now.
@@ -45,11 +45,11 @@ func (a *Activation) Connect() (ok bool) {
 	if !k.mayConnect(a) {
 		return false
 	}
-	if k.connected == nil {
-		k.connected = make(map[*Activation]int)
+	if k.pinned == nil {
+		k.pinned = make(map[*Activation]int)
 	}
-	k.connected[a]++
-	k.drop(a)
+	k.pinned[a]++
+	k.removeCandidate(a)
 	return true
 }
 
@@ -57,16 +57,16 @@ func (a *Activation) Connect() (ok bool) {
 func (a *Activation) Disconnect() {
 	a.table.mu.Lock()
 	k := a.kind
-	if k.connected[a]--; k.connected[a] <= 0 {
-		delete(k.connected, a)
+	if k.pinned[a]--; k.pinned[a] <= 0 {
+		delete(k.pinned, a)
 	}
 	a.table.mu.Unlock()
-	a.settle()
+	a.allowEviction()
 }
 
 // isExempt reports whether a must decline an eviction, because it is connected or Hold has taken the eviction back.
 func (a *Activation) isExempt() bool {
 	a.table.mu.Lock()
 	defer a.table.mu.Unlock()
-	return a.kind.connected[a] > 0 || a.life.how == notEnded
+	return a.kind.pinned[a] > 0 || a.life.mode == keepRunning
 }

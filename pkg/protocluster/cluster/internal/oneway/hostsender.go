@@ -18,17 +18,17 @@ const (
 	// answerTimeout is how long the oldest attempt may go unanswered, or that for each wire.BatchBytes of a larger one. It is a last
 	// resort, because the transport fails a request within seconds if its connection breaks or falls silent.
 	answerTimeout = time.Minute
-	// idleTimeout is how long a channel stays open without use, at least. At most, it is twice that.
+	// idleTimeout is how long a hostSender stays open without use, at least. At most, it is twice that.
 	idleTimeout = time.Minute
 )
 
-// A channel sends the window's batches to one member, in one session. Only its goroutine uses it, except for wake.
-type channel struct {
+// A hostSender sends the window's batches to one member, in one session. Only its goroutine uses it, except for wake.
+type hostSender struct {
 	*Sender
 	address string
 	wake    chan struct{} // signals that there may be a batch to send
 
-	member   string // its ID; the channel closes once the view lacks it
+	member   string // its ID; the hostSender closes once the view lacks it
 	session  uint64
 	limit    int  // the size of the largest message that the member accepts
 	lost     bool // the member does not recognize the session
@@ -44,12 +44,12 @@ type attempt struct {
 	reply *actor.Future // has no timeout, so a batch is repeated only after its connection has failed
 }
 
-// wakeChannel makes the channel to address look for a batch, and opens it if necessary. s.mu must be held, and s not stopped.
-func (s *Sender) wakeChannel(address string) {
-	c := s.channels[address]
+// wakeHostSender makes the hostSender to address look for a batch, and opens it if necessary. s.mu must be held, and s not stopped.
+func (s *Sender) wakeHostSender(address string) {
+	c := s.hostSenders[address]
 	if c == nil {
-		c = &channel{Sender: s, address: address, wake: make(chan struct{}, 1)}
-		s.channels[address] = c
+		c = &hostSender{Sender: s, address: address, wake: make(chan struct{}, 1)}
+		s.hostSenders[address] = c
 		s.tasks.Go("channel", c.run)
 	}
 	select {
@@ -58,8 +58,8 @@ func (s *Sender) wakeChannel(address string) {
 	}
 }
 
-// run serves one session. The messages that remain become strays, which find their way to a new channel.
-func (c *channel) run(ctx context.Context) {
+// run serves one session. The messages that remain become unrouted queues, which find their way to a new hostSender.
+func (c *hostSender) run(ctx context.Context) {
 	var receipt *clusterpb.Receipt
 	if c.open(ctx) {
 		c.serve(ctx)
@@ -67,16 +67,16 @@ func (c *channel) run(ctx context.Context) {
 		receipt = c.findReceipt(ctx)
 	}
 	c.update(c.address, func() report {
-		delete(c.channels, c.address)
+		delete(c.hostSenders, c.address)
 		if receipt != nil {
-			return c.settle(receipt)
+			return c.applyReceipt(receipt)
 		}
 		return c.window.Abandon(c.address)
 	})
 }
 
 // open asks the member for a session. If that keeps failing, it gives up at the next view, in which the grains may be elsewhere.
-func (c *channel) open(ctx context.Context) bool {
+func (c *hostSender) open(ctx context.Context) bool {
 	view := c.Roster.View()
 	member, isMember := view.At(c.address)
 	for failures := 1; ; failures++ {
@@ -94,8 +94,8 @@ func (c *channel) open(ctx context.Context) bool {
 	}
 }
 
-// serve sends batches until the member is gone or has lost the session, the channel is idle, or ctx is done.
-func (c *channel) serve(ctx context.Context) {
+// serve sends batches until the member is gone or has lost the session, the hostSender is idle, or ctx is done.
+func (c *hostSender) serve(ctx context.Context) {
 	idle, used := time.NewTicker(idleTimeout), false
 	defer idle.Stop()
 	for !c.lost && ctx.Err() == nil {
@@ -128,15 +128,15 @@ func (c *channel) serve(ctx context.Context) {
 	}
 }
 
-func (c *channel) next() *batch {
+func (c *hostSender) next() *batch {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.window.Next(c.address)
 }
 
 // send begins an attempt.
-func (c *channel) send(b *batch) {
-	sends := &clusterpb.Sends{Session: c.session, Number: b.Number, Floor: b.Floor, Member: c.Roster.Self().ID}
+func (c *hostSender) send(b *batch) {
+	sends := &clusterpb.Sends{Session: c.session, Number: b.Number, Floor: b.OldestUnacked, Member: c.Roster.Self().ID}
 	sends.Batch = c.encode(b) // second, because a member revokes its publications before it gets a new ID
 	for k, p := range b.Overdrawn() {
 		sends.Overdrawn = append(sends.Overdrawn, k.target(p))
@@ -151,7 +151,7 @@ func (c *channel) send(b *batch) {
 
 // watchOldest starts the timer of the oldest attempt, in place of the previous one's. An attempt thus has its full time once those
 // ahead of it have been answered, however slow the link is.
-func (c *channel) watchOldest() {
+func (c *hostSender) watchOldest() {
 	if c.overdue != nil {
 		c.overdue.Stop()
 		c.overdue = nil
@@ -169,13 +169,13 @@ func (c *channel) watchOldest() {
 	})
 }
 
-func (c *channel) confirm(b *batch, verdict window.Verdict) {
+func (c *hostSender) confirm(b *batch, verdict window.Ack) {
 	c.update(c.address, func() report { return c.window.Confirm(c.address, b, verdict) })
 }
 
 // concludeAnswered ends the oldest attempts, as far as they have results. After a failure, the later ones are bound to fail
 // too, so it waits for them, and backs off before they are all repeated.
-func (c *channel) concludeAnswered(ctx context.Context) {
+func (c *hostSender) concludeAnswered(ctx context.Context) {
 	for len(c.attempts) > 0 && c.attempts[0].reply.Completed() {
 		if c.concludeOldest() {
 			c.failures = 0
@@ -189,7 +189,7 @@ func (c *channel) concludeAnswered(ctx context.Context) {
 }
 
 // concludeAll waits for all attempts, unless ctx is done first.
-func (c *channel) concludeAll(ctx context.Context) {
+func (c *hostSender) concludeAll(ctx context.Context) {
 	for len(c.attempts) > 0 {
 		select {
 		case <-c.attempts[0].reply.Done():
@@ -200,8 +200,8 @@ func (c *channel) concludeAll(ctx context.Context) {
 	}
 }
 
-// concludeOldest ends the oldest attempt, which must have a result, and reports whether that is a verdict.
-func (c *channel) concludeOldest() bool {
+// concludeOldest ends the oldest attempt, which must have a result, and reports whether that is an ack.
+func (c *hostSender) concludeOldest() bool {
 	a := c.attempts[0]
 	c.attempts[0], c.attempts = attempt{}, c.attempts[1:]
 	c.watchOldest()

@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
 )
 
-// The model of package sealedview has one identity, so it cannot tell a staying list from a barrier. This model has two, and
+// The model of package sealedview has one identity, so it cannot tell a deferred list from a barrier. This model has two, and
 // runs the real lists. It leaves out leases, and has each member wait for all the others, as one that has just joined does.
 
 const (
@@ -23,19 +23,19 @@ type holding uint8
 const (
 	inactive holding = iota
 	running          // it must stop before a list is sent, if it has to move
-	stays            // it has a slow call
+	stays            // it has a long-running call
 )
 
 // A world is the state of the model. Views are numbered from 0, and sets of identities are bitmaps.
 type world struct {
 	view  [modelMembers]int8
 	holds [modelMembers][modelIdentities]holding
-	// lists holds the staying list that each member has sent for each view. An empty one stands for a barrier. A list that has
+	// lists holds the deferred list that each member has sent for each view. An empty one stands for a barrier. A list that has
 	// been sent may have reached any member, or may do so at any later time, any number of times.
 	lists [modelMembers][modelViews]int8
 }
 
-// A listBug breaks one rule of staying lists.
+// A listBug breaks one rule of deferred lists.
 type listBug struct {
 	beforeOthersStop bool // the list is sent while activations that aren't on it are still running
 	beforeInstall    bool // it is sent for the next view
@@ -59,7 +59,7 @@ func modelIdentity(i int) identity { return identity{Kind: "user", Identity: fmt
 // releases returns the members that have released identity i in the given view, according to a member that receives each of
 // the lists in turn. A list is a view, a sender and a set.
 func (m *listModel) releases(view int8, i int, lists ...[3]int8) (members []string) {
-	var received stayLists
+	var received deferredLists
 	for _, l := range lists {
 		var staying []identity
 		for i := range modelIdentities {
@@ -70,10 +70,10 @@ func (m *listModel) releases(view int8, i int, lists ...[3]int8) (members []stri
 		if m.bug.omitsOne && len(staying) > 0 {
 			staying = staying[1:]
 		}
-		received.add(fmt.Sprint(l[1]), newStayList(modelStamp(l[0]), staying))
+		received.add(fmt.Sprint(l[1]), newDeferredList(modelStamp(l[0]), staying))
 	}
 	for _, a := range received.releases(modelIdentity(i)) {
-		if m.bug.countsInAnyView || a == (membership.Answer{View: modelStamp(view), Member: a.Member}) { // as in Membership.Claim
+		if m.bug.countsInAnyView || a == (membership.Release{View: modelStamp(view), Member: a.Member}) { // as in Membership.Claim
 			members = append(members, a.Member)
 		}
 	}
@@ -105,7 +105,7 @@ func (m *listModel) suffice(view int8, i int, a, b [3]int8) bool {
 	return enough
 }
 
-// list returns the staying list of member for a view, and whether it may send that now.
+// list returns the deferred list of member for a view, and whether it may send that now.
 func (m *listModel) list(w *world, member, view int8) (staying int8, ok bool) {
 	for i, h := range w.holds[member] {
 		switch moved := m.owners[view][i] != member; {

@@ -11,29 +11,29 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// authors records which grains of this node have sent the messages in the window. The next activation of such a grain may be on
+// origins records which grains of this node have sent the messages in the window. The next activation of such a grain may be on
 // another node, whose messages would overtake those. Sender.mu guards it.
-type authors struct {
-	byID  map[identity]*author // each has a span
+type origins struct {
+	byID  map[identity]*origin // each has a span
 	spans map[key][]span       // in the order of each queue; none is empty
 }
 
-// An author is a grain that has unconfirmed messages.
-type author struct {
+// An origin is a grain that has unconfirmed messages.
+type origin struct {
 	id        identity
 	spans     int
 	lastSent  time.Time
 	confirmed chan struct{} // closed with its last span; nil until someone waits
 }
 
-// A span is a sequence of messages in a queue that no other author's message interrupts.
+// A span is a sequence of messages in a queue that no other origin's message interrupts.
 type span struct {
-	author *author
+	origin *origin
 	end    uint64 // the window's mark after its last message
 }
 
-// authorOf returns the grain whose move should wait for e, which a sends to k, or nil if there is none. The argument a may be nil.
-func authorOf(a *activation.Activation, k key, e actor.Envelope) *identity {
+// originOf returns the grain whose move should wait for e, which a sends to k, or nil if there is none. The argument a may be nil.
+func originOf(a *activation.Activation, k key, e actor.Envelope) *identity {
 	if a == nil || k.forwarded || a.ID == k.id { // a message to itself could be confirmed only after the move
 		return nil
 	}
@@ -44,16 +44,16 @@ func authorOf(a *activation.Activation, k key, e actor.Envelope) *identity {
 }
 
 // add records that the grain from has sent the latest message to k, after which the window has the given mark.
-func (as *authors) add(from identity, k key, mark uint64) {
+func (as *origins) add(from identity, k key, mark uint64) {
 	a := as.byID[from]
 	if a == nil {
-		a = &author{id: from}
+		a = &origin{id: from}
 		as.byID[from] = a
 	}
 	a.lastSent = time.Now()
 
 	spans := as.spans[k]
-	if n := len(spans); n > 0 && spans[n-1].author == a {
+	if n := len(spans); n > 0 && spans[n-1].origin == a {
 		spans[n-1].end = mark
 		return
 	}
@@ -62,10 +62,10 @@ func (as *authors) add(from identity, k key, mark uint64) {
 }
 
 // trim removes the spans of k whose messages have left the window.
-func (as *authors) trim(k key, holds func(k key, mark uint64) bool) {
+func (as *origins) trim(k key, holds func(k key, mark uint64) bool) {
 	spans := as.spans[k]
 	for ; len(spans) > 0 && !holds(k, spans[0].end); spans = spans[1:] {
-		as.release(spans[0].author)
+		as.release(spans[0].origin)
 	}
 
 	if len(spans) == 0 {
@@ -75,7 +75,7 @@ func (as *authors) trim(k key, holds func(k key, mark uint64) bool) {
 	}
 }
 
-func (as *authors) release(a *author) {
+func (as *origins) release(a *origin) {
 	if a.spans--; a.spans > 0 {
 		return
 	}
@@ -85,17 +85,17 @@ func (as *authors) release(a *author) {
 	}
 }
 
-// Authors implements [activation.Forwarder].
-func (s *Sender) Authors() []activation.Identity {
+// Origins implements [activation.Forwarder].
+func (s *Sender) Origins() []activation.Identity {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.Collect(maps.Keys(s.authors.byID))
+	return slices.Collect(maps.Keys(s.origins.byID))
 }
 
-// AwaitAuthor implements [activation.Forwarder].
-func (s *Sender) AwaitAuthor(ctx context.Context, id identity, patience time.Duration) {
+// AwaitOrigin implements [activation.Forwarder].
+func (s *Sender) AwaitOrigin(ctx context.Context, id identity, patience time.Duration) {
 	s.mu.Lock()
-	a := s.authors.byID[id]
+	a := s.origins.byID[id]
 	if a == nil {
 		s.mu.Unlock()
 		return

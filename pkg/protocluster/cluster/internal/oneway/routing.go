@@ -45,33 +45,33 @@ func (s *Sender) fullPause() time.Duration {
 	return FullPause(s.window.Len() + len(s.cycles.waits))
 }
 
-// adopt starts the goroutine that routes or drops a stray, unless the sender has stopped. s.mu must be held.
-func (s *Sender) adopt(stray window.Stray[key]) bool {
+// startRouting starts the goroutine that routes or drops an unrouted queue, unless the sender has stopped. s.mu must be held.
+func (s *Sender) startRouting(unrouted window.Unrouted[key]) bool {
 	return !s.stopped && s.tasks.Go("route", func(ctx context.Context) {
-		address, err := s.findHost(ctx, stray)
+		address, err := s.findHost(ctx, unrouted)
 		if errors.Is(err, errUnhosted) {
-			s.awaitHost(ctx, stray)
+			s.awaitHost(ctx, unrouted)
 			return
 		}
 		if err == nil {
-			err = s.route(stray.Grain, address)
+			err = s.route(unrouted.Grain, address)
 		}
 		if err != nil {
-			s.drop(stray.Grain, err)
+			s.drop(unrouted.Grain, err)
 		}
 	}) != nil
 }
 
-// findHost returns the address to which the messages of stray should go next. They must be given up if it fails, unless
+// findHost returns the address to which the messages of an unrouted queue should go next. They must be given up if it fails, unless
 // the error is errUnhosted.
-func (s *Sender) findHost(ctx context.Context, stray window.Stray[key]) (string, error) {
-	k, failures, limit := stray.Grain, stray.Refusals, maxPause
+func (s *Sender) findHost(ctx context.Context, unrouted window.Unrouted[key]) (string, error) {
+	k, failures, limit := unrouted.Grain, unrouted.Refusals, maxPause
 	needsLookup := false
-	if errors.Is(stray.Refusal, window.ErrElsewhere) {
+	if errors.Is(unrouted.Refusal, window.ErrElsewhere) {
 		s.Uncache(k.id)
 		needsLookup = !k.forwarded // the new owner would answer only once it has the forwarded messages
 		failures--
-	} else if errors.Is(stray.Refusal, window.ErrFull) {
+	} else if errors.Is(unrouted.Refusal, window.ErrFull) {
 		limit = s.fullPause()
 	}
 
@@ -144,11 +144,11 @@ func (s *Sender) route(k key, address string) error {
 		return errStopped
 	}
 	s.window.Route(k, address)
-	s.wakeChannel(address)
+	s.wakeHostSender(address)
 	return nil
 }
 
-// drop gives up the messages of a stray.
+// drop gives up the messages of an unrouted queue.
 func (s *Sender) drop(k key, why error) {
 	count := 0
 	s.update("", func() report {

@@ -1,0 +1,162 @@
+package activation
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
+)
+
+// A long-running call is a posted or scheduled call that is in grain.Await, or whose method may be about to await.
+//
+// A strict activation that has to move first stays on this member while it has long-running calls, for at most Config.DrainTime.
+// It handles messages as usual, but holds back further posted and scheduled calls of the methods that have awaited.
+// It remains in the table, so this member doesn't release its identity. It then moves like any other activation, so a
+// stay only postpones what a move does to requests and one-way messages.
+//
+// A deferral is never called off: if a later view assigns the identity to this member again, the next activation is here.
+
+// longCalls are the long-running calls of an activation, and its deferral for them. They are guarded by Table.mu.
+type longCalls struct {
+	running map[*grains.LongCall]struct{}
+	until   time.Time // when the deferral ends, unless Table.deferralDeadline is earlier; zero unless one has begun
+}
+
+// BeginCall implements grains.Activation. It decides whether a posted or scheduled call runs here, or waits in the store for the
+// next activation. Package state doesn't call it for a method that has succeeded and never awaited; such a call always runs.
+func (a *Activation) BeginCall(c *grains.LongCall) (admitted bool) {
+	if a.Eventual() {
+		return true
+	}
+	a.table.mu.Lock()
+	defer a.table.mu.Unlock()
+	if a.calls == nil {
+		a.calls = &longCalls{running: make(map[*grains.LongCall]struct{})}
+	}
+	a.calls.running[c] = struct{}{}
+	if c.Untried { // it may be the call that cancels the slow one
+		return a.life.move == noMove || a.life.isDeferred()
+	}
+	return a.life.move == noMove && !a.table.WindsDown()
+}
+
+// EndCall implements grains.Activation.
+func (a *Activation) EndCall(c *grains.LongCall) {
+	a.endCalls(func(calls *longCalls) { delete(calls.running, c) })
+}
+
+// EndCalls implements grains.Activation.
+func (a *Activation) EndCalls() (stayed bool) {
+	a.endCalls(func(calls *longCalls) {
+		clear(calls.running)
+		stayed = a.life.move >= deferring
+	})
+	return stayed
+}
+
+// endCalls calls remove, and ends the deferral if no call is left.
+func (a *Activation) endCalls(remove func(*longCalls)) {
+	a.table.mu.Lock()
+	var stayed, done bool
+	if a.calls != nil {
+		remove(a.calls)
+		stayed, done = a.life.move >= deferring, len(a.calls.running) == 0
+	}
+	if done && !stayed {
+		a.calls = nil
+	}
+	a.table.mu.Unlock()
+	if done && stayed {
+		a.table.EndDeferrals([]*Activation{a})
+	}
+}
+
+// mayDefer reports whether a has long-running calls that nothing has begun to end. An eviction doesn't count, because the calls will
+// make it spare a. It requires Table.mu to be held.
+func (a *Activation) mayDefer() bool {
+	return a.calls != nil && a.life.move != deferralOver && a.life.mayKeepServing()
+}
+
+// DeferHandoff is called for activations that have to move. It begins a deferral for each that needs one, and returns those that are
+// staying. They later move by themselves. The caller must end the others.
+func (t *Table) DeferHandoff(list []*Activation) (staying, others []*Activation) {
+	until := time.Now().Add(t.maxDeferral())
+	var fresh []*Activation
+	t.mu.Lock()
+	for _, a := range list {
+		a.life.advance(mustMove)
+		if !a.mayDefer() {
+			others = append(others, a)
+			continue
+		}
+		staying = append(staying, a)
+		if a.life.advance(deferring) {
+			a.calls.until = until
+			fresh = append(fresh, a)
+		}
+	}
+	t.mu.Unlock()
+	if len(fresh) > 0 {
+		t.deferrals.Add(1)
+		t.Tasks.Go("stay", func(ctx context.Context) {
+			defer t.deferrals.Add(-1)
+			t.EndDeferrals(runningAt(ctx, until, fresh))
+		})
+	}
+	return staying, others
+}
+
+func (t *Table) maxDeferral() time.Duration { return max(t.DrainTime, grains.InterruptAfter) }
+
+// EndDeferrals makes the staying activations in list move now, and interrupts their long-running calls. It does not block.
+func (t *Table) EndDeferrals(list []*Activation) {
+	t.mu.Lock()
+	list = slices.DeleteFunc(slices.Clone(list), func(a *Activation) bool { return !a.life.isDeferred() })
+	for _, a := range list {
+		a.life.advance(deferralOver)
+	}
+	t.mu.Unlock()
+	for _, a := range list {
+		t.System.Internal(hooks.Key{}).InterruptUpTo(a.pid, grains.Durable)
+	}
+	t.beginHandoff(list)
+}
+
+// DeferredPID returns the PID of id's activation if that is staying on this member, and otherwise nil.
+func (t *Table) DeferredPID(id Identity) *actor.PID {
+	if t.deferrals.Load() == 0 {
+		return nil
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if a := t.active[id]; a != nil && a.life.isDeferred() {
+		return a.pid
+	}
+	return nil
+}
+
+// describeDeferral describes the deferral of a, or returns the zero value. Like describeCalls, it requires Table.mu to be held.
+func (a *Activation) describeDeferral() inspect.Stay {
+	if !a.life.isDeferred() {
+		return inspect.Stay{}
+	}
+	return a.describeCalls(a.table.deferralDeadline)
+}
+
+// describeCalls describes the long-running calls of a, or returns the zero value. They end by limit, unless that is zero.
+func (a *Activation) describeCalls(limit time.Time) inspect.Stay {
+	if !a.mayDefer() || len(a.calls.running) == 0 {
+		return inspect.Stay{}
+	}
+	if limit.IsZero() || a.life.isDeferred() && a.calls.until.Before(limit) {
+		limit = a.calls.until
+	}
+	running := slices.Collect(maps.Keys(a.calls.running))
+	oldest := slices.MinFunc(running, func(c, d *grains.LongCall) int { return c.Began.Compare(d.Began) })
+	return inspect.Stay{Calls: len(running), Method: oldest.Method, ID: oldest.ID, Began: oldest.Began, Until: limit}
+}
