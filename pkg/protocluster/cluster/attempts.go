@@ -1,16 +1,12 @@
 package cluster
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"strings"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
 const (
@@ -56,26 +52,6 @@ func addAttempt(before []Attempt, member, address string, after time.Duration, e
 	return append(before[max(0, len(before)+1-maxAttempts):], a)
 }
 
-// backOff backs off before the next attempt, given the number of attempts so far and the last error. Unless that error asks for more, it
-// waits at most limit. Closing sooner cuts the wait short. It returns an error if ctx is done or the deadline passes. A zero deadline
-// means none.
-func backOff(ctx context.Context, until time.Time, tries int, limit time.Duration, err error, sooner <-chan struct{}) error {
-	pause := backoff.Half(backoff.Delay(tries, minBackoff, limit))
-	if busy, ok := errors.AsType[*actor.RejectedError](err); ok && busy.RetryAfter > 0 {
-		pause, sooner = max(pause, busy.RetryAfter), nil
-	}
-	ctx, cancel := timers.Bound(ctx, until)
-	defer cancel()
-	over := time.NewTimer(pause)
-	defer over.Stop()
-	select {
-	case <-over.C:
-	case <-sooner:
-	case <-ctx.Done():
-	}
-	return ctx.Err()
-}
-
 // attemptsText formats the attempts of a request that ended with the given error. It
 // returns "" if there was only one attempt and it had no destination.
 func attemptsText(all []Attempt, end error) string {
@@ -104,16 +80,4 @@ func (a Attempt) text(end error) string {
 		when += ": " + cause
 	}
 	return who + " (" + when + ")"
-}
-
-// transient reports whether a retry is both safe and able to succeed.
-func (e *RequestError) transient(idempotent bool) bool {
-	_, failed := errors.AsType[*ActivationError](e.Err)
-	_, cycle := errors.AsType[*actor.CycleError](e.Err)
-	nobody, nowhere := errors.AsType[*NoHostError](e.Err)
-	final := errors.Is(e.Err, actor.ErrPermanent) || errors.Is(e.Err, grains.ErrNoStoredReply)
-	if final || failed || cycle || nowhere && nobody.swapped() {
-		return false
-	}
-	return errors.Is(e.Err, actor.ErrNotDelivered) || idempotent && errors.Is(e.Err, actor.ErrUnknownOutcome)
 }

@@ -140,69 +140,6 @@ func (p *MessageBuffer) Add(grain string, e actor.Envelope) (taken bool) {
 	return err == nil
 }
 
-// buffer takes responsibility for e, or returns an error.
-func (p *MessageBuffer) buffer(id Identity, e actor.Envelope, promised bool) error {
-	if _, pill := e.Message.(*actor.PoisonPill); pill {
-		return nil // it was meant for the activation that has already stopped
-	}
-	p.Forget(id, PID(id, p.System.Address()))
-	if hopsOf(e) > 0 { // the cache may name the member that has forwarded e, which would only send it back
-		p.Uncache(id)
-	}
-
-	if isFuture(e.Sender) {
-		return p.bufferRequest(id, e)
-	}
-	return p.bufferOneWay(id, e, promised)
-}
-
-func (p *MessageBuffer) bufferRequest(id Identity, e actor.Envelope) error {
-	if pause, cause := p.failures.Last(id); pause > 0 {
-		p.refuse(id, []actor.Envelope{e}, cause) // the caller can back off and retry by itself
-		return nil
-	}
-	if p.shed(id, e) {
-		return nil
-	}
-
-	defer p.refuseDuringBackoff(id) // a start may have failed since the check above
-	return p.add(id, e, 0, func(ahead *messageQueue) (parks bool, err error) {
-		if found, err := p.offer(id, e, false); found {
-			return false, err
-		}
-		if ahead.Len() >= maxWaitingRequests {
-			return false, actor.ErrMailboxFull
-		}
-		return true, nil
-	})
-}
-
-func (p *MessageBuffer) bufferOneWay(id Identity, e actor.Envelope, promised bool) error {
-	internal, access := actor.Internal(hooks.Key{}), grains.Ordinary
-	if promised {
-		access = grains.Promised
-	} else if internal.Forwarded(e) {
-		access = grains.Forwarded
-	}
-
-	policy, _ := p.limits(id.Kind)
-	return p.add(id, e, internal.Cost(policy, e), func(ahead *messageQueue) (parks bool, err error) {
-		if found, err := p.offer(id, e, promised); found {
-			return false, err
-		}
-		err = p.checkBuffered(id, ahead, access)
-		return err == nil, err
-	})
-}
-
-// refuseDuringBackoff rejects the buffered requests for id if its start is backing off. They could otherwise wait beyond their
-// deadlines, and their callers could not tell that they were never delivered.
-func (p *MessageBuffer) refuseDuringBackoff(id Identity) {
-	if pause, cause := p.failures.Last(id); pause > 0 {
-		p.refuse(id, p.takeRequests(id), cause)
-	}
-}
-
 // requeue buffers the messages that a stopped activation left unhandled, ahead of any that
 // arrived later. They begin with the given number of stashed messages.
 func (p *MessageBuffer) requeue(id Identity, b messageQueue, stashed int, progress bool) {
@@ -213,27 +150,6 @@ func (p *MessageBuffer) requeue(id Identity, b messageQueue, stashed int, progre
 
 	hops := hopsOf(*b.At(0))
 	p.pause(id, b, errTooManyHops, func(w *queue) { w.delay.noteCircle(hops) })
-}
-
-// keepForNextStart buffers the one-way messages of an activation that could not start because of cause, and rejects the requests, whose
-// callers can retry by themselves. If the cause is a lapse of the lease, lapses is the result of [Failures.addLapse].
-func (p *MessageBuffer) keepForNextStart(id Identity, b messageQueue, cause error, lapses int) {
-	if errors.Is(cause, actor.ErrPermanent) {
-		p.refuse(id, b.Take(), cause)
-		return
-	}
-
-	limit := p.pauseLimit(cause)
-	p.pause(id, b, cause, func(w *queue) {
-		if lapses > 0 {
-			w.delay.pause(cause, lapsePause(lapses, maxStartPause))
-			return
-		}
-		w.delay.note(cause, limit)
-		if p.IsOwnFault(cause) {
-			w.countIn(p.failed[id.Kind])
-		}
-	})
 }
 
 // pause is like keep, but rejects the requests in b and in the queue, which would otherwise wait out the delay.
@@ -299,19 +215,4 @@ func notDelivered(err error) error {
 		return err
 	}
 	return fmt.Errorf("%w: %w", actor.ErrNotDelivered, err)
-}
-
-// Bounce notifies callers that their direct requests were not handled. If they should
-// fall back to a lookup, mark is the failure mark from when they began waiting.
-// Otherwise it is 0.
-func (p *MessageBuffer) Bounce(id Identity, es []actor.Envelope, cause error, mark uint64) {
-	for i, e := range es {
-		if isFuture(e.Sender) && (actor.FutureOf(e.Sender) == nil || mark != 0) {
-			refusal := p.Errors.Encode(cause) // this form distinguishes an ActivationError from other errors
-			refusal.Failures = mark
-			_ = p.System.TrySend(e.Sender, refusal)
-			continue
-		}
-		p.refuse(id, es[i:i+1], cause)
-	}
 }

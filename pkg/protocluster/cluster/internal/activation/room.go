@@ -70,3 +70,17 @@ func (a *Activation) InTransition() bool {
 func (c *Config) IsOwnFault(err error) bool {
 	return c.Errors.IsFailed(err) && !c.StoreFailed(err) && !errors.Is(err, actor.ErrOverloaded)
 }
+
+// Shed rejects e if it is a request that would activate id while the node or the kind's store is
+// overloaded, and reports whether it did.
+func (t *Table) Shed(id Identity, e actor.Envelope) bool {
+	kind, system := t.Kinds[id.Kind], t.System.Internal(hooks.Key{})
+	if kind == nil || !system.Strained(kind.Props) || t.get(id) != nil {
+		return false
+	}
+	err := system.AdmitStart(kind.Props, e)
+	if err != nil {
+		system.Refuse(PID(id, t.System.Address()), e, err)
+	}
+	return err != nil
+}

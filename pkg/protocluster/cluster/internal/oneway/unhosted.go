@@ -16,8 +16,8 @@ func (s *Sender) isListed(kind string) bool {
 	return slices.ContainsFunc(s.Roster.View().Members, func(m roster.Member) bool { return slices.Contains(m.Kinds, kind) })
 }
 
-// awaitHost sets an unrouted queue aside until a member hosts its kind, or this node shuts down. Only the first call for a kind waits for that,
-// so the queues of a kind that has been removed share one goroutine.
+// awaitHost sets an unrouted queue aside until a member hosts its kind, or this node shuts down. Only the first call for a kind waits for
+// that, so the queues of a kind that has been removed share one goroutine.
 func (s *Sender) awaitHost(ctx context.Context, unrouted window.Unrouted[key]) {
 	kind := unrouted.Grain.id.Kind
 	s.mu.Lock()

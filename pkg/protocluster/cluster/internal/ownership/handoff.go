@@ -3,12 +3,18 @@ package ownership
 import (
 	"context"
 	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
 )
@@ -185,4 +191,53 @@ func retry[T any](ctx context.Context, try func() (T, error)) (T, error) {
 			return result, err
 		}
 	}
+}
+
+// awaitHandoff asks the previous owners to release an identity, and waits until another
+// claim may succeed. If w is nil, it starts a new wait, which the caller must close.
+func (s *strict) awaitHandoff(ctx context.Context, w *handoff, id identity, blocked membership.AcquireResult, cause error) (*handoff, error) {
+	if w == nil {
+		w = s.handoffs.begin(id)
+	}
+	if w == nil {
+		return nil, &actor.RejectedError{Reason: fmt.Errorf("cluster: %d lookups are already waiting for the handoff of %s: %w",
+			maxHandoffWaiters, id.Text(), actor.ErrNotDelivered)}
+	}
+	if err := w.wait(ctx, blocked); err != nil {
+		return w, fmt.Errorf("%w: %w", cause, err)
+	}
+	return w, nil
+}
+
+// requestRelease implements askToRelease.
+func (s *strict) requestRelease(ctx context.Context, id identity, of membership.Release, indirect bool) (releaseResult, error) {
+	installed := s.leased.installed()
+	m, ok := installed.Member(of.Member)
+	if !ok || installed.Stamp != of.View {
+		return releaseResult{}, nil
+	}
+	to, request := m, &clusterpb.ReleaseRequest{Grain: id.Grain(), Epoch: of.View.Epoch, Seal: of.View.Seal}
+	if indirect {
+		self := s.Roster.Self().ID
+		relays := slices.DeleteFunc(slices.Clone(installed.Members), func(o roster.Member) bool { return o.ID == m.ID || o.ID == self })
+		if len(relays) == 0 {
+			return releaseResult{}, nil
+		}
+		to, request.Others = relays[rand.IntN(len(relays))], []*clusterpb.Neighbour{{Id: m.ID, Address: m.Address}}
+	}
+	reply, err := s.send(ctx, to, request)
+	if indirect && !slices.Contains(reply.GetAlso(), m.ID) { // the reply is the relay's own, so it proves nothing about m
+		return releaseResult{}, err
+	}
+	if !reply.GetStaying() {
+		return releaseResult{released: reply.GetReleased()}, err
+	}
+	if reply.GetDeduplicates() { // otherwise callers would send their requests there without keys
+		s.NoteDeduplicates(id.Kind, m.Address)
+	}
+	return releaseResult{deferredAt: activation.PID(id, m.Address)}, nil
+}
+
+func (s *strict) send(ctx context.Context, to roster.Member, m *clusterpb.ReleaseRequest) (*clusterpb.ReleaseReply, error) {
+	return actor.Ask[*clusterpb.ReleaseReply](ctx, s.System, roster.Endpoint(to.Address), m)
 }
