@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
 const (
@@ -80,4 +81,13 @@ func (a Attempt) text(end error) string {
 		when += ": " + cause
 	}
 	return who + " (" + when + ")"
+}
+
+// wouldRecur reports whether the latest attempt has failed in a way that another one can't change.
+func (e *RequestError) wouldRecur() bool {
+	_, startFailed := errors.AsType[*ActivationError](e.Err)
+	_, deadlocked := errors.AsType[*actor.CycleError](e.Err)
+	noHost, isUnhosted := errors.AsType[*NoHostError](e.Err)
+	isPermanent := errors.Is(e.Err, actor.ErrPermanent) || errors.Is(e.Err, grains.ErrNoStoredReply)
+	return isPermanent || startFailed || deadlocked || isUnhosted && noHost.swapped()
 }

@@ -122,66 +122,71 @@ type Release struct {
 	Member string
 }
 
-// AcquireResult is the result of Claim.
+// AcquireResult is the result of [Membership.TryAcquire].
 type AcquireResult struct {
-	sealedview.Stamp          // the installed view, or zero if there is none
-	Leased           bool     // the node has a lease in that view, and not only one from an earlier view
-	Assigned         bool     // it is leased, and the view assigns the identity to this node
-	PendingReleases  []string // members that may still hold it; ask them or wait for their barriers
-	// Changed is closed when another Claim might have a different result. It is nil if
-	// hold was called.
+	sealedview.Stamp // the installed view, or zero if there is none
+
+	Leased          bool     // the node has a lease in that view, and not only one from an earlier view
+	Assigned        bool     // it is leased, and the view assigns the identity to this node
+	PendingReleases []string // the previous owners that may still run the identity; ask them, or wait for their barriers
+
+	// Changed is closed when another attempt might have a different result. It is nil if this one was granted.
 	Changed <-chan struct{}
 }
 
-// Granted reports whether hold was called.
-func (c AcquireResult) Granted() bool { return c.Assigned && len(c.PendingReleases) == 0 }
+// Granted reports whether the node may activate the identity.
+func (r AcquireResult) Granted() bool { return r.Assigned && len(r.PendingReleases) == 0 }
 
-// TryAcquire calls hold if an identity may be activated on this node now. owner returns the
-// member to which a view assigns the identity. hold registers the activation, and
-// receives the installed view's epoch for use in fencing tokens.
+// TryAcquire calls activate if an identity may be activated on this node now. The function owner returns the member to which a view
+// assigns the identity. The function activate registers the activation, and receives the installed view's epoch for its fencing token.
 //
-// No view is installed until hold returns, so the host is sure to see the activation when
-// it is notified of the next view. For the same reason, owner and hold must not block or
-// call the Membership.
+// No view is installed until activate returns, so the host is sure to see the activation when it is notified of the next view. For the
+// same reason, neither function may block or call the Membership.
 //
-// Each answer substitutes for its sender's barrier, for this identity only. Claims under
-// a view fail until Host.Installed has returned for that view.
-func (m *Membership) TryAcquire(owner func(*sealedview.View) string, hold func(epoch uint64), answers ...Release) AcquireResult {
-	c, todo := m.tryAcquire(owner, hold, answers)
+// Each of releases substitutes for its sender's barrier, for this identity only. No attempt is granted under a view until
+// Host.Installed has returned for that view.
+func (m *Membership) TryAcquire(owner ownerFunc, activate func(epoch uint64), releases ...Release) AcquireResult {
+	result, todo := m.tryAcquire(owner, activate, releases)
 	m.do(todo)
-	return c
+	return result
 }
 
-func (m *Membership) tryAcquire(owner func(*sealedview.View) string, hold func(epoch uint64), answers []Release) (c AcquireResult, todo followUp) {
+type ownerFunc = func(*sealedview.View) string
+
+func (m *Membership) tryAcquire(owner ownerFunc, activate func(epoch uint64), releases []Release) (r AcquireResult, todo followUp) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.suspendPending() {
 		todo = m.advance(sealedview.Tick{})
 	}
-	c.Changed = m.mu.changed
+	r.Changed = m.mu.changed
 	view := m.place.Load().view
 	if view == nil || view != m.notifier.seen {
-		return c, todo
+		return r, todo
 	}
+
 	now := m.clock.Now()
-	c.Stamp, c.Leased = view.Stamp, m.node.Leased(now)
-	c.PendingReleases, c.Assigned = m.node.PendingReleases(now, owner)
-	c.PendingReleases = slices.DeleteFunc(c.PendingReleases, func(member string) bool { return slices.Contains(answers, Release{view.Stamp, member}) })
-	if c.Granted() {
-		c.Changed = nil
-		hold(view.Epoch)
+	r.Stamp = view.Stamp
+	r.Leased = m.node.Leased(now)
+	r.PendingReleases, r.Assigned = m.node.PendingReleases(now, owner)
+
+	hasReleased := func(member string) bool { return slices.Contains(releases, Release{view.Stamp, member}) }
+	r.PendingReleases = slices.DeleteFunc(r.PendingReleases, hasReleased)
+	if r.Granted() {
+		r.Changed = nil
+		activate(view.Epoch)
 	}
-	return c, todo
+	return r, todo
 }
 
-// WouldAcquire reports whether a [Membership.TryAcquire] with these arguments would succeed if the node had a lease.
-func (m *Membership) WouldAcquire(owner func(*sealedview.View) string, answers ...Release) bool {
+// WouldAcquire reports whether [Membership.TryAcquire] with these arguments would be granted if the node had a lease.
+func (m *Membership) WouldAcquire(owner ownerFunc, releases ...Release) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	view := m.place.Load().view
-	owing, mine := m.node.Expects(owner)
-	unanswered := func(member string) bool { return !slices.Contains(answers, Release{view.Stamp, member}) }
-	return view != nil && mine && !slices.ContainsFunc(owing, unanswered)
+	previous, assigned := m.node.Expects(owner)
+	isPending := func(member string) bool { return !slices.Contains(releases, Release{view.Stamp, member}) }
+	return view != nil && assigned && !slices.ContainsFunc(previous, isPending)
 }
 
 // View returns the node's ID and the installed view. If the node is not a member, it

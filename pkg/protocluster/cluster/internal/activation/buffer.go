@@ -64,30 +64,30 @@ func newMessageBuffer(t *Table) *MessageBuffer {
 }
 
 // limits returns the overload policy of a kind, and its mailbox limit or zero.
-func (p *MessageBuffer) limits(kind string) (policy *grains.Shedding, mailboxLimit int) {
-	if k := p.kinds[kind]; k != nil {
+func (mb *MessageBuffer) limits(kind string) (policy *grains.Shedding, mailboxLimit int) {
+	if k := mb.kinds[kind]; k != nil {
 		return actor.Internal(hooks.Key{}).Limits(k.Props)
 	}
-	return p.foreign, 0
+	return mb.foreign, 0
 }
 
 // offer sends e to the activation of id, in case one has been spawned since e found none.
-func (p *MessageBuffer) offer(id Identity, e actor.Envelope, promised bool) (found bool, err error) {
+func (mb *MessageBuffer) offer(id Identity, e actor.Envelope, promised bool) (found bool, err error) {
 	grain := id.Grain()
-	if p.precedesMailbox(grain, e) {
+	if mb.precedesMailbox(grain, e) {
 		return false, nil
 	}
-	err = p.System.Internal(hooks.Key{}).Offer(grain, e, promised)
+	err = mb.System.Internal(hooks.Key{}).Offer(grain, e, promised)
 	return !isMissing(err), err
 }
 
 // precedesMailbox reports whether e has been forwarded to an activation that has yet to take its buffered messages.
-func (p *MessageBuffer) precedesMailbox(grain string, e actor.Envelope) bool {
+func (mb *MessageBuffer) precedesMailbox(grain string, e actor.Envelope) bool {
 	if !actor.Internal(hooks.Key{}).Forwarded(e) {
 		return false
 	}
 	id, ok := ParseGrain(grain)
-	return ok && p.willTake(id)
+	return ok && mb.willTake(id)
 }
 
 func isMissing(err error) bool {
@@ -96,18 +96,18 @@ func isMissing(err error) bool {
 
 // Accept queues the one-way message e for the virtual actor with the ID grain, whether or not it is active. It does not block.
 // The error matches [actor.ErrMailboxFull] if the identity has no room, and otherwise [actor.ErrNotDelivered].
-func (p *MessageBuffer) Accept(grain string, e actor.Envelope) error {
-	return p.accept(grain, e, false)
+func (mb *MessageBuffer) Accept(grain string, e actor.Envelope) error {
+	return mb.accept(grain, e, false)
 }
 
 // AcceptPromised is like Accept for a message whose room has been checked, and to which no limit applies anymore.
-func (p *MessageBuffer) AcceptPromised(grain string, e actor.Envelope) error {
-	return p.accept(grain, e, true)
+func (mb *MessageBuffer) AcceptPromised(grain string, e actor.Envelope) error {
+	return mb.accept(grain, e, true)
 }
 
-func (p *MessageBuffer) accept(grain string, e actor.Envelope, promised bool) error {
-	if !p.precedesMailbox(grain, e) {
-		if err := p.System.Internal(hooks.Key{}).Offer(grain, e, promised); err == nil || !isMissing(err) {
+func (mb *MessageBuffer) accept(grain string, e actor.Envelope, promised bool) error {
+	if !mb.precedesMailbox(grain, e) {
+		if err := mb.System.Internal(hooks.Key{}).Offer(grain, e, promised); err == nil || !isMissing(err) {
 			return err
 		}
 	}
@@ -116,25 +116,25 @@ func (p *MessageBuffer) accept(grain string, e actor.Envelope, promised bool) er
 	if !ok {
 		return fmt.Errorf("cluster: %.100q is not the ID of a virtual actor: %w (%w)", grain, actor.ErrNotDelivered, actor.ErrPermanent)
 	}
-	if err := p.Check(id); err != nil {
+	if err := mb.Check(id); err != nil {
 		return fmt.Errorf("%w: %w (%w)", actor.ErrNotDelivered, err, actor.ErrPermanent)
 	}
-	if err := p.buffer(id, e, promised); err != nil {
+	if err := mb.buffer(id, e, promised); err != nil {
 		return notDelivered(err)
 	}
 	return nil
 }
 
 // Add buffers a message addressed to a virtual actor that is not active on this node.
-func (p *MessageBuffer) Add(grain string, e actor.Envelope) (taken bool) {
+func (mb *MessageBuffer) Add(grain string, e actor.Envelope) (taken bool) {
 	id, ok := ParseGrain(grain)
 	if !ok {
 		return false
 	}
 
-	err := p.buffer(id, e, false)
-	if errors.Is(err, actor.ErrMailboxFull) && !isFuture(e.Sender) && p.warnedFull.Allow(warnInterval) {
-		p.System.Logger().Warn("cluster: rejected one-way messages, because too many are waiting for the next activation;"+
+	err := mb.buffer(id, e, false)
+	if errors.Is(err, actor.ErrMailboxFull) && !isFuture(e.Sender) && mb.warnedFull.Allow(warnInterval) {
+		mb.System.Logger().Warn("cluster: rejected one-way messages, because too many are waiting for the next activation;"+
 			" send fewer, or raise cluster.WithMaxQueuedBytes", "identity", id.Text())
 	}
 	return err == nil
@@ -142,41 +142,41 @@ func (p *MessageBuffer) Add(grain string, e actor.Envelope) (taken bool) {
 
 // requeue buffers the messages that a stopped activation left unhandled, ahead of any that
 // arrived later. They begin with the given number of stashed messages.
-func (p *MessageBuffer) requeue(id Identity, b messageQueue, stashed int, progress bool) {
+func (mb *MessageBuffer) requeue(id Identity, b messageQueue, stashed int, progress bool) {
 	if circles := nextHop(&b, stashed, progress); !circles {
-		p.keep(id, b, nil)
+		mb.keep(id, b, nil)
 		return
 	}
 
 	hops := hopsOf(*b.At(0))
-	p.pause(id, b, errTooManyHops, func(w *queue) { w.delay.noteCircle(hops) })
+	mb.pause(id, b, errTooManyHops, func(w *queue) { w.delay.noteCircle(hops) })
 }
 
 // pause is like keep, but rejects the requests in b and in the queue, which would otherwise wait out the delay.
-func (p *MessageBuffer) pause(id Identity, b messageQueue, cause error, change func(*queue)) {
-	p.refuse(id, b.TakeRequests(), cause)
-	p.keep(id, b, change)
-	p.refuse(id, p.takeRequests(id), cause) // a later one ends the pause
+func (mb *MessageBuffer) pause(id Identity, b messageQueue, cause error, change func(*queue)) {
+	mb.refuse(id, b.TakeRequests(), cause)
+	mb.keep(id, b, change)
+	mb.refuse(id, mb.takeRequests(id), cause) // a later one ends the pause
 }
 
 // keep buffers b, whose messages have been accepted, ahead of any that arrived later; see [queues.putBack].
-func (p *MessageBuffer) keep(id Identity, b messageQueue, change func(*queue)) {
-	if !p.putBack(id, b, change) {
-		p.refuse(id, b.Take(), roster.ErrClosed)
+func (mb *MessageBuffer) keep(id Identity, b messageQueue, change func(*queue)) {
+	if !mb.putBack(id, b, change) {
+		mb.refuse(id, b.Take(), roster.ErrClosed)
 	}
 }
 
 // send forwards e to pid, which is on another member. It waits while there is no room, because a backlog can be large.
-func (p *MessageBuffer) send(ctx context.Context, id Identity, pid *actor.PID, e actor.Envelope) {
+func (mb *MessageBuffer) send(ctx context.Context, id Identity, pid *actor.PID, e actor.Envelope) {
 	if !isFuture(e.Sender) {
-		if err := p.Forwarder.Forward(ctx, id, pid, e); err != nil {
-			p.refuse(id, []actor.Envelope{e}, err)
+		if err := mb.Forwarder.Forward(ctx, id, pid, e); err != nil {
+			mb.refuse(id, []actor.Envelope{e}, err)
 		}
 		return
 	}
 
-	p.Forwarder.AwaitForwarded(ctx, id) // a request must not overtake them
-	system := p.System.Internal(hooks.Key{})
+	mb.Forwarder.AwaitForwarded(ctx, id) // a request must not overtake them
+	system := mb.System.Internal(hooks.Key{})
 	err := system.TrySendEnvelope(pid, e)
 	for errors.Is(err, actor.ErrMailboxFull) && background.Sleep(ctx, retryPause) {
 		err = system.TrySendEnvelope(pid, e)
@@ -190,21 +190,21 @@ func (p *MessageBuffer) send(ctx context.Context, id Identity, pid *actor.PID, e
 func HasKey(e actor.Envelope) bool { return e.Meta != nil && e.Meta.Header[grains.Key] != "" }
 
 // refuse reports messages for id as not delivered, to their callers or as dead letters.
-func (p *MessageBuffer) refuse(id Identity, es []actor.Envelope, cause error) {
+func (mb *MessageBuffer) refuse(id Identity, es []actor.Envelope, cause error) {
 	if len(es) == 0 {
 		return
 	}
 
 	cause, dropped := notDelivered(cause), 0
 	for _, e := range es {
-		p.System.Internal(hooks.Key{}).Refuse(PID(id, p.System.Address()), e, cause)
+		mb.System.Internal(hooks.Key{}).Refuse(PID(id, mb.System.Address()), e, cause)
 		if !isFuture(e.Sender) && !grains.IsPrivate(e.Message) {
 			dropped++
 		}
 	}
-	p.dropped.Add(int64(dropped))
-	if dropped > 0 && p.warnedDropped.Allow(warnInterval) {
-		p.System.Logger().Warn("cluster: dropped one-way messages, because no activation could take them",
+	mb.dropped.Add(int64(dropped))
+	if dropped > 0 && mb.warnedDropped.Allow(warnInterval) {
+		mb.System.Logger().Warn("cluster: dropped one-way messages, because no activation could take them",
 			"identity", id.Text(), "count", dropped, "cause", cause)
 	}
 }
@@ -215,4 +215,12 @@ func notDelivered(err error) error {
 		return err
 	}
 	return fmt.Errorf("%w: %w", actor.ErrNotDelivered, err)
+}
+
+// forgetPID removes from this node's cache the PID that has brought e here.
+func (mb *MessageBuffer) forgetPID(id Identity, e actor.Envelope) {
+	mb.Forget(id, PID(id, mb.System.Address()))
+	if hopsOf(e) > 0 { // the cache may name the member that has forwarded e, which would only send it back
+		mb.Uncache(id)
+	}
 }

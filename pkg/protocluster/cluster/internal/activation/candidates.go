@@ -12,7 +12,7 @@ import (
 // evicts reports whether the kind has an idle timeout or an activation limit.
 func (k *Kind) evicts() bool { return k.IdleTimeout > 0 || k.MaxActive > 0 }
 
-// addCandidate makes a eligible for deactivation unless it is connected, and returns the activations that must be
+// addCandidate makes a eligible for deactivation unless it is pinned, and returns the activations that must be
 // evicted to stay within the limit. Like the other methods of Kind in this file, it
 // requires Table.mu to be held.
 func (k *Kind) addCandidate(a *Activation) (list []*Activation) {
@@ -28,6 +28,14 @@ func (k *Kind) addCandidate(a *Activation) (list []*Activation) {
 // removeCandidate makes a ineligible for deactivation.
 func (k *Kind) removeCandidate(a *Activation) { k.used.Remove(&a.use) }
 
+// forget stops counting a, which has left the table.
+func (k *Kind) forget(a *Activation) {
+	k.removeCandidate(a)
+	delete(k.pinned, a)
+	k.active--
+}
+
+// markEvicted marks the given activations as ending, and returns them. The caller must then stop their actors, without Table.mu.
 func markEvicted(list []*Activation) []*Activation {
 	for _, a := range list {
 		a.life.evict()
@@ -36,14 +44,14 @@ func markEvicted(list []*Activation) []*Activation {
 }
 
 // cancelEviction takes back the eviction of a, which has pending continuations, waiting callers or a stream, unless it is also ending for
-// another reason. It stays out of the heap until it settles, so it does not count toward the limit.
+// another reason. It stays out of the heap until allowEviction is called, so it does not count toward the limit.
 func (a *Activation) cancelEviction() {
 	a.table.mu.Lock()
 	defer a.table.mu.Unlock()
 	a.life.cancelEviction()
 }
 
-// allowEviction makes a spared or disconnected activation eligible for deactivation again.
+// allowEviction makes an activation that has declined an eviction, or has lost its last stream, eligible for deactivation again.
 func (a *Activation) allowEviction() {
 	a.use.Use(time.Since(a.table.began))
 	var list []*Activation
@@ -57,7 +65,11 @@ func (a *Activation) allowEviction() {
 	}
 }
 
-// busy reports whether a is at work, other than on a tick. After a tick, it is left to the actor to decline an eviction.
+// busy reports whether a has stashed messages, or is handling a message or waiting for a continuation. Work on a tick doesn't count, so it
+// is left to the actor to decline an eviction after one.
 func (a *Activation) busy() bool {
+	if a.stashed.Load() > 0 {
+		return true
+	}
 	return !a.ticking.Load() && a.table.System.Internal(hooks.Key{}).Busy(a.pid)
 }

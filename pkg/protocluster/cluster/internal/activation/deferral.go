@@ -12,12 +12,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 )
 
-// A long-running call is a posted or scheduled call that is in grain.Await, or whose method may be about to await.
+// This file defers the handoff of a strict activation that has long-running calls, because interrupting those would repeat their work.
 //
-// A strict activation that has to move first stays on this member while it has long-running calls, for at most Config.DrainTime.
-// It handles messages as usual, but holds back further posted and scheduled calls of the methods that have awaited.
-// It remains in the table, so this member doesn't release its identity. It then moves like any other activation, so a
-// stay only postpones what a move does to requests and one-way messages.
+// The activation then stays on this member, for at most Config.DrainTime. It handles messages as usual, but admits no further posted or
+// scheduled calls of the methods that have awaited. It remains in the table, so this member doesn't release its identity. It then moves
+// like any other activation, so a deferral only postpones what a handoff does to requests and one-way messages.
 //
 // A deferral is never called off: if a later view assigns the identity to this member again, the next activation is here.
 

@@ -41,29 +41,52 @@ var errStoppedEarly = fmt.Errorf("cluster: the actor stopped itself before handl
 
 // keepForNextStart buffers the one-way messages of an activation that could not start because of cause, and rejects the requests, whose
 // callers can retry by themselves. If the cause is a lapse of the lease, lapses is the result of [Failures.addLapse].
-func (p *MessageBuffer) keepForNextStart(id Identity, b messageQueue, cause error, lapses int) {
+func (mb *MessageBuffer) keepForNextStart(id Identity, b messageQueue, cause error, lapses int) {
 	if errors.Is(cause, actor.ErrPermanent) {
-		p.refuse(id, b.Take(), cause)
+		mb.refuse(id, b.Take(), cause)
 		return
 	}
 
-	limit := p.pauseLimit(cause)
-	p.pause(id, b, cause, func(w *queue) {
+	limit := mb.pauseLimit(cause)
+	mb.pause(id, b, cause, func(w *queue) {
 		if lapses > 0 {
 			w.delay.pause(cause, lapsePause(lapses, maxStartPause))
 			return
 		}
 		w.delay.note(cause, limit)
-		if p.IsOwnFault(cause) {
-			w.countIn(p.failed[id.Kind])
+		if mb.IsOwnFault(cause) {
+			w.countIn(mb.failed[id.Kind])
 		}
 	})
 }
 
 // refuseDuringBackoff rejects the buffered requests for id if its start is backing off. They could otherwise wait beyond their
 // deadlines, and their callers could not tell that they were never delivered.
-func (p *MessageBuffer) refuseDuringBackoff(id Identity) {
-	if pause, cause := p.failures.Last(id); pause > 0 {
-		p.refuse(id, p.takeRequests(id), cause)
+func (mb *MessageBuffer) refuseDuringBackoff(id Identity) {
+	if pause, cause := mb.failures.Last(id); pause > 0 {
+		mb.refuse(id, mb.takeRequests(id), cause)
 	}
+}
+
+var errStoppedWhileStarting = errors.New("the actor stopped before it finished starting")
+
+// lazyStartFailed is like startFailed for an activation that was serving, but whose postponed *Started handler has failed.
+func (t *Table) lazyStartFailed(a *Activation, unhandled messageQueue) {
+	a.markEnding()
+	t.Forget(a.ID, a.pid)
+	if !a.interrupted {
+		t.Failures.add(a.ID, a.lazy.err)
+	}
+	t.Failures.lazyHistory.add(a.ID, a.lazy.err)
+	t.startFailed(a, unhandled, a.lazy.err)
+}
+
+// rejectsRequest rejects the request e if id is backing off after a failed start, or this node is overloaded. Its caller can back off
+// and retry by itself.
+func (mb *MessageBuffer) rejectsRequest(id Identity, e actor.Envelope) bool {
+	if pause, cause := mb.failures.Last(id); pause > 0 {
+		mb.refuse(id, []actor.Envelope{e}, cause)
+		return true
+	}
+	return mb.shed(id, e)
 }

@@ -44,8 +44,8 @@ type startFailure struct {
 	lapses int       // starts during which the lease has lapsed, since the last successful one
 	until  time.Time // end of the backoff
 	cause  error
-	number uint64 // sequence number of the failure on this node
-	moved  bool   // the identity's messages have gone to another member since
+	number FailureSeq // sequence number of the failure on this node
+	moved  bool       // the identity's messages have gone to another member since
 }
 
 func (s *startFailure) over(now time.Time) bool {
@@ -121,27 +121,31 @@ func (s *Failures) record(id Identity, cause error, lapsed bool) (lapses int) {
 		last.times++
 		pause = backoff.Delay(last.times, minStartBackoff, maxStartBackoff)
 	}
-	last.until, last.cause, last.moved = now.Add(pause), cause, false
-	last.number = s.count.Load() + 1
+	last.until = now.Add(pause)
+	last.cause = cause
+	last.moved = false
+	last.number = s.Seq()
 	s.records[id] = last
-	s.count.Store(last.number)
+	s.count.Store(uint64(last.number))
 	return last.lapses
 }
 
-// Seq returns the present moment in the sequence of failures. A mark is never 0.
-func (s *Failures) Seq() uint64 { return s.count.Load() + 1 }
+// A FailureSeq is a moment in the sequence of a node's failed starts. A caller takes one when it begins to wait. It then gets the error
+// of any start that fails later, instead of triggering another. Zero means that the moment is unknown.
+type FailureSeq uint64
 
-// since returns the error of a start of id that failed after the given mark was taken, or
-// nil if there was none. A caller that was already waiting then gets that error instead
-// of triggering another start.
-func (s *Failures) since(id Identity, mark uint64) error {
-	if s.Seq() == mark {
+// Seq returns the present moment.
+func (s *Failures) Seq() FailureSeq { return FailureSeq(s.count.Load() + 1) }
+
+// errorSince returns the error of a start of id that has failed since the given moment, or nil if there was none.
+func (s *Failures) errorSince(id Identity, since FailureSeq) error {
+	if s.Seq() == since {
 		return nil
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	last := s.records[id]
-	if last.number < mark || last.cause == errStoppedEarly || last.over(time.Now()) { //nolint:errorlint // the error is never wrapped
+	if last.number < since || last.cause == errStoppedEarly || last.over(time.Now()) { //nolint:errorlint // the error is never wrapped
 		return nil
 	}
 	return last.cause
@@ -184,9 +188,9 @@ func (s *Failures) FailsHere(id Identity) bool {
 }
 
 // Wait waits for the backoff of id to end. It returns the last start error if a start has
-// failed since the given mark, or if ctx would be done first.
-func (s *Failures) Wait(ctx context.Context, id Identity, mark uint64) error {
-	if cause := s.since(id, mark); cause != nil {
+// failed since the given moment, or if ctx would be done first.
+func (s *Failures) Wait(ctx context.Context, id Identity, since FailureSeq) error {
+	if cause := s.errorSince(id, since); cause != nil {
 		return cause
 	}
 	pause, cause := s.Last(id)

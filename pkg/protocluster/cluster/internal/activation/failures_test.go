@@ -46,11 +46,11 @@ func TestStartFailures_AreShared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s Failures
 		s.add(Identity{"user", "a"}, errDown)
-		id, mark, waiting := Identity{"user", "a"}, s.Seq(), make(chan error)
-		go func() { waiting <- s.Wait(t.Context(), id, mark) }()
+		id, since, waiting := Identity{"user", "a"}, s.Seq(), make(chan error)
+		go func() { waiting <- s.Wait(t.Context(), id, since) }()
 		synctest.Wait()
 		s.add(id, errDown) // another caller's attempt fails before this one has resumed
-		if during, after := <-waiting, s.Wait(t.Context(), id, mark); !errors.Is(during, errDown) || !errors.Is(after, errDown) {
+		if during, after := <-waiting, s.Wait(t.Context(), id, since); !errors.Is(during, errDown) || !errors.Is(after, errDown) {
 			t.Errorf("Wait = %v and %v, want both callers to share the failure", during, after)
 		}
 		if err := s.Wait(t.Context(), id, s.Seq()); err != nil {
@@ -92,32 +92,32 @@ func TestStartFailures_Expire(t *testing.T) {
 func TestStartFailures_ReachEarlierCallers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		id, other := Identity{"user", "a"}, Identity{"user", "b"}
-		all := &Table{active: make(map[Identity]*Activation)}
 		kind := &Kind{Name: "user", Props: actor.PropsFromFunc(func(actor.Context) {})}
+		all := &Table{active: make(map[Identity]*Activation), Kinds: map[string]*Kind{"user": kind}}
 		before := all.Failures.Seq()
 		all.Failures.add(id, errDown)
 		after := all.Failures.Seq()
 		for _, row := range []struct {
-			id   Identity
-			mark uint64
-			want error
+			id    Identity
+			since FailureSeq
+			want  error
 		}{{id, before, errDown}, {id, after, nil}, {other, before, nil}, {other, after, nil}} {
-			if got := all.Failures.since(row.id, row.mark); got != row.want { //nolint:errorlint // the exact error is expected
-				t.Errorf("since(%s, %d) = %v, want %v", row.id, row.mark, got, row.want)
+			if got := all.Failures.errorSince(row.id, row.since); got != row.want { //nolint:errorlint // the exact error is expected
+				t.Errorf("since(%s, %d) = %v, want %v", row.id, row.since, got, row.want)
 			}
 		}
 		began := time.Now()
 		if err := all.Failures.Wait(t.Context(), id, before); !errors.Is(err, errDown) || time.Since(began) > 0 {
 			t.Errorf("wait = %v after %v, want the start error immediately", err, time.Since(began))
 		}
-		if c, err := all.Begin(id, kind, before, nil, actor.Token{}); c.New || !errors.Is(err, errDown) {
+		if c, err := all.Begin(id, before, nil, actor.Token{}); c.New || !errors.Is(err, errDown) {
 			t.Errorf("begin = %v, %v, want the start error", c.New, err)
 		}
-		if c, err := all.Begin(id, kind, after, nil, actor.Token{}); !c.New || err != nil {
+		if c, err := all.Begin(id, after, nil, actor.Token{}); !c.New || err != nil {
 			t.Errorf("begin for a later caller = %v, %v, want a new start", c.New, err)
 		}
 		all.Failures.add(other, errStoppedEarly)
-		if err := all.Failures.since(other, after); err != nil {
+		if err := all.Failures.errorSince(other, after); err != nil {
 			t.Errorf("since = %v, want nil because the actor did start", err)
 		}
 	})

@@ -40,37 +40,37 @@ type Forwarder interface {
 
 // AwaitForwarding waits until the owner of id has the one-way messages that this member held for it, and those that id has sent
 // are confirmed, or for a few seconds.
-func (p *MessageBuffer) AwaitForwarding(ctx context.Context, id Identity) {
-	p.awaitForwarding(ctx, []Identity{id}, []Identity{id})
+func (mb *MessageBuffer) AwaitForwarding(ctx context.Context, id Identity) {
+	mb.awaitForwarding(ctx, []Identity{id}, []Identity{id})
 }
 
 // AwaitAllForwarding is like AwaitForwarding, for all identities.
-func (p *MessageBuffer) AwaitAllForwarding(ctx context.Context) {
-	parked := p.identities() // first, because messages pass from here to the forwarder
-	p.awaitForwarding(ctx, slices.Concat(parked, p.Forwarder.Forwarding()), p.Forwarder.Origins())
+func (mb *MessageBuffer) AwaitAllForwarding(ctx context.Context) {
+	parked := mb.identities() // first, because messages pass from here to the forwarder
+	mb.awaitForwarding(ctx, slices.Concat(parked, mb.Forwarder.Forwarding()), mb.Forwarder.Origins())
 }
 
-func (p *MessageBuffer) awaitForwarding(ctx context.Context, receivers, authors []Identity) {
+func (mb *MessageBuffer) awaitForwarding(ctx context.Context, receivers, authors []Identity) {
 	ctx, cancel := context.WithTimeout(ctx, maxForwardingWait)
 	defer cancel()
 	for _, id := range receivers {
-		pollWhile(ctx, func() bool { return p.hurryForwarding(id) })
-		p.Forwarder.AwaitForwarded(ctx, id)
+		pollWhile(ctx, func() bool { return mb.hurryForwarding(id) })
+		mb.Forwarder.AwaitForwarded(ctx, id)
 	}
 	for _, id := range authors {
-		if _, moved := p.ownerElsewhere(id); moved && !p.active(id) { // one that is staying keeps sending
-			p.Forwarder.AwaitOrigin(ctx, id, maxForwardingWait)
+		if _, moved := mb.ownerElsewhere(id); moved && !mb.active(id) { // one that is staying keeps sending
+			mb.Forwarder.AwaitOrigin(ctx, id, maxForwardingWait)
 		}
 	}
 }
 
 // hurryForwarding reports whether id belongs elsewhere, and its task may have one-way messages left to forward. If those are buffered with
 // a request, it interrupts that request's lookup, which is waiting for the handoff.
-func (p *MessageBuffer) hurryForwarding(id Identity) (pending bool) {
-	if _, moved := p.ownerElsewhere(id); !moved {
+func (mb *MessageBuffer) hurryForwarding(id Identity) (pending bool) {
+	if _, moved := mb.ownerElsewhere(id); !moved {
 		return false
 	}
-	p.with(id, func(w *queue) {
+	mb.with(id, func(w *queue) {
 		requests := w.messages.Requests()
 		onlyRequests := requests > 0 && !hasOneWay(&w.messages) // if the queue is empty, the task may have the last message
 		if pending = !onlyRequests && !w.delay.circles(); pending && requests > 0 {
@@ -104,11 +104,11 @@ func (t *Table) IsForwarding(id Identity, a *Activation) bool {
 }
 
 // awaitReturns waits until the messages that this member has forwarded for id have arrived or come back, or for a few seconds.
-func (p *MessageBuffer) awaitReturns(ctx context.Context, id Identity) {
-	if p.Forwarder.Forwards(id) {
+func (mb *MessageBuffer) awaitReturns(ctx context.Context, id Identity) {
+	if mb.Forwarder.Forwards(id) {
 		ctx, cancel := context.WithTimeout(ctx, maxForwardingWait)
 		defer cancel()
-		p.Forwarder.AwaitForwarded(ctx, id)
+		mb.Forwarder.AwaitForwarded(ctx, id)
 	}
 }
 

@@ -39,7 +39,7 @@ func TestAwaitStays_InterruptsAStayThatItsTimerIsEnding(t *testing.T) {
 		table := NewTable(Config{System: system, Roster: members, Tasks: tasks, Counters: new(inspect.Counters),
 			Forwarder: new(forwarded), Forget: func(Identity, *actor.PID) {}}, []*Kind{kind})
 
-		claim, err := table.Begin(Identity{"user", "ada"}, kind, table.Failures.Seq(), nil, actor.Token{})
+		claim, err := table.Begin(Identity{"user", "ada"}, table.Failures.Seq(), nil, actor.Token{})
 		require.NoError(t, err)
 		pid, err := claim.Await(t.Context())
 		require.NoError(t, err)

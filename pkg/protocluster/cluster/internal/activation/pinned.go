@@ -7,9 +7,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// An activation is connected while it has an open stream. It then stays out of the heap, so it is neither idle nor evicted:
-// its reader would only activate it again, and so evict another. To bound their memory, a kind has at most MaxActive connected
-// activations, besides as many others.
+// An activation is pinned while it has an open stream. It is then no candidate for eviction, because its reader would only activate it
+// again, and so evict another. To bound their memory, a kind has at most MaxActive pinned activations, besides as many others.
 
 // connectAgainAfter is how long the caller of a refused stream should wait before it retries.
 const connectAgainAfter = time.Second
@@ -64,7 +63,7 @@ func (a *Activation) Disconnect() {
 	a.allowEviction()
 }
 
-// isExempt reports whether a must decline an eviction, because it is connected or Hold has taken the eviction back.
+// isExempt reports whether a must decline an eviction, because it is pinned or Hold has taken the eviction back.
 func (a *Activation) isExempt() bool {
 	a.table.mu.Lock()
 	defer a.table.mu.Unlock()

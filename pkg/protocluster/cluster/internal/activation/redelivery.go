@@ -18,71 +18,72 @@ const maxSlowStart = time.Minute
 
 // deliver is the stepFunc of the buffered messages. It passes them to the member that owns id. If that is this one or unknown, it
 // activates id after any pause, and forwards the messages unless the activation has taken them.
-func (p *MessageBuffer) deliver(task, step context.Context, id Identity, d delay) {
+func (mb *MessageBuffer) deliver(task, step context.Context, id Identity, d delay) {
 	if task.Err() != nil {
-		if owner, ok := p.ownerElsewhere(id); ok { // the forwarder stops later
-			p.forwardToOwner(task, context.WithoutCancel(step), id, PID(id, owner))
+		if owner, ok := mb.ownerElsewhere(id); ok { // the forwarder stops later
+			mb.forwardToOwner(task, context.WithoutCancel(step), id, PID(id, owner))
 		}
-		p.drop(id, roster.ErrClosed)
+		mb.drop(id, roster.ErrClosed)
 		return
 	}
-	p.warnOfDelay(id, d)
+	mb.warnOfDelay(id, d)
 
 	pause := time.Until(d.until)
-	if owner, ok := p.ownerElsewhere(id); ok && (pause <= 0 || !d.circles()) {
-		p.forwardToOwner(task, step, id, PID(id, owner))
+	if owner, ok := mb.ownerElsewhere(id); ok && (pause <= 0 || !d.circles()) {
+		mb.forwardToOwner(task, step, id, PID(id, owner))
 		pause = 0
 	}
-	if waiting, _ := p.status(id); !waiting || pause > 0 && !background.Sleep(step, pause) {
+	if waiting, _ := mb.status(id); !waiting || pause > 0 && !background.Sleep(step, pause) {
 		return
 	}
 
-	err := p.tryDeliver(task, step, id)
+	err := mb.tryDeliver(task, step, id)
 	if errors.Is(err, errStale) { // no setback yet: a lookup that overlaps a stop can leave the old PID in the cache
-		err = p.tryDeliver(task, step, id)
+		err = mb.tryDeliver(task, step, id)
 	}
 	if err != nil && step.Err() == nil {
-		p.setBack(id, err, d.waited())
+		mb.setBack(id, err, d.waited())
 	}
 }
 
 // ownerElsewhere returns the address of the member that owns id, if that is known and is not this one.
-func (p *MessageBuffer) ownerElsewhere(id Identity) (address string, ok bool) {
-	owner, ok := p.Route(id)
-	return owner.Address, ok && owner.Address != p.System.Address() && p.Roster.IsMember(owner.Address) // the view changes after the route
+func (mb *MessageBuffer) ownerElsewhere(id Identity) (address string, ok bool) {
+	owner, ok := mb.Route(id)
+	isElsewhere := ok && owner.Address != mb.System.Address()
+	return owner.Address, isElsewhere && mb.Roster.IsMember(owner.Address) // the view changes after the route
 }
 
 // forwardToOwner forwards the messages for id that need no lookup. They overtake the requests that do, because the owner answers a
 // lookup only after the handoff.
-func (p *MessageBuffer) forwardToOwner(task, step context.Context, id Identity, pid *actor.PID) {
+func (mb *MessageBuffer) forwardToOwner(task, step context.Context, id Identity, pid *actor.PID) {
 	var kept messageQueue
 	pass := func(e actor.Envelope) {
-		if p.needsNoLookup(e) {
-			p.forward(task, id, pid, e)
+		if mb.needsNoLookup(e) {
+			mb.forward(task, id, pid, e)
 		} else {
 			kept.Push(e, 0)
 		}
 	}
 
-	for _, e := range p.takeRequests(id) { // first, because forwarding a backlog can take long
+	for _, e := range mb.takeRequests(id) { // first, because forwarding a backlog can take long
 		pass(e)
 	}
-	p.forwardEach(task, step, id, pass)
-	p.keep(id, kept, nil)
+	mb.forwardEach(task, step, id, pass)
+	mb.keep(id, kept, nil)
 }
 
 // needsNoLookup reports whether e may go to an owner that has not confirmed an activation. Only a request that would be forwarded waits for
 // that, so that its caller learns that it was not delivered if the owner has failed.
-func (p *MessageBuffer) needsNoLookup(e actor.Envelope) bool {
-	return !isFuture(e.Sender) || p.staysHere(e)
+func (mb *MessageBuffer) needsNoLookup(e actor.Envelope) bool {
+	return !isFuture(e.Sender) || mb.staysHere(e)
 }
 
 // Reroute ends the pauses and lookups of the buffered messages that now belong on another member, or of all if this one is leaving.
 // Call it when either may have changed.
-func (p *MessageBuffer) Reroute() {
-	for _, id := range p.identities() {
-		if _, moved := p.ownerElsewhere(id); moved || p.leaving() {
-			p.with(id, func(w *queue) {
+func (mb *MessageBuffer) Reroute() {
+	for _, id := range mb.identities() {
+		if _, moved := mb.ownerElsewhere(id); moved || mb.leaving() {
+			mb.with(id, func(w *queue) {
 				w.delay.skip()
 				w.interrupt()
 			})
@@ -93,14 +94,14 @@ func (p *MessageBuffer) Reroute() {
 var errStale = errors.New("cluster: the identity lookup returns an activation that has stopped")
 
 // tryDeliver looks up id, and forwards its messages if the activation is on another member.
-func (p *MessageBuffer) tryDeliver(task, step context.Context, id Identity) error {
-	here, stale := PID(id, p.System.Address()), false
-	_, before := p.status(id)
-	err := p.Locate(step, id, func(pid *actor.PID) {
+func (mb *MessageBuffer) tryDeliver(task, step context.Context, id Identity) error {
+	here, stale := PID(id, mb.System.Address()), false
+	_, before := mb.status(id)
+	err := mb.Locate(step, id, func(pid *actor.PID) {
 		if !pid.Equal(here) {
-			p.forwardEach(task, step, id, func(e actor.Envelope) { p.forward(task, id, pid, e) })
-		} else if waiting, takes := p.status(id); waiting { // that activation has stopped, so they are for the next one
-			p.Forget(id, here)
+			mb.forwardEach(task, step, id, func(e actor.Envelope) { mb.forward(task, id, pid, e) })
+		} else if waiting, takes := mb.status(id); waiting { // that activation has stopped, so they are for the next one
+			mb.Forget(id, here)
 			stale = takes == before
 		}
 	})
@@ -112,78 +113,78 @@ func (p *MessageBuffer) tryDeliver(task, step context.Context, id Identity) erro
 
 // setBack records that a lookup of id has failed with err, after its messages had already waited for the given time. It rejects the
 // requests unless the start is only slow, and the other messages only if they are hopeless.
-func (p *MessageBuffer) setBack(id Identity, err error, waited time.Duration) {
-	if p.hopeless(id, err, waited) {
-		p.drop(id, err)
+func (mb *MessageBuffer) setBack(id Identity, err error, waited time.Duration) {
+	if mb.hopeless(id, err, waited) {
+		mb.drop(id, err)
 		return
 	}
 
-	limit := p.pauseLimit(err)
-	timedOut := errors.Is(err, context.DeadlineExceeded) && !p.Errors.IsFailed(err)
+	limit := mb.pauseLimit(err)
+	timedOut := errors.Is(err, context.DeadlineExceeded) && !mb.Errors.IsFailed(err)
 	if timedOut {
 		limit = retryPause
 	}
-	p.with(id, func(w *queue) { w.delay.note(err, limit) })
+	mb.with(id, func(w *queue) { w.delay.note(err, limit) })
 
-	_, moved := p.ownerElsewhere(id) // the requests would hold up the messages behind them
+	_, moved := mb.ownerElsewhere(id) // the requests would hold up the messages behind them
 	if slow := timedOut || errors.Is(err, errStale); !slow || moved || waited > maxSlowStart {
-		p.refuse(id, p.takeRequests(id), err)
+		mb.refuse(id, mb.takeRequests(id), err)
 	}
 }
 
 // hopeless reports whether the messages for id can never be delivered from here, now that a lookup has failed with err.
-func (p *MessageBuffer) hopeless(id Identity, err error, waited time.Duration) bool {
-	if errors.Is(err, actor.ErrPermanent) || p.Check(id) != nil {
+func (mb *MessageBuffer) hopeless(id Identity, err error, waited time.Duration) bool {
+	if errors.Is(err, actor.ErrPermanent) || mb.Check(id) != nil {
 		return true
 	}
-	if p.starting(id) || !p.leaving() && slices.Contains(p.Roster.Self().Kinds, id.Kind) {
+	if mb.starting(id) || !mb.leaving() && slices.Contains(mb.Roster.Self().Kinds, id.Kind) {
 		return false
 	}
-	_, routed := p.ownerElsewhere(id)
-	return !p.Roster.HostedElsewhere(id.Kind) || p.leaving() && !routed && waited > grains.LeaveTimeout
+	_, routed := mb.ownerElsewhere(id)
+	return !mb.Roster.HostedElsewhere(id.Kind) || mb.leaving() && !routed && waited > grains.LeaveTimeout
 }
 
 // pauseLimit returns the longest pause after err.
-func (p *MessageBuffer) pauseLimit(err error) time.Duration {
-	if p.IsOwnFault(err) && !p.leaving() {
+func (mb *MessageBuffer) pauseLimit(err error) time.Duration {
+	if mb.IsOwnFault(err) && !mb.leaving() {
 		return maxStartPause
 	}
 	return maxPause
 }
 
-func (p *MessageBuffer) leaving() bool { return p.Roster.Self().Status == roster.Leaving }
+func (mb *MessageBuffer) leaving() bool { return mb.Roster.Self().Status == roster.Leaving }
 
 // warnOfDelay logs that the messages for id are waiting, unless that may still be a passing fault or a slow start.
-func (p *MessageBuffer) warnOfDelay(id Identity, d delay) {
-	failing := d.waited() >= maxPause && p.Errors.IsFailed(d.cause)
-	if (failing || d.circles() || d.waited() >= maxSlowStart) && p.warnedWaiting.Allow(warnInterval) {
-		p.System.Logger().Warn("cluster: one-way messages are waiting, because no activation can take them yet",
+func (mb *MessageBuffer) warnOfDelay(id Identity, d delay) {
+	failing := d.waited() >= maxPause && mb.Errors.IsFailed(d.cause)
+	if (failing || d.circles() || d.waited() >= maxSlowStart) && mb.warnedWaiting.Allow(warnInterval) {
+		mb.System.Logger().Warn("cluster: one-way messages are waiting, because no activation can take them yet",
 			"identity", id.Text(), "for", d.waited().Round(time.Second).String(), "cause", d.cause)
 	}
 }
 
 // drop reports the messages that are buffered for id as not delivered, and returns their number.
-func (p *MessageBuffer) drop(id Identity, cause error) int {
-	b := p.takeAndReset(id)
+func (mb *MessageBuffer) drop(id Identity, cause error) int {
+	b := mb.takeAndReset(id)
 	all := b.Take()
-	p.refuse(id, all, cause)
+	mb.refuse(id, all, cause)
 	return len(all)
 }
 
 // forwardEach calls pass with each message for id, which belongs on another member. Each counts in the kind's room until its turn,
 // because sending can block.
-func (p *MessageBuffer) forwardEach(task, step context.Context, id Identity, pass func(actor.Envelope)) {
+func (mb *MessageBuffer) forwardEach(task, step context.Context, id Identity, pass func(actor.Envelope)) {
 	var oneWay bool
-	p.with(id, func(w *queue) { oneWay = hasOneWay(&w.messages) })
+	mb.with(id, func(w *queue) { oneWay = hasOneWay(&w.messages) })
 	if oneWay {
-		if a := p.bypass(id); a != nil && task.Err() == nil {
+		if a := mb.bypass(id); a != nil && task.Err() == nil {
 			_ = a.ended.Wait(step) // the next step finds all messages buffered, or waits again
 			return
 		}
 	}
 
 	for step.Err() == nil {
-		e, ok := p.takeFirst(id)
+		e, ok := mb.takeFirst(id)
 		if !ok {
 			return
 		}
@@ -192,19 +193,19 @@ func (p *MessageBuffer) forwardEach(task, step context.Context, id Identity, pas
 }
 
 // forward sends e to pid, which is on another member.
-func (p *MessageBuffer) forward(ctx context.Context, id Identity, pid *actor.PID, e actor.Envelope) {
+func (mb *MessageBuffer) forward(ctx context.Context, id Identity, pid *actor.PID, e actor.Envelope) {
 	switch made := hopsOf(e) + 1; {
 	case isFuture(e.Sender) && made > maxHops:
-		p.refuse(id, []actor.Envelope{e}, errTooManyHops)
-	case isFuture(e.Sender) && p.staysHere(e), grains.IsPrivate(e.Message): // the library's own messages never leave their process
-		p.refuse(id, []actor.Envelope{e}, fmt.Errorf("cluster: %s moved to %s", id.Text(), pid.Address))
+		mb.refuse(id, []actor.Envelope{e}, errTooManyHops)
+	case isFuture(e.Sender) && mb.staysHere(e), grains.IsPrivate(e.Message): // the library's own messages never leave their process
+		mb.refuse(id, []actor.Envelope{e}, fmt.Errorf("cluster: %s moved to %s", id.Text(), pid.Address))
 	default:
-		p.send(ctx, id, pid, withHops(e, made))
+		mb.send(ctx, id, pid, withHops(e, made))
 	}
 }
 
 // staysHere reports whether the request e must be rejected rather than forwarded. If it is from another node, its caller retries on
 // the new host, and can then track the outcome. If it has an idempotency key, that host might ignore it.
-func (p *MessageBuffer) staysHere(e actor.Envelope) bool {
-	return e.Sender.Address != p.System.Address() || HasKey(e)
+func (mb *MessageBuffer) staysHere(e actor.Envelope) bool {
+	return e.Sender.Address != mb.System.Address() || HasKey(e)
 }

@@ -14,35 +14,56 @@ import (
 const failedPart = 4
 
 // CheckRoom returns an error that matches [actor.ErrMailboxFull] if id is full for a sender with the given unsaved messages.
-func (p *MessageBuffer) CheckRoom(id Identity, unsaved grains.Unsaved) error {
-	policy, _ := p.limits(id.Kind)
-	claim := p.quotaRequest(id)
+func (mb *MessageBuffer) CheckRoom(id Identity, unsaved grains.Unsaved) error {
+	policy, _ := mb.limits(id.Kind)
+	claim := mb.quotaRequest(id)
 	claim.Unsaved = unsaved
 	return actor.Internal(hooks.Key{}).NoRoom(policy, claim)
 }
 
 // Backlog returns the bytes of the one-way messages that wait for id, and its [grains.MemoryQuota.Fill].
-func (p *MessageBuffer) Backlog(id Identity) (bytes int64, fill float64) {
-	policy, _ := p.limits(id.Kind)
-	claim := p.quotaRequest(id)
+func (mb *MessageBuffer) Backlog(id Identity) (bytes int64, fill float64) {
+	policy, _ := mb.limits(id.Kind)
+	claim := mb.quotaRequest(id)
 	return claim.Held, policy.Quota.Fill(claim)
 }
 
 // quotaRequest returns the claim of an ordinary message on id.
-func (p *MessageBuffer) quotaRequest(id Identity) grains.QuotaRequest {
-	claim, isActive := p.System.Internal(hooks.Key{}).Claim(id.Grain())
+func (mb *MessageBuffer) quotaRequest(id Identity) grains.QuotaRequest {
+	claim, isActive := mb.System.Internal(hooks.Key{}).Claim(id.Grain())
 	if !isActive {
-		p.with(id, func(w *queue) { claim.Held, claim.Queued = w.messages.Bytes(), w.messages.Len() })
-		_, claim.MailboxLimit = p.limits(id.Kind)
+		mb.with(id, func(w *queue) { claim.Held, claim.Queued = w.messages.Bytes(), w.messages.Len() })
+		_, claim.MailboxLimit = mb.limits(id.Kind)
 	}
 	return claim
 }
 
-// checkBuffered is like CheckRoom for an identity that is not active, and has the given messages.
-func (p *MessageBuffer) checkBuffered(id Identity, parked *messageQueue, access grains.Access) error {
-	policy, mailboxLimit := p.limits(id.Kind)
-	claim := grains.QuotaRequest{Access: access, Held: parked.Bytes(), Queued: parked.Len(), MailboxLimit: mailboxLimit}
-	return actor.Internal(hooks.Key{}).NoRoom(policy, claim)
+// checkRoomToBuffer returns an error if e doesn't fit behind the messages that are buffered for id.
+func (mb *MessageBuffer) checkRoomToBuffer(id Identity, e actor.Envelope, ahead *messageQueue, promised bool) error {
+	if isFuture(e.Sender) {
+		if ahead.Len() >= maxWaitingRequests {
+			return actor.ErrMailboxFull
+		}
+		return nil
+	}
+
+	actors, access := actor.Internal(hooks.Key{}), grains.Ordinary
+	if promised {
+		access = grains.Promised
+	} else if actors.Forwarded(e) {
+		access = grains.Forwarded
+	}
+	policy, mailboxLimit := mb.limits(id.Kind)
+	return actors.NoRoom(policy, grains.QuotaRequest{Access: access, Held: ahead.Bytes(), Queued: ahead.Len(), MailboxLimit: mailboxLimit})
+}
+
+// weightOf returns the bytes that e counts while it is buffered for id. A request counts none.
+func (mb *MessageBuffer) weightOf(id Identity, e actor.Envelope) int64 {
+	if isFuture(e.Sender) {
+		return 0
+	}
+	policy, _ := mb.limits(id.Kind)
+	return actor.Internal(hooks.Key{}).Cost(policy, e)
 }
 
 // NeedsStart reports whether id must start before this member takes new one-way messages for it. That is so while failed starts have

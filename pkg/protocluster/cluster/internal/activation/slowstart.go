@@ -44,12 +44,12 @@ func (a *Activation) Attach(e actor.Envelope) bool {
 // to start, and any that arrive before they have started.
 func (t *Table) bounceWaiting(list []*Activation) {
 	for _, a := range list {
-		mark := t.Failures.Seq() // take the mark before the start can fail
+		since := t.Failures.Seq() // before the start can fail
 		t.mu.Lock()
 		waiting := a.waiting
 		a.waiting, a.slow = nil, true
 		t.mu.Unlock()
-		t.Buffer.Bounce(a.ID, waiting, ErrBounced, mark)
+		t.Buffer.Bounce(a.ID, waiting, ErrBounced, since)
 	}
 }
 
@@ -111,16 +111,16 @@ func (p *slowDetector[V]) advance() (expired []V, more bool) {
 }
 
 // Bounce notifies callers that their direct requests were not handled. If they should
-// fall back to a lookup, mark is the failure mark from when they began waiting.
+// fall back to a lookup, since is the moment at which they began waiting.
 // Otherwise it is 0.
-func (p *MessageBuffer) Bounce(id Identity, es []actor.Envelope, cause error, mark uint64) {
+func (mb *MessageBuffer) Bounce(id Identity, es []actor.Envelope, cause error, since FailureSeq) {
 	for i, e := range es {
-		if isFuture(e.Sender) && (actor.FutureOf(e.Sender) == nil || mark != 0) {
-			refusal := p.Errors.Encode(cause) // this form distinguishes an ActivationError from other errors
-			refusal.Failures = mark
-			_ = p.System.TrySend(e.Sender, refusal)
+		if isFuture(e.Sender) && (actor.FutureOf(e.Sender) == nil || since != 0) {
+			refusal := mb.Errors.Encode(cause) // this form distinguishes an ActivationError from other errors
+			refusal.Failures = uint64(since)
+			_ = mb.System.TrySend(e.Sender, refusal)
 			continue
 		}
-		p.refuse(id, es[i:i+1], cause)
+		mb.refuse(id, es[i:i+1], cause)
 	}
 }

@@ -10,11 +10,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
-// A member is alone if no other hosts any of its kinds with state. It has nowhere to move those grains, and their long-running calls may
-// need any other grain. It therefore waits for the calls before it begins to leave, and serves as usual meanwhile, except that it admits no
-// more.
+// A member is the sole host if no other hosts any of its kinds with state. It has nowhere to move those grains, and their long-running
+// calls may need any other grain. It therefore waits for the calls before it begins to leave, and serves as usual meanwhile, except that it
+// admits no more.
 
-// lastCallsEvery is how often the last host checks whether the calls have ended or another host is up.
+// lastCallsEvery is how often the sole host checks whether the calls have ended or another host is up.
 const lastCallsEvery = 100 * time.Millisecond
 
 // AwaitCallsAsSoleHost implements inspect.Drainer.
@@ -41,7 +41,7 @@ func (t *Table) AwaitCallsAsSoleHost(ctx context.Context, until time.Time) {
 // WindsDown implements inspect.Drainer.
 func (t *Table) WindsDown() bool { return t.windsDown.Load() }
 
-// withCallsAsSoleHost returns the activations that have long-running calls, provided that this member is alone.
+// withCallsAsSoleHost returns the activations that have long-running calls, provided that this member is the sole host.
 func (t *Table) withCallsAsSoleHost() []*Activation {
 	for name, k := range t.Kinds {
 		if grains.PersistenceOf(k.Props) != nil && t.Roster.HostedElsewhere(name) {

@@ -31,11 +31,11 @@ func (t *Table) AnyStalled(list []*Activation) bool {
 }
 
 // stalled returns the identities whose buffered messages are waiting for a start that has failed.
-func (p *MessageBuffer) stalled() (all []inspect.Stall) {
-	for _, id := range p.identities() {
+func (mb *MessageBuffer) stalled() (all []inspect.Stall) {
+	for _, id := range mb.identities() {
 		var d delay
 		var queued int
-		p.with(id, func(w *queue) { d, queued = w.delay, w.messages.Len() })
+		mb.with(id, func(w *queue) { d, queued = w.delay, w.messages.Len() })
 		if d.cause != nil && queued > 0 {
 			all = append(all, inspect.Stall{ID: inspect.Identity(id), Starting: true, Since: d.since,
 				Queued: queued, Error: describe(d.cause)})

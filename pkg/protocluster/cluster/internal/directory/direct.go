@@ -25,8 +25,8 @@ const MinDirectTimeout = 2 * activation.MaxStartDelay
 // carries it in its context, so that the lookup observes the failure of a start that was
 // already in progress.
 type BouncedError struct {
-	by       string // address of the member that bounced the request
-	failures uint64 // that member's activation.Failures.Seq at the time; 0 if unknown
+	by       string                // address of the member that bounced the request
+	failures activation.FailureSeq // that member's activation.Failures.Seq at the time; 0 if unknown
 }
 
 func (*BouncedError) Error() string { return activation.ErrBounced.Error() }
@@ -46,9 +46,9 @@ func bouncedFrom(ctx context.Context) *BouncedError {
 	return e
 }
 
-// Mark returns the failure mark (see [activation.Failures.Seq]) from when the caller began
+// WaitingSince returns the moment at which the caller began
 // waiting for an activation on this node.
-func (d *Directory) Mark(ctx context.Context) uint64 {
+func (d *Directory) WaitingSince(ctx context.Context) activation.FailureSeq {
 	if bounced := bouncedFrom(ctx); bounced != nil && bounced.by == d.System.Address() {
 		return bounced.failures
 	}
@@ -68,9 +68,9 @@ func (d *Directory) direct(id identity, key *CallKey) *actor.PID {
 // It also returns the PID of the activation, if the request reached one.
 func (d *Directory) DirectReply(id identity, to *actor.PID, reply any, err error) (*actor.PID, any, error) {
 	name, _ := strings.CutPrefix(to.ID, grains.Direct)
-	failures := uint64(0)
+	failures := activation.FailureSeq(0)
 	if v, ok := reply.(*clusterpb.LocateReply); ok {
-		reply, failures = nil, v.GetFailures()
+		reply, failures = nil, activation.FailureSeq(v.GetFailures())
 		_, err = d.decode(roster.Member{Address: to.Address}, id, v)
 	}
 	failed := err != nil && d.Errors.IsFailed(err)
@@ -100,18 +100,18 @@ func (d *Directory) TakeDirect(name string, e actor.Envelope) (taken bool) {
 	if !ok {
 		return false
 	}
-	mark := d.Table.Failures.Seq()
+	since := d.Table.Failures.Seq()
 	keyless := !activation.HasKey(e) && d.Deduplicates(id.Kind, d.System.Address()) // the lookup tells the caller to add a key
-	if keyless || !d.Table.Shed(id, e) && !d.attach(id, grain, mark, e) {
-		d.Table.Buffer.Bounce(id, []actor.Envelope{e}, activation.ErrBounced, mark)
+	if keyless || !d.Table.Shed(id, e) && !d.attach(id, grain, since, e) {
+		d.Table.Buffer.Bounce(id, []actor.Envelope{e}, activation.ErrBounced, since)
 	}
 	return true
 }
 
 // attach delivers e to the activation of id, creating it if necessary. The argument grain
 // is the actor ID as the message spells it. attach returns false if it would have to wait.
-func (d *Directory) attach(id identity, grain string, mark uint64, e actor.Envelope) bool {
-	c, ok := d.Owners.TryAcquire(id, mark)
+func (d *Directory) attach(id identity, grain string, since activation.FailureSeq, e actor.Envelope) bool {
+	c, ok := d.Owners.TryAcquire(id, since)
 	if !ok {
 		return false
 	}

@@ -95,11 +95,17 @@ type Sender struct {
 // NewSender returns a sender whose goroutines have the values of ctx.
 func NewSender(ctx context.Context, config Config) *Sender {
 	limits := window.Limits{Queue: maxQueue, Pool: maxPool, QueueCost: queueCost, Batch: maxBatch, Flight: maxFlight}
-	return &Sender{Config: config, tasks: background.NewTasks(ctx), filter: filter{seed: maphash.MakeSeed()},
-		origins: origins{byID: make(map[identity]*origin), spans: make(map[key][]span)},
-		window:  window.NewSender[key, *wire.Parcel](limits), hostSenders: make(map[string]*hostSender), watchers: make(map[key]chan struct{}),
-		cycles:   cycles{waits: make(map[identity]identity), overdrafts: make(map[edge]int)},
-		unhosted: make(map[string][]window.Unrouted[key])}
+	return &Sender{
+		Config:      config,
+		tasks:       background.NewTasks(ctx),
+		filter:      filter{seed: maphash.MakeSeed()},
+		window:      window.NewSender[key, *wire.Parcel](limits),
+		origins:     origins{byID: make(map[identity]*origin), spans: make(map[key][]span)},
+		hostSenders: make(map[string]*hostSender),
+		watchers:    make(map[key]chan struct{}),
+		unhosted:    make(map[string][]window.Unrouted[key]),
+		cycles:      cycles{waits: make(map[identity]identity), overdrafts: make(map[edge]int)},
+	}
 }
 
 // HasUnacked reports whether any of this node's own messages for id is unconfirmed. It usually takes no lock if none is.

@@ -19,6 +19,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
 )
 
+// This file is the new owner's side of a strict handoff. A lookup asks each previous owner to release its identity, and waits for their
+// replies. release.go has the other side.
+
 const (
 	// handoffTimeout is how long a lookup waits for previous owners to release an
 	// identity.
@@ -45,18 +48,19 @@ type handoffs struct {
 }
 
 // askToRelease asks a member to release id in a view, directly or through another member. It returns an error if no answer came.
-type askToRelease func(ctx context.Context, id identity, of membership.Release, indirect bool) (releaseResult, error)
+type askToRelease func(ctx context.Context, id identity, wanted membership.Release, indirect bool) (releaseResult, error)
 
-// A releaseResult is what a member has answered to a release request. The zero value is a refusal.
+// A releaseResult is what a member has replied to a release request. The zero value is a refusal.
 type releaseResult struct {
 	released   bool
-	deferredAt *actor.PID // the activation, if it is staying on that member
+	deferredAt *actor.PID // the activation, if it keeps running on that member, which has deferred its handoff
 }
 
-// An memberResult is a ruling, with the member and view that it is from.
+// A memberResult is a releaseResult, with the member and view that it is from.
 type memberResult struct {
-	membership.Release
 	releaseResult
+
+	from membership.Release // valid as a release only if released is set
 }
 
 func newHandoffs(tasks *background.Tasks, ask askToRelease) *handoffs {
@@ -80,7 +84,8 @@ func (hs *handoffs) begin(id identity) *handoff {
 func (hs *handoffs) end(id identity) {
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
-	if hs.waiting[id]--; hs.waiting[id] == 0 {
+	hs.waiting[id]--
+	if hs.waiting[id] == 0 {
 		delete(hs.waiting, id)
 	}
 }
@@ -93,8 +98,8 @@ type handoff struct {
 	deadline   time.Time
 	stamp      sealedview.Stamp     // the view that the next two fields refer to
 	asked      map[string]bool      // members that have been asked
-	releases   []membership.Release // confirmations received so far
-	deferredAt *actor.PID           // set once a member has answered that the activation is staying there
+	releases   []membership.Release // those received so far
+	deferredAt *actor.PID           // set once a member has replied that it has deferred the handoff
 	results    chan memberResult
 	closed     chan struct{}
 }
@@ -107,7 +112,7 @@ func (h *handoff) close() {
 	}
 }
 
-// releasesSoFar returns the release confirmations received so far.
+// releasesSoFar returns the releases received so far.
 func (h *handoff) releasesSoFar() []membership.Release {
 	if h == nil {
 		return nil
@@ -115,28 +120,31 @@ func (h *handoff) releasesSoFar() []membership.Release {
 	return h.releases
 }
 
-// wait sends a release request to each member that blocked the claim c. It returns nil
-// when the claim should be retried or h.staying is set, or an error if the handoff times out or ctx is done.
-func (h *handoff) wait(ctx context.Context, c membership.AcquireResult) error {
-	if h.stamp != c.Stamp {
-		h.stamp, h.asked, h.releases = c.Stamp, make(map[string]bool), nil
+// wait sends a release request to each member that blocked is waiting for, unless it has already. It returns nil once another attempt
+// to acquire the identity may succeed, or h.deferredAt is set. It returns an error if the handoff times out or ctx is done.
+func (h *handoff) wait(ctx context.Context, blocked membership.AcquireResult) error {
+	if isNewView := h.stamp != blocked.Stamp; isNewView { // a release counts only in its own view
+		h.stamp = blocked.Stamp
+		h.asked = make(map[string]bool)
+		h.releases = nil
 	}
-	for _, member := range c.PendingReleases {
+	for _, member := range blocked.PendingReleases {
 		if !h.asked[member] {
 			h.asked[member] = true
 			h.send(membership.Release{View: h.stamp, Member: member})
 		}
 	}
-	enough := time.NewTimer(time.Until(h.deadline))
-	defer enough.Stop()
+
+	timeout := time.NewTimer(time.Until(h.deadline))
+	defer timeout.Stop()
 	select {
-	case a := <-h.results:
-		if a.released {
-			h.releases = append(h.releases, a.Release)
+	case result := <-h.results:
+		if result.released {
+			h.releases = append(h.releases, result.from)
 		}
-		h.deferredAt = a.deferredAt
-	case <-c.Changed:
-	case <-enough.C:
+		h.deferredAt = result.deferredAt
+	case <-blocked.Changed: // such as by a barrier or a new view
+	case <-timeout.C:
 		return errHandoffTimeout
 	case <-ctx.Done():
 		return ctx.Err()
@@ -146,36 +154,36 @@ func (h *handoff) wait(ctx context.Context, c membership.AcquireResult) error {
 
 // send asks one member to release the identity. If it refuses, the lookup falls back to waiting for that member's barrier. If
 // it is slow to answer, the link to it may be down, so send also asks it through another member.
-func (h *handoff) send(a membership.Release) {
+func (h *handoff) send(wanted membership.Release) {
 	h.all.tasks.Go("handoff", func(ctx context.Context) {
 		ctx, cancel := context.WithDeadline(ctx, h.deadline)
 		var asking sync.WaitGroup
 		defer asking.Wait()
 		defer cancel()
 		asking.Go(func() {
-			if background.Sleep(ctx, relayAfter) && h.ask(ctx, a, true) {
+			if background.Sleep(ctx, relayAfter) && h.ask(ctx, wanted, true) {
 				cancel()
 			}
 		})
-		h.ask(ctx, a, false)
+		h.ask(ctx, wanted, false)
 	})
 }
 
-// ask passes a member's ruling to wait, and reports whether there was one.
-func (h *handoff) ask(ctx context.Context, a membership.Release, indirect bool) bool {
-	r, _ := retry(ctx, func() (releaseResult, error) {
+// ask passes a member's reply to wait, and reports whether there was one.
+func (h *handoff) ask(ctx context.Context, wanted membership.Release, indirect bool) bool {
+	result, _ := retry(ctx, func() (releaseResult, error) {
 		select {
 		case <-h.closed:
 			return releaseResult{}, nil
 		default:
-			return h.all.ask(ctx, h.id, a, indirect)
+			return h.all.ask(ctx, h.id, wanted, indirect)
 		}
 	})
-	if r == (releaseResult{}) {
+	if result == (releaseResult{}) {
 		return false
 	}
 	select {
-	case h.results <- memberResult{a, r}:
+	case h.results <- memberResult{result, wanted}:
 	case <-h.closed:
 	case <-ctx.Done():
 	}
@@ -194,8 +202,8 @@ func retry[T any](ctx context.Context, try func() (T, error)) (T, error) {
 }
 
 // awaitHandoff asks the previous owners to release an identity, and waits until another
-// claim may succeed. If w is nil, it starts a new wait, which the caller must close.
-func (s *strict) awaitHandoff(ctx context.Context, w *handoff, id identity, blocked membership.AcquireResult, cause error) (*handoff, error) {
+// attempt to acquire it may succeed. If w is nil, it starts a new wait, which the caller must close.
+func (s *strict) awaitHandoff(ctx context.Context, w *handoff, id identity, cause *unreleasedError) (*handoff, error) {
 	if w == nil {
 		w = s.handoffs.begin(id)
 	}
@@ -203,27 +211,29 @@ func (s *strict) awaitHandoff(ctx context.Context, w *handoff, id identity, bloc
 		return nil, &actor.RejectedError{Reason: fmt.Errorf("cluster: %d lookups are already waiting for the handoff of %s: %w",
 			maxHandoffWaiters, id.Text(), actor.ErrNotDelivered)}
 	}
-	if err := w.wait(ctx, blocked); err != nil {
-		return w, fmt.Errorf("%w: %w", cause, err)
+	if err := w.wait(ctx, cause.result); err != nil {
+		return w, fmt.Errorf("%w: %w", cause.error, err)
 	}
 	return w, nil
 }
 
-// requestRelease implements askToRelease.
-func (s *strict) requestRelease(ctx context.Context, id identity, of membership.Release, indirect bool) (releaseResult, error) {
+// requestRelease implements askToRelease with a message.
+func (s *strict) requestRelease(ctx context.Context, id identity, wanted membership.Release, indirect bool) (releaseResult, error) {
 	installed := s.leased.installed()
-	m, ok := installed.Member(of.Member)
-	if !ok || installed.Stamp != of.View {
+	m, ok := installed.Member(wanted.Member)
+	if !ok || installed.Stamp != wanted.View {
 		return releaseResult{}, nil
 	}
-	to, request := m, &clusterpb.ReleaseRequest{Grain: id.Grain(), Epoch: of.View.Epoch, Seal: of.View.Seal}
+	to := m
+	request := &clusterpb.ReleaseRequest{Grain: id.Grain(), Epoch: wanted.View.Epoch, Seal: wanted.View.Seal}
 	if indirect {
 		self := s.Roster.Self().ID
 		relays := slices.DeleteFunc(slices.Clone(installed.Members), func(o roster.Member) bool { return o.ID == m.ID || o.ID == self })
 		if len(relays) == 0 {
 			return releaseResult{}, nil
 		}
-		to, request.Others = relays[rand.IntN(len(relays))], []*clusterpb.Neighbour{{Id: m.ID, Address: m.Address}}
+		to = relays[rand.IntN(len(relays))]
+		request.Others = []*clusterpb.Neighbour{{Id: m.ID, Address: m.Address}}
 	}
 	reply, err := s.send(ctx, to, request)
 	if indirect && !slices.Contains(reply.GetAlso(), m.ID) { // the reply is the relay's own, so it proves nothing about m
