@@ -53,7 +53,7 @@ func (w witness) Run(ctx context.Context, node cluster.Node) error {
 	return cluster.Keep(ctx, node, witnessStore{store, node.Self().ID, w.killed})
 }
 
-// witnessStore implements [membership.Witness] and [membership.Processes].
+// witnessStore implements [membership.ExitEvidence] and [membership.Processes].
 type witnessStore struct {
 	cluster.Store
 

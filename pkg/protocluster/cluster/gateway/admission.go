@@ -22,23 +22,23 @@ const overloadTimeout = 100 * time.Millisecond
 // admission counts a server's calls, and cancels those that send no request or stop reading.
 type admission struct {
 	limits         Limits
-	calls, streams *places
+	calls, streams *semaphore
 	excess         atomic.Int64 // calls waiting to be rejected
 }
 
-// A ticket is the admission state of one call.
-type ticket struct {
+// A permit is the admission state of one call.
+type permit struct {
 	timer      *time.Timer // cancels the call unless its request arrives first, and later unless a write ends first
 	overloaded bool
 	release    func() // gives up its place among the calls or the excess; only the first call counts
 }
 
-type ticketKey struct{}
+type permitKey struct{}
 
 // tap runs when the headers of a call arrive. It cannot tell a stream from another call.
 func (a *admission) tap(ctx context.Context, _ *tap.Info) (context.Context, error) {
 	ctx, cancel := context.WithCancel(ctx)
-	t, timeout, release := &ticket{overloaded: !a.calls.take()}, a.limits.RequestTimeout, a.calls.release
+	t, timeout, release := &permit{overloaded: !a.calls.tryAcquire()}, a.limits.RequestTimeout, a.calls.release
 	if t.overloaded {
 		timeout, release = overloadTimeout, func() { a.excess.Add(-1) }
 		if a.excess.Add(1) > a.calls.max { // a flood: do not let these calls accumulate either
@@ -50,11 +50,11 @@ func (a *admission) tap(ctx context.Context, _ *tap.Info) (context.Context, erro
 		t.timer.Stop()
 		t.release()
 	})
-	return context.WithValue(ctx, ticketKey{}, t), nil
+	return context.WithValue(ctx, permitKey{}, t), nil
 }
 
 func (a *admission) unary(ctx context.Context, request any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
-	if t, ok := ctx.Value(ticketKey{}).(*ticket); ok && t.overloaded {
+	if t, ok := ctx.Value(permitKey{}).(*permit); ok && t.overloaded {
 		g, _ := info.Server.(*gateway)
 		return nil, rejected(ctx, a.calls.refuse(g))
 	}
@@ -62,13 +62,13 @@ func (a *admission) unary(ctx context.Context, request any, info *grpc.UnaryServ
 }
 
 func (a *admission) stream(server any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, next grpc.StreamHandler) error {
-	t, ok := stream.Context().Value(ticketKey{}).(*ticket)
+	t, ok := stream.Context().Value(permitKey{}).(*permit)
 	if !ok {
 		return next(server, stream)
 	}
 	g, _ := server.(*gateway)
 	switch shared := a.streams == a.calls; {
-	case shared && t.overloaded, !shared && !a.streams.take():
+	case shared && t.overloaded, !shared && !a.streams.tryAcquire():
 		return rejected(stream.Context(), a.streams.refuse(g))
 	case !shared:
 		t.release()
@@ -105,7 +105,7 @@ func (*admission) HandleRPC(ctx context.Context, event stats.RPCStats) {
 	if _, ok := event.(*stats.InPayload); !ok {
 		return
 	}
-	if t, ok := ctx.Value(ticketKey{}).(*ticket); ok {
+	if t, ok := ctx.Value(permitKey{}).(*permit); ok {
 		t.timer.Stop()
 	}
 }

@@ -40,7 +40,7 @@ type handler struct {
 	own     http.ServeMux    // the routes of WithRoute
 
 	gateway        *gateway
-	calls, streams *places
+	calls, streams *semaphore
 }
 
 type route struct {
@@ -66,7 +66,7 @@ func NewHandler(node *cluster.Cluster, kinds []cluster.Kind, limits Limits, opts
 		return nil, err
 	}
 	h := &handler{limits: limits.withDefaults(), origins: allowed, routes: map[string]route{}, gateway: g}
-	h.calls, h.streams = h.limits.places()
+	h.calls, h.streams = h.limits.semaphores()
 	for path, m := range g.methods {
 		h.routes[path] = route{m, m.connect(h.limits)}
 	}
@@ -137,8 +137,8 @@ func (h *handler) serve(w *writetimeout.Writer, r *http.Request) {
 }
 
 // read admits a call and returns its body. Unless read fails, the caller must release a place in room.
-func (h *handler) read(w http.ResponseWriter, r *http.Request, room *places) ([]byte, error) {
-	if !room.take() {
+func (h *handler) read(w http.ResponseWriter, r *http.Request, room *semaphore) ([]byte, error) {
+	if !room.tryAcquire() {
 		w.Header().Set("Retry-After", "1")
 		return nil, room.refuse(h.gateway)
 	}

@@ -14,8 +14,8 @@ const heartbeatKey = "grain-heartbeat"
 // heartbeatInterval is the time between two heartbeats. grain.js depends on it.
 const heartbeatInterval = 5 * time.Second
 
-// A pulse calls a function every heartbeatInterval. It has no goroutine in between.
-type pulse struct {
+// A heartbeat calls a function every heartbeatInterval. It has no goroutine in between.
+type heartbeat struct {
 	mu      writeLock // held during each call; its owner holds it for a message, so that the two don't overlap
 	timer   *time.Timer
 	stopped bool
@@ -27,7 +27,7 @@ type writeLock chan struct{}
 func (l writeLock) Lock()   { l <- struct{}{} }
 func (l writeLock) Unlock() { <-l }
 
-func (p *pulse) start(f func()) {
+func (p *heartbeat) start(f func()) {
 	p.mu = make(writeLock, 1)
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -42,28 +42,28 @@ func (p *pulse) start(f func()) {
 }
 
 // stop ends the calls, and waits for the last one.
-func (p *pulse) stop() {
+func (p *heartbeat) stop() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.stopped = true
 	p.timer.Stop()
 }
 
-// beatingStream is a server stream that fills each silence with an empty message.
-type beatingStream struct {
+// heartbeatStream is a server stream that fills each silence with an empty message.
+type heartbeatStream struct {
 	grpc.ServerStream
-	pulse
+	heartbeat
 }
 
 // withHeartbeats returns a stream that sends empty to caller after each heartbeatInterval without
 // a message, until stop is called.
 func withHeartbeats(caller grpc.ServerStream, empty any) (_ grpc.ServerStream, stop func()) {
-	s := &beatingStream{ServerStream: caller}
+	s := &heartbeatStream{ServerStream: caller}
 	s.start(func() { _ = caller.SendMsg(empty) }) // the stream's context ends if the caller is gone
 	return s, s.stop
 }
 
-func (s *beatingStream) SendMsg(message any) error {
+func (s *heartbeatStream) SendMsg(message any) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	defer s.timer.Reset(heartbeatInterval)

@@ -27,7 +27,7 @@ type lineWriter struct {
 	header  http.Header // discarded, because a heartbeat may already have sent the headers
 	pending []byte      // an incomplete envelope
 
-	pulse // its lock guards the fields below
+	heartbeat // its lock guards the fields below
 
 	out      *writetimeout.Writer
 	flushed  time.Time // when a line was last flushed

@@ -56,7 +56,7 @@ func (s *streams) copies() *copyTable {
 
 // sharedCopy returns a copy of m for the queue of o, either as a message or as a *queuedCopy. It must not be modified.
 // An update for many readers needs only the latest copy, so the table is used only for a batch of held messages.
-func (o *outlet) sharedCopy(m proto.Message) any {
+func (o *streamSender) sharedCopy(m proto.Message) any {
 	s := o.streams
 	if latest := s.copied.Load(); latest != nil && proto.Equal(*latest, m) {
 		return *latest
@@ -71,7 +71,7 @@ func (o *outlet) sharedCopy(m proto.Message) any {
 	return clone
 }
 
-// messageOf returns the message for an element of an outlet's queue.
+// messageOf returns the message for an element of a streamSender's queue.
 func messageOf(queued any) any {
 	if c, ok := queued.(*queuedCopy); ok {
 		return c.message

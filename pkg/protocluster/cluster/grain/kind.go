@@ -80,7 +80,7 @@ func orEmpty[M proto.Message](m M) M {
 
 // streamer is implemented by host, whatever its type parameter.
 type streamer interface {
-	open(ctx Context) (*outlet, error)
+	open(ctx Context) (*streamSender, error)
 }
 
 func wrongRequest(ctx Context, want reflect.Type) error {

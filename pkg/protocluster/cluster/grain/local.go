@@ -2,13 +2,13 @@ package grain
 
 import "context"
 
-// A reader on the outlet's own node takes messages straight from its queue. That saves a request and a future for each
+// A reader on the streamSender's own node takes messages straight from its queue. That saves a request and a future for each
 // message, and the memory of a window of them.
 
-// attachLocal is the request of such a reader. The reply is the *outlet.
+// attachLocal is the request of such a reader. The reply is the *streamSender.
 type attachLocal struct{}
 
-func (o *outlet) attachLocal() *outlet {
+func (o *streamSender) attachLocal() *streamSender {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.ready = make(chan struct{}, 1)
@@ -17,7 +17,7 @@ func (o *outlet) attachLocal() *outlet {
 
 // capacity returns the size of the buffer. That of a local reader includes the messages that it would have requested.
 // The caller must hold o.mu.
-func (o *outlet) capacity() int {
+func (o *streamSender) capacity() int {
 	if o.ready != nil {
 		return streamBuffer + o.extra + window
 	}
@@ -25,7 +25,7 @@ func (o *outlet) capacity() int {
 }
 
 // wakeLocal wakes the local reader, if there is one. The caller must hold o.mu.
-func (o *outlet) wakeLocal() {
+func (o *streamSender) wakeLocal() {
 	select {
 	case o.ready <- struct{}{}:
 	default:
@@ -33,7 +33,7 @@ func (o *outlet) wakeLocal() {
 }
 
 // take waits for the next message or the final reply. It returns false if ctx is done first.
-func (o *outlet) take(ctx context.Context) (reply any, ok bool) {
+func (o *streamSender) take(ctx context.Context) (reply any, ok bool) {
 	for {
 		if reply := o.poll(); reply != nil {
 			return reply, true
@@ -47,7 +47,7 @@ func (o *outlet) take(ctx context.Context) (reply any, ok bool) {
 }
 
 // poll is like take, but returns nil instead of waiting.
-func (o *outlet) poll() any {
+func (o *streamSender) poll() any {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if len(o.queue) == 0 && !o.endHeld {

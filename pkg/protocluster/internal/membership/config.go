@@ -60,8 +60,8 @@ type Config struct {
 	Logger *slog.Logger
 
 	// Consult sets these fields.
-	witnessed Processes // may be nil
-	lastEpoch uint64    // the node's views have higher epochs, whatever its clock shows
+	storeProcesses Processes // may be nil
+	lastEpoch      uint64    // the node's views have higher epochs, whatever its clock shows
 }
 
 // complete returns c with defaults filled in, and an error that lists every invalid

@@ -16,7 +16,7 @@
 // Go's monotonic clock stops while the machine is suspended. On Linux and macOS, a
 // Membership checks for suspension on every step, and at least every fifth of
 // Params.Renew. On Linux with Config.Alarm, it notices immediately, or within
-// Params.Renew if the suspension was shorter than that. Claim always checks first. Serves
+// Params.Renew if the suspension was shorter than that. TryAcquire always checks first. Serves
 // checks once per millisecond, so it can return true for up to a millisecond after the
 // machine resumes, even though the lease has expired.
 //
@@ -27,7 +27,7 @@
 // To send to a peer, a node opens a gRPC stream to the peer's [Service] on a dedicated
 // connection. The peer uses the same stream for its own messages while the stream is
 // healthy, meaning that a frame has arrived within 2.5 times Params.Renew and writes are
-// not blocked. Otherwise the peer dials its own connection. A Knock always uses the
+// not blocked. Otherwise the peer dials its own connection. A Ping always uses the
 // sender's own connection, because it tests whether dialing works. If both nodes have
 // dialed, both use the connection from the lower address, and the other one closes after
 // 30 seconds of idleness. In the steady state, each communicating pair has one
@@ -73,13 +73,13 @@
 // performs the effects. run.go handles startup, timers, rejoining and shutdown. The
 // remaining files fall into three groups:
 //
-//   - Host: notifier.go and hostlease.go notify the host, logged.go logs for operators,
+//   - Host: notifier.go and hostlease.go notify the host, logginghost.go logs for operators,
 //     rejoins.go implements the rejoin backoff, and ids.go generates IDs.
 //   - Store: storage.go accesses the store, announcer.go publishes the join request,
 //     process.go, lock.go and filelock.go detect exited processes, parent.go accepts exit
-//     reports from parent processes, and witness.go takes evidence from the store.
+//     reports from parent processes, and evidence.go takes evidence from the store.
 //   - Lease traffic: peers.go routes messages, peer.go and progress.go manage outgoing
-//     connections, service.go and returnpath.go manage incoming ones, inbound.go handles
+//     connections, service.go and reversestream.go manage incoming ones, inbound.go handles
 //     received frames, and frame.go encodes and decodes them. The service is called Seat
 //     in seat.proto, and that name is part of the wire protocol.
 //

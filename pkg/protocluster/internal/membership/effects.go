@@ -22,14 +22,14 @@ func (m *Membership) do(todo followUp) {
 				m.config.Logger.Error("membership: failed to encode a message", "member", todo.self, "error", err)
 				continue
 			}
-			_, knock := effect.Message.(sealedview.Knock) // a Knock tests whether this node can dial the recipient
+			_, knock := effect.Message.(sealedview.Ping) // a Ping tests whether this node can dial the recipient
 			m.peers.send(todo.self, effect.To, frame, knock)
 		case sealedview.ReadStore:
 			m.tasks.Go("reading the view store", func(ctx context.Context) { m.readStore(ctx, todo.order) })
 		case sealedview.WriteStore:
 			m.tasks.Go("writing the view store", func(ctx context.Context) { m.writeStore(ctx, todo.order, effect) })
-		case sealedview.Inquire:
-			m.tasks.Go("checking for exited processes", func(context.Context) { m.inquire(todo.order, effect.Members) })
+		case sealedview.CheckExit:
+			m.tasks.Go("checking for exited processes", func(context.Context) { m.checkExits(todo.order, effect.Members) })
 		case sealedview.Installed:
 			m.peers.know(effect.View.Members...)
 		case sealedview.Evicted:

@@ -20,7 +20,7 @@ type Membership struct {
 	tasks     *background.Tasks
 	peers     *peers
 	store     storage
-	place     atomic.Pointer[place]
+	place     atomic.Pointer[incarnation]
 	encoder   encoder
 	announcer announcer
 	notifier  notifier
@@ -55,14 +55,14 @@ type departure struct {
 
 }
 
-// place is an immutable snapshot of the node's ID and view.
-type place struct {
+// incarnation is an immutable snapshot of the node's ID and view.
+type incarnation struct {
 	self string
 	view *sealedview.View // nil if the node is not a member
 }
 
 // leaving reports whether the view marks this node as leaving.
-func (p *place) leaving() bool {
+func (p *incarnation) leaving() bool {
 	if p.view == nil {
 		return false
 	}
@@ -110,7 +110,7 @@ func (m *Membership) renew() {
 		Started: max(uint64(max(0, m.zero.Add(m.slept).UnixMilli())), m.config.lastEpoch+1),
 		Stagger: m.config.Params.Renew / 5,
 	})
-	m.place.Store(&place{self: m.self.ID})
+	m.place.Store(&incarnation{self: m.self.ID})
 	joinRequest := m.self
 	m.announcer.set(&joinRequest)
 }

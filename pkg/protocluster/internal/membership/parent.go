@@ -19,7 +19,7 @@ func (m *Membership) handleExit(secret string) int {
 		}
 	}
 	if len(ended) > 0 {
-		m.step(sealedview.Ended{Members: ended})
+		m.step(sealedview.Exited{Members: ended})
 	}
 	return len(ended)
 }

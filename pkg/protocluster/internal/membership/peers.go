@@ -43,7 +43,7 @@ type peers struct {
 	log          *slog.Logger
 	work         sync.WaitGroup           // counts running peers
 	ending       chan struct{}            // closed when no more messages will be queued
-	aside        atomic.Bool              // ignore Knocks, so that this node is not admitted
+	aside        atomic.Bool              // ignore Pings, so that this node is not admitted
 	withholding  atomic.Bool              // send no renewals, so that this node is removed
 	obstacle     atomic.Pointer[obstacle] // why this node is not being admitted, if known
 
@@ -129,8 +129,8 @@ func (l *peers) send(from string, to *sealedview.Member, frame *seatpb.Frame, di
 	}
 	dial = dial || dials(frame) || l.parting
 	n.queue = append(n.queue, queuedMessage{from: from, to: to.ID, frame: frame, at: now, dial: dial})
-	if !dial && n.useReturnPath(now) {
-		n.returnPath.wake(now)
+	if !dial && n.useReverseStream(now) {
+		n.reverse.wake(now)
 	} else {
 		l.dialed(n)
 	}
@@ -247,7 +247,7 @@ func (l *peers) retire(n *peer) bool {
 		return false
 	}
 	n.runs = false
-	if n.returnPath == nil {
+	if n.reverse == nil {
 		delete(l.open, n.address)
 	}
 	return true

@@ -47,7 +47,7 @@ func (p machineProcesses) Ended(process string) bool {
 		return false
 	}
 	// if the scope changed, this process was migrated and the PID is meaningless
-	return hasEnded(pid, start) && pidScope() == p.pidScope
+	return hasExited(pid, start) && pidScope() == p.pidScope
 }
 
 // digest returns a short hash of words.
@@ -56,12 +56,12 @@ func digest(words ...string) string {
 	return base64.RawURLEncoding.EncodeToString(sum[:12])
 }
 
-// inquire checks which of the members' processes have exited. It reports them to the
+// checkExits checks which of the members' processes have exited. It reports them to the
 // state machine and adds them to the join request, if there is one.
-func (m *Membership) inquire(o order, members []*sealedview.Member) {
+func (m *Membership) checkExits(o order, members []*sealedview.Member) {
 	var ended []string
 	for _, other := range members {
-		if m.config.ended(other) {
+		if m.config.hasExited(other) {
 			ended = append(ended, other.ID)
 		}
 	}
@@ -75,7 +75,7 @@ func (m *Membership) inquire(o order, members []*sealedview.Member) {
 		m.announcer.set(&joinRequest)
 	}
 	m.mu.Unlock()
-	m.answer(o, sealedview.Ended{Members: ended})
+	m.answer(o, sealedview.Exited{Members: ended})
 }
 
 // sameHost reports whether two addresses have the same host. This distinguishes a live

@@ -38,9 +38,9 @@ func startTime(pid int) string {
 	return s.start
 }
 
-// hasEnded reports whether the process with the given PID and start time has exited. A
+// hasExited reports whether the process with the given PID and start time has exited. A
 // zombie counts as exited if none of its threads remain.
-func hasEnded(pid int, start string) bool {
+func hasExited(pid int, start string) bool {
 	if errors.Is(unix.Kill(pid, 0), unix.ESRCH) { // kill also sees processes that /proc hides
 		return true
 	}

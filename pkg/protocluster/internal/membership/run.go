@@ -61,7 +61,7 @@ func (m *Membership) begin(life context.Context) error {
 	m.mu.Unlock()
 	m.tasks.Go("running the timers", m.runTimers)
 	m.tasks.Go("calling the host", m.notifier.run)
-	m.tasks.Go("watching the view store", func(ctx context.Context) { m.store.watch(ctx, func() { m.step(sealedview.Seen{}) }) })
+	m.tasks.Go("watching the view store", func(ctx context.Context) { m.store.watch(ctx, func() { m.step(sealedview.StoreChanged{}) }) })
 	m.tasks.Go("publishing the join request", m.announcer.run)
 	if leaving {
 		m.step(sealedview.Leave{})
@@ -96,7 +96,7 @@ func (m *Membership) end() {
 	defer m.mu.Unlock()
 	m.phase = over
 	m.until.Store(never)
-	m.place.Store(&place{self: m.self.ID})
+	m.place.Store(&incarnation{self: m.self.ID})
 	m.notifier.calls = nil
 	m.mu.broadcast()
 }

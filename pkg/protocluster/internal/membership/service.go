@@ -79,19 +79,19 @@ func (s *Service) Tell(stream seatpb.Seat_TellServer) error {
 		return err
 	}
 	defer s.leave(u)
-	in := &inStream{stream: stream, returnPath: u.peers.openReturnPath(stream.Send, u.work.Go), quiet: time.NewTimer(helloTimeout)}
+	in := &inStream{stream: stream, reverse: u.peers.openReverseStream(stream.Send, u.work.Go), quiet: time.NewTimer(helloTimeout)}
 	in.inbound = inbound{listener: u.peers.listener, config: u.peers.config, service: s}
 	defer in.quiet.Stop()
-	defer in.returnPath.close()
+	defer in.reverse.close()
 	ended := make(chan error, 1)
 	u.work.Go(func() { ended <- in.read() }) // returns when the stream closes
 	select {
 	case err = <-ended:
 	case <-in.quiet.C:
 		err = s.violation("silent", codes.DeadlineExceeded, "timed out waiting for a frame")
-	case <-in.returnPath.superseded:
+	case <-in.reverse.superseded:
 		err = status.Error(codes.Aborted, "membership: stream replaced by a newer one from the same node")
-	case why := <-in.returnPath.rejection:
+	case why := <-in.reverse.rejection:
 		err = status.Error(codes.FailedPrecondition, why)
 	case <-u.over:
 		err = status.Error(codes.Unavailable, "membership: this node is leaving")
@@ -154,9 +154,9 @@ func (s *Service) report(to *Stats) {
 // inStream is an incoming stream.
 type inStream struct {
 	inbound
-	stream     seatpb.Seat_TellServer
-	returnPath *returnPath
-	quiet      *time.Timer // the read timeout
+	stream  seatpb.Seat_TellServer
+	reverse *reverseStream
+	quiet   *time.Timer // the read timeout
 }
 
 // read handles frames until the stream ends or the peer violates the protocol.
@@ -182,15 +182,15 @@ func (in *inStream) read() error {
 
 // hear handles a frame and sends any replies.
 func (in *inStream) hear(f *seatpb.Frame) error {
-	writes, greeted := in.returnPath.arrives(f), in.from != nil
+	writes, greeted := in.reverse.arrives(f), in.from != nil
 	if err := in.take(in.stream.Context(), f); err != nil {
 		return err
 	}
 	if !greeted {
-		in.returnPath.attach(in.from.Address)
+		in.reverse.attach(in.from.Address)
 	}
 	if writes {
-		return in.returnPath.write()
+		return in.reverse.write()
 	}
 	return nil
 }

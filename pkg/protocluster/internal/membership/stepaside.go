@@ -62,6 +62,6 @@ func (m *Membership) Obstacle() error {
 	return nil
 }
 
-// dials reports whether f must use an outgoing connection. A Knock tests that its
-// recipient can be dialed, and an Answer proves that its sender can dial.
+// dials reports whether f must use an outgoing connection. A Ping tests that its
+// recipient can be dialed, and a Pong proves that its sender can dial.
 func dials(f *seatpb.Frame) bool { return f.GetKnock() != nil || f.GetAnswer() != nil }

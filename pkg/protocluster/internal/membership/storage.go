@@ -148,8 +148,8 @@ func admissible(m sealedview.Member) bool {
 
 // write performs a WriteStore effect that was requested at the time sent, and returns the
 // resulting event.
-func (u *storage) write(ctx context.Context, sent time.Duration, w sealedview.WriteStore) sealedview.Wrote {
-	e := sealedview.Wrote{Sent: sent, Nonce: w.View.Nonce}
+func (u *storage) write(ctx context.Context, sent time.Duration, w sealedview.WriteStore) sealedview.WriteResult {
+	e := sealedview.WriteResult{Sent: sent, Nonce: w.View.Nonce}
 	ctx, cancel := context.WithTimeout(ctx, u.config.Params.StoreTimeout())
 	defer cancel()
 	data, err := encodeRecord(w.View, w.Padding)

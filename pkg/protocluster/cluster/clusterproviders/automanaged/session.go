@@ -61,7 +61,7 @@ func (p *Provider) Run(ctx context.Context, node cluster.Node) error {
 		}
 		if err == nil {
 			s.tasks.Go(func() { s.rejoin(tasks) })
-			s.tasks.Go(func() { s.recall(tasks) })
+			s.tasks.Go(func() { s.reconnect(tasks) })
 			s.watch(ctx, changed)
 		}
 		s.close()

@@ -51,7 +51,7 @@ func (p *Provider) OpenStore(node cluster.Node) (cluster.Store, error) {
 		return nil, err
 	}
 	s := &store{agent: agent, showMu: keepalive.NewMutex(), log: log}
-	s.announced = keepalive.NewSlot(keepalive.NewOutage(s.log, "consul", "join request"), s.lockFailed)
+	s.announced = keepalive.NewRegistration(keepalive.NewOutage(s.log, "consul", "join request"), s.lockFailed)
 	s.showing = keepalive.NewOutage(s.log, "consul", "service registration")
 	s.folder = p.config.prefix() + "/" + viewstore.Segment(name) + "/"
 	s.cluster, s.service = name, p.config.Service

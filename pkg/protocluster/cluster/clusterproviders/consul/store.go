@@ -43,10 +43,10 @@ type store struct {
 	service     string // Config.Service; empty means the default
 	access      string // the permission that the node needs: "read" or "write"
 	log         *slog.Logger
-	waits       keepalive.Pace
+	waits       keepalive.RateLimiter
 	strictNames atomic.Bool // Consul rejects this cluster's key names in paths
 
-	announced *keepalive.Slot
+	announced *keepalive.Registration
 
 	showing *keepalive.Outage
 	showMu  keepalive.Mutex
@@ -171,7 +171,7 @@ func (s *store) blocked(ctx context.Context, index uint64) (now uint64, err erro
 
 // Close implements [cluster.Store].
 func (s *store) Close(ctx context.Context) error {
-	err := errors.Join(s.Withdraw(ctx), s.hide(ctx))
+	err := errors.Join(s.Withdraw(ctx), s.deregister(ctx))
 	s.transport.CloseIdleConnections()
 	return err
 }

@@ -56,7 +56,7 @@ func (p *Provider) OpenStore(node cluster.Node) (cluster.Store, error) {
 		agent: a, keys: clientv3.NewKVFromKVClient(pb.NewKVClient(a), nil), watches: pb.NewWatchClient(a), leases: pb.NewLeaseClient(a),
 		folder: p.config.prefix() + "/" + viewstore.Segment(node.ClusterName()) + "/", access: "readwrite",
 	}
-	s.announced = keepalive.NewSlot(keepalive.NewOutage(log, "etcd", "join request"), s.failed)
+	s.announced = keepalive.NewRegistration(keepalive.NewOutage(log, "etcd", "join request"), s.failed)
 	if node.Client() {
 		s.access = "read"
 	}

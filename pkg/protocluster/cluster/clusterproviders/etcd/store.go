@@ -35,9 +35,9 @@ type store struct {
 	leases  pb.LeaseClient
 	folder  string // ends in a slash
 	access  string // the permission that the node needs: "read" or "readwrite"
-	pace    keepalive.Pace
+	pace    keepalive.RateLimiter
 
-	announced *keepalive.Slot
+	announced *keepalive.Registration
 }
 
 var _ cluster.Store = (*store)(nil)

@@ -50,7 +50,7 @@ func (p *Provider) OpenStore(node cluster.Node) (cluster.Store, error) {
 	}
 	log := node.Logger().With("cluster", node.ClusterName(), "kubernetes", redact.URL(config.Server))
 	s := &store{api: newAPI(config, node.Network()), client: node.Client(), sightings: make(map[string]sighting)}
-	s.announced = keepalive.NewSlot(keepalive.NewOutage(log, "kubernetes", "join request"), s.failed)
+	s.announced = keepalive.NewRegistration(keepalive.NewOutage(log, "kubernetes", "join request"), s.failed)
 	s.view, s.join = mapNames(node.ClusterName())
 	return s, nil
 }

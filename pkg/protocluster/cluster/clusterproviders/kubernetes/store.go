@@ -26,12 +26,12 @@ type store struct {
 	api        *api
 	view, join string
 	client     bool
-	pace       keepalive.Pace
+	pace       keepalive.RateLimiter
 
 	mu        sync.Mutex
 	sightings map[string]sighting // by join request key; guarded by mu
 
-	announced *keepalive.Slot
+	announced *keepalive.Registration
 	renewals  uint64 // the counter that the current or previous announcement last wrote
 }
 

@@ -8,7 +8,7 @@
 // Read the files in this order:
 //
 //   - directory.go: the order of the routes, and both sides of a lookup.
-//   - cache.go, group.go: the cache and the sharing of lookups.
+//   - cache.go, singleflight.go: the cache and the sharing of lookups.
 //   - direct.go: both sides of a direct request.
 //   - keys.go: idempotency keys, and which members honor them.
 package directory

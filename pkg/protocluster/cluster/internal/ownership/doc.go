@@ -11,7 +11,7 @@
 //   - owners.go: the entry point, and the interface of the two protocols.
 //   - strict.go, handoff.go: strict kinds, on the new owner. docs/protocol.md explains why they are safe.
 //   - eventual.go, previous.go: eventual kinds.
-//   - absences.go, tracker.go: members that return after a pause or a partition.
+//   - partitionhealer.go, tracker.go: members that return after a pause or a partition.
 //   - leased.go, incarnation.go, host.go: sealed views and leases, as package membership provides them.
 //   - release.go, deferredlist.go: strict kinds, on the previous owner.
 package ownership

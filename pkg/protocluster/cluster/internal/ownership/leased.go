@@ -90,7 +90,7 @@ type rejection struct{ error }
 func (s *LeasedMembership) Keep(ctx context.Context, t Transport) (err error) {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	witness, _ := t.Store.(membership.Witness)
+	witness, _ := t.Store.(membership.ExitEvidence)
 	t.Store = s.recordErrors(t.Store, fail)
 	if s.Roster.Client {
 		membership.Watch(ctx, t.Store, s.System.Logger(), s.report, s.askForView)
@@ -104,7 +104,7 @@ func (s *LeasedMembership) Keep(ctx context.Context, t Transport) (err error) {
 }
 
 // run runs the membership protocol for a member.
-func (s *LeasedMembership) run(ctx context.Context, t Transport, witness membership.Witness, fail context.CancelCauseFunc) error {
+func (s *LeasedMembership) run(ctx context.Context, t Transport, witness membership.ExitEvidence, fail context.CancelCauseFunc) error {
 	self, log := s.Roster.Self(), s.System.Logger()
 	strict := s.strictKinds()
 	processes, _ := t.Network.(membership.Processes) // a simulated network provides its own process table
@@ -122,10 +122,10 @@ func (s *LeasedMembership) run(ctx context.Context, t Transport, witness members
 			fail(rejection{s.Errors.MixedKind(kind, slices.Contains(strict, kind), memberOf(with))})
 		},
 		Host: membership.Child{Parent: parent, Name: self.ID,
-			Host: &membership.Logged{Host: membershipHost{s, t.Show}, Logger: log, Strict: s.placement.Owner != nil}},
+			Host: &membership.LoggingHost{Host: membershipHost{s, t.Show}, Logger: log, Strict: s.placement.Owner != nil}},
 		Service: t.Service, Dial: t.Remote.Dial, Explain: remote.Internal(hooks.Key{}).Explain,
 		Verify: t.Remote.Internal(hooks.Key{}).Verify, Processes: processes, Logger: log,
-	}.Consult(ctx, witness))
+	}.WithEvidence(ctx, witness))
 	if err != nil {
 		return err
 	}
@@ -153,7 +153,7 @@ func (s *LeasedMembership) recordErrors(store membership.Store, fail context.Can
 		return errors.Is(denial, wire.ErrUnknownToken) && (waited < replayWait || wasDown.Load() && waited < replayWaitAfterOutage)
 	}
 
-	return membership.Noting{Store: store, Note: func(err error) {
+	return membership.ObservedStore{Store: store, Observe: func(err error) {
 		denied := errors.Is(err, ErrDenied)
 		switch {
 		case err == nil:
@@ -262,8 +262,8 @@ func (s *LeasedMembership) StepAside(ctx context.Context) {
 		return
 	}
 	m.StepAside()
-	up := r.Seen(roster.Up, roster.Joining)
-	if !r.Await(ctx, func(v *roster.View) bool { return !up(v) }) || !r.Seen(roster.Leaving)(r.View()) {
+	up := r.ListsSelfAs(roster.Up, roster.Joining)
+	if !r.Await(ctx, func(v *roster.View) bool { return !up(v) }) || !r.ListsSelfAs(roster.Leaving)(r.View()) {
 		return // the node is stopping, or the others have already removed it
 	}
 	if !s.Table.StopNow(ctx) {
@@ -278,7 +278,7 @@ func (s *LeasedMembership) StepAside(ctx context.Context) {
 
 // Forfeit gives up this member's lease until the view no longer has it as up, or ctx is done.
 func (s *LeasedMembership) Forfeit(ctx context.Context) {
-	m, up := s.membership.Load(), s.Roster.Seen(roster.Up)
+	m, up := s.membership.Load(), s.Roster.ListsSelfAs(roster.Up)
 	if m == nil || !up(s.Roster.View()) {
 		return
 	}

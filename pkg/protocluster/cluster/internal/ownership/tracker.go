@@ -21,9 +21,9 @@ const grace = 200 * time.Millisecond
 // under the same ID.
 const maxTracked = 1000
 
-// A tracker records the absences that one node has observed. Create one with newTracker. It is
+// A absenceTracker records the absences that one node has observed. Create one with newAbsenceTracker. It is
 // safe for concurrent use.
-type tracker struct {
+type absenceTracker struct {
 	quiet time.Duration
 
 	mu           sync.Mutex
@@ -64,10 +64,10 @@ func (s *absent) heard() bool {
 	return !s.firstHeard.IsZero() && s.firstHeard.Before(end.Add(-reportLag))
 }
 
-// newTracker returns an empty tracker. The node counts as having been partitioned if it hears
+// newAbsenceTracker returns an empty tracker. The node counts as having been partitioned if it hears
 // from no other node for longer than quiet.
-func newTracker(quiet time.Duration) *tracker {
-	return &tracker{
+func newAbsenceTracker(quiet time.Duration) *absenceTracker {
+	return &absenceTracker{
 		quiet: quiet, heard: time.Now(), up: make(map[string]bool), missingSince: make(map[string]time.Time),
 		away: make(map[string]*absent), lost: make(map[string]time.Time),
 	}
@@ -77,7 +77,7 @@ func newTracker(quiet time.Duration) *tracker {
 // the members that are back, which do not count as up until Settle is called, and those
 // that are missing but still in their grace period. If any are missing, call Observe again
 // after grace.
-func (b *tracker) Observe(report map[string]bool) (back, missing []string) {
+func (b *absenceTracker) Observe(report map[string]bool) (back, missing []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	missing = b.miss(report)
@@ -107,7 +107,7 @@ func (b *tracker) Observe(report map[string]bool) (back, missing []string) {
 
 // miss marks members as absent once they have been missing for grace, and returns those
 // that have been missing for less.
-func (b *tracker) miss(report map[string]bool) (missing []string) {
+func (b *absenceTracker) miss(report map[string]bool) (missing []string) {
 	now := time.Now()
 	for id := range b.up {
 		since, doubted := b.missingSince[id]
@@ -141,7 +141,7 @@ func forget[V any](m map[string]V, age func(V) time.Time) {
 }
 
 // Hear records that a message arrived from another member or a client.
-func (b *tracker) Hear() {
+func (b *absenceTracker) Hear() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	now := time.Now()
@@ -157,7 +157,7 @@ func (b *tracker) Hear() {
 }
 
 // Of returns the absence of a member that is back.
-func (b *tracker) Of(id string) absence {
+func (b *absenceTracker) Of(id string) absence {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if s := b.away[id]; s != nil {
@@ -181,7 +181,7 @@ type verdict struct {
 // the observer was the one cut off. If each node missed the other, the larger side wins.
 // Ties go to the side that heard from other nodes, and then to the side with the smallest
 // ID.
-func (b *tracker) Judge(s absence) verdict {
+func (b *absenceTracker) Judge(s absence) verdict {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	began := time.Now().Add(-s.Missing)
@@ -198,7 +198,7 @@ func (b *tracker) Judge(s absence) verdict {
 }
 
 // loses reports whether this node's side loses to the other.
-func (b *tracker) loses(began time.Time, other absence) bool {
+func (b *absenceTracker) loses(began time.Time, other absence) bool {
 	if i := slices.IndexFunc(other.Side, func(id string) bool { return b.away[id] != nil }); i >= 0 {
 		own := b.away[other.Side[i]]
 		return beats(without(other.Side, own.side), other.Heard, without(own.side, other.Side), own.heard())
@@ -231,7 +231,7 @@ func without(a, b []string) (rest []string) {
 
 // Concede records that the side of a returning member has won. It reports whether this node
 // must reset now.
-func (b *tracker) Concede(id string) (now bool) {
+func (b *absenceTracker) Concede(id string) (now bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	s := b.away[id]
@@ -242,9 +242,9 @@ func (b *tracker) Concede(id string) (now bool) {
 	return true
 }
 
-// Settle makes a returning member count as up from the next Observe. The argument lost
+// Resolve makes a returning member count as up from the next Observe. The argument lost
 // records whether it lost to this node's side.
-func (b *tracker) Settle(id string, lost bool) {
+func (b *absenceTracker) Resolve(id string, lost bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if _, away := b.away[id]; away && lost {

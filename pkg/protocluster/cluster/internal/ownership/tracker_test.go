@@ -9,12 +9,12 @@ import (
 )
 
 // nodes is a simulated cluster of trackers, keyed by member ID.
-type nodes map[string]*tracker
+type nodes map[string]*absenceTracker
 
 func members(ids ...string) nodes {
 	all := nodes{}
 	for _, id := range ids {
-		all[id] = newTracker(3 * time.Second)
+		all[id] = newAbsenceTracker(3 * time.Second)
 	}
 	all.see(ids...)
 	return all
@@ -62,7 +62,7 @@ func (ns nodes) meet(t *testing.T) (reset []string) {
 			if !v.Reset && tracker.Concede(asked) {
 				reset = append(reset, observer)
 			}
-			tracker.Settle(asked, v.Lost)
+			tracker.Resolve(asked, v.Lost)
 		}
 	}
 	for id, tracker := range ns {
@@ -141,7 +141,7 @@ func TestTracker(t *testing.T) {
 }
 
 // look gives b the same report until the grace period has passed.
-func look(b *tracker, ids ...string) (back []string) {
+func look(b *absenceTracker, ids ...string) (back []string) {
 	report := map[string]bool{}
 	for _, id := range ids {
 		report[id] = true
@@ -156,7 +156,7 @@ func look(b *tracker, ids ...string) (back []string) {
 // up.
 func TestTracker_OfAClient(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		all, client := members("a", "b"), newTracker(time.Second)
+		all, client := members("a", "b"), newAbsenceTracker(time.Second)
 		look(client, "a", "b")
 		look(client) // the client itself is partitioned
 		back := look(client, "a", "b")
@@ -167,7 +167,7 @@ func TestTracker_OfAClient(t *testing.T) {
 			if v := all[id].Judge(client.Of(id)); v.Reset {
 				t.Errorf("%s reset because a client was partitioned", id)
 			}
-			client.Settle(id, false)
+			client.Resolve(id, false)
 		}
 		look(client, "a", "b")
 		look(client, "b")
@@ -182,7 +182,7 @@ func TestTracker_OfAClient(t *testing.T) {
 // A member that reappears within the grace period was never absent.
 func TestTracker_GracePeriod(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newTracker(time.Second)
+		b := newAbsenceTracker(time.Second)
 		look(b, "a", "b")
 		if back, missing := b.Observe(map[string]bool{"a": true}); back != nil || !slices.Equal(missing, []string{"b"}) {
 			t.Errorf("Observe = %v, %v, want b to be missing", back, missing)
@@ -196,7 +196,7 @@ func TestTracker_GracePeriod(t *testing.T) {
 
 func TestTracker_IsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newTracker(time.Second)
+		b := newAbsenceTracker(time.Second)
 		for i := range 3000 {
 			look(b, fmt.Sprint(i))
 		}

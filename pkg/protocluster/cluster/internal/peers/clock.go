@@ -40,7 +40,7 @@ type Clock struct {
 	stores []store
 	began  time.Time
 	skew   atomic.Pointer[func() time.Duration] // added to the wall clock; nil until Enable
-	state  *watchable.Value[clockState]         // only holdVote replaces it
+	state  *watchable.Value[clockState]         // only runVote replaces it
 	jumped chan struct{}                        // asks for the vote after a jump
 	ended  chan struct{}                        // closed once no more votes are held
 	warned logs.Throttle
@@ -165,8 +165,8 @@ func (c *Clock) Admit(ctx context.Context) error {
 
 // Start holds the first vote, and returns an error if the clock has lost it. Otherwise it starts the task that holds the later ones.
 func (c *Clock) Start(ctx context.Context) error {
-	members := c.panel()
-	c.holdVote(ctx, members)
+	members := c.sample()
+	c.runVote(ctx, members)
 	if s, _ := c.state.Load(); s.status == clockWrong || s.status == clockWrongButNeeded {
 		return s.reason
 	}
@@ -188,10 +188,10 @@ func (c *Clock) watch(ctx context.Context, members []roster.Member) {
 		}
 
 		s, _ := c.state.Load()
-		panel := c.panel()
+		panel := c.sample()
 		samePanel := slices.EqualFunc(panel, members, func(a, b roster.Member) bool { return a.ID == b.ID })
 		if s.status != clockTrusted || c.hasJumped(s, time.Now()) || !samePanel || time.Since(compared) >= compareEvery {
-			c.holdVote(ctx, panel)
+			c.runVote(ctx, panel)
 			members, compared = panel, time.Now()
 		}
 		if next, _ := c.state.Load(); next.status == clockWrongButNeeded && s.status != next.status {
@@ -201,8 +201,8 @@ func (c *Clock) watch(ctx context.Context, members []roster.Member) {
 	}
 }
 
-// holdVote holds a vote among this member, the given ones and the stores, and records its result.
-func (c *Clock) holdVote(ctx context.Context, members []roster.Member) {
+// runVote holds a vote among this member, the given ones and the stores, and records its result.
+func (c *Clock) runVote(ctx context.Context, members []roster.Member) {
 	s, _ := c.state.Load()
 	if c.hasJumped(s, time.Now()) {
 		s.origin, s.lastJump = c.origin(time.Now()), time.Now()

@@ -7,12 +7,12 @@
 //
 // Read the files in this order:
 //
-//   - follow.go: from reports to views.
+//   - views.go: from reports to views.
 //   - endpoint.go: the messages that nodes send each other.
-//   - reach.go: members that others cannot dial.
-//   - access.go and store.go: a member that cannot reach a state store.
-//   - sharing.go and rivals.go: a member with the wrong store, or with that of another cluster.
+//   - selfcheck.go: members that others cannot dial.
+//   - storehealth.go and store.go: a member that cannot reach a state store.
+//   - sharing.go and otherclusters.go: a member with the wrong store, or with that of another cluster.
 //   - clock.go and vote.go: a member whose clock is wrong.
 //   - loads.go: gossip about each member's load, and the connections of a client.
-//   - contract.go: warnings about incompatible versions of a service.
+//   - schema.go: warnings about incompatible versions of a service.
 package peers

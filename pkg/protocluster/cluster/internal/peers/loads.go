@@ -15,8 +15,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 )
 
-// Loads spreads each member's load to all nodes.
-type Loads struct {
+// LoadGossip spreads each member's load to all nodes.
+type LoadGossip struct {
 	Config
 	Interval    time.Duration            // between two rounds of gossip
 	Activations func() map[string]uint64 // returns this member's number of activations by kind
@@ -26,7 +26,7 @@ type Loads struct {
 
 // Run gossips until ctx is done. A member pushes loads to its peers, and a client
 // polls a random member.
-func (l *Loads) Run(ctx context.Context) {
+func (l *LoadGossip) Run(ctx context.Context) {
 	for background.Sleep(ctx, l.Interval-l.Interval/8+rand.N(l.Interval/4)) {
 		view := l.Roster.View()
 		switch {
@@ -46,20 +46,20 @@ func (l *Loads) Run(ctx context.Context) {
 }
 
 // Tell returns the loads known to this node, including its own.
-func (l *Loads) Tell() *clusterpb.Gossip {
+func (l *LoadGossip) Tell() *clusterpb.Gossip {
 	return l.state.Tell(l.Roster.Self().ID, &clusterpb.Load{Activations: l.Activations(), Pressure: gossip.Pressure()})
 }
 
 // Hear merges the loads that another node has sent.
-func (l *Loads) Hear(m *clusterpb.Gossip) {
+func (l *LoadGossip) Hear(m *clusterpb.Gossip) {
 	l.state.Hear(m, func(member string) bool { return l.Roster.View().Has(member) && member != l.Roster.Self().ID })
 }
 
 // All returns the latest known load of each member.
-func (l *Loads) All() []*clusterpb.Load { return l.state.All() }
+func (l *LoadGossip) All() []*clusterpb.Load { return l.state.All() }
 
 // fetch fetches the loads known to m.
-func (l *Loads) fetch(ctx context.Context, m roster.Member, within time.Duration) {
+func (l *LoadGossip) fetch(ctx context.Context, m roster.Member, within time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	heard, err := actor.Ask[*clusterpb.Gossip](ctx, l.System, roster.Endpoint(m.Address), &clusterpb.GossipRequest{})
@@ -80,7 +80,7 @@ const (
 // to a client's actors only over a connection that the client opened, and a virtual actor
 // that holds such a PID may be on any member. It closes done once every member of the
 // first view has replied or timed out.
-func (l *Loads) Connect(ctx context.Context, done chan<- struct{}) {
+func (l *LoadGossip) Connect(ctx context.Context, done chan<- struct{}) {
 	first := sync.OnceFunc(func() { close(done) })
 	defer first()
 	again := time.NewTicker(reconnectInterval)

@@ -21,7 +21,7 @@ func TestDepartures_CountOnlyFromTheMember(t *testing.T) {
 func TestLoads_IgnoreGossipAboutSelfAndStrangers(t *testing.T) {
 	r := roster.New(false, watchable.New(&roster.View{Members: []roster.Member{{ID: "a"}, {ID: "b"}}}), nil, nil)
 	r.SetSelf(roster.Member{ID: "a"})
-	l, b := Loads{Roster: r}, &clusterpb.Load{Member: "b", Heartbeat: 1}
+	l, b := LoadGossip{Roster: r}, &clusterpb.Load{Member: "b", Heartbeat: 1}
 	l.Hear(&clusterpb.Gossip{Loads: []*clusterpb.Load{{Member: "a", Heartbeat: 1}, b, {Member: "c", Heartbeat: 1}}})
 	assert.Equal(t, []*clusterpb.Load{b}, l.All())
 }

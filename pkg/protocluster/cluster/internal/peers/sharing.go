@@ -21,8 +21,9 @@ const (
 	surveyEvery = time.Minute     // while the view stays the same, because the last survey may have missed an answer
 )
 
-// Sharing keeps a member from joining unless each of its kinds has one store, and no other running cluster in that store (rivals.go).
-// It refuses only on proof. A store or a member that doesn't answer proves nothing, and neither does a member of v0.17.0.
+// Sharing keeps a member from joining unless each of its kinds has one store, and no other running cluster in that store
+// (otherclusters.go). It refuses only on proof. A store or a member that doesn't answer proves nothing, and neither does a member of
+// v0.17.0.
 //
 // A sealed view gives a member its identities at once, so the member's calls to its stores wait for the verdict.
 type Sharing struct {

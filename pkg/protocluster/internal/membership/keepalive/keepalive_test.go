@@ -70,7 +70,7 @@ func TestOutage_LogsEndOnlyAfterWarning(t *testing.T) {
 
 func TestPace_WaitsLongerAfterFailures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var p keepalive.Pace
+		var p keepalive.RateLimiter
 		begin := time.Now()
 		for range 100 {
 			require.NoError(t, p.Begin(t.Context()))

@@ -68,7 +68,7 @@ func TestLogged(t *testing.T) {
 				var out bytes.Buffer
 				var plain, told echo
 				row.events(&plain)
-				row.events(&membership.Logged{Host: &told, Logger: loggerWithoutTime(&out), Strict: !row.relax})
+				row.events(&membership.LoggingHost{Host: &told, Logger: loggerWithoutTime(&out), Strict: !row.relax})
 				if out.String() != row.want {
 					t.Errorf("logged:\n%swant:\n%s", out.String(), row.want)
 				}

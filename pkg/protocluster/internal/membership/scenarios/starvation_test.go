@@ -26,7 +26,7 @@ func TestLogged_CountsGoroutinesThatWaitForCPU(t *testing.T) {
 	}
 
 	var out bytes.Buffer
-	host := &membership.Logged{Host: new(echo), Logger: slog.New(slog.NewTextHandler(&out, nil)), Strict: true}
+	host := &membership.LoggingHost{Host: new(echo), Logger: slog.New(slog.NewTextHandler(&out, nil)), Strict: true}
 	host.Lapsed()
 	stop.Store(true)
 	busy.Wait()

@@ -3,12 +3,12 @@ package sealedview
 import "time"
 
 // barrierExchange sends this node's barriers, relays those of other members, and records
-// in the gate the barriers that arrive.
+// in the handoff tracker the barriers that arrive.
 type barrierExchange struct {
 	*env
 	peers *peerTable
 
-	gate *Gate
+	handoffs *HandoffTracker
 }
 
 // outgoing is a barrier that a peer has not yet acknowledged. The zero value means none.
@@ -18,10 +18,10 @@ type outgoing struct {
 	pause    time.Duration // delay before retransmission; 0 if not sent yet
 }
 
-// install moves the gate to a newly installed view. A monitor also schedules the
+// install moves the handoff tracker to a newly installed view. A monitor also schedules the
 // barriers it has collected to be forwarded to the non-monitors.
 func (x *barrierExchange) install() {
-	x.gate.install(x.view)
+	x.handoffs.install(x.view)
 	for _, p := range x.peers.others {
 		if x.peers.isMonitor && !p.isMonitor {
 			p.relay = outgoing{due: true, all: true, sent: x.now, pause: x.retransmitDelay()}
@@ -53,9 +53,9 @@ func (x *barrierExchange) release(e Released) {
 // monitor, gather schedules the relay and returns true. The oldest monitor relays
 // immediately, and the others follow in turn unless the recipients have acknowledged.
 func (x *barrierExchange) gather(from string, view Stamp) bool {
-	before := x.gate.allReleased()
-	x.gate.Barrier(from, view, true)
-	if before || !x.peers.isMonitor || !x.gate.allReleased() {
+	before := x.handoffs.allReleased()
+	x.handoffs.Barrier(from, view, true)
+	if before || !x.peers.isMonitor || !x.handoffs.allReleased() {
 		return false
 	}
 	staggerDelay := x.peers.staggerDelay()
@@ -84,7 +84,7 @@ func (x *barrierExchange) retransmit() {
 		}
 		if x.dueToSend(&p.relay) {
 			if of == "" {
-				of = x.gate.barrierBitmap()
+				of = x.handoffs.barrierBitmap()
 			}
 			x.do(Send{p.Member, Barrier{View: x.view.Stamp, All: true, Of: of}})
 		}
@@ -120,11 +120,11 @@ func (x *barrierExchange) receive(p *peer, b Barrier) bool {
 			x.receiveRelayed(p, b)
 		}
 	case b.View.Epoch >= x.view.Epoch:
-		x.do(Send{p.Member, Heard{b.View, b.All}})
+		x.do(Send{p.Member, BarrierAck{b.View, b.All}})
 		if b.All {
 			return x.gather(p.ID, b.View)
 		}
-		x.gate.Barrier(p.ID, b.View, false)
+		x.handoffs.Barrier(p.ID, b.View, false)
 	}
 	return false
 }
@@ -132,19 +132,19 @@ func (x *barrierExchange) receive(p *peer, b Barrier) bool {
 // receiveRelayed handles barriers relayed by a monitor. The first complete set is acknowledged
 // to every monitor, so that they all stop relaying.
 func (x *barrierExchange) receiveRelayed(p *peer, b Barrier) {
-	before := x.gate.allReleased()
-	if !x.gate.recordBitmap(b.Of) {
+	before := x.handoffs.allReleased()
+	if !x.handoffs.recordBitmap(b.Of) {
 		return
 	}
 	for _, c := range x.peers.monitors {
 		if c == p || !before {
-			x.do(Send{c.Member, Heard{b.View, true}})
+			x.do(Send{c.Member, BarrierAck{b.View, true}})
 		}
 	}
 }
 
-// heard clears o if h acknowledges it.
-func (o *outgoing) heard(view Stamp, h Heard) {
+// acknowledge clears o if h acknowledges it.
+func (o *outgoing) acknowledge(view Stamp, h BarrierAck) {
 	if o.due && h.View == view && (h.All || !o.all) {
 		*o = outgoing{}
 	}

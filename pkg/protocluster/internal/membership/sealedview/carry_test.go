@@ -37,7 +37,7 @@ func TestCarriedLease_EndsBeforeTheRemoval(t *testing.T) {
 
 func TestCarriedLease_EndsWithASuspension(t *testing.T) {
 	s, c := carrying(t)
-	s.event(c, sealedview.Slept{})
+	s.event(c, sealedview.ClockStopped{})
 	assert.False(t, c.Serves(s.now), "c serves for another %v", c.Until()-s.now)
 }
 

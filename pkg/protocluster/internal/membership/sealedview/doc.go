@@ -23,7 +23,7 @@
 //
 // These guarantees hold when messages are lost, delayed, duplicated or reordered, and
 // when processes crash, pause or are suspended (which the driver must report with
-// [Slept]). Clocks may have any offset, but their rates must be within Params.Drift. A
+// [ClockStopped]). Clocks may have any offset, but their rates must be within Params.Drift. A
 // restarted process must use a new member ID.
 //
 // The store must be linearizable. It may lose writes, as when a backup is restored,
@@ -42,24 +42,24 @@
 // # Reading order
 //
 // Start with the types in view.go, event.go and message.go. The core rules are small
-// state machines in lease.go, voter.go, removal.go and gate.go.
+// state machines in lease.go, voter.go, removal.go and handoff.go.
 //
 // A Node consists of parts that share only the environment in env.go. Each part depends
 // only on earlier ones:
 //
 //   - store.go reads and writes the record, and detects lost writes.
-//   - peer.go and ended.go track which members are responsive and which have exited.
+//   - peer.go and exits.go track which members are responsive and which have exited.
 //   - barrier.go sends and relays barriers.
-//   - keeper.go maintains the node's own lease, and seals the view.
+//   - leaseholder.go maintains the node's own lease, and seals the view.
 //   - renew.go and steady.go exchange renewals and grants.
 //   - join.go tracks join requests.
-//   - remover.go detects failures and collects exclusions.
+//   - detector.go detects failures and collects exclusions.
 //   - proposer.go and leave.go write ordinary view changes.
 //   - override.go recovers from the loss of a majority.
 //   - restore.go recovers from lost writes.
 //
 // node.go combines the parts and installs views. It routes messages to them in receive.go,
-// and the store's responses in reconcile.go. protection.go lists the rules that tests can
+// and the store's responses in reconcile.go. safetyrule.go lists the rules that tests can
 // disable.
 //
 // Package model is a finite model of the protocol, which the explore command checks

@@ -30,12 +30,12 @@ func (en *env) warn(format string, args ...any) {
 	}
 }
 
-// pushTo sends the installed view to m.
-func (en *env) pushTo(m *Member) { en.do(Send{m, Push{en.view}}) }
+// sendViewTo sends the installed view to m.
+func (en *env) sendViewTo(m *Member) { en.do(Send{m, ViewUpdate{en.view}}) }
 
 // mayInstall reports whether v may be installed.
 func (en *env) mayInstall(v *View) bool {
-	return v.follows(en.view) || !en.p.keeps(noForks) && v.Epoch > en.view.Epoch
+	return v.follows(en.view) || !en.p.enforces(noForks) && v.Epoch > en.view.Epoch
 }
 
 // millis returns the estimated wall clock time in Unix milliseconds. It is capped so that

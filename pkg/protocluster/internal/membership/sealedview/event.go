@@ -6,9 +6,9 @@ import "time"
 type (
 	// Tick reports the passage of time. The next one is due at Node.Next.
 	Tick struct{}
-	// Slept reports that the clock was stopped, as a monotonic clock is while the machine
+	// ClockStopped reports that the clock was stopped, as a monotonic clock is while the machine
 	// is suspended. It invalidates all earlier grants.
-	Slept struct {
+	ClockStopped struct {
 		For time.Duration // approximately how much time the clock missed
 	}
 	// Received delivers a message from another node. From must be the authenticated
@@ -26,14 +26,14 @@ type (
 		Joiners []Member      // nodes that have requested to join
 		Err     error         // non-nil if the read failed
 	}
-	// Seen is a possibly stale notification from a watch on the store. It triggers a
+	// StoreChanged is a possibly stale notification from a watch on the store. It triggers a
 	// ReadStore if it contains anything new.
-	Seen struct {
+	StoreChanged struct {
 		View    *View
 		Joiners []Member
 	}
-	// Wrote is the result of a WriteStore. Every WriteStore must eventually produce one.
-	Wrote struct {
+	// WriteResult is the result of a WriteStore. Every WriteStore must eventually produce one.
+	WriteResult struct {
 		Sent    time.Duration // when the write began
 		Nonce   string
 		Applied bool
@@ -47,9 +47,9 @@ type (
 		View Stamp
 		To   string
 	}
-	// Ended reports that these members' processes have provably exited. A process that is
+	// Exited reports that these members' processes have provably exited. A process that is
 	// paused, partitioned or invisible must not be reported.
-	Ended struct{ Members []string }
+	Exited struct{ Members []string }
 	// Leave starts a graceful leave. The host will receive an Installed view that marks
 	// the node as leaving, and must respond with Drained.
 	Leave struct{}
@@ -60,16 +60,16 @@ type (
 // Event is one of the types above.
 type Event interface{ event() }
 
-func (Tick) event()     {}
-func (Slept) event()    {}
-func (Received) event() {}
-func (Read) event()     {}
-func (Seen) event()     {}
-func (Wrote) event()    {}
-func (Released) event() {}
-func (Ended) event()    {}
-func (Leave) event()    {}
-func (Drained) event()  {}
+func (Tick) event()         {}
+func (ClockStopped) event() {}
+func (Received) event()     {}
+func (Read) event()         {}
+func (StoreChanged) event() {}
+func (WriteResult) event()  {}
+func (Released) event()     {}
+func (Exited) event()       {}
+func (Leave) event()        {}
+func (Drained) event()      {}
 
 // Effects are the outputs of a Node. The driver must perform the effects of a Step in
 // order, subject to these constraints:
@@ -78,8 +78,8 @@ func (Drained) event()  {}
 //	any         the new Node.Until limits dispatch    -
 //	Send        -                                     - (it may be delayed or lost)
 //	ReadStore   read the clock for Read.Sent          deliver one Read
-//	WriteStore  read the clock for Wrote.Sent         deliver one Wrote
-//	Inquire     -                                     deliver Ended for any proven exits
+//	WriteStore  read the clock for WriteResult.Sent         deliver one WriteResult
+//	CheckExit     -                                     deliver Exited for any proven exits
 //	Installed   the host knows every activation       deliver Released once the host holds nothing
 //	            made under the previous view          that the view assigns elsewhere; if leaving,
 //	                                                  deliver Drained once it holds nothing at all
@@ -100,9 +100,9 @@ type (
 		Version uint64
 		Padding int // spaces to append to the record, which prove that it has room to grow
 	}
-	// Inquire asks which of these members' processes have exited. The driver responds
-	// with Ended only if it can prove an exit.
-	Inquire struct{ Members []*Member }
+	// CheckExit asks which of these members' processes have exited. The driver responds
+	// with Exited only if it can prove an exit.
+	CheckExit struct{ Members []*Member }
 	// Installed reports a new view, and therefore a new placement. The host must respond
 	// with Released.
 	Installed struct{ View *View }
@@ -123,7 +123,7 @@ type Effect interface{ effect() }
 func (Send) effect()       {}
 func (ReadStore) effect()  {}
 func (WriteStore) effect() {}
-func (Inquire) effect()    {}
+func (CheckExit) effect()  {}
 func (Installed) effect()  {}
 func (Evicted) effect()    {}
 func (Warn) effect()       {}

@@ -4,7 +4,7 @@ import "time"
 
 // Protections returns functions that each disable one safety rule, keyed by name.
 func Protections() map[string]func(*Params) {
-	off := func(rule protection) func(*Params) { return func(p *Params) { p.without |= rule } }
+	off := func(rule safetyRule) func(*Params) { return func(p *Params) { p.without |= rule } }
 	return map[string]func(*Params){
 		"lease wait":     off(leaseWait),
 		"exclusion":      off(exclusion),
@@ -24,7 +24,7 @@ func Protections() map[string]func(*Params) {
 		"kept promises":  off(keptPromises),
 		"leased restore": off(leasedRestore),
 		"same intent":    off(sameIntent),
-		"all ended":      off(allEnded),
+		"all ended":      off(allExited),
 	}
 }
 
@@ -36,11 +36,11 @@ func NewLease(v *View) *Lease {
 	return &l
 }
 
-// NewGate returns a Gate with no view installed.
-func NewGate(self string, p *Params) *Gate { return newGate(self, p) }
+// NewHandoffTracker returns a HandoffTracker with no view installed.
+func NewHandoffTracker(self string, p *Params) *HandoffTracker { return newHandoffTracker(self, p) }
 
-// Install installs a view in the gate.
-func (g *Gate) Install(v *View) { g.install(v) }
+// Install installs a view in the handoff tracker.
+func (g *HandoffTracker) Install(v *View) { g.install(v) }
 
 // Next returns the successor of v.
 func (v *View) Next(members []Member, nonce string) *View { return v.next(members, nonce, 0) }

@@ -200,6 +200,6 @@ func TestFullView_SkipsUnreachableJoiner(t *testing.T) {
 
 func TestFullView_IgnoresLateRejection(t *testing.T) {
 	s := newFullStage(t, "a")
-	s.event(s.player("a"), sealedview.Wrote{Nonce: "abandoned", Err: sealedview.ErrTooLarge})
+	s.event(s.player("a"), sealedview.WriteResult{Nonce: "abandoned", Err: sealedview.ErrTooLarge})
 	s.wantMembers("a")
 }

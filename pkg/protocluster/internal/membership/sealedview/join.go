@@ -15,7 +15,7 @@ import (
 type joinQueue struct {
 	*env
 	peers *peerTable
-	lease *leaseKeeper
+	lease *leaseHolder
 
 	byID  map[string]*joiner
 	retry time.Duration // while the view is full, the earliest time for the next admission
@@ -26,7 +26,7 @@ type joiner struct {
 	Member
 	since    time.Duration
 	knocked  time.Duration
-	answered time.Duration // when it last answered a Knock
+	answered time.Duration // when it last answered a Ping
 	rejected time.Duration // when a view that included it was last too large for the store
 	clashes  bool          // it disagrees with a member about a kind; the joiner detects and reports that itself
 }
@@ -84,14 +84,14 @@ func (q *joinQueue) hasAddress(address string) bool {
 	return false
 }
 
-// probe knocks on the joiners, and reports whether a batch of them is ready to be admitted.
+// probe pings on the joiners, and reports whether a batch of them is ready to be admitted.
 func (q *joinQueue) probe() bool {
 	staggerDelay, ready := q.peers.staggerDelay(), false
 	for _, id := range slices.Sorted(maps.Keys(q.byID)) {
 		j := q.byID[id]
 		if q.now-j.knocked >= q.p.Renew {
 			j.knocked = q.now
-			q.do(Send{&j.Member, Knock{}})
+			q.do(Send{&j.Member, Ping{}})
 		}
 		ready = ready || q.fits(j, len(q.view.Members)) && q.now-j.since >= q.p.Batch+staggerDelay
 	}

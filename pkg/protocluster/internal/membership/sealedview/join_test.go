@@ -123,7 +123,7 @@ func TestJoin_PreviousIncarnationSealsNoFork(t *testing.T) {
 	s.until("a has removed c and crashed", func() bool { return s.members() == "a, b" })
 	fork := *s.view
 	fork.Seal, fork.Nonce = "fork", "fork"
-	s.event(s.player("c"), sealedview.Received{From: &s.player("a").self, Message: sealedview.Push{View: &fork}})
+	s.event(s.player("c"), sealedview.Received{From: &s.player("a").self, Message: sealedview.ViewUpdate{View: &fork}})
 
 	if s.was = s.player("c").Past(); s.was.ID != "c" {
 		t.Fatal("the fork has not evicted c")

@@ -74,7 +74,7 @@ func (l *Lease) Doubt(sent time.Duration) { l.doubt = min(l.doubt, sent) }
 // the qth newest grant expires.
 func (l *Lease) Voted(p *Params) time.Duration {
 	q := Quorum(len(l.voters))
-	if !p.keeps(majority) && q > 1 {
+	if !p.enforces(majority) && q > 1 {
 		q--
 	}
 	if q > len(l.sent) {
@@ -89,16 +89,16 @@ func (l *Lease) Voted(p *Params) time.Duration {
 // Until returns when the lease expires unless it is renewed.
 func (l *Lease) Until(p *Params) time.Duration {
 	until := l.Voted(p)
-	if !l.Sealed() && p.keeps(sealing) {
+	if !l.Sealed() && p.enforces(sealing) {
 		return never
 	}
-	if p.keeps(settling) {
+	if p.enforces(settling) {
 		if max(l.confirmed, l.vouched) < l.floor {
 			return never
 		}
 		until = min(until, l.doubt+p.Term())
 	}
-	if p.keeps(freshness) {
+	if p.enforces(freshness) {
 		until = min(until, l.confirmed+p.Fresh())
 	}
 	return until

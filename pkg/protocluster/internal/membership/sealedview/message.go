@@ -33,38 +33,38 @@ type (
 		Excluded  bool
 		Remaining time.Duration // time until the voter's grants to Target expire
 	}
-	// Push forwards a view that the sender has installed, or that has removed the sender.
-	Push struct{ View *View }
-	// Barrier carries a barrier, as described on Gate. It is retransmitted until a Heard
+	// ViewUpdate forwards a view that the sender has installed, or that has removed the sender.
+	ViewUpdate struct{ View *View }
+	// Barrier carries a barrier, as described on HandoffTracker. It is retransmitted until a BarrierAck
 	// arrives.
 	Barrier struct {
 		View Stamp
 		All  bool
-		Of   string // if relayed, the bitmap from Gate.barrierBitmap; "" for the sender's own barrier
+		Of   string // if relayed, the bitmap from HandoffTracker.barrierBitmap; "" for the sender's own barrier
 	}
-	// Heard acknowledges a Barrier. A relayed Barrier is acknowledged only if it covers
+	// BarrierAck acknowledges a Barrier. A relayed Barrier is acknowledged only if it covers
 	// every member.
-	Heard struct {
+	BarrierAck struct {
 		View Stamp
 		All  bool
 	}
-	// Knock is a connectivity probe. A monitor uses it to check that a joiner is
+	// Ping is a connectivity probe. A monitor uses it to check that a joiner is
 	// reachable in both directions, and a joiner uses it to attract the monitors'
 	// attention.
-	Knock struct{}
-	// Answer is the reply to a Knock.
-	Answer struct{}
+	Ping struct{}
+	// Pong is the reply to a Ping.
+	Pong struct{}
 )
 
 // Message is one of the types above.
 type Message interface{ message() }
 
-func (Renew) message()    {}
-func (Grant) message()    {}
-func (Exclude) message()  {}
-func (Excluded) message() {}
-func (Push) message()     {}
-func (Barrier) message()  {}
-func (Heard) message()    {}
-func (Knock) message()    {}
-func (Answer) message()   {}
+func (Renew) message()      {}
+func (Grant) message()      {}
+func (Exclude) message()    {}
+func (Excluded) message()   {}
+func (ViewUpdate) message() {}
+func (Barrier) message()    {}
+func (BarrierAck) message() {}
+func (Ping) message()       {}
+func (Pong) message()       {}

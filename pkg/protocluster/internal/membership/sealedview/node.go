@@ -28,10 +28,10 @@ type Node struct {
 	store     *storeClient
 	peers     *peerTable
 	barriers  *barrierExchange
-	lease     *leaseKeeper
+	lease     *leaseHolder
 	renewer   *renewer
 	joiners   *joinQueue
-	remover   *remover
+	detector  *failureDetector
 	proposer  *proposer
 	overrider *overrider
 	restorer  *restorer
@@ -44,13 +44,13 @@ func NewNode(config Config) *Node {
 	en := &n.env
 	en.p = &en.config.Params
 	n.store = &storeClient{env: en, wanted: true, contact: never}
-	n.peers = &peerTable{env: en, ended: ended{ids: make(map[string]bool), news: never, asked: never}}
-	n.barriers = &barrierExchange{env: en, peers: n.peers, gate: newGate(en.self, en.p)}
-	n.lease = &leaseKeeper{env: en, store: n.store, peers: n.peers, inherited: never, current: never}
+	n.peers = &peerTable{env: en, exits: exits{ids: make(map[string]bool), lastAdded: never, lastAsked: never}}
+	n.barriers = &barrierExchange{env: en, peers: n.peers, handoffs: newHandoffTracker(en.self, en.p)}
+	n.lease = &leaseHolder{env: en, store: n.store, peers: n.peers, inherited: never, current: never}
 	n.renewer = &renewer{env: en, store: n.store, peers: n.peers, lease: n.lease, voter: &n.voter}
 	n.joiners = &joinQueue{env: en, peers: n.peers, lease: n.lease, byID: make(map[string]*joiner)}
-	n.remover = &remover{env: en, store: n.store, peers: n.peers, lease: n.lease, voter: &n.voter}
-	n.proposer = &proposer{env: en, store: n.store, peers: n.peers, lease: n.lease, joiners: n.joiners, remover: n.remover}
+	n.detector = &failureDetector{env: en, store: n.store, peers: n.peers, lease: n.lease, voter: &n.voter}
+	n.proposer = &proposer{env: en, store: n.store, peers: n.peers, lease: n.lease, joiners: n.joiners, detector: n.detector}
 	n.overrider = &overrider{env: en, store: n.store, peers: n.peers, lease: n.lease, joiners: n.joiners}
 	n.restorer = &restorer{env: en, store: n.store, lease: n.lease}
 	return n
@@ -103,7 +103,7 @@ func (n *Node) retired() bool { return n.evicted || n.proposer.leave == drained 
 // member to which a view assigns the identity. The result is valid only until the next
 // Step.
 func (n *Node) MayActivate(now time.Duration, owner func(*View) string) bool {
-	return n.Leased(now) && n.barriers.gate.Open(owner)
+	return n.Leased(now) && n.barriers.handoffs.Open(owner)
 }
 
 // PendingReleases reports what an activation is waiting for. mine is true if the node is Leased
@@ -120,7 +120,7 @@ func (n *Node) PendingReleases(now time.Duration, owner func(*View) string) (mem
 	if !n.Leased(now) {
 		return nil, false
 	}
-	return n.barriers.gate.PendingReleases(owner)
+	return n.barriers.handoffs.PendingReleases(owner)
 }
 
 // Expects is like Owing, but ignores the lease. It permits no activation, and only shows where one is likely to be.
@@ -128,7 +128,7 @@ func (n *Node) Expects(owner func(*View) string) (members []string, mine bool) {
 	if n.view == nil {
 		return nil, false
 	}
-	return n.barriers.gate.PendingReleases(owner)
+	return n.barriers.handoffs.PendingReleases(owner)
 }
 
 // Promise returns when this voter's grants to member expire, and whether it excludes
@@ -177,7 +177,7 @@ func (n *Node) Step(now time.Duration, e Event) []Effect {
 	if n.now-n.wake > lateTick {
 		// This node is late, so missing heartbeats may be waiting in its own queues. See
 		// Lifeguard (Dadgar, Phillips and Currey, DSN-W 2018).
-		n.remover.holdOff()
+		n.detector.postpone()
 	}
 	if n.take(e) || n.now >= n.wake || n.wake == maxTime {
 		n.runDueWork()
@@ -195,21 +195,21 @@ func (n *Node) take(e Event) bool {
 		return n.receive(e.From, e.Message)
 	case Read:
 		n.read(e)
-	case Seen:
+	case StoreChanged:
 		n.store.wanted = n.store.wanted || n.store.changed(e.View) || n.joiners.hasNew(e.Joiners)
-	case Wrote:
-		n.wrote(e)
+	case WriteResult:
+		n.onWriteResult(e)
 	case Released:
 		n.barriers.release(e)
-	case Slept:
+	case ClockStopped:
 		n.config.Started += uint64(max(0, e.For.Milliseconds())) // correct the estimate of the wall clock
-		n.remover.holdOff()
-		n.store.slept()
+		n.detector.postpone()
+		n.store.clockStopped()
 		if n.view != nil {
-			n.lease.slept()
+			n.lease.clockStopped()
 			n.renewer.restart()
 		}
-	case Ended:
+	case Exited:
 		n.peers.recordExited(e.Members, n.store.stored)
 	case Leave:
 		n.proposer.leave = max(n.proposer.leave, wantsToLeave)
@@ -224,7 +224,7 @@ func (n *Node) runDueWork() {
 	if n.evicted {
 		return
 	}
-	n.peers.inquire(n.store.stored)
+	n.peers.checkExits(n.store.stored)
 	if n.view == nil {
 		n.renewer.ask()
 	} else {
@@ -232,7 +232,7 @@ func (n *Node) runDueWork() {
 		n.renewer.renew()
 		n.barriers.retransmit()
 		n.proposer.removeExited()
-		n.remover.detectFailures()
+		n.detector.detectFailures()
 		n.proposer.removeAccused()
 		n.proposer.admit()
 		n.proposer.depart()
@@ -246,7 +246,7 @@ func (n *Node) runDueWork() {
 func (n *Node) next() time.Duration {
 	next := n.renewer.renewAt
 	switch {
-	case len(n.remover.removals) > 0 || n.peers.isMonitor && len(n.peers.dead()) > 0:
+	case len(n.detector.removals) > 0 || n.peers.isMonitor && len(n.peers.exited()) > 0:
 		next = min(next, n.now+n.p.Renew/50)
 	case len(n.joiners.byID) > 0 || n.proposer.leave != staying || n.view == nil || n.barriers.pending():
 		next = min(next, n.now+n.p.Renew/10)
@@ -280,7 +280,7 @@ func (n *Node) install(v *View) {
 	n.lease.install()
 	n.renewer.restart()
 	n.joiners.install()
-	n.remover.install()
+	n.detector.install()
 	n.do(Installed{v})
 }
 
@@ -297,6 +297,6 @@ func (n *Node) evict(v *View) {
 		n.voted = v.Stamp
 	}
 	for i := range v.Members[:min(len(v.Members), maxMonitors)] {
-		n.do(Send{&v.Members[i], Push{v}})
+		n.do(Send{&v.Members[i], ViewUpdate{v}})
 	}
 }

@@ -14,7 +14,7 @@ type overrider struct {
 	*env
 	store   *storeClient
 	peers   *peerTable
-	lease   *leaseKeeper
+	lease   *leaseHolder
 	joiners *joinQueue
 
 	intent          string        // the pending intent, or ""
@@ -32,7 +32,7 @@ type overrider struct {
 // observe records the pending intent, if any. An intent that is canceled and declared
 // again counts as a new one.
 func (o *overrider) observe(v *View) {
-	if v.Override != "" && v.Override != o.intent && (o.p.keeps(sameIntent) || o.pendingSince == 0) {
+	if v.Override != "" && v.Override != o.intent && (o.p.enforces(sameIntent) || o.pendingSince == 0) {
 		o.pendingSince, o.met = o.now, o.now
 	}
 	if v.Override != "" {
@@ -86,19 +86,19 @@ func (o *overrider) cancel() {
 // the store must be settled, which gives other members time to restore any lost writes.
 func (o *overrider) unopposed() bool {
 	v := o.store.stored
-	if v == nil || len(o.peers.ended.ids) == 0 || !o.store.settled(o.now) {
+	if v == nil || len(o.peers.exits.ids) == 0 || !o.store.settled(o.now) {
 		return false
 	}
-	alive := func(id string) bool { return !o.peers.ended.ids[id] }
+	alive := func(id string) bool { return !o.peers.exits.ids[id] }
 	if o.view == nil {
-		return !slices.ContainsFunc(v.Members, func(m Member) bool { return alive(m.ID) }) || !o.p.keeps(allEnded)
+		return !slices.ContainsFunc(v.Members, func(m Member) bool { return alive(m.ID) }) || !o.p.enforces(allExited)
 	}
 	if !o.lease.undisputed() || !o.lease.Sealed() {
 		return false
 	}
 	left := slices.ContainsFunc(o.peers.others, func(p *peer) bool { return alive(p.ID) && !o.peers.responsive(p) })
 	voting := len(slices.DeleteFunc(v.Voters(), func(id string) bool { return !alive(id) }))
-	return (!left || !o.p.keeps(allEnded)) && voting < Quorum(len(v.Voters()))
+	return (!left || !o.p.enforces(allExited)) && voting < Quorum(len(v.Voters()))
 }
 
 // declare writes an intent once normal recovery has been impossible for long enough.
@@ -163,7 +163,7 @@ func (o *overrider) execute() {
 // again. A joiner waits slightly longer for another node's intent than for its own.
 func (o *overrider) left() time.Duration {
 	wait := o.p.Stale()
-	if !o.p.keeps(overrideWait) {
+	if !o.p.enforces(overrideWait) {
 		wait = 0
 	}
 	end := max(o.pendingSince+wait, o.met+min(wait, o.p.recoveryTimeout()))

@@ -43,7 +43,7 @@ type Params struct {
 	// Safety does not depend on it.
 	RemovalDelay time.Duration
 
-	without protection
+	without safetyRule
 }
 
 // Defaults returns the parameters for which the protocol was designed.

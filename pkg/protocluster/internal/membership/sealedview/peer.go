@@ -15,7 +15,7 @@ type peerTable struct {
 	monitors  []*peer // the peers that are monitors
 	rank      int     // this node's index in the view
 	isMonitor bool    // this node is a monitor
-	ended     ended
+	exits     exits
 }
 
 // peer is a node's state for another member of its view.
@@ -55,12 +55,12 @@ func (t *peerTable) install() {
 			t.monitors = append(t.monitors, p)
 		}
 	}
-	maps.DeleteFunc(t.ended.ids, func(id string, _ bool) bool { return !v.concerns(id) })
+	maps.DeleteFunc(t.exits.ids, func(id string, _ bool) bool { return !v.concerns(id) })
 }
 
 // silent returns the time since p's last message, or maxTime if p has exited.
 func (t *peerTable) silent(p *peer) time.Duration {
-	if t.ended.ids[p.ID] {
+	if t.exits.ids[p.ID] {
 		return maxTime
 	}
 	return t.now - p.heard

@@ -9,11 +9,11 @@ import (
 // leave, and a new view with the same members when no lease can be obtained.
 type proposer struct {
 	*env
-	store   *storeClient
-	peers   *peerTable
-	lease   *leaseKeeper
-	joiners *joinQueue
-	remover *remover
+	store    *storeClient
+	peers    *peerTable
+	lease    *leaseHolder
+	joiners  *joinQueue
+	detector *failureDetector
 
 	leave            leaving
 	recoverableSince time.Duration // when canRecover last became true
@@ -21,19 +21,19 @@ type proposer struct {
 
 // removeAccused advances the pending removals, and writes the next view as soon as that is safe.
 func (pr *proposer) removeAccused() {
-	if targets := pr.remover.advance(); len(targets) > 0 && pr.lease.leasing && pr.lease.hearsMajority() && pr.store.mayWrite() {
-		pr.change(pr.joiners.appendTo(pr.view.without(targets...)), pr.remover.whyAccused(targets))
+	if targets := pr.detector.advance(); len(targets) > 0 && pr.lease.leasing && pr.lease.hearsMajority() && pr.store.mayWrite() {
+		pr.change(pr.joiners.appendTo(pr.view.without(targets...)), pr.detector.whyAccused(targets))
 	}
 }
 
 // removeExited removes exited members from the view. Like a graceful leave, this needs neither
 // exclusion by the voters nor a wait for leases to expire.
 func (pr *proposer) removeExited() {
-	if len(pr.peers.ended.ids) == 0 || !pr.lease.leasing || !pr.peers.isMonitor ||
-		pr.now-pr.peers.ended.news < pr.peers.staggerDelay() || !pr.store.mayWrite() {
+	if len(pr.peers.exits.ids) == 0 || !pr.lease.leasing || !pr.peers.isMonitor ||
+		pr.now-pr.peers.exits.lastAdded < pr.peers.staggerDelay() || !pr.store.mayWrite() {
 		return
 	}
-	if gone := pr.peers.dead(); len(gone) > 0 {
+	if gone := pr.peers.exited(); len(gone) > 0 {
 		pr.change(pr.joiners.appendTo(pr.view.without(gone...)), whyEach(gone, "its process exited"))
 	}
 }
@@ -54,7 +54,7 @@ func (pr *proposer) admit() {
 	if !pr.peers.isMonitor || len(pr.joiners.byID) == 0 || pr.leave == drained && !pr.lease.leasing {
 		return
 	}
-	ready := pr.joiners.probe() && pr.lease.leasing && !pr.remover.inProgress() && pr.store.mayWrite()
+	ready := pr.joiners.probe() && pr.lease.leasing && !pr.detector.inProgress() && pr.store.mayWrite()
 	if !ready || slices.ContainsFunc(pr.peers.others, pr.defersAdmissions) {
 		return
 	}

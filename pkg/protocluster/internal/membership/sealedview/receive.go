@@ -5,27 +5,27 @@ package sealedview
 // receive handles a message and reports whether it may have made other work due. Only
 // members of the installed view can affect leases and removals.
 func (n *Node) receive(from *Member, m Message) bool {
-	if _, ok := m.(Knock); ok {
-		return n.knocked(from)
+	if _, ok := m.(Ping); ok {
+		return n.onPing(from)
 	}
 	if n.view == nil { // the sender knows this node, which may therefore have been admitted
 		n.store.wanted, n.overrider.since = true, n.now
 		return false
 	}
 	switch m := m.(type) {
-	case Answer:
+	case Pong:
 		if j := n.joiners.byID[from.ID]; j != nil {
 			j.answered = n.now
 		}
 		return true
-	case Push:
-		n.pushed(from, m.View)
+	case ViewUpdate:
+		n.onViewUpdate(from, m.View)
 		return true
 	}
 	p := n.peers.byID[from.ID]
 	if p == nil {
 		if r, ok := m.(Renew); ok && r.View.Epoch < n.view.Epoch {
-			n.pushTo(from) // the sender has not learned of its removal yet
+			n.sendViewTo(from) // the sender has not learned of its removal yet
 		} else {
 			n.store.wanted = true
 		}
@@ -35,14 +35,14 @@ func (n *Node) receive(from *Member, m Message) bool {
 	return n.hear(p, m)
 }
 
-// knocked answers a Knock. A monitor reads the store if it does not recognize the sender.
+// onPing answers a Ping. A monitor reads the store if it does not recognize the sender.
 // A drained member without a lease does not answer, so that it cannot stop a joiner from
 // overriding an otherwise dead cluster.
-func (n *Node) knocked(from *Member) bool {
+func (n *Node) onPing(from *Member) bool {
 	if n.proposer.leave == drained && !n.lease.leasing {
 		return false
 	}
-	n.do(Send{from, Answer{}})
+	n.do(Send{from, Pong{}})
 	switch {
 	case n.view == nil:
 		n.store.wanted, n.overrider.since = true, n.now
@@ -74,23 +74,23 @@ func (n *Node) hear(p *peer, m Message) bool {
 		n.renewer.granted(p.ID, m)
 	case Exclude:
 		n.renewer.syncView(p, m.View)
-		n.do(Send{p.Member, n.remover.exclude(m)})
+		n.do(Send{p.Member, n.detector.exclude(m)})
 	case Excluded:
 		n.renewer.syncView(p, m.View)
-		n.remover.answered(p.ID, m)
+		n.detector.answered(p.ID, m)
 		return true
 	case Barrier:
 		n.renewer.syncView(p, m.View)
 		return n.barriers.receive(p, m)
-	case Heard:
-		p.relay.heard(n.view.Stamp, m)
-		p.barrier.heard(n.view.Stamp, m)
+	case BarrierAck:
+		p.relay.acknowledge(n.view.Stamp, m)
+		p.barrier.acknowledge(n.view.Stamp, m)
 	}
 	return false
 }
 
-// pushed handles a Push.
-func (n *Node) pushed(from *Member, v *View) {
+// onViewUpdate handles a ViewUpdate.
+func (n *Node) onViewUpdate(from *Member, v *View) {
 	switch {
 	case v != nil && v.Stamp == n.view.Stamp:
 		if p := n.peers.byID[from.ID]; p != nil {

@@ -30,8 +30,8 @@ func (n *Node) read(e Read) {
 	}
 }
 
-// wrote handles the result of a write.
-func (n *Node) wrote(e Wrote) {
+// onWriteResult handles the result of a write.
+func (n *Node) onWriteResult(e WriteResult) {
 	if n.store.awaits(e) && errors.Is(e.Err, ErrTooLarge) {
 		n.joiners.recordTooLarge(n.store.pending)
 	}
@@ -77,7 +77,7 @@ func (n *Node) adopt(sent time.Duration, v *View) {
 					if p := n.peers.byID[m.ID]; p != nil {
 						p.pushed = n.now
 					}
-					n.do(Send{m, Push{v}})
+					n.do(Send{m, ViewUpdate{v}})
 				}
 			}
 		}
@@ -90,7 +90,7 @@ func (n *Node) adopt(sent time.Duration, v *View) {
 // confirm handles a stored record of the installed view.
 func (n *Node) confirm(sent time.Duration, v *View) {
 	n.view = v // the exclusions or the override may have changed
-	n.remover.excludes(v.Excluded)
+	n.detector.excludes(v.Excluded)
 	unconfirmed := n.lease.confirmed == never
 	n.lease.confirm(sent)
 	if unconfirmed && n.lease.confirmed != never {

@@ -55,9 +55,9 @@ func (r *removal) times() []time.Duration {
 	return times
 }
 
-// settled reports whether a majority of the voters excludes the target, which then cannot
+// complete reports whether a majority of the voters excludes the target, which then cannot
 // renew its lease in this view.
-func (r *removal) settled() bool { return len(r.times()) >= Quorum(len(r.voters)) }
+func (r *removal) complete() bool { return len(r.times()) >= Quorum(len(r.voters)) }
 
 // due returns when the target may be removed, assuming that the exclusions stand, or
 // maxTime if that is not known yet. The target's lease in this view has expired once the
@@ -70,10 +70,10 @@ func (r *removal) due(p *Params, sealed time.Duration) time.Duration {
 		return maxTime
 	}
 	due := sealed
-	if p.keeps(oldLeases) {
+	if p.enforces(oldLeases) {
 		due += p.Outlast(p.Lease)
 	}
-	if p.keeps(leaseWait) {
+	if p.enforces(leaseWait) {
 		due = max(due, times[q-1])
 	}
 	return due

@@ -11,7 +11,7 @@ type renewer struct {
 	*env
 	store *storeClient
 	peers *peerTable
-	lease *leaseKeeper
+	lease *leaseHolder
 	voter *Voter
 
 	seq     uint64
@@ -30,7 +30,7 @@ type renewal struct {
 func (rn *renewer) restart() { rn.sent, rn.renewAt = [8]renewal{}, rn.now }
 
 // ask replaces renew until the node is a member. In each round, it reads the store and
-// knocks on the monitors.
+// pings on the monitors.
 func (rn *renewer) ask() {
 	if rn.now < rn.renewAt {
 		return
@@ -39,7 +39,7 @@ func (rn *renewer) ask() {
 	rn.store.wanted = true
 	if v := rn.store.stored; v != nil {
 		for i := range v.Members[:min(len(v.Members), maxMonitors)] {
-			rn.do(Send{&v.Members[i], Knock{}})
+			rn.do(Send{&v.Members[i], Ping{}})
 		}
 	}
 }
@@ -105,10 +105,10 @@ func (rn *renewer) grant(member string, r Renew) Grant {
 // granted handles a Grant. The grant is measured from when the request was sent.
 func (rn *renewer) granted(from string, g Grant) {
 	r := rn.sent[g.Seq%uint64(len(rn.sent))]
-	if r.seq != g.Seq || g.Seq == 0 || g.View != rn.view.Stamp && rn.p.keeps(sameView) {
+	if r.seq != g.Seq || g.Seq == 0 || g.View != rn.view.Stamp && rn.p.enforces(sameView) {
 		return
 	}
-	if !rn.p.keeps(fromSending) {
+	if !rn.p.enforces(fromSending) {
 		r.at = rn.now
 	}
 	if g.Granted {
@@ -137,7 +137,7 @@ func (rn *renewer) syncView(p *peer, view Stamp) {
 		p.behind = true
 		if rn.now-p.pushed >= rn.p.Renew/2 { // an earlier push may be in flight
 			p.pushed = rn.now
-			rn.pushTo(p.Member)
+			rn.sendViewTo(p.Member)
 		}
 	}
 }

@@ -20,7 +20,7 @@ func TestRenew_RetriesWhenVoterCatchesUp(t *testing.T) {
 			s.enter(all...)
 			s.applied = func(string) {
 				s.applied = nil
-				s.event(s.player(first), sealedview.Seen{View: s.view})
+				s.event(s.player(first), sealedview.StoreChanged{View: s.view})
 			}
 			s.reportExit(last)
 			took := s.until("all serve", func() bool { return s.onOneView(all[:members-1]...) })
@@ -37,7 +37,7 @@ func TestRenew_JoinerSeesItsViewFirst(t *testing.T) {
 	var admitted time.Duration
 	s.applied = func(string) {
 		s.applied, admitted = nil, s.now
-		s.event(s.player("b"), sealedview.Seen{View: s.view})
+		s.event(s.player("b"), sealedview.StoreChanged{View: s.view})
 	}
 	s.announce("b")
 	s.until("b serves", func() bool { return s.serves("b") })
@@ -53,7 +53,7 @@ func TestRenew_WriterLearnsOwnViewFromPeer(t *testing.T) {
 		s.enter(all...)
 		s.applied = func(author string) {
 			s.applied = nil
-			s.take(s.player(author), sealedview.Received{From: &s.player("b").self, Message: sealedview.Push{View: s.view}})
+			s.take(s.player(author), sealedview.Received{From: &s.player("b").self, Message: sealedview.ViewUpdate{View: s.view}})
 		}
 		s.announce("f")
 		took := s.until("all serve", func() bool { return s.onOneView(append(all, "f")...) })
@@ -67,10 +67,10 @@ func TestRenew_PushOvertakesReadAtTheSameTime(t *testing.T) {
 	s := newStage(t)
 	s.enter("a", "b", "c")
 	b := s.player("b")
-	assert.Contains(t, b.Step(s.now, sealedview.Seen{}), sealedview.ReadStore{})
+	assert.Contains(t, b.Step(s.now, sealedview.StoreChanged{}), sealedview.ReadStore{})
 	result := sealedview.Read{Sent: s.now, View: s.view, Version: s.version}
 	s.event(s.player("a"), sealedview.Leave{})
-	s.take(b, sealedview.Received{From: &s.player("a").self, Message: sealedview.Push{View: s.view}})
+	s.take(b, sealedview.Received{From: &s.player("a").self, Message: sealedview.ViewUpdate{View: s.view}})
 	assert.Greater(t, b.View().Epoch, result.View.Epoch)
 	s.event(b, result)
 	s.advance(1500 * time.Millisecond)
@@ -103,7 +103,7 @@ func TestRenew_UnconfirmedSoleVoterKeepsItsPace(t *testing.T) {
 	overridden := *s.view
 	overridden.Override, overridden.Nonce = "x-1", "x-1"
 	s.put(&overridden)
-	s.event(s.player("a"), sealedview.Slept{For: time.Second}) // discards the earlier confirmation
+	s.event(s.player("a"), sealedview.ClockStopped{For: time.Second}) // discards the earlier confirmation
 	s.reads = make(map[string]int)
 	s.advance(4 * s.params.Renew)
 	assert.False(t, s.serves("a"))

@@ -75,7 +75,7 @@ func TestRenounce_AfterASuspension(t *testing.T) {
 
 	s.cut([]string{"c"}, "d", "e")
 	s.heal([]string{"c"}, "a", "b")
-	s.event(s.player("c"), sealedview.Slept{})
+	s.event(s.player("c"), sealedview.ClockStopped{})
 	assert.False(t, s.serves("c"), "c serves on the confirmation of a member that has renounced it")
 
 	s.heal([]string{"c"}, "d", "e")

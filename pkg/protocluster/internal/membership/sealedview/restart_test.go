@@ -99,7 +99,7 @@ func TestRestart_RecoversMembersThatLostTheStore(t *testing.T) {
 	}
 }
 
-// Monitors that lose the store after reading a join request keep knocking on the joiner.
+// Monitors that lose the store after reading a join request keep pinging on the joiner.
 func TestRestart_MembersLoseTheStoreDuringTheJoin(t *testing.T) {
 	s := newStage(t)
 	s.owner = s.first("d", "a")

@@ -183,7 +183,7 @@ func (w *shadow) read(p *player, i uint8, e sealedview.Event) {
 	switch e := e.(type) {
 	case sealedview.Read:
 		shown = e.Err == nil && e.View != nil && p.View() != nil && e.View.Stamp == p.View().Stamp
-	case sealedview.Wrote:
+	case sealedview.WriteResult:
 		shown = e.Applied
 	}
 	if renew := (model.Step{Kind: model.Renew, Node: i, Peer: model.Store}); shown && !w.over && w.m.Enabled(&w.s, renew) {

@@ -46,7 +46,7 @@ func (a *alone) event(e sealedview.Event) {
 			a.asked = true
 			a.answer = func() sealedview.Event {
 				a.view = effect.View
-				return sealedview.Wrote{Sent: sent, Nonce: effect.View.Nonce, Applied: true, Version: 1}
+				return sealedview.WriteResult{Sent: sent, Nonce: effect.View.Nonce, Applied: true, Version: 1}
 			}
 		case sealedview.Violated:
 			a.Error(effect.Text)
@@ -72,7 +72,7 @@ func (a *alone) ask() {
 
 func TestSlept_InvalidatesLease(t *testing.T) {
 	a := newAlone(t)
-	a.event(sealedview.Slept{})
+	a.event(sealedview.ClockStopped{})
 	if a.Serves(a.now) {
 		t.Errorf("node serves on a lease from before the suspension")
 	}
@@ -93,7 +93,7 @@ func TestSlept_DiscardsPendingStoreRead(t *testing.T) {
 	a := newAlone(t)
 	a.ask()
 	old := a.answer()
-	a.event(sealedview.Slept{})
+	a.event(sealedview.ClockStopped{})
 	a.asked = false
 	a.event(old)
 	if _, ok := old.(sealedview.Read); !ok || a.Serves(a.now) {
@@ -112,7 +112,7 @@ func TestSlept_CorrectsWallClock(t *testing.T) {
 	s := newStage(t)
 	s.enter("a")
 	before := s.view.Epoch
-	s.event(s.player("a"), sealedview.Slept{For: time.Hour})
+	s.event(s.player("a"), sealedview.ClockStopped{For: time.Hour})
 	s.enter("b")
 	if s.view.Epoch < before+uint64(time.Hour.Milliseconds()) {
 		t.Errorf("after a 1h suspension, epoch %d follows %d", s.view.Epoch, before)

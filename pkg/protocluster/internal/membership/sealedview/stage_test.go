@@ -46,7 +46,7 @@ type stage struct {
 	altered func(sealedview.Message) sealedview.Message // if non-nil, rewrites each message
 
 	owner     func(*sealedview.View) string // places the single test identity
-	inquiries int                           // number of Inquire effects so far
+	inquiries int                           // number of CheckExit effects so far
 }
 
 // player is a node and its host.
@@ -270,7 +270,7 @@ func (s *stage) take(p *player, e sealedview.Event) {
 			s.take(p, s.read(p))
 		case sealedview.WriteStore:
 			s.take(p, s.write(p, effect))
-		case sealedview.Inquire:
+		case sealedview.CheckExit:
 			s.inquired(p, effect.Members)
 		case sealedview.Installed:
 			s.host(p, effect.View)
@@ -313,7 +313,7 @@ func (s *stage) inquired(p *player, members []*sealedview.Member) {
 		}
 	}
 	if len(ended) > 0 {
-		s.take(p, sealedview.Ended{Members: ended})
+		s.take(p, sealedview.Exited{Members: ended})
 	}
 }
 
@@ -334,7 +334,7 @@ func (s *stage) read(p *player) sealedview.Event {
 }
 
 func (s *stage) write(p *player, w sealedview.WriteStore) sealedview.Event {
-	result := sealedview.Wrote{Sent: s.now, Nonce: w.View.Nonce}
+	result := sealedview.WriteResult{Sent: s.now, Nonce: w.View.Nonce}
 	if s.failedWrites > 0 {
 		s.failedWrites--
 		result.Err = errCut
@@ -362,7 +362,7 @@ func (s *stage) write(p *player, w sealedview.WriteStore) sealedview.Event {
 		}
 	}
 	if s.cuts[cut] {
-		result = sealedview.Wrote{Sent: s.now, Nonce: w.View.Nonce, Err: errCut}
+		result = sealedview.WriteResult{Sent: s.now, Nonce: w.View.Nonce, Err: errCut}
 	}
 	return result
 }
@@ -400,7 +400,7 @@ func (s *stage) tell() {
 	s.Helper()
 	for _, p := range s.players {
 		if !s.cuts[[2]string{p.self.ID, "store"}] {
-			s.event(p, sealedview.Seen{View: s.view, Joiners: slices.Clone(s.joiners)})
+			s.event(p, sealedview.StoreChanged{View: s.view, Joiners: slices.Clone(s.joiners)})
 		}
 	}
 }

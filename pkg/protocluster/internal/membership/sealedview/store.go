@@ -92,11 +92,13 @@ func (s *storeClient) continues(e Read, doubted bool) bool {
 }
 
 // awaits reports whether e is the result of the write in flight.
-func (s *storeClient) awaits(e Wrote) bool { return s.pending != nil && e.Nonce == s.pending.Nonce }
+func (s *storeClient) awaits(e WriteResult) bool {
+	return s.pending != nil && e.Nonce == s.pending.Nonce
+}
 
 // finishWrite records the result of a write. It returns the written view, or nil if
 // the write failed or its result is out of date.
-func (s *storeClient) finishWrite(e Wrote) *View {
+func (s *storeClient) finishWrite(e WriteResult) *View {
 	if !s.awaits(e) {
 		return nil
 	}
@@ -125,8 +127,8 @@ func (s *storeClient) finishWrite(e Wrote) *View {
 	return v
 }
 
-// slept ends the current run of reads and invalidates the operation in flight.
-func (s *storeClient) slept() { s.contact, s.dated = never, s.busy() }
+// clockStopped ends the current run of reads and invalidates the operation in flight.
+func (s *storeClient) clockStopped() { s.contact, s.dated = never, s.busy() }
 
 // outdated reports whether a store response must be discarded because a suspension made
 // its age unknown. If so, it schedules a new read.
@@ -163,7 +165,7 @@ func (s *storeClient) repairsRollback(now time.Duration, v Stamp) bool {
 // settled reports whether the node has observed the store continuously for long enough to
 // rely on it.
 func (s *storeClient) settled(now time.Duration) bool {
-	return now-s.contact < s.p.Term() && s.contact-s.since >= s.p.Outlast(s.p.Settle) || !s.p.keeps(settling)
+	return now-s.contact < s.p.Term() && s.contact-s.since >= s.p.Outlast(s.p.Settle) || !s.p.enforces(settling)
 }
 
 // write starts a compare-and-swap of the record, unless another operation is in flight.

@@ -10,7 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/testrig/protocol/model"
 )
 
-// twin mirrors a model state using the production rules: a Voter, a Lease and a Gate
+// twin mirrors a model state using the production rules: a Voter, a Lease and a HandoffTracker
 // for each node. It takes the same steps as the model, and the two are compared after
 // each step.
 //
@@ -18,7 +18,7 @@ import (
 // view, whereas the model requires a closed view only for view changes. A removal
 // requires the view to have been sealed for one lease, whereas the model inspects the
 // grants of older views. A member's own vote does not count toward its removal. Finally,
-// a gate knows only what its node has seen, whereas the model knows every view and
+// a tracker knows only what its node has seen, whereas the model knows every view and
 // barrier.
 type twin struct {
 	m     *model.Model
@@ -37,10 +37,10 @@ type twin struct {
 }
 
 type twinNode struct {
-	voter sealedview.Voter
-	lease *sealedview.Lease
-	gate  *sealedview.Gate
-	at    int // the installed epoch
+	voter    sealedview.Voter
+	lease    *sealedview.Lease
+	handoffs *sealedview.HandoffTracker
+	at       int // the installed epoch
 }
 
 const (
@@ -76,7 +76,7 @@ func newTwin(t testing.TB, config model.Config, adjust ...func(*sealedview.Param
 	}}
 	w.shown, w.sealed = []time.Duration{0, w.now}, []time.Duration{0, w.now - time.Hour}
 	for i := range w.nodes {
-		w.nodes[i].gate = sealedview.NewGate(nodeName(i), &w.params)
+		w.nodes[i].handoffs = sealedview.NewHandoffTracker(nodeName(i), &w.params)
 		if w.s.Newest().Members().Has(i) {
 			w.install(i, 1)
 		}
@@ -122,7 +122,7 @@ func (w *twin) install(i, epoch int) {
 	n, v := &w.nodes[i], w.views[epoch]
 	n.at, n.lease = epoch, sealedview.NewLease(v)
 	n.voter.Install(&w.params, v.Stamp)
-	n.gate.Install(v)
+	n.handoffs.Install(v)
 }
 
 // serves reports whether node i has a lease under the production rules.
@@ -131,7 +131,7 @@ func (w *twin) serves(i int) bool {
 	return n.at > 0 && w.views[n.at].Has(nodeName(i)) && w.now < n.lease.Until(&w.params)
 }
 
-func (w *twin) mayActivate(i int) bool { return w.serves(i) && w.nodes[i].gate.Open(w.owner) }
+func (w *twin) mayActivate(i int) bool { return w.serves(i) && w.nodes[i].handoffs.Open(w.owner) }
 
 // mayRemove reports whether a member that asked every voter now could remove r. It allows
 // a microsecond of slack, because waits are rounded up.
@@ -196,7 +196,7 @@ func (w *twin) refresh() {
 		}
 		for k := range w.nodes {
 			if at := w.nodes[k].at; k != i && at > 0 && w.views[at].Has(nodeName(k)) && w.s.Barrier(k, at) {
-				n.gate.Barrier(nodeName(k), w.views[at].Stamp, true)
+				n.handoffs.Barrier(nodeName(k), w.views[at].Stamp, true)
 			}
 		}
 	}

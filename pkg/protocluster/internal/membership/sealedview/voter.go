@@ -13,57 +13,57 @@ type Voter struct {
 
 // Install moves the voter to a newer view. Exclusions are cleared, but outstanding grants
 // remain.
-func (g *Voter) Install(p *Params, view Stamp) {
-	if view.Epoch <= g.view.Epoch {
+func (v *Voter) Install(p *Params, view Stamp) {
+	if view.Epoch <= v.view.Epoch {
 		return
 	}
-	g.view, g.excluded = view, nil
-	if !p.keeps(keptPromises) {
-		g.until = nil
+	v.view, v.excluded = view, nil
+	if !p.enforces(keptPromises) {
+		v.until = nil
 	}
 }
 
 // Grant grants member a lease and reports whether it did. It fails if view is not the
 // installed view or member is excluded.
-func (g *Voter) Grant(p *Params, now time.Duration, view Stamp, member string) bool {
+func (v *Voter) Grant(p *Params, now time.Duration, view Stamp, member string) bool {
 	switch {
-	case g.view.Epoch == 0,
-		view != g.view && p.keeps(sameView),
-		g.excluded[member] && p.keeps(exclusion):
+	case v.view.Epoch == 0,
+		view != v.view && p.enforces(sameView),
+		v.excluded[member] && p.enforces(exclusion):
 		return false
 	}
-	if g.until == nil {
-		g.until = make(map[string]time.Duration)
+	if v.until == nil {
+		v.until = make(map[string]time.Duration)
 	}
-	g.until[member] = max(g.until[member], now+p.Lease)
+	v.until[member] = max(v.until[member], now+p.Lease)
 	return true
 }
 
 // Exclude stops grants to member, if view is the installed view. Only a new view can undo
 // an exclusion, because the requester may rely on it at any later time.
-func (g *Voter) Exclude(view Stamp, member string) {
-	if view != g.view {
+func (v *Voter) Exclude(view Stamp, member string) {
+	if view != v.view {
 		return
 	}
-	if g.excluded == nil {
-		g.excluded = make(map[string]bool)
+	if v.excluded == nil {
+		v.excluded = make(map[string]bool)
 	}
-	g.excluded[member] = true
+	v.excluded[member] = true
 }
 
 // Excludes reports whether member is excluded in the installed view.
-func (g *Voter) Excludes(member string) bool { return g.excluded[member] }
+func (v *Voter) Excludes(member string) bool { return v.excluded[member] }
 
 // Remaining returns the time until the grants to member expire.
-func (g *Voter) Remaining(now time.Duration, member string) time.Duration {
-	return max(0, g.until[member]-now)
+func (v *Voter) Remaining(now time.Duration, member string) time.Duration {
+	return max(0, v.until[member]-now)
 }
 
 // Forget drops expired grants.
-func (g *Voter) Forget(now time.Duration) {
-	for member, until := range g.until {
+func (v *Voter) Forget(now time.Duration) {
+	for member, until := range v.until {
 		if until <= now {
-			delete(g.until, member)
+			delete(v.until, member)
 		}
 	}
 }

@@ -79,20 +79,20 @@ type Connections struct{ PerMember, Limit int }
 // Store is a node's connection to the view store.
 type Store struct {
 	config      Config
-	joinRequest *keepalive.Slot
+	joinRequest *keepalive.Registration
 	advisor     *advisor
 }
 
 var (
-	_ cluster.Store      = (*Store)(nil)
-	_ membership.Witness = (*Store)(nil)
+	_ cluster.Store           = (*Store)(nil)
+	_ membership.ExitEvidence = (*Store)(nil)
 )
 
 // New returns a store for node. Closing it closes config.Tables.
 func New(node cluster.Node, config Config) *Store {
 	log := node.Logger().With("cluster", node.ClusterName())
 	s := &Store{config: config, advisor: &advisor{node: node, log: log}}
-	s.joinRequest = keepalive.NewSlot(keepalive.NewOutage(log, config.Name, "join request"), s.wrapError)
+	s.joinRequest = keepalive.NewRegistration(keepalive.NewOutage(log, config.Name, "join request"), s.wrapError)
 	return s
 }
 
@@ -193,10 +193,10 @@ func (s *Store) Close(ctx context.Context) error {
 	return errors.Join(s.Withdraw(ctx), s.wrapError("close the connection", s.config.Tables.Close(ctx)))
 }
 
-// Processes implements [membership.Witness].
+// Processes implements [membership.ExitEvidence].
 func (s *Store) Processes() membership.Processes { return s.config.Processes }
 
-// LastEpoch implements [membership.Witness].
+// LastEpoch implements [membership.ExitEvidence].
 func (s *Store) LastEpoch(ctx context.Context) (uint64, error) {
 	epoch, err := s.config.Tables.LastEpoch(ctx)
 	return uint64(max(epoch, 0)), s.wrapError("read the fencing tokens", err)

@@ -150,8 +150,8 @@ func (c *cluster) step(p *process, e sealedview.Event) {
 		case sealedview.WriteStore:
 			c.trace.add(note{what: noteWrite, proc: p.id, view: effect.View})
 			c.store.submit(&operation{proc: p, sent: local, write: effect.View, version: effect.Version})
-		case sealedview.Inquire:
-			c.inquired(p, effect.Members)
+		case sealedview.CheckExit:
+			c.checkExits(p, effect.Members)
 		case sealedview.Installed:
 			installed = effect.View
 			c.trace.add(note{what: noteInstall, proc: p.id, view: effect.View})
@@ -202,7 +202,7 @@ func (c *cluster) wake(p *process) {
 	p.clock.offset -= slept
 	p.asleep, p.until = 0, never // a surviving lease counts as regained, so it is rechecked
 	if c.plan.lie != HiddenSleep {
-		c.step(p, sealedview.Slept{For: slept})
+		c.step(p, sealedview.ClockStopped{For: slept})
 	}
 }
 

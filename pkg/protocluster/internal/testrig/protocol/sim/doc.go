@@ -33,6 +33,6 @@
 // Read plan.go and world.go for an overview. The parts follow, and each depends only on
 // earlier ones: scheduler.go, process.go, trace.go, checker.go, network.go, store.go and
 // placement.go. cluster.go runs the nodes on those parts, with the hosts' duties in
-// host.go, pull.go and ended.go. The faults are in nemesis.go, targeted.go, ambush.go and
+// host.go, pull.go and exits.go. The faults are in nemesis.go, targeted.go, triggered.go and
 // backup.go, and liveness.go checks the recovery from them.
 package sim

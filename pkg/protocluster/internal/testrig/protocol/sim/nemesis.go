@@ -82,7 +82,7 @@ func (n *nemesis) injectFault() {
 func (n *nemesis) heal() {
 	n.trace.fault("all faults end")
 	n.store.stalled, n.store.fails, n.store.late, n.store.refused = 0, 0, 0, 0
-	n.store.ambush = nil
+	n.store.triggered = nil
 	for m, p := range n.procs.running {
 		if p == nil && m < n.plan.machines && (n.rng.IntN(2) == 0 || n.procs.alive() == 0) {
 			n.push(event{at: n.now, kind: start, from: int32(m)})

@@ -27,7 +27,7 @@ const toStore = maxMachines
 // send sends a protocol message, subject to the active faults. A node never sends to
 // itself.
 func (n *network) send(p, q *process, m sealedview.Message) {
-	if _, push := m.(sealedview.Push); push && n.unseen[q.machine] > 0 || n.muted[q.machine][messageType(m)] > 0 {
+	if _, push := m.(sealedview.ViewUpdate); push && n.unseen[q.machine] > 0 || n.muted[q.machine][messageType(m)] > 0 {
 		return
 	}
 	n.carry(p, q, m)

@@ -24,13 +24,13 @@ type store struct {
 	writes  uint64
 	joiners []sealedview.Member
 
-	changed   time.Duration // time of the last write or rollback
-	stalled   time.Duration // the store does not respond until this time
-	refused   uint32        // bit set of the machines without write access
-	fails     float64       // probability that a write fails; half of those are still applied
-	late      float64       // probability that a write fails and is attempted again later
-	unwatched bool          // suppress watch notifications
-	ambush    ambush        // the pending ambush, or nil
+	changed   time.Duration  // time of the last write or rollback
+	stalled   time.Duration  // the store does not respond until this time
+	refused   uint32         // bit set of the machines without write access
+	fails     float64        // probability that a write fails; half of those are still applied
+	late      float64        // probability that a write fails and is attempted again later
+	unwatched bool           // suppress watch notifications
+	triggered triggeredFault // the pending triggered fault, or nil
 }
 
 // record is the contents of the store.
@@ -67,7 +67,7 @@ func (o *operation) answerError() {
 	o.lost = true
 	o.event = sealedview.Read{Sent: o.sent, Err: errStore}
 	if o.write != nil {
-		o.event = sealedview.Wrote{Sent: o.sent, Nonce: o.write.Nonce, Err: errStore}
+		o.event = sealedview.WriteResult{Sent: o.sent, Nonce: o.write.Nonce, Err: errStore}
 	}
 }
 
@@ -156,13 +156,13 @@ func (s *store) write(o *operation) {
 	} else {
 		s.trace.add(note{what: noteApply, proc: o.proc.id, view: o.write, flag: applied})
 	}
-	o.event = sealedview.Wrote{Sent: o.sent, Nonce: o.write.Nonce, Applied: applied, Version: s.version, Err: err}
+	o.event = sealedview.WriteResult{Sent: o.sent, Nonce: o.write.Nonce, Applied: applied, Version: s.version, Err: err}
 	if o.lost {
 		o.event = nil
 	}
-	if spring := s.ambush; applied && spring != nil && o.write.Seal == o.write.Nonce {
-		s.ambush = nil
-		spring(o.proc, o.write)
+	if fault := s.triggered; applied && fault != nil && o.write.Seal == o.write.Nonce {
+		s.triggered = nil
+		fault(o.proc, o.write)
 	}
 }
 
@@ -176,8 +176,8 @@ func (s *store) notify() {
 }
 
 // notification returns what p's watch reports now. ok is false if the notification is lost.
-func (s *store) notification(p *process) (seen sealedview.Seen, ok bool) {
-	return sealedview.Seen{View: s.view, Joiners: slices.Clone(s.joiners)}, s.net.cuts[p.machine][toStore] == 0 && s.stalled <= s.now
+func (s *store) notification(p *process) (seen sealedview.StoreChanged, ok bool) {
+	return sealedview.StoreChanged{View: s.view, Joiners: slices.Clone(s.joiners)}, s.net.cuts[p.machine][toStore] == 0 && s.stalled <= s.now
 }
 
 // announce publishes p's join request every second until p is a member.

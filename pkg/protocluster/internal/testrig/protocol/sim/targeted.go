@@ -34,7 +34,7 @@ const messageTypes = 7
 //nolint:gochecknoglobals // a constant table
 var exemplars = [messageTypes]sealedview.Message{
 	sealedview.Renew{}, sealedview.Grant{}, sealedview.Exclude{}, sealedview.Excluded{},
-	sealedview.Push{}, sealedview.Barrier{}, sealedview.Heard{},
+	sealedview.ViewUpdate{}, sealedview.Barrier{}, sealedview.BarrierAck{},
 }
 
 // messageType returns the index of m's type in exemplars, or messageTypes if it is not

@@ -87,7 +87,7 @@ func (t *trace) tail(most int) []string {
 // routine reports whether n is a routine message.
 func (n *note) routine() bool {
 	switch n.message.(type) {
-	case sealedview.Renew, sealedview.Grant, sealedview.Heard, sealedview.Knock, sealedview.Answer:
+	case sealedview.Renew, sealedview.Grant, sealedview.BarrierAck, sealedview.Ping, sealedview.Pong:
 		return true
 	}
 	return false
@@ -182,11 +182,11 @@ func describe(m sealedview.Message) string {
 		return fmt.Sprintf("exclude %s in %s", m.Target, stampText(m.View))
 	case sealedview.Excluded:
 		return fmt.Sprintf("excluded %s in %s: %t, grant expires in %v", m.Target, stampText(m.View), m.Excluded, m.Remaining)
-	case sealedview.Push:
+	case sealedview.ViewUpdate:
 		return "push " + viewText(m.View)
 	case sealedview.Barrier:
 		return fmt.Sprintf("barrier %s all=%t of=%x", stampText(m.View), m.All, m.Of)
-	case sealedview.Heard:
+	case sealedview.BarrierAck:
 		return fmt.Sprintf("heard barrier %s all=%t", stampText(m.View), m.All)
 	}
 	return fmt.Sprintf("%T", m)

@@ -8,8 +8,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
 )
 
-// Witness is an optional interface for a Store that has evidence about earlier members.
-type Witness interface {
+// ExitEvidence is an optional interface for a Store that has evidence about earlier members.
+type ExitEvidence interface {
 	// Processes returns a means of proving that members of this store have exited, whatever
 	// their addresses, or nil if there is none. Its names contain no spaces.
 	Processes() Processes
@@ -18,11 +18,11 @@ type Witness interface {
 	LastEpoch(ctx context.Context) (uint64, error)
 }
 
-// lastEpochTimeout bounds Witness.LastEpoch, which may scan a large table.
+// lastEpochTimeout bounds ExitEvidence.LastEpoch, which may scan a large table.
 const lastEpochTimeout = 5 * time.Second
 
-// Consult returns c with the evidence of w, which may be nil. It blocks for up to five seconds.
-func (c Config) Consult(ctx context.Context, w Witness) Config {
+// WithEvidence returns c with the evidence of w, which may be nil. It blocks for up to five seconds.
+func (c Config) WithEvidence(ctx context.Context, w ExitEvidence) Config {
 	if w == nil {
 		return c
 	}
@@ -32,21 +32,21 @@ func (c Config) Consult(ctx context.Context, w Witness) Config {
 	if c.lastEpoch, err = w.LastEpoch(bounded); err != nil && ctx.Err() == nil && c.Logger != nil {
 		c.Logger.Warn("membership: cannot read the stored fencing tokens; a new cluster will take its epoch from the clock", "error", err)
 	}
-	c.witnessed = w.Processes()
+	c.storeProcesses = w.Processes()
 	return c
 }
 
 // process returns this node's value of Member.Process: the name from Processes, followed by a
-// space and the name from the Witness if there is one.
+// space and the name from the ExitEvidence if there is one.
 func (c *Config) process() string {
-	if c.witnessed == nil {
+	if c.storeProcesses == nil {
 		return c.Processes.Process()
 	}
-	return c.Processes.Process() + " " + c.witnessed.Process()
+	return c.Processes.Process() + " " + c.storeProcesses.Process()
 }
 
-// ended reports whether another member's process has provably exited.
-func (c *Config) ended(other *sealedview.Member) bool {
+// hasExited reports whether another member's process has provably exited.
+func (c *Config) hasExited(other *sealedview.Member) bool {
 	local, witnessed, _ := strings.Cut(other.Process, " ")
-	return c.witnessed != nil && c.witnessed.Ended(witnessed) || sameHost(other.Address, c.Self.Address) && c.Processes.Ended(local)
+	return c.storeProcesses != nil && c.storeProcesses.Ended(witnessed) || sameHost(other.Address, c.Self.Address) && c.Processes.Ended(local)
 }

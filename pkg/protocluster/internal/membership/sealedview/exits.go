@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// ended tracks the members whose processes have provably exited. Such a member can never
+// exits tracks the members whose processes have provably exited. Such a member can never
 // serve or grant again, so there is no need to wait for it.
-type ended struct {
-	ids   map[string]bool
-	news  time.Duration // when an ID was last added
-	asked time.Duration // when the host was last asked
+type exits struct {
+	ids       map[string]bool
+	lastAdded time.Duration // when an ID was last added
+	lastAsked time.Duration // when the host was last asked
 }
 
 // recordExited records exited members, ignoring IDs that are irrelevant to the installed and
@@ -18,8 +18,8 @@ type ended struct {
 func (t *peerTable) recordExited(ids []string, stored *View) {
 	matters := func(v *View, id string) bool { return v != nil && v.concerns(id) }
 	for _, id := range ids {
-		if id != t.self && !t.ended.ids[id] && (matters(t.view, id) || matters(stored, id)) {
-			t.ended.ids[id], t.ended.news = true, t.now
+		if id != t.self && !t.exits.ids[id] && (matters(t.view, id) || matters(stored, id)) {
+			t.exits.ids[id], t.exits.lastAdded = true, t.now
 		}
 	}
 }
@@ -27,16 +27,16 @@ func (t *peerTable) recordExited(ids []string, stored *View) {
 // concerns reports whether id is a member of v or counts toward sealing it.
 func (v *View) concerns(id string) bool { return v.Has(id) || slices.Contains(v.Previous, id) }
 
-// inquire asks the host whether members have exited. A joining node asks about every
+// checkExits asks the host whether members have exited. A joining node asks about every
 // member of the stored view, and a member asks about silent peers. Non-monitors do not
 // exchange messages with each other, so they ask only when a monitor is silent.
-func (t *peerTable) inquire(stored *View) {
-	if t.now-t.ended.asked < t.p.Renew {
+func (t *peerTable) checkExits(stored *View) {
+	if t.now-t.exits.lastAsked < t.p.Renew {
 		return
 	}
 	var missing []*Member
 	ask := func(m *Member) {
-		if m.Process != "" && !t.ended.ids[m.ID] {
+		if m.Process != "" && !t.exits.ids[m.ID] {
 			missing = append(missing, m)
 		}
 	}
@@ -58,19 +58,19 @@ func (t *peerTable) inquire(stored *View) {
 		}
 	}
 	if len(missing) > 0 {
-		t.ended.asked = t.now
-		t.do(Inquire{missing})
+		t.exits.lastAsked = t.now
+		t.do(CheckExit{missing})
 	}
 }
 
-// dead returns the members of the installed view that have exited.
-func (t *peerTable) dead() []string {
-	if len(t.ended.ids) == 0 {
+// exited returns the members of the installed view that have exited.
+func (t *peerTable) exited() []string {
+	if len(t.exits.ids) == 0 {
 		return nil // the common case
 	}
 	var gone []string
 	for _, p := range t.others {
-		if t.ended.ids[p.ID] {
+		if t.exits.ids[p.ID] {
 			gone = append(gone, p.ID)
 		}
 	}

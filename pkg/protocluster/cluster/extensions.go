@@ -10,8 +10,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
-// attachments are the parts of a node that belong to the packages above this one. They are safe for concurrent use.
-type attachments struct {
+// extensions are the parts of a node that belong to the packages above this one. They are safe for concurrent use.
+type extensions struct {
 	values context.Context //nolint:containedctx // only its values are used
 
 	mu      sync.Mutex
@@ -19,8 +19,8 @@ type attachments struct {
 	stopped bool
 }
 
-// get returns the attachment with the given key, which it creates on first use.
-func (a *attachments) get(key any, create func(context.Context) grains.Attachment) (grains.Attachment, error) {
+// get returns the extension with the given key, which it creates on first use.
+func (a *extensions) get(key any, create func(context.Context) grains.Attachment) (grains.Attachment, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.stopped {
@@ -35,7 +35,7 @@ func (a *attachments) get(key any, create func(context.Context) grains.Attachmen
 	return a.byKey[key], nil
 }
 
-func (a *attachments) finish(ctx context.Context) {
+func (a *extensions) finish(ctx context.Context) {
 	a.mu.Lock()
 	all := slices.Collect(maps.Values(a.byKey))
 	a.mu.Unlock()
@@ -45,7 +45,7 @@ func (a *attachments) finish(ctx context.Context) {
 	}
 }
 
-func (a *attachments) stop(ctx context.Context) (err error) {
+func (a *extensions) stop(ctx context.Context) (err error) {
 	a.mu.Lock()
 	a.stopped = true // so byKey no longer changes
 	a.mu.Unlock()

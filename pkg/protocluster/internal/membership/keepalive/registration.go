@@ -2,7 +2,7 @@ package keepalive
 
 import "context"
 
-// An Entry is an item in a store that expires unless it is renewed. A [Slot] never calls
+// An Entry is an item in a store that expires unless it is renewed. A [Registration] never calls
 // two of its methods concurrently.
 type Entry interface {
 	Create(ctx context.Context) error
@@ -12,8 +12,8 @@ type Entry interface {
 	Delete(ctx context.Context) error
 }
 
-// A Slot holds at most one [Entry] and renews it. It is safe for concurrent use.
-type Slot struct {
+// A Registration holds at most one [Entry] and renews it. It is safe for concurrent use.
+type Registration struct {
 	outage *Outage
 	wrap   func(operation string, err error) error
 
@@ -22,21 +22,21 @@ type Slot struct {
 	renewer *Renewer // guarded by mu
 }
 
-// NewSlot returns an empty Slot that reports renewals to outage. It calls wrap to add the
+// NewRegistration returns an empty Registration that reports renewals to outage. It calls wrap to add the
 // store's address to its own errors.
-func NewSlot(outage *Outage, wrap func(operation string, err error) error) *Slot {
-	return &Slot{outage: outage, wrap: wrap, mu: NewMutex()}
+func NewRegistration(outage *Outage, wrap func(operation string, err error) error) *Registration {
+	return &Registration{outage: outage, wrap: wrap, mu: NewMutex()}
 }
 
 // Set deletes the current entry, if any, and creates e. If Set succeeds, a goroutine renews
 // e until the next call to Set or Clear.
-func (s *Slot) Set(ctx context.Context, e Entry) error { return s.replace(ctx, e) }
+func (s *Registration) Set(ctx context.Context, e Entry) error { return s.replace(ctx, e) }
 
 // Clear deletes the current entry, if any. If that fails, the entry is no longer renewed,
 // and the next call to Set or Clear retries the deletion.
-func (s *Slot) Clear(ctx context.Context) error { return s.replace(ctx, nil) }
+func (s *Registration) Clear(ctx context.Context) error { return s.replace(ctx, nil) }
 
-func (s *Slot) replace(ctx context.Context, e Entry) error {
+func (s *Registration) replace(ctx context.Context, e Entry) error {
 	if err := s.mu.Lock(ctx); err != nil {
 		return s.wrap("wait for another call", err)
 	}

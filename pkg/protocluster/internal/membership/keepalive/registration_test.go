@@ -42,7 +42,7 @@ func TestSlot_RenewsOnlyTheCurrentEntryAndRetriesDeletion(t *testing.T) {
 			assert.Equal(t, want, got)
 		}
 		outage, _ := told()
-		slot := keepalive.NewSlot(outage, nil)
+		slot := keepalive.NewRegistration(outage, nil)
 		require.NoError(t, slot.Set(t.Context(), &entry{name: "a", calls: calls}))
 		expect("create a", "renew a")
 

@@ -25,11 +25,11 @@ const (
 	resetTimeout     = reconcileTimeout / 2
 )
 
-// Absences tracks which members were missing from this node's view, and whether this node
+// PartitionHealer tracks which members were missing from this node's view, and whether this node
 // was missing from theirs.
-type Absences struct {
+type PartitionHealer struct {
 	*Config
-	tracker *tracker
+	tracker *absenceTracker
 	sealed  func() bool // reports whether this member uses sealed views
 	reset   func() []*activation.Activation
 
@@ -38,12 +38,12 @@ type Absences struct {
 }
 
 // Hear records that a message arrived from another member or a client.
-func (s *Absences) Hear() { s.tracker.Hear() }
+func (s *PartitionHealer) Hear() { s.tracker.Hear() }
 
 // Readmit adjusts the members of a provider's report. Returning members are marked as
 // joining until they have been reconciled, and members that have been missing only
 // briefly are added back.
-func (s *Absences) Readmit(members []roster.Member) []roster.Member {
+func (s *PartitionHealer) Readmit(members []roster.Member) []roster.Member {
 	view, report := s.Roster.View(), make(map[string]bool, len(members))
 	for _, m := range members {
 		if before, in := view.At(m.Address); in && before.ID != m.ID {
@@ -88,7 +88,7 @@ func (s *Absences) Readmit(members []roster.Member) []roster.Member {
 
 // reconcile notifies returning members that they were absent and acts on their replies. A
 // member that does not reply is notified again later.
-func (s *Absences) reconcile(ctx context.Context, back []string) {
+func (s *PartitionHealer) reconcile(ctx context.Context, back []string) {
 	within, cancel := context.WithTimeout(ctx, reconcileTimeout)
 	defer cancel()
 	s.Roster.Await(within, func(v *roster.View) bool { // only members of the view can be dialed
@@ -111,7 +111,7 @@ func (s *Absences) reconcile(ctx context.Context, back []string) {
 		}
 	}
 	for id, lost := range settled {
-		s.tracker.Settle(id, lost)
+		s.tracker.Resolve(id, lost)
 	}
 	if len(settled) < len(back) {
 		background.Sleep(ctx, reconcileTimeout/10)
@@ -119,7 +119,7 @@ func (s *Absences) reconcile(ctx context.Context, back []string) {
 }
 
 // Missed handles a notice that this member was missing from the sender's view.
-func (s *Absences) Missed(ctx context.Context, m *clusterpb.Missed) *clusterpb.MissedReply {
+func (s *PartitionHealer) Missed(ctx context.Context, m *clusterpb.Missed) *clusterpb.MissedReply {
 	if s.sealed() {
 		return &clusterpb.MissedReply{} // with sealed views, only the view decides that a member was absent
 	}
@@ -134,7 +134,7 @@ func (s *Absences) Missed(ctx context.Context, m *clusterpb.Missed) *clusterpb.M
 
 // resetIfDue drops this member's activations if due returns true, then waits briefly for
 // their handlers to return.
-func (s *Absences) resetIfDue(ctx context.Context, due func() bool) {
+func (s *PartitionHealer) resetIfDue(ctx context.Context, due func() bool) {
 	var list []*activation.Activation
 	s.renewal.Lock()
 	if !s.Roster.Client && due() {

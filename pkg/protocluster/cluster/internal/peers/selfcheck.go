@@ -39,19 +39,19 @@ const (
 	dialProbes = 3
 )
 
-// Reach makes this member step aside while the others cannot dial it, it alone cannot reach a state store, or
+// SelfCheck makes this member step aside while the others cannot dial it, it alone cannot reach a state store, or
 // its clock is wrong and others can take over.
-type Reach struct {
+type SelfCheck struct {
 	Config
-	Sealed Sealed
-	Access *Access
+	Membership  LeasedMembership
+	StoreHealth *StoreHealth
 
 	RemovalDelay time.Duration // see cluster.WithRemovalDelay
 }
 
-// Sealed is the part of the membership protocol that lets a member step aside. Its methods
+// LeasedMembership is the part of the membership protocol that lets a member step aside. Its methods
 // do nothing unless Active returns true.
-type Sealed interface {
+type LeasedMembership interface {
 	Active() bool
 	Voters() []string
 	ReadsStore(ctx context.Context) bool
@@ -65,13 +65,13 @@ type Sealed interface {
 // Watch makes this member step aside while the others cannot dial it, so that its
 // identities move to reachable members. Such a member may still work over outgoing and
 // established connections, but a node that needs a new connection, such as a new client,
-// could not reach its actors. Watch does the same while [Access.Lost] returns an error.
-func (r *Reach) Watch(ctx context.Context) {
+// could not reach its actors. Watch does the same while [StoreHealth.Lost] returns an error.
+func (r *SelfCheck) Watch(ctx context.Context) {
 	r.Tasks.Go("redirect", r.redirect)
 	if r.Roster.Client {
 		return
 	}
-	r.Tasks.Go("access", r.Access.watch)
+	r.Tasks.Go("access", r.StoreHealth.watch)
 	rest, back := minStepAside, time.Now()
 	for cause := r.verdict(ctx, true); cause != nil; cause = r.verdict(ctx, true) {
 		if time.Since(back) > maxStepAside {
@@ -83,53 +83,53 @@ func (r *Reach) Watch(ctx context.Context) {
 		case errors.Is(cause, grains.ErrWrongClock):
 			leaving = "cluster: this member's clock is wrong; moving its actors elsewhere until it is corrected"
 			returning = "cluster: this member has resumed hosting actors"
-			r.Sealed.StayOut(true)
+			r.Membership.StayOut(true)
 		case errors.Is(cause, errNoAccess):
 			leaving = "cluster: this member cannot reach its state store; moving its actors to members that can"
 			returning = "cluster: this member has resumed hosting actors"
-			r.Sealed.StayOut(true)
+			r.Membership.StayOut(true)
 			r.Tasks.Go("forfeit", r.forfeit)
 		}
 		r.System.Logger().Warn(leaving, "address", r.Roster.Self().Address, "cause", cause)
 		r.Roster.Become(roster.Joining)
-		r.Sealed.StepAside(ctx)
+		r.Membership.StepAside(ctx)
 		r.waitAside(ctx, cause, rest)
 		if ctx.Err() != nil {
 			return
 		}
-		r.Sealed.StayOut(false)
+		r.Membership.StayOut(false)
 		_ = r.verdict(ctx, false) // always nil when waiting for recovery
-		if r.Prove(ctx) != nil {
+		if r.CheckDialBack(ctx) != nil {
 			return // ctx is done
 		}
-		r.Sealed.StepBack()
+		r.Membership.StepBack()
 		r.Roster.Become(roster.Up)
 		back, rest = time.Now(), min(2*rest, maxStepAside)
 		r.System.Logger().Info(returning, "address", r.Roster.Self().Address)
 	}
 }
 
-// waitAside waits for rest, and then until [Access.Lost] returns nil or ctx is done. A member whose clock is wrong follows the views
+// waitAside waits for rest, and then until [StoreHealth.Lost] returns nil or ctx is done. A member whose clock is wrong follows the views
 // meanwhile, so that its callers still find the hosts, and its votes the winners.
-func (r *Reach) waitAside(ctx context.Context, cause error, rest time.Duration) {
+func (r *SelfCheck) waitAside(ctx context.Context, cause error, rest time.Duration) {
 	var following sync.WaitGroup
 	defer following.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if errors.Is(cause, grains.ErrWrongClock) {
-		following.Go(func() { r.Sealed.FollowViews(ctx) })
+		following.Go(func() { r.Membership.FollowViews(ctx) })
 	}
 
 	background.Sleep(ctx, rest)
-	r.Access.awaitReturn(ctx)
+	r.StoreHealth.awaitReturn(ctx)
 }
 
 // forfeit gets this member removed from the view if it cannot leave, as when the database that it has lost also holds the view. It
 // tries only once, because the strict kinds that need no store stop too while the member has no lease.
-func (r *Reach) forfeit(ctx context.Context) {
-	if background.Sleep(ctx, leaveTime) && r.Access.Lost() != nil {
+func (r *SelfCheck) forfeit(ctx context.Context) {
+	if background.Sleep(ctx, leaveTime) && r.StoreHealth.Lost() != nil {
 		attempt, cancel := context.WithTimeout(ctx, removalTime+r.RemovalDelay)
-		r.Sealed.Forfeit(attempt)
+		r.Membership.Forfeit(attempt)
 		cancel()
 	}
 }
@@ -137,7 +137,7 @@ func (r *Reach) forfeit(ctx context.Context) {
 // redirect reroutes messages that are waiting for a connection to a member that has
 // stepped aside. In a sealed view, such a member is indistinguishable from a departing
 // one, which can still be dialed, so redirect allows time for the dial first.
-func (r *Reach) redirect(ctx context.Context) {
+func (r *SelfCheck) redirect(ctx context.Context) {
 	before := new(roster.View)
 	for view := range r.Roster.Watch(ctx) {
 		for _, m := range view.Members {
@@ -158,7 +158,7 @@ func (r *Reach) redirect(ctx context.Context) {
 
 // redirectLater reroutes the messages that are waiting for a connection to member id after
 // delay, if the member then has the given status.
-func (r *Reach) redirectLater(id string, status roster.Status, delay time.Duration, reason error) {
+func (r *SelfCheck) redirectLater(id string, status roster.Status, delay time.Duration, reason error) {
 	r.Tasks.Go("redirect", func(ctx context.Context) {
 		if !background.Sleep(ctx, delay) {
 			return
@@ -171,15 +171,15 @@ func (r *Reach) redirectLater(id string, status roster.Status, delay time.Durati
 
 // verdict waits until this member has a reason to step aside, and returns it. If against
 // is false, it waits until there is none. It returns nil when ctx is done.
-func (r *Reach) verdict(ctx context.Context, against bool) error {
+func (r *SelfCheck) verdict(ctx context.Context, against bool) error {
 	for ctx.Err() == nil {
 		look, unreached := r.Remote.Internal(hooks.Key{}).Unreached()
-		_, accessChanged := r.Access.lost.Load()
-		_, clockChanged := r.Access.Clock.state.Load()
-		if (cmp.Or(unreached, r.Access.Lost()) != nil) == against {
+		_, accessChanged := r.StoreHealth.lost.Load()
+		_, clockChanged := r.StoreHealth.Clock.state.Load()
+		if (cmp.Or(unreached, r.StoreHealth.Lost()) != nil) == against {
 			background.Sleep(ctx, settling)
 			_, unreached = r.Remote.Internal(hooks.Key{}).Unreached()
-			if cause := cmp.Or(unreached, r.Access.Lost()); (cause != nil) == against {
+			if cause := cmp.Or(unreached, r.StoreHealth.Lost()); (cause != nil) == against {
 				return cause
 			}
 			continue
@@ -194,10 +194,10 @@ func (r *Reach) verdict(ctx context.Context, against bool) error {
 	return nil
 }
 
-// Prove waits until another member has successfully dialed this one, or there are no
+// CheckDialBack waits until another member has successfully dialed this one, or there are no
 // other members. With a view store, the membership protocol performs this check instead.
-func (r *Reach) Prove(ctx context.Context) error {
-	if r.Sealed.Active() {
+func (r *SelfCheck) CheckDialBack(ctx context.Context) error {
+	if r.Membership.Active() {
 		return nil
 	}
 	for last := error(nil); ; {
@@ -216,7 +216,7 @@ func (r *Reach) Prove(ctx context.Context) error {
 
 // proven asks a few members to dial this one. It succeeds if any of them does, or if none
 // reports a result, which is no evidence that this member is unreachable.
-func (r *Reach) proven(ctx context.Context) error {
+func (r *SelfCheck) proven(ctx context.Context) error {
 	members := others(r.Roster)
 	if len(members) == 0 {
 		return nil

@@ -20,17 +20,17 @@ func owners(byEpoch map[uint64]string) func(*View) string {
 	return func(v *View) string { return byEpoch[v.Epoch] }
 }
 
-func openGate(t testing.TB, self string, views ...*View) *Gate {
+func openGate(t testing.TB, self string, views ...*View) *HandoffTracker {
 	t.Helper()
 	p := Defaults()
-	g := newGate(self, &p)
+	g := newHandoffTracker(self, &p)
 	for _, v := range views {
 		g.install(v)
 	}
 	return g
 }
 
-func checkOwing(t testing.TB, g *Gate, owner func(*View) string, want []string, wantMine bool) {
+func checkOwing(t testing.TB, g *HandoffTracker, owner func(*View) string, want []string, wantMine bool) {
 	t.Helper()
 	members, mine := g.PendingReleases(owner)
 	if !slices.Equal(members, want) || mine != wantMine {
@@ -41,7 +41,7 @@ func checkOwing(t testing.TB, g *Gate, owner func(*View) string, want []string, 
 	}
 }
 
-func TestGate_WaitsForAllEarlierOwners(t *testing.T) {
+func TestHandoffTracker_WaitsForAllEarlierOwners(t *testing.T) {
 	one := viewFor(1, Stamp{}, "a", "b", "c")
 	two := viewFor(2, one.Stamp, "a", "b", "c")
 	three := viewFor(3, two.Stamp, "a", "b", "c")
@@ -58,7 +58,7 @@ func TestGate_WaitsForAllEarlierOwners(t *testing.T) {
 	checkOwing(t, g, owners(map[uint64]string{3: "a"}), nil, false)
 }
 
-func TestGate_NamesAnEarlierOwnerOnce(t *testing.T) {
+func TestHandoffTracker_NamesAnEarlierOwnerOnce(t *testing.T) {
 	one := viewFor(1, Stamp{}, "a", "b")
 	two := viewFor(2, one.Stamp, "a", "b")
 	three := viewFor(3, two.Stamp, "a", "b")
@@ -66,7 +66,7 @@ func TestGate_NamesAnEarlierOwnerOnce(t *testing.T) {
 	checkOwing(t, g, owners(map[uint64]string{1: "a", 2: "a", 3: "b"}), []string{"a"}, true)
 }
 
-func TestGate_IgnoresRemovedOwners(t *testing.T) {
+func TestHandoffTracker_IgnoresRemovedOwners(t *testing.T) {
 	one := viewFor(1, Stamp{}, "a", "b")
 	two := viewFor(2, one.Stamp, "b")
 	g := openGate(t, "b", one, two)
@@ -74,7 +74,7 @@ func TestGate_IgnoresRemovedOwners(t *testing.T) {
 }
 
 // A new member has no history of earlier views.
-func TestGate_WithoutHistoryWaitsForAllMembers(t *testing.T) {
+func TestHandoffTracker_WithoutHistoryWaitsForAllMembers(t *testing.T) {
 	v := viewFor(7, Stamp{6, "s6"}, "a", "b", "c")
 	owner := owners(map[uint64]string{7: "c"})
 	g := openGate(t, "c", v)
@@ -87,7 +87,7 @@ func TestGate_WithoutHistoryWaitsForAllMembers(t *testing.T) {
 
 // Relayed barriers are equivalent to direct ones for the same view, except for the
 // member's own barrier.
-func TestGate_AcceptsRelayedBarriers(t *testing.T) {
+func TestHandoffTracker_AcceptsRelayedBarriers(t *testing.T) {
 	one := viewFor(6, Stamp{5, "s5"}, "a", "b", "c")
 	two := viewFor(7, one.Stamp, "a", "b", "c")
 	monitors, g := openGate(t, "a", two), openGate(t, "c", two)
@@ -110,7 +110,7 @@ func TestGate_AcceptsRelayedBarriers(t *testing.T) {
 }
 
 // Extra bits and missing bytes in a bitmap do not count as barriers.
-func TestGate_IgnoresInvalidBitmap(t *testing.T) {
+func TestHandoffTracker_IgnoresInvalidBitmap(t *testing.T) {
 	v := viewFor(7, Stamp{6, "s6"}, "a", "b", "c")
 	for _, of := range []string{"", "\xf8", "\x00\xff"} {
 		g := openGate(t, "c", v)

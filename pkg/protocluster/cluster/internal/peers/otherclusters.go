@@ -67,14 +67,14 @@ func (s *Sharing) claim(ctx context.Context, st store) error {
 			return nil
 		case answered && time.Since(began) >= mergeTime:
 			return fmt.Errorf("%s is running on the same store as this member of %q; give each cluster its own database or "+
-				"schema, or join that cluster with the same name and provider", nameRival(foreign), s.cluster)
+				"schema, or join that cluster with the same name and provider", describeOtherCluster(foreign), s.cluster)
 		case answered:
 			lastAnswer = time.Now()
 		}
 
 		challenged = foreign
 		if !background.Sleep(ctx, challengeEvery) {
-			return fmt.Errorf("%s may be running on the same store: %w", nameRival(foreign), context.Cause(ctx))
+			return fmt.Errorf("%s may be running on the same store: %w", describeOtherCluster(foreign), context.Cause(ctx))
 		}
 	}
 }
@@ -117,8 +117,8 @@ func (s *Sharing) newClaim() grains.StoreClaim {
 		Serial: rand.Text()}
 }
 
-// nameRival names one of the clusters that have claims, which must not be empty, and its kind.
-func nameRival(claims map[string]grains.StoreClaim) string {
+// describeOtherCluster names one of the clusters that have claims, which must not be empty, and its kind.
+func describeOtherCluster(claims map[string]grains.StoreClaim) string {
 	kind := slices.Min(slices.Collect(maps.Keys(claims)))
 	return fmt.Sprintf("another cluster named %q, whose member at %s hosts kind %q,", claims[kind].Cluster, claims[kind].Address, kind)
 }

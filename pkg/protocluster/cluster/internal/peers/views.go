@@ -30,19 +30,19 @@ type Ownership interface {
 	Installed(view *roster.View)
 }
 
-// Absences is the part of package ownership that deals with members that were absent.
-type Absences interface {
+// PartitionHealer is the part of package ownership that deals with members that were absent.
+type PartitionHealer interface {
 	Readmit(report []roster.Member) []roster.Member
 	Missed(ctx context.Context, m *clusterpb.Missed) *clusterpb.MissedReply
 	Hear()
 }
 
-// A Follower installs a view for each change of membership.
-type Follower struct {
+// A ViewInstaller installs a view for each change of membership.
+type ViewInstaller struct {
 	Config
 	Ownership Ownership
-	Loads     *Loads
-	Absences  Absences
+	Loads     *LoadGossip
+	Healer    PartitionHealer
 	Update    func(view *roster.View) // see cluster.Locator.Update
 	Reroute   func()                  // called once a view is installed
 	Joined    func(m roster.Member, epoch uint64)
@@ -53,13 +53,13 @@ type Follower struct {
 
 // Run turns the provider's reports into views until ctx is done. No other goroutine
 // replaces the view.
-func (f *Follower) Run(ctx context.Context) {
+func (f *ViewInstaller) Run(ctx context.Context) {
 	joined := make(map[string]bool) // members for which Joined has been called
 	for {
 		report, changed := f.Roster.Reported.Load()
 		view := report.View
 		if report.Members != nil {
-			view = f.Roster.Next(f.Absences.Readmit(f.departures.mark(report.Members)))
+			view = f.Roster.Next(f.Healer.Readmit(f.departures.mark(report.Members)))
 		}
 		if view != nil && view != f.Roster.View() {
 			f.Ownership.Prepare(view)
@@ -80,7 +80,7 @@ func (f *Follower) Run(ctx context.Context) {
 }
 
 // install makes view the current view and notifies the components that depend on it.
-func (f *Follower) install(view *roster.View, joined map[string]bool) {
+func (f *ViewInstaller) install(view *roster.View, joined map[string]bool) {
 	old := f.Roster.View()
 	f.Update(view) // update first, so that no stale placement is cached under the new epoch
 	f.Roster.Views.Store(view)
@@ -118,7 +118,7 @@ func (f *Follower) install(view *roster.View, joined map[string]bool) {
 }
 
 // DisconnectRemoved disconnects from the members that were up when Run returned, and that the sealed view has lost since.
-func (f *Follower) DisconnectRemoved() {
+func (f *ViewInstaller) DisconnectRemoved() {
 	report, _ := f.Roster.Reported.Load()
 	if report.View == nil {
 		return
@@ -137,7 +137,7 @@ const disconnectGrace = 2 * time.Second
 
 // disconnectLater disconnects from a member that left gracefully after a grace period,
 // unless its address has rejoined by then.
-func (f *Follower) disconnectLater(m roster.Member, cause error) {
+func (f *ViewInstaller) disconnectLater(m roster.Member, cause error) {
 	f.Remote.Internal(hooks.Key{}).Redirect(m.Address, cause) // reroute messages that have not reached it yet
 	f.Tasks.Go("delayed disconnect", func(ctx context.Context) {
 		if !background.Sleep(ctx, disconnectGrace) {
@@ -151,7 +151,7 @@ func (f *Follower) disconnectLater(m roster.Member, cause error) {
 
 // logDeparture logs that m is no longer in view, and why. For sealed views, package membership
 // logs this instead.
-func (f *Follower) logDeparture(m roster.Member, view *roster.View) {
+func (f *ViewInstaller) logDeparture(m roster.Member, view *roster.View) {
 	about := []any{"id", m.ID, "address", m.Address, "epoch", view.Epoch}
 	switch _, restarted := view.At(m.Address); {
 	case f.Roster.Client:
@@ -209,7 +209,7 @@ func (r *departures) mark(members []roster.Member) []roster.Member {
 
 // RecordDeparture records a member's departure. It returns once this node has stopped routing
 // messages to that member and has flushed those already sent, or when ctx is done.
-func (f *Follower) RecordDeparture(ctx context.Context, id, from string) {
+func (f *ViewInstaller) RecordDeparture(ctx context.Context, id, from string) {
 	f.departures.add(departure{id, from})
 	f.Roster.Reevaluate()
 	f.Roster.Await(ctx, func(v *roster.View) bool {
@@ -223,7 +223,7 @@ func (f *Follower) RecordDeparture(ctx context.Context, id, from string) {
 
 // AnnounceDeparture makes the other members call RecordDeparture, and waits for their
 // replies. A member that does not reply within timeout is probably gone too, and is ignored.
-func (f *Follower) AnnounceDeparture(ctx context.Context, timeout time.Duration) {
+func (f *ViewInstaller) AnnounceDeparture(ctx context.Context, timeout time.Duration) {
 	var answers []*actor.Future
 	for _, m := range f.Roster.View().Members {
 		if m.ID != f.Roster.Self().ID {
@@ -236,9 +236,9 @@ func (f *Follower) AnnounceDeparture(ctx context.Context, timeout time.Duration)
 	}
 }
 
-// BequeathInterruptions adds n to another member's count of interrupted calls, because this member is about to exit, probably
+// TransferInterruptCount adds n to another member's count of interrupted calls, because this member is about to exit, probably
 // before its metrics are read again. It does not wait for a reply.
-func (f *Follower) BequeathInterruptions(n uint64) {
+func (f *ViewInstaller) TransferInterruptCount(n uint64) {
 	members := f.Roster.View().Members
 	if i := slices.IndexFunc(members, func(m roster.Member) bool { return m.Status == roster.Up }); i >= 0 && n > 0 {
 		news := &clusterpb.Retiring{Member: f.Roster.Self().ID, Interrupted: n}

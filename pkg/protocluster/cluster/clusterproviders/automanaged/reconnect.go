@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	recallOften = 30 * time.Second // a failed member is retried regularly for this long, then less and less often
-	recallUntil = time.Hour
-	recallers   = 10 // roughly how many nodes of a large cluster retry it concurrently
+	reconnectOften    = 30 * time.Second // a failed member is retried regularly for this long, then less and less often
+	reconnectUntil    = time.Hour
+	reconnectingNodes = 10 // roughly how many nodes of a large cluster retry it concurrently
 )
 
 // lost is the set of endpoints of members that were declared dead. The zero value is
@@ -46,21 +46,21 @@ func (l *lost) pick(alive map[netip.AddrPort]bool) (at netip.AddrPort, found boo
 	var due []netip.AddrPort
 	for at, since := range l.since {
 		switch age := time.Since(since); {
-		case alive[at], age > recallUntil:
+		case alive[at], age > reconnectUntil:
 			delete(l.since, at)
-		case rand.N(max(age, recallOften)) < recallOften:
+		case rand.N(max(age, reconnectOften)) < reconnectOften:
 			due = append(due, at)
 		}
 	}
-	if len(due) == 0 || rand.IntN(len(alive)+1) >= recallers*len(due) {
+	if len(due) == 0 || rand.IntN(len(alive)+1) >= reconnectingNodes*len(due) {
 		return at, false
 	}
 	return due[rand.IntN(len(due))], true
 }
 
-// recall retries members that were declared dead until ctx is done. This merges the two
+// reconnect retries members that were declared dead until ctx is done. This merges the two
 // sides of a healed partition even if no seed remains or the gossip about it was lost.
-func (s *session) recall(ctx context.Context) {
+func (s *session) reconnect(ctx context.Context) {
 	for background.Sleep(ctx, s.config.JoinRetry+rand.N(s.config.JoinRetry/4+1)) {
 		alive, _ := s.roster.endpoints()
 		at, found := s.roster.lost.pick(alive)

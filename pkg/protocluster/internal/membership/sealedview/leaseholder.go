@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// leaseKeeper maintains the node's own Lease. It replaces the lease on every view change,
+// leaseHolder maintains the node's own Lease. It replaces the lease on every view change,
 // determines when the view is sealed, and records when the node gained and last held a lease.
-type leaseKeeper struct {
+type leaseHolder struct {
 	*env
 	store *storeClient
 	peers *peerTable
@@ -28,148 +28,148 @@ type leaseKeeper struct {
 
 // expiry returns when the lease expires. A drained node does not serve, but still
 // needs its lease to change the view.
-func (k *leaseKeeper) expiry() time.Duration {
+func (h *leaseHolder) expiry() time.Duration {
 	switch {
-	case k.view == nil:
+	case h.view == nil:
 		return never
-	case !k.p.keeps(leaseCheck):
+	case !h.p.enforces(leaseCheck):
 		return maxTime
 	}
-	return k.Until(k.p)
+	return h.Until(h.p)
 }
 
 // carried returns when the last lease from an earlier view expires. A conflicting record in the store
 // limits it like the current lease.
-func (k *leaseKeeper) carried() time.Duration { return min(k.inherited, k.doubt+k.p.Term()) }
+func (h *leaseHolder) carried() time.Duration { return min(h.inherited, h.doubt+h.p.Term()) }
 
-func (k *leaseKeeper) leased() bool { return k.now < k.expiry() }
+func (h *leaseHolder) leased() bool { return h.now < h.expiry() }
 
 // retire records when the current lease expires. It must be called just before
 // a new view is installed.
-func (k *leaseKeeper) retire() {
-	if k.inherited = max(k.inherited, k.expiry()); k.leased() {
-		k.store.rolledBack = false // the node had a lease, so the other members follow this view too
+func (h *leaseHolder) retire() {
+	if h.inherited = max(h.inherited, h.expiry()); h.leased() {
+		h.store.rolledBack = false // the node had a lease, so the other members follow this view too
 	}
 }
 
 // install starts the lease for a newly installed view, and starts counting the previous
 // view's voters that have installed it. A majority seals the view, because those voters
 // no longer grant leases in the previous view and reject any other successor of it.
-func (k *leaseKeeper) install() {
-	k.Lease = newLease(k.view)
-	k.isVoter = slices.Contains(k.voters, k.self)
-	k.made, k.leasing, k.served = k.now, false, k.now
-	k.moved = k.moved[:0]
-	if len(k.view.Previous) == 0 {
-		k.Seal(k.now)
+func (h *leaseHolder) install() {
+	h.Lease = newLease(h.view)
+	h.isVoter = slices.Contains(h.voters, h.self)
+	h.made, h.leasing, h.served = h.now, false, h.now
+	h.moved = h.moved[:0]
+	if len(h.view.Previous) == 0 {
+		h.Seal(h.now)
 	}
-	k.hasMoved(k.self)
-	k.hasMoved(StoreVoter) // the store already holds the view
+	h.hasMoved(h.self)
+	h.hasMoved(StoreVoter) // the store already holds the view
 }
 
 // hasMoved records that a node has installed this view, or will never install another
 // successor of the previous view.
-func (k *leaseKeeper) hasMoved(id string) {
-	if k.Sealed() || !slices.Contains(k.view.Previous, id) || slices.Contains(k.moved, id) {
+func (h *leaseHolder) hasMoved(id string) {
+	if h.Sealed() || !slices.Contains(h.view.Previous, id) || slices.Contains(h.moved, id) {
 		return
 	}
-	if k.moved = append(k.moved, id); len(k.moved) >= Quorum(len(k.view.Previous)) {
-		k.Seal(k.now)
+	if h.moved = append(h.moved, id); len(h.moved) >= Quorum(len(h.view.Previous)) {
+		h.Seal(h.now)
 	}
 }
 
 // countExited counts exited voters of the previous view toward sealing the installed view.
 // Such a voter might have moved to a fork instead, so the store must be settled first: by
 // then it would show the fork, or the fork's members would have restored it.
-func (k *leaseKeeper) countExited() {
-	if k.Sealed() || len(k.peers.ended.ids) == 0 || !k.undisputed() || !k.store.settled(k.now) {
+func (h *leaseHolder) countExited() {
+	if h.Sealed() || len(h.peers.exits.ids) == 0 || !h.undisputed() || !h.store.settled(h.now) {
 		return
 	}
-	for _, id := range k.view.Previous {
-		if k.peers.ended.ids[id] {
-			k.hasMoved(id)
+	for _, id := range h.view.Previous {
+		if h.peers.exits.ids[id] {
+			h.hasMoved(id)
 		}
 	}
 }
 
 // check updates the state that depends on whether the node has a lease.
-func (k *leaseKeeper) check() {
-	if k.now >= k.made+k.p.Outlast(k.p.Store) {
-		k.Seal(k.now) // every confirmation of the previous view has expired
+func (h *leaseHolder) check() {
+	if h.now >= h.made+h.p.Outlast(h.p.Store) {
+		h.Seal(h.now) // every confirmation of the previous view has expired
 	}
-	k.countExited()
-	leasing := k.leased()
-	if leasing && !k.leasing {
-		k.gained, k.warned = k.now, ""
+	h.countExited()
+	leasing := h.leased()
+	if leasing && !h.leasing {
+		h.gained, h.warned = h.now, ""
 	}
 	if leasing {
-		k.served, k.current = k.now, k.now
+		h.served, h.current = h.now, h.now
 	}
-	if k.now-k.current > k.p.Settle { // another cluster may have started in that time
-		k.Renounce(k.now - k.p.Term())
+	if h.now-h.current > h.p.Settle { // another cluster may have started in that time
+		h.Renounce(h.now - h.p.Term())
 	}
-	k.leasing = leasing
+	h.leasing = leasing
 }
 
 // confirm records that the store held the installed view at some time after sent. The
 // record confirms the view and serves as the store's grant.
-func (k *leaseKeeper) confirm(sent time.Duration) {
-	if k.view.Override != "" && k.p.keeps(overrideHides) {
+func (h *leaseHolder) confirm(sent time.Duration) {
+	if h.view.Override != "" && h.p.enforces(overrideHides) {
 		return // a pending override prevents confirmation
 	}
-	if k.store.rolledBack && !k.store.repairsRollback(sent, k.view.Stamp) {
+	if h.store.rolledBack && !h.store.repairsRollback(sent, h.view.Stamp) {
 		return // other members may be using a view that the store lost
 	}
-	k.store.rolledBack, k.doubt = false, maxTime
-	k.Confirmation(sent)
+	h.store.rolledBack, h.doubt = false, maxTime
+	h.Confirmation(sent)
 	// If the store takes longer than a term to answer, every confirmation is renounced before it arrives. A cluster in which
 	// no member has a lease then recovers only through the answer that brings a new view.
-	if bringsView := k.made == k.now; bringsView && k.now-sent < k.p.StoreTimeout() {
-		k.current = k.now
+	if bringsView := h.made == h.now; bringsView && h.now-sent < h.p.StoreTimeout() {
+		h.current = h.now
 	}
-	if k.store.settled(sent) && !slices.Contains(k.view.Excluded, k.self) {
-		k.Grant(StoreVoter, sent)
+	if h.store.settled(sent) && !slices.Contains(h.view.Excluded, h.self) {
+		h.Grant(StoreVoter, sent)
 	}
 }
 
-// slept invalidates the grants received before a suspension, which may have lasted for any time.
-func (k *leaseKeeper) slept() {
-	sealed := k.sealed
-	k.Lease = newLease(k.view)
-	k.sealed, k.inherited, k.current = sealed, never, never
+// clockStopped invalidates the grants received before a suspension, which may have lasted for any time.
+func (h *leaseHolder) clockStopped() {
+	sealed := h.sealed
+	h.Lease = newLease(h.view)
+	h.sealed, h.inherited, h.current = sealed, never, never
 }
 
 // undisputed reports whether the store holds the installed view and is not known to have
 // lost any writes.
-func (k *leaseKeeper) undisputed() bool {
-	v := k.store.stored
-	return v != nil && v.Stamp == k.view.Stamp && !k.store.rolledBack && k.doubt == maxTime
+func (h *leaseHolder) undisputed() bool {
+	v := h.store.stored
+	return v != nil && v.Stamp == h.view.Stamp && !h.store.rolledBack && h.doubt == maxTime
 }
 
 // canRecover reports whether the cluster can recover without an override: the store holds
 // the installed view, the view is sealed, and a majority of its voters is responsive.
 // Voters on an older view do not count, because they may be unable to follow. While
 // this holds, a monitor cancels other nodes' intents, which is always safe.
-func (k *leaseKeeper) canRecover() bool {
-	return k.view != nil && k.undisputed() && k.Sealed() && k.quorumSatisfies(func(p *peer) bool { return !p.behind })
+func (h *leaseHolder) canRecover() bool {
+	return h.view != nil && h.undisputed() && h.Sealed() && h.quorumSatisfies(func(p *peer) bool { return !p.behind })
 }
 
 // hearsMajority reports whether a majority of the voters is responsive.
-func (k *leaseKeeper) hearsMajority() bool {
-	return k.quorumSatisfies(func(*peer) bool { return true })
+func (h *leaseHolder) hearsMajority() bool {
+	return h.quorumSatisfies(func(*peer) bool { return true })
 }
 
 // quorumSatisfies reports whether a majority of the voters is responsive and satisfies fit.
-func (k *leaseKeeper) quorumSatisfies(fit func(*peer) bool) bool {
+func (h *leaseHolder) quorumSatisfies(fit func(*peer) bool) bool {
 	heard := 0
-	for _, id := range k.voters {
-		p := k.peers.byID[id]
+	for _, id := range h.voters {
+		p := h.peers.byID[id]
 		switch {
-		case id == k.self,
-			id == StoreVoter && k.now-k.store.contact < k.p.Suspect,
-			p != nil && k.peers.responsive(p) && fit(p):
+		case id == h.self,
+			id == StoreVoter && h.now-h.store.contact < h.p.Suspect,
+			p != nil && h.peers.responsive(p) && fit(p):
 			heard++
 		}
 	}
-	return heard >= Quorum(len(k.voters))
+	return heard >= Quorum(len(h.voters))
 }

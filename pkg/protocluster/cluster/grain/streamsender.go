@@ -17,11 +17,11 @@ const (
 	streamBuffer = 64
 	// maxBatch is the number of messages that can be sent while output is held.
 	maxBatch = 1 << 16
-	// linger is how long an outlet outlives its reader, whose last requests may arrive after the news that it has stopped.
+	// linger is how long a streamSender outlives its reader, whose last requests may arrive after the news that it has stopped.
 	linger = time.Second
 )
 
-// An outlet is the sending end of a stream: an actor from which the reader
+// An streamSender is the sending end of a stream: an actor from which the reader
 // requests one message at a time. It outlives the grain, so that the reader can
 // drain the buffer.
 //
@@ -29,7 +29,7 @@ const (
 // state. The reader cannot consume held messages, so they do not count against
 // streamBuffer. They are released as one batch, which extends the buffer until
 // the reader has caught up.
-type outlet struct {
+type streamSender struct {
 	system  *actor.System
 	pid     *actor.PID
 	grain   *actor.PID
@@ -55,7 +55,7 @@ type outlet struct {
 }
 
 // Receive handles the reader's requests and its termination.
-func (o *outlet) Receive(ctx actor.Context) {
+func (o *streamSender) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
 		ctx.Watch(o.reader)
@@ -85,13 +85,13 @@ func (o *outlet) Receive(ctx actor.Context) {
 	}
 }
 
-// abandon ends the stream because the outlet is about to stop, and replies to
+// abandon ends the stream because the streamSender is about to stop, and replies to
 // the pending requests.
 //
 // If the reader is unreachable, only its first request gets a reply. That one is
 // needed because the reader's node may not have noticed the disconnection, and
 // the reader would otherwise wait forever.
-func (o *outlet) abandon(why grainpb.End_Why, unreachable bool) {
+func (o *streamSender) abandon(why grainpb.End_Why, unreachable bool) {
 	o.mu.Lock()
 	if unreachable {
 		o.pending = o.pending[:min(1, len(o.pending))]
@@ -103,13 +103,13 @@ func (o *outlet) abandon(why grainpb.End_Why, unreachable bool) {
 }
 
 // clearQueue frees the messages of an abandoned stream.
-func (o *outlet) clearQueue() {
+func (o *streamSender) clearQueue() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.queue = nil
 }
 
-func (o *outlet) send(m any) error {
+func (o *streamSender) send(m any) error {
 	o.mu.Lock()
 	defer o.flushAndUnlock()
 	if o.last != nil {
@@ -140,7 +140,7 @@ func (o *outlet) send(m any) error {
 
 // end ends the stream, unless it has already ended. The reader receives last
 // after the messages that were sent.
-func (o *outlet) end(last any) {
+func (o *streamSender) end(last any) {
 	o.mu.Lock()
 	o.joinHold()
 	o.setLast(last)
@@ -148,21 +148,21 @@ func (o *outlet) end(last any) {
 }
 
 // hasOutput reports whether any message is waiting to be delivered.
-func (o *outlet) hasOutput() bool {
+func (o *streamSender) hasOutput() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return len(o.queue) > 0
 }
 
 // hasHeldOutput reports whether any message is being held.
-func (o *outlet) hasHeldOutput() bool {
+func (o *streamSender) hasHeldOutput() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.held > 0
 }
 
 // joinHold brings o.holding up to date before an open stream is used. The caller must hold o.mu.
-func (o *outlet) joinHold() {
+func (o *streamSender) joinHold() {
 	if !o.holding && o.last == nil {
 		o.holding = o.streams.joinHold(o)
 	}
@@ -170,7 +170,7 @@ func (o *outlet) joinHold() {
 
 // endStep ends one step's share of the held output. Unless keep is true, it drops that share and,
 // if there was any, interrupts the stream after the messages of earlier steps.
-func (o *outlet) endStep(keep bool) {
+func (o *streamSender) endStep(keep bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if !keep && (o.held > o.kept || o.endHeld && !o.endKept) {
@@ -183,7 +183,7 @@ func (o *outlet) endStep(keep bool) {
 }
 
 // releaseKept delivers the held output of the steps that have ended.
-func (o *outlet) releaseKept() {
+func (o *streamSender) releaseKept() {
 	o.mu.Lock()
 	o.extra = max(o.extra, o.kept)
 	o.held, o.kept, o.endHeld, o.endKept = o.held-o.kept, 0, o.endHeld && !o.endKept, false
@@ -191,7 +191,7 @@ func (o *outlet) releaseKept() {
 }
 
 // release delivers the held output if saved is true, and discards it otherwise.
-func (o *outlet) release(saved bool) {
+func (o *streamSender) release(saved bool) {
 	o.mu.Lock()
 	if !saved {
 		o.discard(grainpb.End_FAILED)
@@ -203,7 +203,7 @@ func (o *outlet) release(saved bool) {
 
 // discard drops the held output. If there was any, it interrupts the stream so
 // that the reader cannot miss the gap. The caller must hold o.mu.
-func (o *outlet) discard(why grainpb.End_Why) {
+func (o *streamSender) discard(why grainpb.End_Why) {
 	if o.held == 0 && !o.endHeld {
 		return
 	}
@@ -214,7 +214,7 @@ func (o *outlet) discard(why grainpb.End_Why) {
 }
 
 // setLast records the final reply if there is none yet. The caller must hold o.mu.
-func (o *outlet) setLast(last any) {
+func (o *streamSender) setLast(last any) {
 	if o.last == nil {
 		o.last, o.endHeld = last, o.holding
 		close(o.done)
@@ -224,7 +224,7 @@ func (o *outlet) setLast(last any) {
 // flushAndUnlock replies to as many pending requests as it can. It unlocks o.mu
 // before it sends the replies. Each request has its own future, so concurrent
 // flushes cannot reorder messages.
-func (o *outlet) flushAndUnlock() {
+func (o *streamSender) flushAndUnlock() {
 	n := min(len(o.pending), len(o.queue)-o.held)
 	messages, last := o.queue[:n], o.last
 	o.queue, o.extra = o.queue[n:], max(o.extra-n, 0)
@@ -253,14 +253,14 @@ func (o *outlet) flushAndUnlock() {
 }
 
 // wakeSenders wakes the callers of wait if there is room. The caller must hold o.mu.
-func (o *outlet) wakeSenders() {
+func (o *streamSender) wakeSenders() {
 	if o.room != nil && len(o.queue) < streamBuffer {
 		close(o.room)
 		o.room = nil
 	}
 }
 
-func (o *outlet) wait(ctx context.Context) error {
+func (o *streamSender) wait(ctx context.Context) error {
 	for {
 		o.mu.Lock()
 		if o.last != nil {

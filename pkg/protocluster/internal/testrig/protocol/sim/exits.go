@@ -7,10 +7,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
 )
 
-// inquired makes a host check which members' processes have exited. An honest host
+// checkExits makes a host check which members' processes have exited. An honest host
 // reports only dead processes on its own machine. A lying host also reports remote or
 // paused ones.
-func (c *cluster) inquired(p *process, members []*sealedview.Member) {
+func (c *cluster) checkExits(p *process, members []*sealedview.Member) {
 	var found []string
 	for _, m := range members {
 		q := c.procs.byID[m.ID]
@@ -43,7 +43,7 @@ func (c *cluster) reportExit(p *process) {
 func (c *cluster) found(p *process, ended []string) {
 	p.self.Ended = append(slices.Clip(p.self.Ended), ended...)
 	c.store.updateJoiner(p)
-	c.step(p, sealedview.Ended{Members: ended})
+	c.step(p, sealedview.Exited{Members: ended})
 }
 
 // removedAsExited reports whether v removed a member because its process was reported to have

@@ -9,17 +9,17 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
 )
 
-// An ambush is a fault that triggers on the next view change, after the write has been
+// An triggeredFault is a fault that triggers on the next view change, after the write has been
 // applied but before its author learns the result.
-type ambush func(author *process, v *sealedview.View)
+type triggeredFault func(author *process, v *sealedview.View)
 
-// rewind sets an ambush that rolls the store back by one view and partitions the machines
+// rewind sets a triggered fault that rolls the store back by one view and partitions the machines
 // before all of them have seen the change.
 func rewind(n *nemesis) (string, func()) {
 	if n.rng.IntN(2) == 0 {
 		wave(n)
 	}
-	n.store.ambush = func(*process, *sealedview.View) {
+	n.store.triggered = func(*process, *sealedview.View) {
 		n.later(n.within(4*(n.plan.latency+n.plan.storeLatency)), func() {
 			if !n.mayRewind() {
 				return
@@ -46,11 +46,11 @@ func (n *nemesis) rewind(and string) {
 	n.trace.fault(fmt.Sprintf("the store rolls back to %s; %s", viewText(s.view), and))
 }
 
-// silence sets an ambush that isolates the author of a view change before it learns the
+// silence sets a triggered fault that isolates the author of a view change before it learns the
 // result, while other nodes join and carry on from that view.
 func silence(n *nemesis) (string, func()) {
 	wave(n)
-	n.store.ambush = func(author *process, _ *sealedview.View) {
+	n.store.triggered = func(author *process, _ *sealedview.View) {
 		m := author.machine
 		lease := n.plan.params.Lease
 		end := n.net.partition(func(i int) bool { return i == m })
@@ -61,7 +61,7 @@ func silence(n *nemesis) (string, func()) {
 	return "ambush set: the next node to change the view will be isolated", nil
 }
 
-// fork sets an ambush that creates two successors of one view, each with a different
+// fork sets a triggered fault that creates two successors of one view, each with a different
 // joiner. One member misses the first join. While it still has a lease, the store rolls
 // back and the member admits the second joiner. Every node except the first joiner then
 // sees the second fork.
@@ -73,7 +73,7 @@ func fork(n *nemesis) (string, func()) {
 	n.push(event{at: n.now, kind: start, from: int32(first)})
 	end := sync.OnceFunc(endAll([]func(){n.net.cut(p.machine, first), n.net.cut(first, p.machine)}))
 	n.later(2*n.plan.params.Lease, end)
-	n.store.ambush = func(author *process, v *sealedview.View) {
+	n.store.triggered = func(author *process, v *sealedview.View) {
 		second := n.procs.idle()
 		if p == author || !p.serves(n.now) || !v.Has(p.self.ID) || second < 0 {
 			return
@@ -106,7 +106,7 @@ func (n *nemesis) forked(p *process, v *sealedview.View, second int, end func())
 	again := sync.OnceFunc(endAll(ends))
 	n.later(n.plan.params.Settle/2, again)
 	n.push(event{at: n.now, kind: start, from: int32(second)})
-	n.store.ambush = func(_ *process, u *sealedview.View) {
+	n.store.triggered = func(_ *process, u *sealedview.View) {
 		end()
 		again()
 		n.isolateLosers(v, u)

@@ -8,8 +8,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
-// withCompanions returns the application's kinds and those that the library needs beside them.
-func withCompanions(kinds []Kind) []Kind {
+// withSystemKinds returns the application's kinds and those that the library needs beside them.
+func withSystemKinds(kinds []Kind) []Kind {
 	all := slices.Clone(kinds)
 	for _, k := range kinds {
 		if companion, ok := k.Props.Value(grains.CompanionKey{}).(func([]Kind) Kind); ok {

@@ -62,8 +62,8 @@ func (s *store) Show(ctx context.Context, m cluster.Member) error {
 	return err
 }
 
-// hide undoes Show.
-func (s *store) hide(ctx context.Context) error {
+// deregister undoes Show.
+func (s *store) deregister(ctx context.Context) error {
 	if err := s.showMu.Lock(ctx); err != nil {
 		return s.lockFailed("wait for another call", err)
 	}

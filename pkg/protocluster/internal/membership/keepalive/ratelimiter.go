@@ -19,16 +19,16 @@ const (
 	lastRetry  = time.Second
 )
 
-// A Pace rate-limits a loop and backs off after failures. The zero value is ready to use.
+// A RateLimiter rate-limits a loop and backs off after failures. The zero value is ready to use.
 // It is safe for concurrent use.
-type Pace struct {
+type RateLimiter struct {
 	mu       sync.Mutex
 	failures int       // consecutive failures
 	next     time.Time // earliest start of the next attempt
 }
 
 // Begin waits until the next attempt may start. It returns ctx's error if ctx is done.
-func (p *Pace) Begin(ctx context.Context) error {
+func (p *RateLimiter) Begin(ctx context.Context) error {
 	p.mu.Lock()
 	pause := max(0, time.Until(p.next))
 	p.next = time.Now().Add(pause + minInterval)
@@ -39,7 +39,7 @@ func (p *Pace) Begin(ctx context.Context) error {
 
 // End records the result of an attempt. Each consecutive failure lengthens the next
 // pause.
-func (p *Pace) End(err error) {
+func (p *RateLimiter) End(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if err == nil {

@@ -22,24 +22,24 @@ import (
 // those of a few other members and logs a warning if they conflict.
 
 const (
-	contractMembers = 5               // maximum number of members to compare each kind with
-	contractTimeout = 5 * time.Second // timeout for one member's reply
-	contractTerms   = 2000            // maximum number of terms per kind
-	contractDepth   = 6               // maximum nesting depth of messages
+	schemaMembers = 5               // maximum number of members to compare each kind with
+	schemaTimeout = 5 * time.Second // timeout for one member's reply
+	schemaTerms   = 2000            // maximum number of terms per kind
+	schemaDepth   = 6               // maximum nesting depth of messages
 )
 
-// Contracts compares the services of this member's typed grains with those of other members.
-type Contracts struct {
+// SchemaCheck compares the services of this member's typed grains with those of other members.
+type SchemaCheck struct {
 	Config
 	Services map[string]protoreflect.ServiceDescriptor // by kind
 }
 
-// Of returns the contracts of those of the given kinds that this member hosts.
-func (c *Contracts) Of(kinds []string) *clusterpb.ContractReply {
+// Of returns the schemas of those of the given kinds that this member hosts.
+func (c *SchemaCheck) Of(kinds []string) *clusterpb.ContractReply {
 	reply := &clusterpb.ContractReply{Kinds: map[string]*clusterpb.Contract{}}
 	for _, name := range kinds {
 		if service := c.Services[name]; service != nil {
-			reply.Kinds[name] = &clusterpb.Contract{Terms: contractOf(service)}
+			reply.Kinds[name] = &clusterpb.Contract{Terms: schemaOf(service)}
 		}
 	}
 	return reply
@@ -48,28 +48,28 @@ func (c *Contracts) Of(kinds []string) *clusterpb.ContractReply {
 // Compare warns about members whose services are incompatible with this
 // member's. All joining members ask the same few members, which reveals a conflict
 // without a connection to every member.
-func (c *Contracts) Compare(ctx context.Context) {
+func (c *SchemaCheck) Compare(ctx context.Context) {
 	asked := make(map[string]int) // number of members asked, by kind
 	for name := range c.Services {
 		asked[name] = 0
 	}
 	for _, m := range c.Roster.View().Members {
 		common := slices.DeleteFunc(slices.Sorted(maps.Keys(asked)), func(kind string) bool {
-			return !slices.Contains(m.Kinds, kind) || asked[kind] >= contractMembers
+			return !slices.Contains(m.Kinds, kind) || asked[kind] >= schemaMembers
 		})
 		if m.ID == c.Roster.Self().ID || len(common) == 0 {
 			continue
 		}
-		within, cancel := context.WithTimeout(ctx, contractTimeout)
+		within, cancel := context.WithTimeout(ctx, schemaTimeout)
 		to, request := roster.Endpoint(m.Address), &clusterpb.ContractRequest{Kinds: common}
 		reply, err := actor.Ask[*clusterpb.ContractReply](within, c.System, to, request)
 		cancel()
 		if err != nil {
-			continue // the member may be too old to support contracts
+			continue // the member may be too old to support schemas
 		}
 		for _, kind := range common {
 			asked[kind]++
-			if breaks := contractBreaks(contractOf(c.Services[kind]), reply.GetKinds()[kind].GetTerms()); len(breaks) > 0 {
+			if breaks := schemaConflicts(schemaOf(c.Services[kind]), reply.GetKinds()[kind].GetTerms()); len(breaks) > 0 {
 				c.System.Logger().Warn("cluster: another member has an incompatible version of a service, so calls may fail; "+
 					"give changed methods a new name and changed fields a new number", "kind", kind, "member", m.ID, "address", m.Address,
 					"conflicts", strings.Join(breaks, "; "))
@@ -78,8 +78,8 @@ func (c *Contracts) Compare(ctx context.Context) {
 	}
 }
 
-// contractBreaks describes the terms that both contracts define differently.
-func contractBreaks(here, there map[string]string) (breaks []string) {
+// schemaConflicts describes the terms that both schemas define differently.
+func schemaConflicts(here, there map[string]string) (breaks []string) {
 	for _, key := range slices.Sorted(maps.Keys(here)) {
 		if other, both := there[key]; both && other != here[key] {
 			breaks = append(breaks, fmt.Sprintf("%s %s here, but %s there", key, here[key], other))
@@ -88,10 +88,10 @@ func contractBreaks(here, there map[string]string) (breaks []string) {
 	return breaks
 }
 
-// contractOf returns what callers of a service depend on: the message types of each
+// schemaOf returns what callers of a service depend on: the message types of each
 // method and the encoding of their fields. Members compare the resulting strings, so they
 // must not change.
-func contractOf(service protoreflect.ServiceDescriptor) map[string]string {
+func schemaOf(service protoreflect.ServiceDescriptor) map[string]string {
 	terms := map[string]string{}
 	for i := range service.Methods().Len() {
 		m := service.Methods().Get(i)
@@ -102,7 +102,7 @@ func contractOf(service protoreflect.ServiceDescriptor) map[string]string {
 		terms[grainoptions.Method(m)] = fmt.Sprintf("takes %s and %s %s",
 			grainoptions.Message(m.Input()), returns, grainoptions.Message(m.Output()))
 		for _, message := range []protoreflect.MessageDescriptor{m.Input(), m.Output()} {
-			addFields(terms, grainoptions.Message(message)+" field ", message, contractDepth)
+			addFields(terms, grainoptions.Message(message)+" field ", message, schemaDepth)
 		}
 	}
 	return terms
@@ -113,7 +113,7 @@ func addFields(terms map[string]string, prefix string, message protoreflect.Mess
 	for i := range message.Fields().Len() {
 		f := message.Fields().Get(i)
 		key := prefix + strconv.Itoa(int(f.Number()))
-		if _, known := terms[key]; known || len(terms) >= contractTerms {
+		if _, known := terms[key]; known || len(terms) >= schemaTerms {
 			return
 		}
 		terms[key] = "is " + encodingOf(f)

@@ -9,8 +9,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
 )
 
-// Logged is a Host that logs when the node loses or regains its lease or its membership.
-type Logged struct {
+// LoggingHost is a Host that logs when the node loses or regains its lease or its membership.
+type LoggingHost struct {
 	Host
 
 	Logger *slog.Logger
@@ -24,7 +24,7 @@ type Logged struct {
 }
 
 // Installed implements Host.
-func (l *Logged) Installed(self string, view *sealedview.View) {
+func (l *LoggingHost) Installed(self string, view *sealedview.View) {
 	me, _ := view.Member(self)
 	l.epoch, l.leaving = view.Epoch, me != nil && me.State == sealedview.Leaving
 	if l.evicted {
@@ -40,7 +40,7 @@ func (l *Logged) Installed(self string, view *sealedview.View) {
 
 // logDepartures logs the members of the previous view that are missing from view, with the
 // reasons.
-func (l *Logged) logDepartures(view *sealedview.View) {
+func (l *LoggingHost) logDepartures(view *sealedview.View) {
 	for i := range l.view.Members {
 		m := &l.view.Members[i]
 		if view.Has(m.ID) {
@@ -61,7 +61,7 @@ func (l *Logged) logDepartures(view *sealedview.View) {
 }
 
 // Evicted implements Host.
-func (l *Logged) Evicted(self string, view *sealedview.View) {
+func (l *LoggingHost) Evicted(self string, view *sealedview.View) {
 	l.lapsed, l.view = time.Time{}, nil
 	if !l.leaving {
 		l.evicted = true
@@ -72,7 +72,7 @@ func (l *Logged) Evicted(self string, view *sealedview.View) {
 }
 
 // Lapsed implements Host.
-func (l *Logged) Lapsed() {
+func (l *LoggingHost) Lapsed() {
 	if l.Strict && !l.leaving {
 		l.lapsed = time.Now()
 		l.Logger.Warn("membership: lease expired; holding messages for strict kinds", "epoch", l.epoch, starvation())
@@ -93,7 +93,7 @@ func starvation() slog.Attr {
 }
 
 // Regained implements Host.
-func (l *Logged) Regained() {
+func (l *LoggingHost) Regained() {
 	if !l.lapsed.IsZero() {
 		l.Logger.Info("membership: lease regained", "epoch", l.epoch,
 			"after", time.Since(l.lapsed).Round(time.Millisecond).String())

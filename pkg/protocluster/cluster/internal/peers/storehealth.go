@@ -33,37 +33,37 @@ const (
 // errNoAccess is wrapped by the cause that Access reports.
 var errNoAccess = errors.New("this member cannot reach a state store that other members can")
 
-// Access finds out whether this member has lost a state store that most members have. That is so if the store has answered none of
+// StoreHealth finds out whether this member has lost a state store that most members have. That is so if the store has answered none of
 // its calls for accessPatience, while it had substitutes that worked throughout: a majority of the members and of the voters, which
 // includes a host of each of its kinds. They can remove it from the view, and at least two members remain.
 // A substitute works if each of its stores does (store.go). A voter must also be able to read the view store.
 //
 // All of its kinds count, because a member can only step aside as a whole. Members identify a store by a kind that uses it.
 // Access makes no calls of its own until one of the member's has failed.
-type Access struct {
+type StoreHealth struct {
 	Config
 	Clock *Clock // the other reason for which a member with state steps aside
 
-	sealed Sealed
+	sealed LeasedMembership
 	stores []store
 	failed func() uint64           // the number of the member's failed calls to any store
 	lost   *watchable.Value[error] // why the member should step aside, or nil
 }
 
-// NewAccess returns an Access for the member's kinds with state, by name. The function failed counts the failed calls to their stores.
-func NewAccess(c Config, sealed Sealed, kinds map[string]grains.Persistence, failed func() uint64) *Access {
+// NewStoreHealth returns an Access for the member's kinds with state, by name. The function failed counts the failed calls to their stores.
+func NewStoreHealth(c Config, sealed LeasedMembership, kinds map[string]grains.Persistence, failed func() uint64) *StoreHealth {
 	stores := storesOf(kinds)
-	return &Access{Config: c, Clock: newClock(c, stores), sealed: sealed, stores: stores, failed: failed, lost: watchable.New[error](nil)}
+	return &StoreHealth{Config: c, Clock: newClock(c, stores), sealed: sealed, stores: stores, failed: failed, lost: watchable.New[error](nil)}
 }
 
 // Lost returns why this member has to step aside, or nil. That includes a wrong clock.
-func (a *Access) Lost() error {
+func (a *StoreHealth) Lost() error {
 	cause, _ := a.lost.Load()
 	return cmp.Or(a.Clock.Wrong(), cause)
 }
 
 // watch keeps a.lost up to date until ctx is done.
-func (a *Access) watch(ctx context.Context) {
+func (a *StoreHealth) watch(ctx context.Context) {
 	var seen uint64
 	for len(a.stores) > 0 && background.Sleep(ctx, checkEvery) {
 		if a.failed() == seen {
@@ -81,7 +81,7 @@ func (a *Access) watch(ctx context.Context) {
 }
 
 // confirmLoss returns the error of s once this member alone has lost it. It returns nil at the first sign to the contrary.
-func (a *Access) confirmLoss(ctx context.Context, s store) error {
+func (a *StoreHealth) confirmLoss(ctx context.Context, s store) error {
 	answers := s.answers()
 	substitutes := others(a.Roster)
 	var since time.Time // when the substitutes first reported that the store works
@@ -104,7 +104,7 @@ func (a *Access) confirmLoss(ctx context.Context, s store) error {
 }
 
 // awaitReturn waits until Lost returns nil or ctx is done.
-func (a *Access) awaitReturn(ctx context.Context) {
+func (a *StoreHealth) awaitReturn(ctx context.Context) {
 	for ctx.Err() == nil {
 		_, accessChanged := a.lost.Load()
 		_, clockChanged := a.Clock.state.Load()
@@ -120,7 +120,7 @@ func (a *Access) awaitReturn(ctx context.Context) {
 }
 
 // substitutesAmong returns enough working candidates to replace this member, or nil if it finds too few.
-func (a *Access) substitutesAmong(ctx context.Context, candidates []roster.Member) (found []roster.Member) {
+func (a *StoreHealth) substitutesAmong(ctx context.Context, candidates []roster.Member) (found []roster.Member) {
 	if !a.canReplace(candidates) {
 		return nil
 	}
@@ -137,7 +137,7 @@ func (a *Access) substitutesAmong(ctx context.Context, candidates []roster.Membe
 }
 
 // canReplace reports whether members are a majority of the view and of its voters, and together host all of this member's kinds.
-func (a *Access) canReplace(members []roster.Member) bool {
+func (a *StoreHealth) canReplace(members []roster.Member) bool {
 	voters, votes := a.sealed.Voters(), 0
 	for _, m := range members {
 		if slices.Contains(voters, m.ID) {
@@ -159,7 +159,7 @@ func (c Config) canTakeOver(members []roster.Member) bool {
 }
 
 // working returns the members that work. It asks them concurrently.
-func (a *Access) working(ctx context.Context, members []roster.Member) (working []roster.Member) {
+func (a *StoreHealth) working(ctx context.Context, members []roster.Member) (working []roster.Member) {
 	works := make([]bool, len(members))
 	var asked sync.WaitGroup
 	for i, m := range members {
@@ -175,7 +175,7 @@ func (a *Access) working(ctx context.Context, members []roster.Member) (working 
 }
 
 // works reports whether m answers that all of its kinds are servable.
-func (a *Access) works(ctx context.Context, m roster.Member) bool {
+func (a *StoreHealth) works(ctx context.Context, m roster.Member) bool {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	request := &clusterpb.ContractRequest{CheckStores: true}
@@ -186,7 +186,7 @@ func (a *Access) works(ctx context.Context, m roster.Member) bool {
 
 // servable returns the kinds that this member could take over: those that have no store, or one that works. A voter that cannot read
 // the view store returns none, because it could not remove the member that asks.
-func (a *Access) servable(ctx context.Context) []string {
+func (a *StoreHealth) servable(ctx context.Context) []string {
 	self := a.Roster.Self()
 	isVoter := slices.Contains(a.sealed.Voters(), self.ID)
 	if self.Status != roster.Up || isVoter && !a.sealed.ReadsStore(ctx) {

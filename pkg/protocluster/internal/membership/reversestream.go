@@ -6,10 +6,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/seatpb"
 )
 
-// returnPath sends messages to a node over the stream that the node opened. Only one
+// reverseStream sends messages to a node over the stream that the node opened. Only one
 // goroutine writes at a time. The stream's reader sends replies and acknowledgments
 // itself, and a separate goroutine is started for other messages.
-type returnPath struct {
+type reverseStream struct {
 	*peers
 	send       func(*seatpb.Frame) error // blocks if the node is not reading
 	start      func(func())              // starts a goroutine owned by the stream
@@ -29,30 +29,30 @@ type returnPath struct {
 	lastSender string    // the sender named in the last Hello sent
 }
 
-// openReturnPath returns the return path of a stream. It carries no messages until attach
+// openReverseStream returns the reverse stream of a stream. It carries no messages until attach
 // is called.
-func (l *peers) openReturnPath(send func(*seatpb.Frame) error, start func(func())) *returnPath {
-	return &returnPath{peers: l, send: send, start: start, superseded: make(chan struct{}), rejection: make(chan string, 1)}
+func (l *peers) openReverseStream(send func(*seatpb.Frame) error, start func(func())) *reverseStream {
+	return &reverseStream{peers: l, send: send, start: start, superseded: make(chan struct{}), rejection: make(chan string, 1)}
 }
 
 // attach routes messages for address over this stream. It replaces any earlier stream
 // from that address, whose connection or process must have failed.
-func (b *returnPath) attach(address string) {
+func (b *reverseStream) attach(address string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.closed || b.peer != nil {
 		return
 	}
 	b.peer = b.to(address)
-	if old := b.peer.returnPath; old != nil {
+	if old := b.peer.reverse; old != nil {
 		close(old.superseded)
 		old.peer = nil
 	}
-	b.peer.returnPath = b
+	b.peer.reverse = b
 }
 
 // close stops using the stream. Queued messages fall back to an outgoing connection.
-func (b *returnPath) close() {
+func (b *reverseStream) close() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.closed = true
@@ -60,7 +60,7 @@ func (b *returnPath) close() {
 	if n == nil {
 		return
 	}
-	b.peer, n.returnPath = nil, nil
+	b.peer, n.reverse = nil, nil
 	if len(n.queue) > 0 && !b.ended {
 		b.dialed(n)
 	} else if !n.runs {
@@ -70,7 +70,7 @@ func (b *returnPath) close() {
 
 // arrives records a received frame. It reports whether the caller must call write after
 // handling the frame. If not, another goroutine is already writing.
-func (b *returnPath) arrives(f *seatpb.Frame) bool {
+func (b *reverseStream) arrives(f *seatpb.Frame) bool {
 	now := time.Now()
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -84,7 +84,7 @@ func (b *returnPath) arrives(f *seatpb.Frame) bool {
 
 // begin makes the caller the writer if there is none, and reports whether it did.
 // peers.mu must be held.
-func (b *returnPath) begin(now time.Time) bool {
+func (b *reverseStream) begin(now time.Time) bool {
 	if b.writing {
 		return false
 	}
@@ -93,7 +93,7 @@ func (b *returnPath) begin(now time.Time) bool {
 }
 
 // wake starts a writer if there is none. peers.mu must be held.
-func (b *returnPath) wake(now time.Time) {
+func (b *reverseStream) wake(now time.Time) {
 	if b.begin(now) {
 		b.start(func() { _ = b.write() }) // the reader reports any stream error
 	}
@@ -103,7 +103,7 @@ func (b *returnPath) wake(now time.Time) {
 // is reading. A node that owes no reply may be silent for one extra renewal interval,
 // because a non-monitor hears from each voter only on every second renewal, and this node
 // may itself be late. peers.mu must be held.
-func (b *returnPath) alive(now time.Time) bool {
+func (b *reverseStream) alive(now time.Time) bool {
 	silent := now.Sub(b.heard)
 	if !b.asks {
 		silent -= b.renew
@@ -112,7 +112,7 @@ func (b *returnPath) alive(now time.Time) bool {
 }
 
 // write sends frames until none are pending.
-func (b *returnPath) write() error {
+func (b *reverseStream) write() error {
 	for f := b.next(); f != nil; f = b.next() {
 		if err := b.send(f); err != nil {
 			return err
@@ -123,7 +123,7 @@ func (b *returnPath) write() error {
 
 // next returns the next queued message, or a standalone acknowledgment if one is due. If
 // it returns nil, the caller is no longer the writer.
-func (b *returnPath) next() *seatpb.Frame {
+func (b *reverseStream) next() *seatpb.Frame {
 	now := time.Now()
 	b.mu.Lock()
 	defer b.mu.Unlock()

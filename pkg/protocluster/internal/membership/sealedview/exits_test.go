@@ -154,7 +154,7 @@ func (s *stage) reportExit(ids ...string) {
 	s.Helper()
 	s.killed(ids...)
 	for _, p := range s.players {
-		s.event(p, sealedview.Ended{Members: ids})
+		s.event(p, sealedview.Exited{Members: ids})
 	}
 }
 

@@ -1,11 +1,11 @@
 package sealedview
 
-// protection is a set of safety rules. Tests disable them one at a time to check that the
+// safetyRule is a set of safety rules. Tests disable them one at a time to check that the
 // simulator detects the resulting violations. Production code cannot disable them.
-type protection uint32
+type safetyRule uint32
 
 const (
-	leaseWait     protection = 1 << iota // R1: grants must expire before a member is removed
+	leaseWait     safetyRule = 1 << iota // R1: grants must expire before a member is removed
 	exclusion                            // R1: a voter grants nothing to a member that it has excluded
 	sameView                             // a grant is valid in only one view
 	majority                             // a lease needs a majority of the voters
@@ -23,8 +23,8 @@ const (
 	keptPromises                         // a voter honors its grants across view changes
 	leasedRestore                        // only a member with a lease may restore its view
 	sameIntent                           // a canceled override does not count toward the next
-	allEnded                             // an override skips its wait only if all dropped members have exited
+	allExited                            // an override skips its wait only if all dropped members have exited
 )
 
-// keeps reports whether a rule is enabled.
-func (p *Params) keeps(rule protection) bool { return p.without&rule == 0 }
+// enforces reports whether a rule is enabled.
+func (p *Params) enforces(rule safetyRule) bool { return p.without&rule == 0 }
