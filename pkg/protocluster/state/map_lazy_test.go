@@ -132,6 +132,29 @@ func TestMap_UnreadableEntryFailsOnlyTheCallsThatUseIt(t *testing.T) {
 	}
 }
 
+// A new activation would read every row again, and interrupt the grain's streams.
+func TestMap_UnreadableEntryKeepsTheActivation(t *testing.T) {
+	get := func(ctx actor.Context) { stockOf(ctx).Products.Get("b") }
+	for name, use := range map[string]statefixture.Step{
+		"Get":            get,
+		"after a change": func(ctx actor.Context) { stockOf(ctx).Products.Get("a").Count++; get(ctx) },
+		"in a read":      func(ctx actor.Context) { state.ReadOnly(ctx); get(ctx) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			withUnreadable(t, `{"Wear":30}`, func(s statefixture.Script, _ *memory.Store) {
+				var loaded *stock
+				s.Do(func(ctx actor.Context) { loaded = stockOf(ctx) })
+				require.ErrorIs(s, s.Try(use), state.ErrRefused)
+
+				s.Do(func(ctx actor.Context) {
+					assert.Same(s, loaded, stockOf(ctx), "the state was loaded again")
+					assert.Equal(s, &product{Count: 1}, stockOf(ctx).Products.Get("a"))
+				})
+			})
+		})
+	}
+}
+
 func TestMap_UnreadableEntryCanBeMovedAndDeleted(t *testing.T) {
 	withUnreadable(t, `{"Wear":30}`, func(s statefixture.Script, store *memory.Store) {
 		_, err := state.List(s.Context(), store, "account", state.Type[stock]{}, state.Paging{})

@@ -203,11 +203,11 @@ func (rn *runner) run(s *step, next actor.ReceiveFunc) {
 }
 
 // callHandler calls next. It recovers from the panic with which a state.Map reports an unreadable entry, because a restart would also
-// fail the other calls in progress.
+// fail the other calls in progress. The step then fails in auditMaps. As after a handler's error, the actor's own fields are not restored.
 func (rn *runner) callHandler(s *step, next actor.ReceiveFunc) {
 	defer func() {
-		if rn.workingCopy.unreadableEntry.Load() != nil && recover() != nil {
-			rn.needsReload = true // the actor's own fields may be inconsistent
+		if rn.workingCopy.unreadableEntry.Load() != nil {
+			_ = recover()
 		}
 	}()
 	next(s.ctx)
