@@ -29,7 +29,7 @@ func TestHeldReply_CountsThroughARelayAndBeforeABroadcast(t *testing.T) {
 		internal := s.Internal(hooks.Key{})
 		onward := actor.Envelope{}
 		s.RequestFuture(s.Spawn(new(journal).puppet("front")), do(func(ctx actor.Context) {
-			internal.NoteReply(internal.Relay(ctx, func(any) {}).Sender(), "ok")
+			internal.NoteReply(internal.WithProxySender(ctx, func(any) {}).Sender(), "ok")
 			onward = internal.Onward(internal.ExpectCopies(ctx, 2)).Envelope()
 		}), time.Second)
 		synctest.Wait()

@@ -11,9 +11,9 @@ func Internal(hooks.Key) statics { return statics{} } //nolint:revive // unexpor
 // statics is like internals, for the operations that need no System.
 type statics struct{}
 
-// WithSuccession replaces any AfterStop hook; see the fields of succession.
-func (statics) WithSuccession(older func(self *PID) backlog, stopped func(*PID, error, bool, backlog)) PropsOption {
-	return withSuccession(&succession{older: older, stopped: stopped})
+// WithMailboxHandoff replaces any AfterStop hook; see the fields of succession.
+func (statics) WithMailboxHandoff(older func(self *PID) messageQueue, stopped func(*PID, error, bool, messageQueue)) PropsOption {
+	return withMailboxHandoff(&mailboxHandoff{older: older, stopped: stopped})
 }
 
 func (statics) IsFuture(pid *PID) bool { return pid.isFuture() }
@@ -23,15 +23,17 @@ func (statics) AsStarted(c Context) Context {
 	return Context{cell: c.cell, message: new(Started), number: c.number}
 }
 
-func (statics) Inherit(c Context, b backlog) { c.cell.inherit(b) }
+func (statics) PrependMessages(c Context, b messageQueue) { c.cell.prependMessages(b) }
 
 // Limits returns the overload policy of the virtual actors with the given props, and their mailbox limit, or zero.
 func (statics) Limits(p *Props) (policy *grains.Shedding, mailboxLimit int) {
 	return p.shedding, p.mailboxLimit
 }
 
-func (statics) NoRoom(policy *grains.Shedding, c grains.QuotaRequest) error { return noRoom(policy, c) }
+func (statics) CheckQuota(policy *grains.Shedding, c grains.QuotaRequest) error {
+	return checkQuota(policy, c)
+}
 
-func (statics) Cost(policy *grains.Shedding, e Envelope) int64 { return backlogBytes(policy, e) }
+func (statics) Cost(policy *grains.Shedding, e Envelope) int64 { return queuedBytes(policy, e) }
 
 func (statics) Forwarded(e Envelope) bool { return e.forwarded() }

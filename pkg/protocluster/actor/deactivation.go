@@ -93,7 +93,7 @@ func (c *cell) stopIfStuck() {
 }
 
 // screensMailbox reports whether c is draining, and takes the messages that arrive meanwhile.
-func (c *cell) screensMailbox() bool { return c.draining() && c.extras.behind.Len() < maxSetAside }
+func (c *cell) screensMailbox() bool { return c.draining() && c.extras.afterPill.Len() < maxSetAside }
 
 // screenMailbox passes the queued messages of a draining actor to setAside.
 func (c *cell) screenMailbox() {
@@ -117,10 +117,10 @@ func (c *cell) screenMailbox() {
 func (c *cell) setAside(message any, with attached) {
 	waits := c.props.poisonChildren || c.draining()
 	switch {
-	case waits && c.props.succession == nil:
+	case waits && c.props.handoff == nil:
 		if e, ok := c.unhandled(c.release(message), with); ok {
-			var one backlog
-			one.Push(e, backlogBytes(nil, e))
+			var one messageQueue
+			one.Push(e, queuedBytes(nil, e))
 			c.disposeUndelivered(one)
 		}
 	case (waits || c.deactivates()) && c.isDescendantsRequest(with.sender):
@@ -131,8 +131,8 @@ func (c *cell) setAside(message any, with attached) {
 			c.system.refuse(&c.pid, e, why)
 		}
 	default:
-		c.extras.behind.Add(message, with)
-		if c.limit > 0 && c.props.succession != nil {
+		c.extras.afterPill.Add(message, with)
+		if c.limit > 0 && c.props.handoff != nil {
 			c.waiting.Add(1) // a successor has no more room than this mailbox
 		}
 	}

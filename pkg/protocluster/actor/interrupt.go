@@ -30,5 +30,5 @@ func (c *cell) givesUp(k *continuation) bool {
 // mayInterrupt reports whether a finishing actor waits only for continuations that it has given up on.
 func (c *cell) mayInterrupt() bool {
 	needed := func(k *continuation) bool { return !c.givesUp(k) }
-	return !slices.ContainsFunc(c.extras.pending, needed) && !c.awaitsChildren() && !c.keepsReplies()
+	return !slices.ContainsFunc(c.extras.pending, needed) && !c.awaitsChildren() && !c.hasGatedReplies()
 }

@@ -16,7 +16,7 @@ func (c *cell) tracker() replyTracker {
 	return t
 }
 
-func (c *cell) owesReplies() bool { return c.owes.Load() && c.tracker().OwesReplies() }
+func (c *cell) owesReplies() bool { return c.tracksReplies.Load() && c.tracker().OwesReplies() }
 
 // notePassedOn reports that the request of c has been forwarded or stashed, and so outlasts the actor.
 func (c Context) notePassedOn() {

@@ -13,28 +13,28 @@ import (
 type Props struct {
 	*common // nil in the zero Props
 
-	guard guard
-	value value
-	fence Token
+	leaseCheck leaseCheck
+	value      value
+	fence      Token
 }
 
 // common holds the settings that many Props share, which makes it cheap for each virtual
 // actor to have its own Props. It is copied on write; see Props.own.
 type common struct {
-	mailboxLimit   int
-	senders        []func(next SendFunc) SendFunc
-	producer       func() Actor
-	supervisor     *Strategy // for the children; nil means the zero Strategy
-	receiveTimeout time.Duration
-	receivers      []func(next ReceiveFunc) ReceiveFunc
-	spawners       []func(next SpawnFunc) SpawnFunc
-	lifecycle      func(ctx Context, next ReceiveFunc)
-	succession     *succession // nil unless there is an AfterStop hook, or the actor is virtual
-	unasked        func(ctx Context, reply any) (taken bool)
-	reentry        func(ctx Context, then grains.Continuation) grains.Continuation
-	shedding       *grains.Shedding // nil unless the actor is virtual
-	poisonChildren bool             // a PoisonPill is passed on to the children
-	incomplete     bool             // one of the options was nil
+	mailboxLimit     int
+	senders          []func(next SendFunc) SendFunc
+	producer         func() Actor
+	supervisor       *Strategy // for the children; nil means the zero Strategy
+	receiveTimeout   time.Duration
+	receivers        []func(next ReceiveFunc) ReceiveFunc
+	spawners         []func(next SpawnFunc) SpawnFunc
+	lifecycle        func(ctx Context, next ReceiveFunc)
+	handoff          *mailboxHandoff // nil unless there is an AfterStop hook, or the actor is virtual
+	onUnclaimedReply func(ctx Context, reply any) (taken bool)
+	reentry          func(ctx Context, then grains.Continuation) grains.Continuation
+	shedding         *grains.Shedding // nil unless the actor is virtual
+	poisonChildren   bool             // a PoisonPill is passed on to the children
+	incomplete       bool             // one of the options was nil
 }
 
 // value is a node in a linked list of context values.
@@ -203,17 +203,17 @@ type AfterStop func(self *PID, reason error, progress bool, undelivered []Envelo
 // undelivered messages, which would otherwise become dead letters. It must not block.
 func WithAfterStop(f AfterStop) PropsOption {
 	if f == nil {
-		return withSuccession(nil)
+		return withMailboxHandoff(nil)
 	}
-	return withSuccession(&succession{stopped: func(self *PID, reason error, progress bool, undelivered backlog) {
+	return withMailboxHandoff(&mailboxHandoff{stopped: func(self *PID, reason error, progress bool, undelivered messageQueue) {
 		f(self, reason, progress, undelivered.Take())
 	}})
 }
 
-// WithUnasked makes [Context.Respond] call f when the message has no sender. f runs on
+// OnUnclaimedReply makes [Context.Respond] call f when the message has no sender. f runs on
 // the responding goroutine. If it returns false, the reply becomes a dead letter.
-func (statics) WithUnasked(f func(ctx Context, reply any) (taken bool)) PropsOption {
-	return func(p *Props) { p.own().unasked = f }
+func (statics) OnUnclaimedReply(f func(ctx Context, reply any) (taken bool)) PropsOption {
+	return func(p *Props) { p.own().onUnclaimedReply = f }
 }
 
 // chain wraps last in middleware, with the first element outermost.

@@ -148,7 +148,7 @@ func TestWithUnasked(t *testing.T) {
 	bubble(t, func(t *testing.T, s *actor.System) {
 		var j journal
 		j.deadLetters(s)
-		pid := s.Spawn(j.puppet("it", actor.Internal(hooks.Key{}).WithUnasked(func(_ actor.Context, reply any) bool {
+		pid := s.Spawn(j.puppet("it", actor.Internal(hooks.Key{}).OnUnclaimedReply(func(_ actor.Context, reply any) bool {
 			j.add("unasked %v", reply)
 			return reply == "taken"
 		})))

@@ -22,7 +22,7 @@ func (c *cell) stamp(item any) any {
 }
 
 func (c *cell) stampIfBusy(item any) any {
-	if !c.timed() || c.work.Load() == idle && !c.system.workers.Queue().Delayed() {
+	if !c.timed() || c.runState.Load() == idle && !c.system.workers.Queue().Delayed() {
 		return item
 	}
 	return c.stamped(item)
@@ -33,7 +33,7 @@ func (c *cell) timed() bool { return c.checkFrom.enabled() && !c.epoch().IsZero(
 
 // stamped returns item with its time of arrival, unless it is one of the library's own messages.
 func (c *cell) stamped(item any) any {
-	if _, own := item.(*tick); own || private(item) || grains.IsPrivate(item) {
+	if _, own := item.(*tick); own || isActorLocal(item) || grains.IsPrivate(item) {
 		return item
 	}
 	w, ok := item.(*sizedMessage)

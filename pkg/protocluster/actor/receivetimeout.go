@@ -47,7 +47,7 @@ func (c *cell) checkIdle(t *receiveTimer) {
 		return
 	}
 	left := t.after - time.Since(c.extras.lastUsed)
-	if c.phase != running || c.takenFromMailbox() > 0 || !c.user.Empty() || left <= 0 && !c.admitted() {
+	if c.phase != running || c.takenFromMailbox() > 0 || !c.user.Empty() || left <= 0 && !c.mayHandleNext() {
 		left = t.after
 	}
 	if left > 0 {
@@ -56,5 +56,5 @@ func (c *cell) checkIdle(t *receiveTimer) {
 	}
 	c.extras.lastUsed = time.Now()
 	t.timer.Reset(t.after)
-	c.tell(&ReceiveTimeout{})
+	c.invokeLifecycle(&ReceiveTimeout{})
 }

@@ -88,12 +88,12 @@ func (i internals) Busy(pid *PID) bool {
 	return c != nil && c.busy()
 }
 
-func (c *cell) busy() bool { return c.work.Load() == busy || c.pending.Load() > 0 }
+func (c *cell) busy() bool { return c.runState.Load() == busy || c.pending.Load() > 0 }
 
 // reenter runs k unless it belongs to a previous instance.
 func (c *cell) reenter(k *continuation) {
-	if c.guarded != nil {
-		c.guarded.replies.Reopen(k.number)
+	if c.gated != nil {
+		c.gated.replies.Reopen(k.number)
 		if k.sender.requestState().hasAnswer() { // the guard has released that reply by now
 			k.meta.releaseCallers()
 		}
@@ -105,9 +105,9 @@ func (c *cell) reenter(k *continuation) {
 	k.then(k.value, k.err)
 }
 
-// abandon drops the pending continuations and fails the requests that are waiting for
+// dropContinuations drops the pending continuations and fails the requests that are waiting for
 // them.
-func (c *cell) abandon() {
+func (c *cell) dropContinuations() {
 	if c.extras == nil || len(c.extras.pending) == 0 {
 		return
 	}
@@ -167,7 +167,7 @@ func (i internals) Finish(pid *PID) {
 func (c *cell) poison() { _ = c.post(Envelope{Message: &PoisonPill{}}) }
 
 func (c *cell) unfinished() bool {
-	return c.pending.Load() > 0 || c.awaitsChildren() || c.keepsReplies()
+	return c.pending.Load() > 0 || c.awaitsChildren() || c.hasGatedReplies()
 }
 
 func (c *cell) awaitsChildren() bool {
@@ -203,7 +203,7 @@ func (c *cell) finish() {
 		if empty && c.mayInterrupt() {
 			break
 		}
-		if empty || !c.admitted() {
+		if empty || !c.mayHandleNext() {
 			return
 		}
 		if c.limit > 0 {
@@ -212,7 +212,7 @@ func (c *cell) finish() {
 		message, with := c.batch.Next()
 		if k, ok := message.(*continuation); ok {
 			c.reenter(k)
-			c.returned(with.sender)
+			c.releaseReplies(with.sender)
 		} else {
 			c.setAside(message, with)
 		}

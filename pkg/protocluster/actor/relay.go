@@ -2,18 +2,18 @@ package actor
 
 import "errors"
 
-// Relay returns a copy of c whose sender is a new future that stands in for c's sender. However
+// WithProxySender returns a copy of c whose sender is a new future that stands in for c's sender. However
 // that future is completed, then receives the message that would complete the original in the
 // same way. The stand-in has the original's address, and deadlock detection and cancellation
 // see through it.
-func (internals) Relay(c Context, then func(reply any)) Context {
+func (internals) WithProxySender(c Context, then func(reply any)) Context {
 	both := &struct {
 		future    Future
 		requester requester
 	}{Future{system: c.cell.system}, requester{sender: c.sender}}
 	f := &both.future
 	f.pid.Address, f.pid.future = c.sender.Address, f
-	f.state.Store(relayed)
+	f.state.Store(proxied)
 	f.requester.Store(&both.requester)
 	f.then = func(value any, err error) {
 		if err != nil {

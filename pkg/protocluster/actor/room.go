@@ -11,7 +11,7 @@ import (
 
 // This file counts the one-way messages in the mailbox of a virtual actor toward the [grains.MemoryQuota] of its kind, and rejects those
 // that don't fit. Counting costs an allocation, so an actor that is making progress counts neither a message that finds it idle, nor
-// the first grains.Unweighed unless they are heavy. It also counts small messages in runs, of which the first pays for all.
+// the first grains.UncountedMessages unless they are heavy. It also counts small messages in runs, of which the first pays for all.
 //
 // While the actor is starting or stalled, every message counts for itself.
 
@@ -32,10 +32,10 @@ func weightOf(policy *grains.Shedding, message any) int64 {
 	return int64(max(policy.Size(message), grains.MessageCost))
 }
 
-// unweighed returns the queue length up to which a one-way message is accepted without being counted, and its weight.
-func (c *cell) unweighed(message any) (length int, weight int64) {
+// uncountedLength returns the queue length up to which a one-way message is accepted without being counted, and its weight.
+func (c *cell) uncountedLength(message any) (length int, weight int64) {
 	length = c.checkFrom.unchecked(nil)
-	if length == 0 || c.work.Load() == idle {
+	if length == 0 || c.runState.Load() == idle {
 		return length, weightUnknown
 	}
 
@@ -50,17 +50,17 @@ func (c *cell) unweighed(message any) (length int, weight int64) {
 
 // takePrepaid reports whether an earlier small message has paid for one more.
 func (c *cell) takePrepaid() bool {
-	m := c.meter.Load()
+	m := c.usage.Load()
 	return m != nil && m.prepaid.Load() > 0 && m.prepaid.Add(-1) >= 0
 }
 
 // weigh counts the one-way message e, and returns the item to queue. It returns an error if e doesn't fit.
 func (c *cell) weigh(e Envelope, weight int64, access grains.Access) (item any, err error) {
-	if err := noRoom(c.props.shedding, c.claim(access)); err != nil {
+	if err := checkQuota(c.props.shedding, c.quotaRequest(access)); err != nil {
 		return nil, err
 	}
 
-	m := c.ensureMeter()
+	m := c.ensureUsage()
 	if weight == weightUnknown {
 		weight = weightOf(c.props.shedding, e.Message)
 	} else if weight == grains.MessageCost && access == grains.Ordinary {
@@ -71,10 +71,10 @@ func (c *cell) weigh(e Envelope, weight int64, access grains.Access) (item any, 
 	return &sizedMessage{message: e.Message, size: weight}, nil
 }
 
-// claim returns a claim on the bytes of a virtual actor.
-func (c *cell) claim(access grains.Access) grains.QuotaRequest {
+// quotaRequest returns a claim on the bytes of a virtual actor.
+func (c *cell) quotaRequest(access grains.Access) grains.QuotaRequest {
 	claim := grains.QuotaRequest{Access: access}
-	if m := c.meter.Load(); m != nil {
+	if m := c.usage.Load(); m != nil {
 		claim.Held = m.bytes.Load()
 	}
 	if c.checkFrom.has(starting) {
@@ -84,14 +84,14 @@ func (c *cell) claim(access grains.Access) grains.QuotaRequest {
 	return claim
 }
 
-// Claim returns the claim of an ordinary one-way message on the virtual actor with the given ID, and reports whether that exists.
-func (i internals) Claim(id string) (claim grains.QuotaRequest, found bool) {
+// QuotaRequest returns the claim of an ordinary one-way message on the virtual actor with the given ID, and reports whether that exists.
+func (i internals) QuotaRequest(id string) (claim grains.QuotaRequest, found bool) {
 	c := cellOf(i.s.registry.Get(id))
 	if c == nil {
 		return claim, false
 	}
 
-	claim = c.claim(grains.Ordinary)
+	claim = c.quotaRequest(grains.Ordinary)
 	if c.limit > 0 {
 		claim.Queued, claim.MailboxLimit = int(c.waiting.Load()), int(c.limit)
 	} else {
@@ -108,7 +108,7 @@ func (c *cell) postPromised(e Envelope) error {
 
 // count adds bytes to those of the actor and of its kind. All actors of the kind contend for its counter, so that one gets only
 // whole granules.
-func (m *meter) count(bytes int64) {
+func (m *mailboxUsage) count(bytes int64) {
 	total := m.bytes.Add(bytes)
 	if granules := total/granule - (total-bytes)/granule; granules != 0 {
 		m.policy.Quota.Add(granules * granule)
@@ -119,15 +119,15 @@ func (m *meter) count(bytes int64) {
 func (c *cell) release(item any) any {
 	if w, ok := item.(*sizedMessage); ok {
 		if w.size > 0 {
-			c.meter.Load().count(-w.size)
+			c.usage.Load().count(-w.size)
 		}
 		return w.message
 	}
 	return item
 }
 
-// noRoom returns an error if c doesn't fit.
-func noRoom(policy *grains.Shedding, c grains.QuotaRequest) error {
+// checkQuota returns an error if c doesn't fit.
+func checkQuota(policy *grains.Shedding, c grains.QuotaRequest) error {
 	var reason error
 	switch room := policy.Quota; {
 	case c.ExceedsMailbox():
@@ -154,7 +154,7 @@ func (e Envelope) forwarded() bool {
 // stall records that the actor cannot continue until its store recovers, and holds the given bytes meanwhile. It rejects
 // requests until end is called, because they would only expire in its mailbox. Any goroutine may call it.
 func (c *cell) stall(bytes int) (end func()) {
-	m := c.ensureMeter()
+	m := c.ensureUsage()
 	own := int64(bytes + grains.WaitCost)
 	m.policy.Quota.Add(own)
 	m.addStalls(1)
@@ -164,7 +164,7 @@ func (c *cell) stall(bytes int) (end func()) {
 	}
 }
 
-func (m *meter) addStalls(n int) {
+func (m *mailboxUsage) addStalls(n int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.stalls += n

@@ -12,20 +12,20 @@ import (
 // pageSize is the number of inherited messages in one batch.
 const pageSize = 64
 
-type backlog = grains.MessageQueue[Envelope]
+type messageQueue = grains.MessageQueue[Envelope]
 
-// A succession connects the activations of one identity.
-type succession struct {
+// A mailboxHandoff connects the activations of one identity.
+type mailboxHandoff struct {
 	// older, if not nil, removes and returns the messages that have been waiting outside the mailbox since before the actor was spawned.
-	older func(self *PID) backlog
+	older func(self *PID) messageQueue
 	// stopped is like [AfterStop].
-	stopped func(self *PID, reason error, progress bool, undelivered backlog)
+	stopped func(self *PID, reason error, progress bool, undelivered messageQueue)
 }
 
-func withSuccession(s *succession) PropsOption { return func(p *Props) { p.own().succession = s } }
+func withMailboxHandoff(s *mailboxHandoff) PropsOption { return func(p *Props) { p.own().handoff = s } }
 
-// backlogBytes returns the bytes that e counts in a backlog. The policy is nil for an actor that is not virtual.
-func backlogBytes(policy *grains.Shedding, e Envelope) int64 {
+// queuedBytes returns the bytes that e counts in a backlog. The policy is nil for an actor that is not virtual.
+func queuedBytes(policy *grains.Shedding, e Envelope) int64 {
 	switch {
 	case e.Sender.isFuture():
 		return 0
@@ -35,10 +35,10 @@ func backlogBytes(policy *grains.Shedding, e Envelope) int64 {
 	return weightOf(policy, e.Message)
 }
 
-// inherit puts b ahead of the mailbox of a virtual actor that is starting. Its messages have been accepted, so no limit applies.
-func (c *cell) inherit(b backlog) {
-	const maxUnmeteredBytes = grains.Unweighed * heavyWeight
-	if needsNoMeter := b.Len() <= grains.Unweighed && b.Bytes() <= maxUnmeteredBytes; needsNoMeter {
+// prependMessages puts b ahead of the mailbox of a virtual actor that is starting. Its messages have been accepted, so no limit applies.
+func (c *cell) prependMessages(b messageQueue) {
+	const maxUnmeteredBytes = grains.UncountedMessages * heavyWeight
+	if needsNoMeter := b.Len() <= grains.UncountedMessages && b.Bytes() <= maxUnmeteredBytes; needsNoMeter {
 		var first messages
 		for b.Len() > 0 {
 			if e, _ := b.Pop(); markSentIfWanted(e) {
@@ -49,9 +49,9 @@ func (c *cell) inherit(b backlog) {
 		return
 	}
 
-	c.ensureMeter().count(b.Bytes())
+	c.ensureUsage().count(b.Bytes())
 	c.waiting.Add(int32(b.Len()))
-	c.ensureExtras().inherited = b
+	c.ensureExtras().prepended = b
 	c.countBatch()
 }
 
@@ -59,21 +59,21 @@ func (c *cell) inherit(b backlog) {
 // always wanted.
 func markSentIfWanted(e Envelope) bool { return FutureOf(e.Sender).MarkSent() }
 
-// inheritedCount returns the number of inherited messages that are not yet in the actor's batch.
-func (c *cell) inheritedCount() int {
+// prependedCount returns the number of inherited messages that are not yet in the actor's batch.
+func (c *cell) prependedCount() int {
 	if c.extras == nil {
 		return 0
 	}
-	return c.extras.inherited.Len()
+	return c.extras.prepended.Len()
 }
 
 // takenFromMailbox returns the number of messages that are ahead of those in c.user.
-func (c *cell) takenFromMailbox() int { return c.batch.Len() + c.inheritedCount() }
+func (c *cell) takenFromMailbox() int { return c.batch.Len() + c.prependedCount() }
 
-// fetchInherited replaces the batch, which must be empty, with the next page of inherited messages. It reports whether there are any.
-func (c *cell) fetchInherited() bool {
+// fetchPrepended replaces the batch, which must be empty, with the next page of inherited messages. It reports whether there are any.
+func (c *cell) fetchPrepended() bool {
 	c.batch = messages{}
-	for b := &c.extras.inherited; b.Len() > 0 && c.batch.Len() < pageSize; {
+	for b := &c.extras.prepended; b.Len() > 0 && c.batch.Len() < pageSize; {
 		switch e, bytes := b.Pop(); {
 		case bytes > 0:
 			c.batch.Add(&sizedMessage{message: e.Message, size: bytes}, attached{e.Sender, e.Meta})
@@ -87,15 +87,15 @@ func (c *cell) fetchInherited() bool {
 }
 
 // closeMailbox makes further sends fail, and returns the messages that the actor has not handled, oldest first.
-func (c *cell) closeMailbox() (rest backlog) {
-	if s := c.props.succession; s != nil && s.older != nil {
+func (c *cell) closeMailbox() (rest messageQueue) {
+	if s := c.props.handoff; s != nil && s.older != nil {
 		rest = s.older(&c.pid) // first, because newer messages wait in the same place once the mailbox is closed
 	}
 	c.drainBatch(&rest)
 
-	if inherited := c.extras.inherited; inherited.Len() > 0 {
-		c.meter.Load().count(-inherited.Bytes())
-		c.extras.inherited = backlog{}
+	if inherited := c.extras.prepended; inherited.Len() > 0 {
+		c.usage.Load().count(-inherited.Bytes())
+		c.extras.prepended = messageQueue{}
 		rest.Append(inherited)
 	}
 
@@ -106,14 +106,14 @@ func (c *cell) closeMailbox() (rest backlog) {
 
 // drainBatch moves the messages of the actor's batch to rest. An actor that got no further than *Started leaves none of those that it
 // has sent to itself, since each failed start would add more.
-func (c *cell) drainBatch(rest *backlog) {
+func (c *cell) drainBatch(rest *messageQueue) {
 	for !c.batch.Empty() {
 		item, with := c.batch.Next()
 		sized, _ := item.(*sizedMessage)
 		e, ok := c.unhandled(c.release(item), with)
 		sentByFailedStart := sized != nil && sized.fromStart && !c.madeProgress()
 		if ok && !sentByFailedStart {
-			rest.Push(e, backlogBytes(c.props.shedding, e))
+			rest.Push(e, queuedBytes(c.props.shedding, e))
 		}
 	}
 }
@@ -135,7 +135,7 @@ func (c *cell) unhandled(message any, with attached) (Envelope, bool) {
 	e := Envelope{message, with.sender, with.meta}
 
 	switch state := with.sender.requestState(); {
-	case isTick, private(message), wasStashed && state == requestRefused:
+	case isTick, isActorLocal(message), wasStashed && state == requestRefused:
 		return Envelope{}, false
 	case wasStashed && state == requestAnswered && c.isVirtual():
 		const keyChecked = true           // the grain has seen its idempotency key
@@ -145,13 +145,13 @@ func (c *cell) unhandled(message any, with attached) (Envelope, bool) {
 }
 
 // disposeUndelivered passes unhandled messages to the actor's succession, or rejects them if there is none.
-func (c *cell) disposeUndelivered(rest backlog) {
+func (c *cell) disposeUndelivered(rest messageQueue) {
 	defer func() {
 		if v := recover(); v != nil {
 			logs.Panic(c.system.logger, "actor: after-stop hook or dead-letter handler panicked", v, "pid", c.pid.String())
 		}
 	}()
-	if s := c.props.succession; s != nil {
+	if s := c.props.handoff; s != nil {
 		s.stopped(&c.pid, c.extras.reason, c.madeProgress(), rest)
 		return
 	}

@@ -36,7 +36,7 @@ type System struct {
 	registry   *names.Registry[*PID]
 	scheduler  Scheduler
 	wakers     sync.Pool // channels with a buffer of one; see Future.addWaiter
-	alarms     timers.Alarms
+	timerPool  timers.Pool
 	serial     atomic.Uint64 // counter for generated names
 	attachment atomic.Pointer[attachment]
 
@@ -185,9 +185,9 @@ func (s *System) spawn(p *Props, parent *cell, id string) (*cell, error) {
 		return nil, fmt.Errorf("actor: spawn %q: %w", id, err)
 	}
 	var c *cell
-	if p.guard != nil {
-		g := new(guarded)
-		c, g.guarded, g.guard = &g.cell, g, p.guard
+	if p.leaseCheck != nil {
+		g := new(gatedCell)
+		c, g.gated, g.leaseCheck = &g.cell, g, p.leaseCheck
 	} else {
 		c = new(cell)
 	}
@@ -199,7 +199,7 @@ func (s *System) spawn(p *Props, parent *cell, id string) (*cell, error) {
 	}
 	c.pid.Address, c.pid.ID = s.Address(), id
 	c.pid.cell.Store(c)
-	c.alerts.Store(1)
+	c.pendingSystem.Store(1)
 	s.mu.Lock()
 	if s.stopping && parent == nil {
 		s.mu.Unlock()
@@ -341,7 +341,7 @@ func (s *System) Shutdown(ctx context.Context) error {
 // busyActors returns up to three actors that are running or scheduled to run.
 func (s *System) busyActors() (some []*PID) {
 	for pid := range s.registry.All() {
-		if c := cellOf(pid); c != nil && c.work.Load() == busy && len(some) < 3 {
+		if c := cellOf(pid); c != nil && c.runState.Load() == busy && len(some) < 3 {
 			some = append(some, pid)
 		}
 	}

@@ -12,7 +12,7 @@ func TestSpawn_AllocatesOneCell(t *testing.T) {
 	for i := range cap(names) {
 		names = append(names, strconv.Itoa(i))
 	}
-	for what, opts := range map[string][]PropsOption{"an actor": nil, "a guarded actor": {statics{}.WithGuard(new(nopGuard))}} {
+	for what, opts := range map[string][]PropsOption{"an actor": nil, "a guarded actor": {statics{}.WithLeaseCheck(new(nopGuard))}} {
 		props := PropsFromFunc(func(Context) {}, opts...)
 		if n := testing.AllocsPerRun(1000, func() {
 			if _, err := s.spawn(props, nil, names[0]); err != nil { // never woken, so nothing else allocates

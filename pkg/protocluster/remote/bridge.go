@@ -16,11 +16,11 @@ func (r *Remote) Internal(hooks.Key) internals { return internals{r} } //nolint:
 // internals exports operations of a Remote to the library.
 type internals struct{ r *Remote }
 
-// Unreached returns an error that matches [ErrUnreachable] if most of this node's peers
+// Unreachable returns an error that matches [ErrUnreachable] if most of this node's peers
 // repeatedly report that they cannot dial it, and nil otherwise. The channel is closed
 // when the result may have changed.
-func (i internals) Unreached() (look <-chan struct{}, why error) {
-	u, look := i.r.endpoint.Unreached()
+func (i internals) Unreachable() (look <-chan struct{}, why error) {
+	u, look := i.r.endpoint.Unreachable()
 	if u != nil {
 		why = u
 	}
@@ -31,19 +31,21 @@ func (i internals) Unreached() (look <-chan struct{}, why error) {
 // client, that connection also carries the other node's messages.
 func (i internals) Connected(address string) bool { return i.r.endpoint.Connected(address) }
 
-// Settle waits until a pending connection to address is established or abandoned, or
+// AwaitConnection waits until a pending connection to address is established or abandoned, or
 // until ctx is done. It does not start a connection.
-func (i internals) Settle(ctx context.Context, address string) { i.r.endpoint.Settle(ctx, address) }
+func (i internals) AwaitConnection(ctx context.Context, address string) {
+	i.r.endpoint.AwaitConnection(ctx, address)
+}
 
 // Redirect rejects the messages queued for address with [ErrUnreachable], unless that
 // node is connected.
 func (i internals) Redirect(address string, reason error) { i.r.endpoint.Redirect(address, reason) }
 
-// Prove asks the node at address to dial this one. It returns true if that succeeds, and
+// CheckDialBack asks the node at address to dial this one. It returns true if that succeeds, and
 // an error if it fails or ctx is done first. If the node reports neither within 2 seconds,
 // Prove returns false and a nil error.
-func (i internals) Prove(ctx context.Context, address string) (bool, error) {
-	return i.r.endpoint.Prove(ctx, address)
+func (i internals) CheckDialBack(ctx context.Context, address string) (bool, error) {
+	return i.r.endpoint.CheckDialBack(ctx, address)
 }
 
 // Rejected returns the number of times this node has rejected input from other nodes, by
@@ -66,7 +68,7 @@ func (i internals) Reset(address string, reason error) {
 }
 
 // Pack encodes a one-way message for a batch that is sent inside another message. The address of to may be empty.
-func (i internals) Pack(to *actor.PID, e actor.Envelope) (*wire.Parcel, error) {
+func (i internals) Pack(to *actor.PID, e actor.Envelope) (*wire.EncodedMessage, error) {
 	return i.r.pack(to, e)
 }
 

@@ -187,13 +187,13 @@ func TestReach_UsesInboundConnection(t *testing.T) {
 			t.Errorf("the undialable node logged %q", lines)
 		}
 		want := "1 of 1 nodes cannot dial this node at b:4001; a:4000 reports: "
-		if _, why := b.Internal(hooks.Key{}).Unreached(); why == nil || !strings.Contains(why.Error(), want) {
+		if _, why := b.Internal(hooks.Key{}).Unreachable(); why == nil || !strings.Contains(why.Error(), want) {
 			t.Errorf("Unreached on b = %v, want %s", why, want)
 		}
-		if _, err := b.Internal(hooks.Key{}).Prove(t.Context(), a.Address()); err == nil || !strings.Contains(err.Error(), "connection refused") {
+		if _, err := b.Internal(hooks.Key{}).CheckDialBack(t.Context(), a.Address()); err == nil || !strings.Contains(err.Error(), "connection refused") {
 			t.Errorf("Prove on the undialable node = %v", err)
 		}
-		if proven, err := a.Internal(hooks.Key{}).Prove(t.Context(), "b:4000"); !proven || err != nil {
+		if proven, err := a.Internal(hooks.Key{}).CheckDialBack(t.Context(), "b:4000"); !proven || err != nil {
 			t.Errorf("Prove on the dialable node = %v, %v", proven, err)
 		}
 	})

@@ -73,7 +73,7 @@ func (r *Remote) Start(ctx context.Context) error {
 		err = errors.New("remote: already started; create a new Remote for each start")
 	}
 	if err = errors.Join(errs, err); err == nil {
-		err = r.claim()
+		err = r.startSpawner()
 	}
 	if err != nil {
 		r.mu.Unlock()

@@ -35,9 +35,9 @@ func (r *Remote) Spawn(ctx context.Context, i Instance) (*actor.PID, error) {
 	return actor.NewPID(i.Address, reply.Id), nil
 }
 
-// claim starts the spawner. Its fixed name also keeps a second Remote from taking over
+// startSpawner starts the spawner. Its fixed name also keeps a second Remote from taking over
 // the system's address.
-func (r *Remote) claim() (err error) {
+func (r *Remote) startSpawner() (err error) {
 	r.spawner, err = r.system.SpawnNamed(r.spawnerProps(), spawnerName)
 	if errors.Is(err, actor.ErrNameTaken) {
 		return fmt.Errorf("remote: the actor system already has a running Remote, or an actor with the reserved name %q;"+

@@ -8,7 +8,7 @@ import "slices"
 func (n *Network) Cut(routes ...Route) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.settle()
+	n.deliverDue()
 	for _, r := range routes {
 		n.cut(r)
 	}
@@ -32,7 +32,7 @@ func (n *Network) Split(left, right []string) {
 func (n *Network) Isolate(host string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.settle()
+	n.deliverDue()
 	for name := range n.machines {
 		if name != host {
 			n.cut(Route{host, name})
@@ -41,9 +41,9 @@ func (n *Network) Isolate(host string) {
 	}
 }
 
-func (n *Network) settle() {
+func (n *Network) deliverDue() {
 	for _, l := range n.links {
-		l.settle()
+		l.deliverDue()
 	}
 }
 
@@ -84,7 +84,7 @@ func (n *Network) heal(r Route) {
 func (n *Network) Reset(a, b string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.settle()
+	n.deliverDue()
 	for _, r := range []Route{{a, b}, {b, a}} {
 		for _, f := range slices.Clone(n.link(r).flows) {
 			f.from.reset()
@@ -128,7 +128,7 @@ func (n *Network) Kill(host string) { n.strike(host, n.kill) }
 func (n *Network) strike(host string, fault func(*machine)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.settle()
+	n.deliverDue()
 	fault(n.machine(host))
 }
 

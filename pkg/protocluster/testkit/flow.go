@@ -64,7 +64,7 @@ func (f *flow) send(s segment) {
 	f.size += len(s.data)
 	if f.link.open() {
 		f.schedule(&f.flight[len(f.flight)-1])
-		f.settle()
+		f.deliverDue()
 	}
 }
 
@@ -85,9 +85,9 @@ func (f *flow) schedule(s *segment) {
 	s.due, f.last = due, due
 }
 
-// settle delivers the segments that are due and sets the alarm for the next one. A
+// deliverDue delivers the segments that are due and sets the alarm for the next one. A
 // segment with no delay is delivered during send, without a timer.
-func (f *flow) settle() {
+func (f *flow) deliverDue() {
 	for len(f.flight) > 0 && f.link.open() {
 		if next := f.flight[0].due; time.Until(next) > 0 {
 			f.wake(next)
@@ -115,7 +115,7 @@ func (f *flow) ring() {
 	f.link.network.mu.Lock()
 	defer f.link.network.mu.Unlock()
 	f.armed = time.Time{}
-	f.settle()
+	f.deliverDue()
 }
 
 func (f *flow) hold() {
@@ -132,7 +132,7 @@ func (f *flow) release() {
 	for i := range f.flight {
 		f.schedule(&f.flight[i])
 	}
-	f.settle()
+	f.deliverDue()
 }
 
 // room returns the free space in the window.

@@ -11,10 +11,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit/internal/rig"
 )
 
-// A lifeline tracks the virtual actors of one node, so that they can be killed with it. A
+// A killSwitch tracks the virtual actors of one node, so that they can be killed with it. A
 // killed node still has to be closed to end its goroutines, and closing alone would stop
 // the actors gracefully.
-type lifeline struct {
+type killSwitch struct {
 	killed atomic.Bool // package state checks this before each store call
 
 	mu     sync.Mutex
@@ -22,12 +22,12 @@ type lifeline struct {
 }
 
 // attach returns a copy of c whose virtual actors are tracked by l.
-func (l *lifeline) attach(c *cluster.Config) *cluster.Config {
+func (l *killSwitch) attach(c *cluster.Config) *cluster.Config {
 	l.actors = make(map[*actor.PID]bool)
 	return rig.WithProps(c, actor.WithValue(grains.Killed{}, &l.killed), actor.WithReceiverMiddleware(l.receive))
 }
 
-func (l *lifeline) receive(next actor.ReceiveFunc) actor.ReceiveFunc {
+func (l *killSwitch) receive(next actor.ReceiveFunc) actor.ReceiveFunc {
 	started := false
 	return func(ctx actor.Context) {
 		switch ctx.Message().(type) {
@@ -51,14 +51,14 @@ func (l *lifeline) receive(next actor.ReceiveFunc) actor.ReceiveFunc {
 }
 
 // add tracks an actor. It returns false if the node has been killed.
-func (l *lifeline) add(pid *actor.PID) bool {
+func (l *killSwitch) add(pid *actor.PID) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.actors[pid] = true
 	return !l.killed.Load()
 }
 
-func (l *lifeline) remove(pid *actor.PID) {
+func (l *killSwitch) remove(pid *actor.PID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.actors, pid)
@@ -66,7 +66,7 @@ func (l *lifeline) remove(pid *actor.PID) {
 
 // kill kills the tracked actors. The caller must first set l.killed, so that actors that
 // start later kill themselves.
-func (l *lifeline) kill(system *actor.System) {
+func (l *killSwitch) kill(system *actor.System) {
 	l.mu.Lock()
 	actors := l.actors
 	l.actors = make(map[*actor.PID]bool)

@@ -99,11 +99,11 @@ func (l *link) key(connection int) uint64 {
 	return h.Sum64()
 }
 
-// settle delivers everything that is due now. Faults call it first, so that their effect
+// deliverDue delivers everything that is due now. Faults call it first, so that their effect
 // does not depend on the order of timers that fire at the same instant.
-func (l *link) settle() {
+func (l *link) deliverDue() {
 	for _, f := range slices.Clone(l.flows) { // a delivery may remove a flow
-		f.settle()
+		f.deliverDue()
 	}
 }
 

@@ -13,13 +13,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
 )
 
-// undecided is the lookup of the first node until its options have been applied. If it is still there, none of them has set one.
-type undecided struct{ cluster.IdentityLookup }
+// defaultLookup is the lookup of the first node until its options have been applied. If it is still there, none of them has set one.
+type defaultLookup struct{ cluster.IdentityLookup }
 
 // withDefaultLookup completes a node's configuration. The first node's kinds decide the cluster's default lookup.
 func (c *Cluster) withDefaultLookup(config *cluster.Config) *cluster.Config {
 	d := *config
-	if _, ok := d.Lookup.(undecided); ok {
+	if _, ok := d.Lookup.(defaultLookup); ok {
 		c.strictByDefault = slices.ContainsFunc(d.Kinds, func(k cluster.Kind) bool { return k.Internal(hooks.Key{}).NeedsStrict() })
 		c.config.lookup = disthash.New()
 		if c.strictByDefault {

@@ -35,9 +35,9 @@ type streamSender struct {
 	grain   *actor.PID
 	reader  *actor.PID
 	streams *streams
-	unpin   func()        // lets the grain go idle again; may be nil, and never changes once last is set
-	done    chan struct{} // closed when last is set
-	feed    grains.Feed   // replies that wait for room on the connection to the reader
+	unpin   func()             // lets the grain go idle again; may be nil, and never changes once last is set
+	done    chan struct{}      // closed when last is set
+	feed    grains.StreamQueue // replies that wait for room on the connection to the reader
 
 	mu      sync.Mutex
 	queue   []any           // messages not yet delivered; see messageOf

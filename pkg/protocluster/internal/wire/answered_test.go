@@ -18,7 +18,7 @@ func TestBatch_RefuseReturnsAnAnsweredRequest(t *testing.T) {
 	futures := map[string]*actor.Future{"pending": s.NewFuture(0), "answered": s.NewFuture(0), "failed": s.NewFuture(0)}
 	var b wire.Batch
 	for name, f := range futures {
-		p := wire.Parcel{Target: name, Sender: s.Publish(f.PID()), Future: f}
+		p := wire.EncodedMessage{Target: name, Sender: s.Publish(f.PID()), Future: f}
 		require.NoError(t, p.Pack(types, new([]byte), "job", 1<<20))
 		b.Add(&p)
 	}

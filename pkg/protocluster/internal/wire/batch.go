@@ -34,8 +34,8 @@ const batchField protowire.Number = 4 // field number in Frame
 
 const headerCount = 64 // maximum number of header keys plus values
 
-// A Parcel is a message for an actor on another node.
-type Parcel struct {
+// A EncodedMessage is a message for an actor on another node.
+type EncodedMessage struct {
 	Target, Sender string        // actor IDs
 	Future         *actor.Future // non-nil if the sender is a future
 	Reply          bool          // whether the target is a future
@@ -55,7 +55,7 @@ type Parcel struct {
 // 0.6 KiB to every caller's stack, and the stacks of many callers would no longer fit in
 // the CPU cache. Together with reading the clock once per batch, this saves 4% of CPU
 // time with 512 concurrent callers.
-func (p *Parcel) Pack(types *Types, buf *[]byte, message any, limit int) (err error) {
+func (p *EncodedMessage) Pack(types *Types, buf *[]byte, message any, limit int) (err error) {
 	if p.typ, p.payload, err = types.encode((*buf)[:0], p.Lend, message); err != nil {
 		return err
 	}
@@ -66,13 +66,13 @@ func (p *Parcel) Pack(types *Types, buf *[]byte, message any, limit int) (err er
 }
 
 // Share is like Pack, but uses the payload of message instead of a copy. The copies of a publication would otherwise each have one.
-func (p *Parcel) Share(types *Types, message *Raw, limit int) error {
+func (p *EncodedMessage) Share(types *Types, message *Raw, limit int) error {
 	p.typ, p.payload = message.Type, slices.Clip(message.Payload)
 	return p.measure(types, message, limit)
 }
 
 // measure sets the size of p, which holds the encoding of message, and returns an error if the receiver would reject it.
-func (p *Parcel) measure(types *Types, message any, limit int) error {
+func (p *EncodedMessage) measure(types *Types, message any, limit int) error {
 	valid := utf8.ValidString(p.Target) && utf8.ValidString(p.Sender)
 	p.size = Overhead + len(p.typ) + len(p.Target) + len(p.Sender) + len(p.payload)
 	headers := p.headers()
@@ -89,7 +89,7 @@ func (p *Parcel) measure(types *Types, message any, limit int) error {
 }
 
 // shrink tries to make an oversized p fit by encoding the message without redundancy.
-func (p *Parcel) shrink(types *Types, message any, limit int) bool {
+func (p *EncodedMessage) shrink(types *Types, message any, limit int) bool {
 	rest := p.size - len(p.payload)
 	payload := types.encodeCompact(message, limit-rest)
 	if payload == nil {
@@ -101,7 +101,7 @@ func (p *Parcel) shrink(types *Types, message any, limit int) bool {
 
 // addHeader adds the size of the header and method to p, and reports whether they are
 // valid UTF-8.
-func (p *Parcel) addHeader() (valid bool) {
+func (p *EncodedMessage) addHeader() (valid bool) {
 	p.size += len(p.Meta.Method) + 4
 	valid = utf8.ValidString(p.Meta.Method)
 	for k, v := range p.Meta.Header {
@@ -112,7 +112,7 @@ func (p *Parcel) addHeader() (valid bool) {
 }
 
 // headers returns the number of p's headers that count toward the limit.
-func (p *Parcel) headers() int {
+func (p *EncodedMessage) headers() int {
 	if p.Meta == nil {
 		return 0
 	}
@@ -123,7 +123,7 @@ func (p *Parcel) headers() int {
 }
 
 // fault returns the reason that p cannot be sent.
-func (p *Parcel) fault(valid bool, limit int) error {
+func (p *EncodedMessage) fault(valid bool, limit int) error {
 	switch n := p.headers(); {
 	case n > headerCount/2:
 		return Fault(ErrTooLarge, "%d headers exceed the limit of %d; move the data into the message", n, headerCount/2)
@@ -140,7 +140,7 @@ func (p *Parcel) fault(valid bool, limit int) error {
 
 // Spare returns the buffer of a large message if no batch took ownership of it, and nil
 // otherwise. Call it after p has been added or rejected.
-func (p *Parcel) Spare() *[]byte {
+func (p *EncodedMessage) Spare() *[]byte {
 	if cap(p.payload) <= BatchBytes {
 		return nil
 	}
@@ -150,10 +150,10 @@ func (p *Parcel) Spare() *[]byte {
 }
 
 // Size returns the number of bytes that a packed p occupies in a batch or queue.
-func (p *Parcel) Size() int { return p.size }
+func (p *EncodedMessage) Size() int { return p.size }
 
 // Raw returns the message of a packed p, which must not have been added to a batch.
-func (p *Parcel) Raw() *Raw { return &Raw{Type: p.typ, Payload: p.payload} }
+func (p *EncodedMessage) Raw() *Raw { return &Raw{Type: p.typ, Payload: p.payload} }
 
 // A Batch collects the messages that a lane sends together, while the previous batch is
 // in flight. The zero value is an empty batch.
@@ -192,12 +192,12 @@ func (b *Batch) Len() int { return len(b.content.typ) }
 func (b *Batch) Size() int { return b.size }
 
 // Fits reports whether b has room for p.
-func (b *Batch) Fits(p *Parcel) bool {
+func (b *Batch) Fits(p *EncodedMessage) bool {
 	return len(b.content.typ) < BatchCount && b.size+p.size <= BatchBytes
 }
 
 // Add adds a packed parcel to b.
-func (b *Batch) Add(p *Parcel) {
+func (b *Batch) Add(p *EncodedMessage) {
 	c := &b.content
 	n, sender := len(c.typ), uint32(0)
 	if p.Sender != "" {

@@ -24,7 +24,7 @@ func fill(t testing.TB, types *wire.Types, b *wire.Batch, n, senders int, meta *
 	t.Helper()
 	message, buf := wrapperspb.Bytes(make([]byte, 30)), new([]byte)
 	for i := range n {
-		p := wire.Parcel{Target: "echo", Sender: fmt.Sprintf("$future-%d", i%senders), Meta: meta}
+		p := wire.EncodedMessage{Target: "echo", Sender: fmt.Sprintf("$future-%d", i%senders), Meta: meta}
 		if err := p.Pack(types, buf, message, 1<<20); err != nil {
 			t.Fatal(err)
 		}
@@ -114,7 +114,7 @@ func TestBatch_Detach(t *testing.T) {
 	}}
 	for _, row := range []struct{ messages, bytes, lent int }{{1, 10, 0}, {60, 1000, 1}, {1, 100_000, 1}, {100, 600, 2}, {2, 20, 2}} {
 		for range row.messages {
-			p := wire.Parcel{Target: "echo"}
+			p := wire.EncodedMessage{Target: "echo"}
 			if err := p.Pack(types, new([]byte), wrapperspb.Bytes(make([]byte, row.bytes)), 1<<20); err != nil {
 				t.Fatal(err)
 			}
@@ -139,8 +139,8 @@ func TestParcel_Spare(t *testing.T) {
 	types, err := wire.NewTypes()
 	require.NoError(t, err)
 	lent := 0
-	pack := func(size int) *wire.Parcel {
-		p := &wire.Parcel{Target: "a", Lend: func(n int) *[]byte {
+	pack := func(size int) *wire.EncodedMessage {
+		p := &wire.EncodedMessage{Target: "a", Lend: func(n int) *[]byte {
 			lent++
 			b := make([]byte, n, wire.BatchBytes+n)
 			return &b
@@ -182,7 +182,7 @@ func BenchmarkBatch(bench *testing.B) {
 		bench.Run(fmt.Sprint(n), func(bench *testing.B) {
 			types, _ := wire.NewTypes()
 			b, r := new(wire.Batch), wire.NewReader(types, "a:1")
-			p := wire.Parcel{Target: "echo", Sender: "$future-1"}
+			p := wire.EncodedMessage{Target: "echo", Sender: "$future-1"}
 			message, buf, frame := wrapperspb.Bytes(make([]byte, 30)), new([]byte), []byte(nil)
 			bench.ReportAllocs()
 			for range (bench.N + n - 1) / n {

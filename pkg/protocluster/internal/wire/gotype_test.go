@@ -326,7 +326,7 @@ func TestNewTypes_RefusesTypesThatWouldLoseAField(t *testing.T) {
 
 // JSON alone would fit, but would lack the unexported field.
 func TestGoTypes_NeverDropsAFieldToFit(t *testing.T) {
-	p, message := wire.Parcel{Target: "x"}, &bulky{lines: []string{strings.Repeat("x", 2000)}}
+	p, message := wire.EncodedMessage{Target: "x"}, &bulky{lines: []string{strings.Repeat("x", 2000)}}
 	require.ErrorIs(t, p.Pack(newTypes(t, message), new([]byte), message, 1000), wire.ErrTooLarge)
 }
 
@@ -340,7 +340,7 @@ func TestGoTypes_LargeMessages(t *testing.T) {
 	want := &pair[any]{A: numbers}
 	text, err := json.Marshal(want)
 	require.NoError(t, err)
-	p := wire.Parcel{Target: "x"}
+	p := wire.EncodedMessage{Target: "x"}
 	require.NoError(t, p.Pack(types, new([]byte), want, len(text)+100))
 	b, r := new(wire.Batch), wire.NewReader(types, "a:1")
 	b.Add(&p)

@@ -53,7 +53,7 @@ func batchOf(t testing.TB, types *wire.Types, all []sent) []byte {
 	f := actor.NewSystem().NewFuture(0)
 	all = append([]sent{{to: all[0].to, message: "withdrawn"}}, all...)
 	for i, s := range all {
-		p := wire.Parcel{Target: s.to, Sender: "me", Meta: s.meta}
+		p := wire.EncodedMessage{Target: s.to, Sender: "me", Meta: s.meta}
 		if i == 0 {
 			p.Future = f
 		}

@@ -10,8 +10,8 @@ import (
 // is replaced by a spare one. That happens immediately if a processor is idle, and
 // otherwise, since the turn may be CPU-bound, after a number of checks.
 const (
-	patrol    = time.Millisecond
-	maxChecks = 20
+	watchdogInterval = time.Millisecond
+	maxChecks        = 20
 )
 
 // A patrol replaces at most as many workers as there are slots, so other jobs would wait long behind a burst
@@ -32,11 +32,11 @@ func (p *Pool) mark() {
 // watch schedules a check for blocked turns. The caller must hold p.mu.
 func (p *Pool) watch() {
 	p.watching = true
-	time.AfterFunc(patrol, p.patrol)
+	time.AfterFunc(watchdogInterval, p.watchdog)
 }
 
-// patrol replaces workers whose turns are blocked while jobs are waiting.
-func (p *Pool) patrol() {
+// watchdog replaces workers whose turns are blocked while jobs are waiting.
+func (p *Pool) watchdog() {
 	idle := p.processorIdle()
 	p.mu.Lock()
 	defer p.mu.Unlock()

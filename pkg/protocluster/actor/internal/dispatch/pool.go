@@ -22,13 +22,13 @@ import (
 // A Job is embedded in a value that the pool runs. Turn must be set before the first Push
 // and must not change.
 type Job struct {
-	Turn   Turner
+	Turn   TurnTaker
 	worker atomic.Pointer[worker] // the worker running its current turn
 }
 
-// A Turner does a bounded amount of work in each turn. A job's turns overlap only if it
+// A TurnTaker does a bounded amount of work in each turn. A job's turns overlap only if it
 // is pushed again before its current turn ends.
-type Turner interface{ TakeTurn() }
+type TurnTaker interface{ TakeTurn() }
 
 // A Pool is a set of workers. It is safe for concurrent use.
 //

@@ -18,7 +18,7 @@ func (mb *MessageBuffer) CheckRoom(id Identity, unsaved grains.Unsaved) error {
 	policy, _ := mb.limits(id.Kind)
 	claim := mb.quotaRequest(id)
 	claim.Unsaved = unsaved
-	return actor.Internal(hooks.Key{}).NoRoom(policy, claim)
+	return actor.Internal(hooks.Key{}).CheckQuota(policy, claim)
 }
 
 // Backlog returns the bytes of the one-way messages that wait for id, and its [grains.MemoryQuota.Fill].
@@ -30,7 +30,7 @@ func (mb *MessageBuffer) Backlog(id Identity) (bytes int64, fill float64) {
 
 // quotaRequest returns the claim of an ordinary message on id.
 func (mb *MessageBuffer) quotaRequest(id Identity) grains.QuotaRequest {
-	claim, isActive := mb.System.Internal(hooks.Key{}).Claim(id.Grain())
+	claim, isActive := mb.System.Internal(hooks.Key{}).QuotaRequest(id.Grain())
 	if !isActive {
 		mb.with(id, func(w *queue) { claim.Held, claim.Queued = w.messages.Bytes(), w.messages.Len() })
 		_, claim.MailboxLimit = mb.limits(id.Kind)
@@ -54,7 +54,7 @@ func (mb *MessageBuffer) checkRoomToBuffer(id Identity, e actor.Envelope, ahead 
 		access = grains.Forwarded
 	}
 	policy, mailboxLimit := mb.limits(id.Kind)
-	return actors.NoRoom(policy, grains.QuotaRequest{Access: access, Held: ahead.Bytes(), Queued: ahead.Len(), MailboxLimit: mailboxLimit})
+	return actors.CheckQuota(policy, grains.QuotaRequest{Access: access, Held: ahead.Bytes(), Queued: ahead.Len(), MailboxLimit: mailboxLimit})
 }
 
 // weightOf returns the bytes that e counts while it is buffered for id. A request counts none.

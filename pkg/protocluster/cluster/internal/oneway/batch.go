@@ -14,7 +14,7 @@ import (
 const forwardedPrefix = "forwarded!"
 
 // target returns the target of p in a batch, by which the host tells the sender's queues apart.
-func (k key) target(p *wire.Parcel) string {
+func (k key) target(p *wire.EncodedMessage) string {
 	if k.forwarded {
 		return forwardedPrefix + p.Target
 	}
@@ -39,8 +39,8 @@ func (c *hostSender) encode(b *batch) []byte {
 
 // placeholder stands in for a message that is revoked, or is too large for the member and would keep its batch from arriving.
 // It has no type, so the member rejects it when its turn comes.
-func (c *hostSender) placeholder(p *wire.Parcel) *wire.Parcel {
-	empty := &wire.Parcel{Target: p.Target}
+func (c *hostSender) placeholder(p *wire.EncodedMessage) *wire.EncodedMessage {
+	empty := &wire.EncodedMessage{Target: p.Target}
 	_ = empty.Pack(c.Remote.Types(), new([]byte), new(wire.Raw), c.limit) // an identity is far shorter than any limit
 	return empty
 }

@@ -19,7 +19,7 @@ var errNoRoom = &actor.RejectedError{Reason: fmt.Errorf("%w: its host has yet to
 
 // A Message is an encoded one-way message on its way into the window.
 type Message struct {
-	parcel  *wire.Parcel
+	parcel  *wire.EncodedMessage
 	origin  *identity // nil unless a move must wait for it
 	request window.Request[key]
 

@@ -26,11 +26,13 @@ func termOf(ctx context.Context, e actor.Envelope) (term uint64) {
 	return term
 }
 
-func (s *Sender) isRevoked(p *wire.Parcel) bool { return p.Term != 0 && p.Term != s.Roster.Term() }
+func (s *Sender) isRevoked(p *wire.EncodedMessage) bool {
+	return p.Term != 0 && p.Term != s.Roster.Term()
+}
 
 // countRevoked counts and logs the revoked publications among rejected, and returns the other messages.
-func (s *Sender) countRevoked(rejected []window.Rejection[*wire.Parcel]) []window.Rejection[*wire.Parcel] {
-	others := slices.DeleteFunc(rejected, func(r window.Rejection[*wire.Parcel]) bool { return s.isRevoked(r.Message) })
+func (s *Sender) countRevoked(rejected []window.Rejection[*wire.EncodedMessage]) []window.Rejection[*wire.EncodedMessage] {
+	others := slices.DeleteFunc(rejected, func(r window.Rejection[*wire.EncodedMessage]) bool { return s.isRevoked(r.Message) })
 	n := len(rejected) - len(others)
 	s.Missed.Add(uint64(n))
 	if n > 0 && s.warnedDropped.Allow(warnInterval) {

@@ -163,7 +163,7 @@ func (s *Sender) drop(k key, why error) {
 }
 
 // reportRejected publishes dead letters for messages that were meant for the member at address.
-func (s *Sender) reportRejected(address string, rejected []window.Rejection[*wire.Parcel]) {
+func (s *Sender) reportRejected(address string, rejected []window.Rejection[*wire.EncodedMessage]) {
 	for _, r := range s.countRevoked(rejected) {
 		e, raw := s.envelope(r.Message), r.Message.Raw()
 		var err error
@@ -175,7 +175,7 @@ func (s *Sender) reportRejected(address string, rejected []window.Rejection[*wir
 }
 
 // reportUnknown counts and logs messages that the member at address may or may not have taken.
-func (s *Sender) reportUnknown(address string, unknown []*wire.Parcel) {
+func (s *Sender) reportUnknown(address string, unknown []*wire.EncodedMessage) {
 	if len(unknown) == 0 {
 		return
 	}
@@ -185,7 +185,7 @@ func (s *Sender) reportUnknown(address string, unknown []*wire.Parcel) {
 }
 
 // envelope returns the message of p, still encoded, with its sender and metadata.
-func (s *Sender) envelope(p *wire.Parcel) actor.Envelope {
+func (s *Sender) envelope(p *wire.EncodedMessage) actor.Envelope {
 	e := actor.Envelope{Message: p.Raw(), Meta: p.Meta}
 	if p.Sender != "" {
 		e.Sender = actor.NewPID(s.System.Address(), p.Sender)

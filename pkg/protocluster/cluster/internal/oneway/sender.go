@@ -39,8 +39,8 @@ var (
 
 type (
 	identity = activation.Identity
-	report   = window.Report[key, *wire.Parcel]
-	batch    = window.Batch[key, *wire.Parcel]
+	report   = window.Report[key, *wire.EncodedMessage]
+	batch    = window.Batch[key, *wire.EncodedMessage]
 )
 
 // A key names a queue. The messages that this node forwards have their own, because they are older than those that it sends.
@@ -83,7 +83,7 @@ type Sender struct {
 	warnedHeld, warnedDropped logs.Throttle
 
 	mu          sync.Mutex
-	window      *window.Sender[key, *wire.Parcel]
+	window      *window.Sender[key, *wire.EncodedMessage]
 	origins     origins
 	hostSenders map[string]*hostSender            // by address; there is one for each host that the window has messages for
 	watchers    map[key]chan struct{}             // each is closed when its queue shrinks; that of the zero key, when the window is empty
@@ -99,7 +99,7 @@ func NewSender(ctx context.Context, config Config) *Sender {
 		Config:      config,
 		tasks:       background.NewTasks(ctx),
 		filter:      filter{seed: maphash.MakeSeed()},
-		window:      window.NewSender[key, *wire.Parcel](limits),
+		window:      window.NewSender[key, *wire.EncodedMessage](limits),
 		origins:     origins{byID: make(map[identity]*origin), spans: make(map[key][]span)},
 		hostSenders: make(map[string]*hostSender),
 		watchers:    make(map[key]chan struct{}),

@@ -206,7 +206,7 @@ func (s *LeasedMembership) Explain(r *remote.Remote, err error) error {
 	if cause := s.storeErr.Load(); cause != nil && !errors.Is(err, *cause) {
 		err = fmt.Errorf("%w; view store: %w", err, *cause)
 	}
-	_, unreached := r.Internal(hooks.Key{}).Unreached()
+	_, unreached := r.Internal(hooks.Key{}).Unreachable()
 	if m := s.membership.Load(); unreached == nil && m != nil {
 		unreached = m.Obstacle()
 	}

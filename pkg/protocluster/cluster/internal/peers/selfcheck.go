@@ -173,12 +173,12 @@ func (r *SelfCheck) redirectLater(id string, status roster.Status, delay time.Du
 // is false, it waits until there is none. It returns nil when ctx is done.
 func (r *SelfCheck) verdict(ctx context.Context, against bool) error {
 	for ctx.Err() == nil {
-		look, unreached := r.Remote.Internal(hooks.Key{}).Unreached()
+		look, unreached := r.Remote.Internal(hooks.Key{}).Unreachable()
 		_, accessChanged := r.StoreHealth.lost.Load()
 		_, clockChanged := r.StoreHealth.Clock.state.Load()
 		if (cmp.Or(unreached, r.StoreHealth.Lost()) != nil) == against {
 			background.Sleep(ctx, settling)
-			_, unreached = r.Remote.Internal(hooks.Key{}).Unreached()
+			_, unreached = r.Remote.Internal(hooks.Key{}).Unreachable()
 			if cause := cmp.Or(unreached, r.StoreHealth.Lost()); (cause != nil) == against {
 				return cause
 			}
@@ -229,7 +229,7 @@ func (r *SelfCheck) proven(ctx context.Context) error {
 	var reached atomic.Bool
 	for i, m := range members {
 		asked.Go(func() {
-			proven, err := r.Remote.Internal(hooks.Key{}).Prove(ctx, m.Address)
+			proven, err := r.Remote.Internal(hooks.Key{}).CheckDialBack(ctx, m.Address)
 			if errs[i] = err; proven {
 				reached.Store(true)
 				cancel()

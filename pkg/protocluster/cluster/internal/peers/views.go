@@ -217,7 +217,7 @@ func (f *ViewInstaller) RecordDeparture(ctx context.Context, id, from string) {
 		return !in || m.Status >= roster.Leaving || m.Address != from
 	})
 	if m, in := f.Roster.View().Member(id); in {
-		f.Remote.Internal(hooks.Key{}).Settle(ctx, m.Address)
+		f.Remote.Internal(hooks.Key{}).AwaitConnection(ctx, m.Address)
 	}
 }
 

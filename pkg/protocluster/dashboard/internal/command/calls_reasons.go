@@ -221,7 +221,7 @@ func (m *messageRow) policyEnd(now time.Time) string {
 func causeOf(err, receiver string) string { return strings.ReplaceAll(err, receiver, "") }
 
 // obstacle returns what keeps a receiver from taking its messages, or "". The cause omits its name and any times.
-func obstacle(to inspect.Identity, receiver *survey.Sighting) (why, cause string) {
+func obstacle(to inspect.Identity, receiver *survey.IdentityReport) (why, cause string) {
 	switch now, f := receiver.Activity(), receiver.Failure; {
 	case f != nil && f.Times == 0:
 		return "the receiver " + f.Verb() + ": " + f.Describe(time.Now()), to.Kind + " " + f.Verb()

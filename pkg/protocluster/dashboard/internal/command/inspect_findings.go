@@ -33,7 +33,7 @@ type diagnosis struct {
 // diagnose sets the findings. The first says where the identity is. The current problems follow, with causes
 // before their symptoms, then what was not checked, and then the faults that are over. The argument
 // unhosted explains that no member hosts the kind, if that is so.
-func (in *inspection) diagnose(where *survey.SearchResult, seen *survey.Sighting, unhosted string) {
+func (in *inspection) diagnose(where *survey.SearchResult, seen *survey.IdentityReport, unhosted string) {
 	d, now := &diagnosis{inspection: in}, seen.Activity()
 	d.checkActivations(where, seen, unhosted)
 	d.checkVersions(seen)
@@ -76,7 +76,7 @@ func (d *diagnosis) gap(format string, args ...any) {
 	d.gaps = append(d.gaps, document.Finding{Text: fmt.Sprintf(format, args...)})
 }
 
-func (d *diagnosis) checkActivations(where *survey.SearchResult, seen *survey.Sighting, unhosted string) {
+func (d *diagnosis) checkActivations(where *survey.SearchResult, seen *survey.IdentityReport, unhosted string) {
 	switch f := d.Failure; {
 	case !d.hosted:
 		d.problem("%s", unhosted)
@@ -115,7 +115,7 @@ func (d *diagnosis) checkActivations(where *survey.SearchResult, seen *survey.Si
 	}
 }
 
-func (d *diagnosis) checkVersions(seen *survey.Sighting) {
+func (d *diagnosis) checkVersions(seen *survey.IdentityReport) {
 	for i := range d.Activations {
 		switch a := &d.Activations[i]; {
 		case d.isBehindRow(*a):

@@ -18,7 +18,7 @@ func TestDiagnosis_ReportsADoubleActivation(t *testing.T) {
 			{Name: "m1", Lives: true, Seen: true, Detail: new(dashboardpb.Activation)},
 			{Name: "m2", Lives: true, Seen: true, Detail: new(dashboardpb.Activation)},
 		}}
-	in.diagnose(new(survey.SearchResult), new(survey.Sighting), "")
+	in.diagnose(new(survey.SearchResult), new(survey.IdentityReport), "")
 	assert.Contains(t, in.String(), "! It is active on m1 and m2 at the same time.")
 	assert.NotContains(t, in.String(), "No problem")
 }

@@ -14,11 +14,11 @@ import (
 
 // memberList is the result of the members command.
 type memberList struct {
-	Verdict survey.Verdict `json:"verdict"` // one-line summary
-	Cluster string         `json:"cluster"`
-	Epoch   uint64         `json:"epoch"`
-	Asked   string         `json:"asked"` // address of the member that ran the command
-	Members []memberRow    `json:"members"`
+	Verdict survey.Health `json:"verdict"` // one-line summary
+	Cluster string        `json:"cluster"`
+	Epoch   uint64        `json:"epoch"`
+	Asked   string        `json:"asked"` // address of the member that ran the command
+	Members []memberRow   `json:"members"`
 }
 
 type memberRow struct {

@@ -43,7 +43,7 @@ func (c *Commands) parseIdentity(ctx context.Context, about string) (cluster.Ide
 	return id, nil
 }
 
-func (c *Commands) locate(ctx context.Context, now *survey.Snapshot, id cluster.Identity) (*location, *survey.Sighting) {
+func (c *Commands) locate(ctx context.Context, now *survey.Snapshot, id cluster.Identity) (*location, *survey.IdentityReport) {
 	ctx, cancel := context.WithTimeout(ctx, survey.Timeout)
 	defer cancel()
 	seen := now.Find(ctx, id)

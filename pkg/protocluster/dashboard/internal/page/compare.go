@@ -7,7 +7,7 @@ import (
 )
 
 // compare adds events for whatever has changed since a node's previous report.
-func (c *composer) compare(l *polledNode, s pollResult, now time.Time) {
+func (c *snapshotBuilder) compare(l *polledNode, s pollResult, now time.Time) {
 	before := l.before
 	l.before = s
 	if before.Reply == nil || s.Reply == nil {

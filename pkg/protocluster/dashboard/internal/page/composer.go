@@ -21,8 +21,8 @@ const (
 	maxNames = 1024
 )
 
-// A composer builds a dashboard's snapshots. Only the goroutine that calls Run uses it.
-type composer struct {
+// A snapshotBuilder builds a dashboard's snapshots. Only the goroutine that calls Run uses it.
+type snapshotBuilder struct {
 	page  *Page
 	tasks *background.Tasks
 
@@ -57,14 +57,14 @@ type pending struct {
 	text string // format string; %s is the name
 }
 
-func newComposer(p *Page, tasks *background.Tasks) *composer {
-	c := &composer{page: p, tasks: tasks, view: new(cluster.View), links: make(map[string]*polledNode), names: make(map[string]string),
+func newSnapshotBuilder(p *Page, tasks *background.Tasks) *snapshotBuilder {
+	c := &snapshotBuilder{page: p, tasks: tasks, view: new(cluster.View), links: make(map[string]*polledNode), names: make(map[string]string),
 		moves: newMoveTracker()}
 	return c
 }
 
 // applyView records a new view.
-func (c *composer) applyView(view *cluster.View, now time.Time) {
+func (c *snapshotBuilder) applyView(view *cluster.View, now time.Time) {
 	old := c.view
 	if view == old || view.Epoch == 0 {
 		return
@@ -94,7 +94,7 @@ func (c *composer) applyView(view *cluster.View, now time.Time) {
 }
 
 // addChangeEvents queues the events for a view change.
-func (c *composer) addChangeEvents(ch reporter.Change, old *cluster.View) {
+func (c *snapshotBuilder) addChangeEvents(ch reporter.Change, old *cluster.View) {
 	emit := func(weight, address, text string) {
 		c.pending = append(c.pending, pending{event{At: ch.At, Weight: weight, Member: address, Epoch: ch.Epoch}, text})
 	}
@@ -121,7 +121,7 @@ func (c *composer) addChangeEvents(ch reporter.Change, old *cluster.View) {
 }
 
 // relink starts polling new members, and stops polling those that left a while ago.
-func (c *composer) relink(now time.Time) {
+func (c *snapshotBuilder) relink(now time.Time) {
 	for _, m := range c.view.Members {
 		if c.links[m.Address] == nil {
 			c.begin(m.Address)
@@ -145,14 +145,14 @@ func (c *composer) relink(now time.Time) {
 	}
 }
 
-func (c *composer) begin(address string) {
+func (c *snapshotBuilder) begin(address string) {
 	p := &poller{link: survey.NewLink(c.page.node, address, c.page.reporter, c.page.config.Token)}
 	cancel := c.tasks.Go("poll", func(ctx context.Context) { p.run(ctx, c.page.config.Interval) })
 	c.links[address] = &polledNode{poller: p, cancel: cancel, began: time.Now(), color: -1}
 }
 
 // compose publishes a new snapshot.
-func (c *composer) compose(now time.Time) {
+func (c *snapshotBuilder) compose(now time.Time) {
 	c.relink(now)
 	all := make(map[string]pollResult, len(c.links))
 	if now.Sub(c.last) > survey.SilenceLimit/2 {
@@ -184,7 +184,7 @@ func (c *composer) compose(now time.Time) {
 
 // assignColors numbers the members that have responded, in order of name. It waits
 // briefly for other new members to respond, so that the order is predictable.
-func (c *composer) assignColors(all map[string]pollResult, now time.Time) {
+func (c *snapshotBuilder) assignColors(all map[string]pollResult, now time.Time) {
 	used := make(map[int]bool)
 	var matches []string
 	for address, l := range c.links {
@@ -210,7 +210,7 @@ func (c *composer) assignColors(all map[string]pollResult, now time.Time) {
 
 // inheritColor looks for a departed member with the same name at a different address. If
 // there is one, it forgets that member and returns its color.
-func (c *composer) inheritColor(address string) (color int, ok bool) {
+func (c *snapshotBuilder) inheritColor(address string) (color int, ok bool) {
 	for other, l := range c.links {
 		if l.left.IsZero() || l.color < 0 || other == address || c.name(other) != c.name(address) {
 			continue
@@ -224,7 +224,7 @@ func (c *composer) inheritColor(address string) (color int, ok bool) {
 
 // client reports whether address belongs to the dashboard's own node and that node is a
 // client.
-func (c *composer) client(address string) bool {
+func (c *snapshotBuilder) client(address string) bool {
 	l := c.links[address]
 	if l == nil || !l.link.IsLocal() {
 		return false
@@ -234,7 +234,7 @@ func (c *composer) client(address string) bool {
 }
 
 // name returns the display name of the node at address.
-func (c *composer) name(address string) string {
+func (c *snapshotBuilder) name(address string) string {
 	if l := c.links[address]; l != nil {
 		if name := display.Shorten(l.last().Reply.GetName()); name != "" {
 			if len(c.names) >= maxNames {
@@ -247,7 +247,7 @@ func (c *composer) name(address string) string {
 }
 
 // flush adds the pending events whose member name has arrived or timed out.
-func (c *composer) flush(now time.Time) {
+func (c *snapshotBuilder) flush(now time.Time) {
 	c.pending = slices.DeleteFunc(c.pending, func(p pending) bool {
 		l := c.links[p.Member]
 		if named := l == nil || l.last().Reply != nil; !named && now.Sub(p.At) < nameTimeout {
@@ -258,7 +258,7 @@ func (c *composer) flush(now time.Time) {
 	})
 }
 
-func (c *composer) snapshot(now time.Time, all map[string]pollResult) *snapshot {
+func (c *snapshotBuilder) snapshot(now time.Time, all map[string]pollResult) *snapshot {
 	self := c.page.node.System().Address()
 	s := &snapshot{
 		At: now, Cluster: c.page.reporter.Cluster(), Epoch: c.view.Epoch, Self: self, Client: c.client(self),

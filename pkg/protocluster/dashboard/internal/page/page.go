@@ -73,7 +73,7 @@ func (p *Page) Run(ctx context.Context) error {
 			}
 		}
 	})
-	c := newComposer(p, tasks)
+	c := newSnapshotBuilder(p, tasks)
 	ticker := time.NewTicker(p.config.Interval)
 	defer ticker.Stop()
 	for {

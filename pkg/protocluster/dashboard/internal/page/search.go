@@ -55,7 +55,7 @@ type searchCache struct {
 
 // add merges newly reported activations into the history of id and returns the whole
 // history, newest first.
-func (d *searchCache) add(id cluster.Identity, seen *survey.Sighting, now *survey.Snapshot) []survey.Activation {
+func (d *searchCache) add(id cluster.Identity, seen *survey.IdentityReport, now *survey.Snapshot) []survey.Activation {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	i := slices.IndexFunc(d.all, func(f *survey.History) bool { return f.ID == id })

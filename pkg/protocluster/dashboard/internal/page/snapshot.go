@@ -11,11 +11,11 @@ import (
 type snapshot struct {
 	survey.Snapshot
 
-	Identities uint64         `json:"identities"` // activations on responding members
-	Each       uint64         `json:"each"`       // identities per dot
-	Twice      int            `json:"twice"`      // dots that are on two members
-	Names      bool           `json:"names"`      // whether dots have names
-	Verdict    survey.Verdict `json:"verdict"`    // one-line summary
+	Identities uint64        `json:"identities"` // activations on responding members
+	Each       uint64        `json:"each"`       // identities per dot
+	Twice      int           `json:"twice"`      // dots that are on two members
+	Names      bool          `json:"names"`      // whether dots have names
+	Verdict    survey.Health `json:"verdict"`    // one-line summary
 
 	state   []byte // the exported fields as JSON
 	samples map[string]*sample

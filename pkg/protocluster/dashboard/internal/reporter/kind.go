@@ -15,16 +15,16 @@ import (
 
 // A Kind is a kind in the configuration of the reporter's node.
 type Kind struct {
-	Keeper   inspect.Keeper   // nil unless the kind has state
-	Database inspect.Database // likewise
-	Service  string           // the current name of a typed grain's service
-	Methods  []string         // nil unless the kind is typed
+	Keeper   inspect.StatefulKind // nil unless the kind has state
+	Database inspect.Database     // likewise
+	Service  string               // the current name of a typed grain's service
+	Methods  []string             // nil unless the kind is typed
 
 	descriptor protoreflect.ServiceDescriptor // likewise
 }
 
 func watch(from cluster.Kind) (k Kind) {
-	if keeper, ok := from.Props.Value(grains.StateKey{}).(inspect.Keeper); ok {
+	if keeper, ok := from.Props.Value(grains.StateKey{}).(inspect.StatefulKind); ok {
 		k.Keeper, k.Database = keeper, keeper.Database()
 	}
 	if from.Service != nil {

@@ -61,7 +61,7 @@ type History struct {
 }
 
 // Add merges the activations in seen into the history, and returns a copy of the whole history, newest first.
-func (f *History) Add(seen *Sighting, now *Snapshot) []Activation {
+func (f *History) Add(seen *IdentityReport, now *Snapshot) []Activation {
 	f.merge(seen.reported, now)
 	activations := slices.Clone(f.activations)
 	explain(activations, now)

@@ -23,7 +23,7 @@ type SearchResult struct {
 }
 
 // NewSearchResult describes id, given its history and its latest sighting. The reporter is the local node's.
-func NewSearchResult(r *reporter.Reporter, id cluster.Identity, activations []Activation, seen *Sighting) *SearchResult {
+func NewSearchResult(r *reporter.Reporter, id cluster.Identity, activations []Activation, seen *IdentityReport) *SearchResult {
 	f := &SearchResult{
 		Identity: display.Shorten(id.String()), Dot: Dot(recorder.Hash(id)),
 		Stays: append([]Activation{}, activations...), Unasked: seen.Unasked, Failure: seen.Failure,

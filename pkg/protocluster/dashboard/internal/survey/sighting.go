@@ -12,8 +12,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
-// A Sighting is what the members report about one identity.
-type Sighting struct {
+// A IdentityReport is what the members report about one identity.
+type IdentityReport struct {
 	reported []Activation  // includes one without a serial for each member that responded
 	Unasked  []string      // names of the members that did not respond
 	Failure  *StartFailure // nil unless the most recent start failed, or may have
@@ -24,9 +24,9 @@ type Sighting struct {
 }
 
 // Find queries all responding members concurrently.
-func (s *Snapshot) Find(ctx context.Context, id cluster.Identity) *Sighting {
+func (s *Snapshot) Find(ctx context.Context, id cluster.Identity) *IdentityReport {
 	request := &dashboardpb.FindRequest{Kind: id.Kind, Identity: []byte(id.Identity)}
-	seen, silent := &Sighting{Unasked: []string{}}, []string(nil)
+	seen, silent := &IdentityReport{Unasked: []string{}}, []string(nil)
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for _, l := range s.Links {
@@ -61,7 +61,7 @@ func (s *Snapshot) Find(ctx context.Context, id cluster.Identity) *Sighting {
 	return seen
 }
 
-func (s *Sighting) add(m Member, kind string, reply *dashboardpb.FindReply, now time.Time) {
+func (s *IdentityReport) add(m Member, kind string, reply *dashboardpb.FindReply, now time.Time) {
 	s.reported = append(s.reported, Activation{Address: m.Address, system: reply.GetSystem()})
 	for _, a := range reply.GetActivations() {
 		s.reported = append(s.reported, newActivationInfo(m, reply.GetSystem(), a, now))
@@ -85,14 +85,14 @@ func (s *Sighting) add(m Member, kind string, reply *dashboardpb.FindReply, now 
 }
 
 // supersedesFailure reports whether a started successfully after the failure, which another member may still remember.
-func (s *Sighting) supersedesFailure(a Activation) bool {
+func (s *IdentityReport) supersedesFailure(a Activation) bool {
 	started := a.Detail.GetEnd() != dashboardpb.End_FAILED && (!a.Lives || a.Name != s.Starting)
 	return a.Detail != nil && started && !a.Began.Before(s.Failure.Last) && a.Name != s.Failure.Member
 }
 
 // inferFailure returns the failure of an identity that has no record of one, or nil. The record may have
 // been discarded.
-func (s *Sighting) inferFailure() *StartFailure {
+func (s *IdentityReport) inferFailure() *StartFailure {
 	var newest *Activation // that is not still starting
 	for i := range s.reported {
 		switch a := &s.reported[i]; {
@@ -127,7 +127,7 @@ type Activity struct {
 }
 
 // Activity returns what occupies the identity now.
-func (s *Sighting) Activity() (now Activity) {
+func (s *IdentityReport) Activity() (now Activity) {
 	long := func(ns int64) time.Duration {
 		if d := time.Duration(ns); d >= SlowThreshold {
 			return d

@@ -7,8 +7,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/display"
 )
 
-// A Verdict is a one-line summary of the cluster's health.
-type Verdict struct {
+// A Health is a one-line summary of the cluster's health.
+type Health struct {
 	Weight string `json:"weight"`
 	Text   string `json:"text"`
 }
@@ -32,7 +32,7 @@ const (
 
 // Judge returns the verdict for the most serious problem, given the members, the number
 // of duplicate activations, and the latest point.
-func Judge(members []Member, twice int, last Point) Verdict {
+func Judge(members []Member, twice int, last Point) Health {
 	var (
 		identities, waiting uint64
 		idle, out           time.Duration
@@ -66,23 +66,23 @@ func Judge(members []Member, twice int, last Point) Verdict {
 	where := display.Number(identities, "identity", "identities") + " on " + display.Number(up, "member", "members") + stuck.remarks()
 	switch {
 	case twice > 0:
-		return Verdict{Worst, fmt.Sprintf("%s active on two members at once", display.Number(twice, "identity is", "identities are"))}
+		return Health{Worst, fmt.Sprintf("%s active on two members at once", display.Number(twice, "identity is", "identities are"))}
 	case waiting > 0:
-		return Verdict{Bad, fmt.Sprintf("%s unavailable%s: %s",
+		return Health{Bad, fmt.Sprintf("%s unavailable%s: %s",
 			display.Number(waiting, "identity", "identities"), during(idle), display.JoinFew(why))}
 	case len(why) > 0:
-		return Verdict{Bad, display.JoinFew(why)}
+		return Health{Bad, display.JoinFew(why)}
 	case up == 0:
-		return Verdict{Bad, "No member is up"}
+		return Health{Bad, "No member is up"}
 	case out >= OutageThreshold:
-		return Verdict{Bad, "View store unreachable for " + display.Roughly(out) +
+		return Health{Bad, "View store unreachable for " + display.Roughly(out) +
 			": members cannot join or be replaced, and strict kinds pause after 68 s"}
 	case stuck.problem(last) != "":
-		return Verdict{Bad, stuck.problem(last)}
+		return Health{Bad, stuck.problem(last)}
 	case len(away) > 0:
-		return Verdict{Plain, where + "; " + display.JoinFew(away)}
+		return Health{Plain, where + "; " + display.JoinFew(away)}
 	}
-	return Verdict{Good, "Healthy: " + where}
+	return Health{Good, "Healthy: " + where}
 }
 
 // unavailable returns the number of identities that m hosts but cannot serve.

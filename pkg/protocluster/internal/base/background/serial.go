@@ -5,9 +5,9 @@ import (
 	"sync"
 )
 
-// A Serial runs operations one at a time, and lets its owner interrupt them. Create it with
-// [NewSerial]. It is safe for concurrent use.
-type Serial struct {
+// A CancelableMutex runs operations one at a time, and lets its owner interrupt them. Create it with
+// [NewCancelableMutex]. It is safe for concurrent use.
+type CancelableMutex struct {
 	turn  chan struct{} // semaphore held by the running operation
 	cause error
 
@@ -16,13 +16,15 @@ type Serial struct {
 	interrupt context.CancelCauseFunc // cancels the running operation; nil if there is none
 }
 
-// NewSerial returns a Serial that cancels operations with the given cause.
-func NewSerial(cause error) *Serial { return &Serial{turn: make(chan struct{}, 1), cause: cause} }
+// NewCancelableMutex returns a Serial that cancels operations with the given cause.
+func NewCancelableMutex(cause error) *CancelableMutex {
+	return &CancelableMutex{turn: make(chan struct{}, 1), cause: cause}
+}
 
 // Begin waits until no other operation is running. If ctx is done first, it returns
 // its cause. The returned context is derived from ctx and is also canceled by Abort.
 // After Close, it is already canceled. The caller must call release.
-func (s *Serial) Begin(ctx context.Context) (_ context.Context, release func(), err error) {
+func (s *CancelableMutex) Begin(ctx context.Context) (_ context.Context, release func(), err error) {
 	select {
 	case s.turn <- struct{}{}:
 	default:
@@ -49,7 +51,7 @@ func (s *Serial) Begin(ctx context.Context) (_ context.Context, release func(), 
 }
 
 // Abort calls Close and cancels the running operation.
-func (s *Serial) Abort() {
+func (s *CancelableMutex) Abort() {
 	if interrupt := s.Close(); interrupt != nil {
 		interrupt(s.cause)
 	}
@@ -57,7 +59,7 @@ func (s *Serial) Abort() {
 
 // Close makes future operations start with a canceled context. It returns the function
 // that cancels the running operation, or nil.
-func (s *Serial) Close() context.CancelCauseFunc {
+func (s *CancelableMutex) Close() context.CancelCauseFunc {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.over = true
@@ -65,7 +67,7 @@ func (s *Serial) Close() context.CancelCauseFunc {
 }
 
 // Closed reports whether Close or Abort has been called.
-func (s *Serial) Closed() bool {
+func (s *CancelableMutex) Closed() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.over

@@ -14,7 +14,7 @@ var errClosed = errors.New("closed")
 // done.
 func TestSerial_SerializesOperations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		all := NewSerial(errClosed)
+		all := NewCancelableMutex(errClosed)
 		ctx, release, err := all.Begin(t.Context())
 		if err != nil || ctx.Err() != nil {
 			t.Fatalf("begin = %v with context error %v, want nil and nil", err, ctx.Err())
@@ -41,7 +41,7 @@ func TestSerial_SerializesOperations(t *testing.T) {
 // operations.
 func TestSerial_Interrupt(t *testing.T) {
 	for name, interrupt := range map[string]bool{"close": false, "abort": true} {
-		all := NewSerial(errClosed)
+		all := NewCancelableMutex(errClosed)
 		ctx, release, err := all.Begin(t.Context())
 		if err != nil || all.Closed() {
 			t.Fatalf("%s: begin = %v, closed %t", name, err, all.Closed())

@@ -10,23 +10,23 @@ import (
 	"sync"
 )
 
-// A Gate counts operations in progress and lets its owner wait for them. Create it with
-// [NewGate]. It is safe for concurrent use.
-type Gate struct {
+// A InFlight counts operations in progress and lets its owner wait for them. Create it with
+// [NewInFlight]. It is safe for concurrent use.
+type InFlight struct {
 	mu     sync.Mutex
 	inside map[string]int // operation counts by name
 	closed bool
 	empty  chan struct{} // closed once the gate is closed and empty
 }
 
-// NewGate returns an open gate.
-func NewGate() *Gate {
-	return &Gate{inside: make(map[string]int), empty: make(chan struct{})}
+// NewInFlight returns an open gate.
+func NewInFlight() *InFlight {
+	return &InFlight{inside: make(map[string]int), empty: make(chan struct{})}
 }
 
 // Enter starts an operation, which the caller must end with Leave. It returns false if
 // the gate is closed.
-func (g *Gate) Enter(what string) bool {
+func (g *InFlight) Enter(what string) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.closed {
@@ -37,7 +37,7 @@ func (g *Gate) Enter(what string) bool {
 }
 
 // Leave ends an operation started by Enter with the same name.
-func (g *Gate) Leave(what string) {
+func (g *InFlight) Leave(what string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.inside[what]--; g.inside[what] == 0 {
@@ -50,7 +50,7 @@ func (g *Gate) Leave(what string) {
 
 // Finish rejects new operations and waits until those in progress have ended or ctx is
 // done.
-func (g *Gate) Finish(ctx context.Context) error {
+func (g *InFlight) Finish(ctx context.Context) error {
 	g.mu.Lock()
 	if !g.closed && len(g.inside) == 0 {
 		close(g.empty)
@@ -72,7 +72,7 @@ func (g *Gate) Finish(ctx context.Context) error {
 
 // Tasks is a group of goroutines that are stopped together.
 type Tasks struct {
-	*Gate
+	*InFlight
 	ctx    context.Context //nolint:containedctx // the parent of every task's context
 	cancel context.CancelFunc
 }
@@ -80,7 +80,7 @@ type Tasks struct {
 // NewTasks returns a group whose tasks inherit the values of ctx but not its
 // cancellation.
 func NewTasks(ctx context.Context) *Tasks {
-	t := &Tasks{Gate: NewGate()}
+	t := &Tasks{InFlight: NewInFlight()}
 	t.ctx, t.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	return t
 }

@@ -7,10 +7,10 @@ import (
 	"sync/atomic"
 )
 
-// A Turnstile is a cheaper [Gate] for short, unnamed operations. It uses two atomic
-// additions instead of two lock acquisitions. Create it with [NewTurnstile]. It is safe
+// A InFlightCounter is a cheaper [InFlight] for short, unnamed operations. It uses two atomic
+// additions instead of two lock acquisitions. Create it with [NewInFlightCounter]. It is safe
 // for concurrent use.
-type Turnstile struct {
+type InFlightCounter struct {
 	_      [64]byte     // prevents false sharing
 	inside atomic.Int64 // number of operations, plus shut once closed
 	_      [64]byte
@@ -20,12 +20,12 @@ type Turnstile struct {
 
 const shut = 1 << 62
 
-// NewTurnstile returns an open turnstile.
-func NewTurnstile() *Turnstile { return &Turnstile{empty: make(chan struct{})} }
+// NewInFlightCounter returns an open turnstile.
+func NewInFlightCounter() *InFlightCounter { return &InFlightCounter{empty: make(chan struct{})} }
 
 // Enter starts an operation, which the caller must end with Leave. It returns false after
 // Finish has been called.
-func (t *Turnstile) Enter() bool {
+func (t *InFlightCounter) Enter() bool {
 	if t.inside.Add(1) < shut {
 		return true
 	}
@@ -34,7 +34,7 @@ func (t *Turnstile) Enter() bool {
 }
 
 // Leave ends an operation started by Enter.
-func (t *Turnstile) Leave() {
+func (t *InFlightCounter) Leave() {
 	if t.inside.Add(-1) == shut {
 		t.once.Do(func() { close(t.empty) })
 	}
@@ -42,7 +42,7 @@ func (t *Turnstile) Leave() {
 
 // Finish rejects new operations and waits until those in progress have ended or ctx is
 // done.
-func (t *Turnstile) Finish(ctx context.Context) error {
+func (t *InFlightCounter) Finish(ctx context.Context) error {
 	if t.inside.Or(shut)&^shut == 0 {
 		t.once.Do(func() { close(t.empty) })
 	}

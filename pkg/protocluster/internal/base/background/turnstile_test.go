@@ -14,7 +14,7 @@ import (
 // Finish waits for operations in progress and rejects new ones.
 func TestTurnstile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := background.NewTurnstile()
+		s := background.NewInFlightCounter()
 		for range 2 {
 			if !s.Enter() {
 				t.Fatal("Enter on an open turnstile = false, want true")
@@ -52,7 +52,7 @@ func TestTurnstile(t *testing.T) {
 // Finish waits for every operation that entered.
 func TestTurnstile_Race(t *testing.T) {
 	for range 100 {
-		s := background.NewTurnstile()
+		s := background.NewInFlightCounter()
 		var inside, entering sync.WaitGroup
 		done := make(chan struct{}, 4)
 		for range cap(done) {
@@ -77,7 +77,7 @@ func TestTurnstile_Race(t *testing.T) {
 
 // BenchmarkTurnstile measures Enter and Leave, sequentially and in parallel.
 func BenchmarkTurnstile(b *testing.B) {
-	gate, s := background.NewGate(), background.NewTurnstile()
+	gate, s := background.NewInFlight(), background.NewInFlightCounter()
 	rows := []struct {
 		name string
 		pass func()

@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// Alarms waits with deadlines using pooled timers, which avoids the four allocations of a
+// Pool waits with deadlines using pooled timers, which avoids the four allocations of a
 // context with a deadline. The zero value is ready to use. It is safe for concurrent use.
-type Alarms struct{ idle sync.Pool } // stopped *time.Timer values
+type Pool struct{ idle sync.Pool } // stopped *time.Timer values
 
 // Wait waits until done is ready. It returns an error if ctx is done or the given time
 // passes first. A zero time means no limit.
-func (a *Alarms) Wait(ctx context.Context, done <-chan struct{}, until time.Time) error {
+func (a *Pool) Wait(ctx context.Context, done <-chan struct{}, until time.Time) error {
 	if !until.IsZero() {
 		return a.wait(ctx, done, until)
 	}
@@ -24,7 +24,7 @@ func (a *Alarms) Wait(ctx context.Context, done <-chan struct{}, until time.Time
 	}
 }
 
-func (a *Alarms) wait(ctx context.Context, done <-chan struct{}, until time.Time) error {
+func (a *Pool) wait(ctx context.Context, done <-chan struct{}, until time.Time) error {
 	t := a.startTimer(time.Until(until))
 	defer a.put(t)
 	select {
@@ -37,7 +37,7 @@ func (a *Alarms) wait(ctx context.Context, done <-chan struct{}, until time.Time
 	}
 }
 
-func (a *Alarms) startTimer(delay time.Duration) *time.Timer {
+func (a *Pool) startTimer(delay time.Duration) *time.Timer {
 	t, ok := a.idle.Get().(*time.Timer)
 	if !ok {
 		return time.NewTimer(delay)
@@ -47,7 +47,7 @@ func (a *Alarms) startTimer(delay time.Duration) *time.Timer {
 }
 
 // put returns t to the pool. Since Go 1.23, a stopped timer's channel is empty.
-func (a *Alarms) put(t *time.Timer) {
+func (a *Pool) put(t *time.Timer) {
 	t.Stop()
 	a.idle.Put(t)
 }

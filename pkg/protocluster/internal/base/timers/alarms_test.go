@@ -14,7 +14,7 @@ var errGone = errors.New("gone")
 
 // alarms checks the result and duration of waits.
 type alarms struct {
-	timers.Alarms
+	timers.Pool
 	testing.TB
 }
 

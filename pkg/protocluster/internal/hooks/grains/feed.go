@@ -2,24 +2,24 @@ package grains
 
 import "sync"
 
-// A Feed holds the replies of one stream until the connection to its reader has room for them. They are not encoded
+// A StreamQueue holds the replies of one stream until the connection to its reader has room for them. They are not encoded
 // before then, so the streams of a grain can share one message. A Feed has no limit of its own, because a reader makes
 // only a few requests at a time. It is safe for concurrent use.
-type Feed struct {
+type StreamQueue struct {
 	Address string // the reader's node; it never changes
 
 	mu      sync.Mutex
-	replies []FeedReply // the transport holds the Feed exactly while there are any
+	replies []StreamReply // the transport holds the Feed exactly while there are any
 }
 
-// A FeedReply is a message for the future with the ID To.
-type FeedReply struct {
+// A StreamReply is a message for the future with the ID To.
+type StreamReply struct {
 	To      string
 	Message any
 }
 
 // Add appends r. If it returns true, the caller must pass f to the transport.
-func (f *Feed) Add(r FeedReply) (first bool) {
+func (f *StreamQueue) Add(r StreamReply) (first bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.replies = append(f.replies, r)
@@ -27,11 +27,11 @@ func (f *Feed) Add(r FeedReply) (first bool) {
 }
 
 // Take removes the oldest reply. Only the transport that holds f may call it, and it still holds f if more is true.
-func (f *Feed) Take() (r FeedReply, more bool) {
+func (f *StreamQueue) Take() (r StreamReply, more bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	r = f.replies[0]
-	f.replies[0] = FeedReply{}
+	f.replies[0] = StreamReply{}
 	if len(f.replies) == 1 {
 		f.replies = f.replies[:0] // keeps the slot for the next reply
 		return r, false
@@ -41,14 +41,14 @@ func (f *Feed) Take() (r FeedReply, more bool) {
 }
 
 // Discard removes all replies. The transport calls it when it has no connection, which has already failed their requests.
-func (f *Feed) Discard() {
+func (f *StreamQueue) Discard() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.replies = nil
 }
 
 // Replace makes message the content of every reply that is still waiting.
-func (f *Feed) Replace(message any) {
+func (f *StreamQueue) Replace(message any) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for i := range f.replies {

@@ -13,8 +13,8 @@ const (
 	// WaitCost is the memory of a goroutine that waits for an identity, with its activation or queue.
 	WaitCost = 16 << 10
 
-	// roomFactor is how many identities can reach their own limit before their kind reaches its.
-	roomFactor = 4
+	// kindFactor is how many identities can reach their own limit before their kind reaches its.
+	kindFactor = 4
 	// The last 1/reservePart of a room is its reserve, in which an identity may hold only 1/reserveShare of what is free. Long
 	// backlogs therefore stop growing while short ones still can. Choudhury & Hahne, "Dynamic queue length thresholds", 1998.
 	reservePart, reserveShare = 16, 64
@@ -37,7 +37,7 @@ type MemoryQuota struct {
 
 // Limit returns the limit for all identities together.
 func (r *MemoryQuota) Limit() int64 {
-	return roomFactor * min(max(int64(r.MaxBytes), DefaultMaxBytes), math.MaxInt64/roomFactor)
+	return kindFactor * min(max(int64(r.MaxBytes), DefaultMaxBytes), math.MaxInt64/kindFactor)
 }
 
 // Add counts bytes, which is negative for memory that has been freed.

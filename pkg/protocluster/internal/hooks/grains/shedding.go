@@ -9,8 +9,8 @@ import (
 const (
 	// MailboxLimit is the default limit on the number of messages. It keeps a mailbox's queue under 32 MB.
 	MailboxLimit = 1 << 20
-	// Unweighed is the number of queued messages after which light one-way messages count toward the byte limit.
-	Unweighed = 16
+	// UncountedMessages is the number of queued messages after which light one-way messages count toward the byte limit.
+	UncountedMessages = 16
 )
 
 // Shedding is the overload policy of a kind's mailboxes. Passing a *Shedding to

@@ -15,12 +15,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/poison"
 )
 
-// Holder is embedded in cluster.Cluster so that [Of] can find the cluster's [Node].
-type Holder struct {
+// Embedded is embedded in cluster.Cluster so that [Of] can find the cluster's [Node].
+type Embedded struct {
 	node atomic.Pointer[Node] // a pointer keeps Cluster a comparable type
 }
 
-func (h *Holder) inspected() *Node {
+func (h *Embedded) inspected() *Node {
 	if h.node.Load() == nil {
 		h.node.CompareAndSwap(nil, new(Node))
 	}
@@ -58,7 +58,7 @@ type Node struct {
 	DrainBegan atomic.Pointer[time.Time]
 	// Hottest returns up to limit of the node's activations that have queued messages,
 	// longest queue first. It is nil until the node has started.
-	Hottest atomic.Pointer[func(ctx context.Context, limit int) []Heat]
+	Hottest atomic.Pointer[func(ctx context.Context, limit int) []QueueDepth]
 	// Uncache makes the next lookup of an identity ask its owner. It is nil until the node has started.
 	Uncache atomic.Pointer[func(id Identity)]
 	// AddressOf returns the address of an identity's host. Unlike Cluster.Locate, it uses the cache, and activates the
@@ -120,8 +120,8 @@ func isMonotonic(t time.Time) bool {
 // reminders of a database.
 type Scheduler struct{}
 
-// Heat describes the load on one activation.
-type Heat struct {
+// QueueDepth describes the load on one activation.
+type QueueDepth struct {
 	Kind, Identity string
 	Queued         int // messages in the mailbox
 }

@@ -13,8 +13,8 @@ type Identity struct{ Kind, Identity string }
 
 func (id Identity) String() string { return id.Kind + "/" + id.Identity }
 
-// A Keeper is the value of grains.StateKey in the Props of a kind with state.
-type Keeper interface {
+// A StatefulKind is the value of grains.StateKey in the Props of a kind with state.
+type StatefulKind interface {
 	// Database returns the kind's database.
 	Database() Database
 	// Unreadable returns why an activation could not decode the stored data of id, or "" if it could.

@@ -7,18 +7,18 @@ import (
 
 // cause describes why a node is unreachable and what to check.
 type cause struct {
-	text  string
-	hint  string // identical for all failures of one kind
-	blame blame
+	text string
+	hint string // identical for all failures of one kind
+	side faultSide
 }
 
-// blame identifies which side is responsible for a failure.
-type blame uint8
+// faultSide identifies which side is responsible for a failure.
+type faultSide uint8
 
 const (
-	unclear blame = iota
-	refused       // the peer rejects this node's certificate
-	local         // this process cannot open any connection
+	unclear faultSide = iota
+	refused           // the peer rejects this node's certificate
+	local             // this process cannot open any connection
 )
 
 func (c cause) String() string {
@@ -34,7 +34,7 @@ func (c cause) String() string {
 //nolint:gochecknoglobals // read-only table
 var hints = []struct {
 	contains, hint string
-	blame          blame
+	blame          faultSide
 }{
 	{"too many open files", "this process has too many open files; raise its limit (ulimit -n)", local},
 	{"remote error: tls: expired certificate", "the peer rejected this node's certificate because it has expired", refused},
@@ -74,7 +74,7 @@ func explain(err error) cause {
 	c := cause{text: stripGRPC(reason(err))}
 	for _, h := range hints {
 		if strings.Contains(portable(c.text), h.contains) {
-			c.hint, c.blame = h.hint, h.blame
+			c.hint, c.side = h.hint, h.blame
 			break
 		}
 	}

@@ -9,7 +9,7 @@ type clock struct {
 	now   func() time.Time // nil means time.Now
 }
 
-func (c *clock) read() time.Duration {
+func (c *clock) elapsed() time.Duration {
 	if c.now == nil {
 		return time.Since(c.began)
 	}

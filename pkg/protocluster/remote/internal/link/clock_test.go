@@ -39,13 +39,13 @@ func TestClock_IgnoresWallClockSteps(t *testing.T) {
 			s.observe()
 			ahead.Store(step)
 			<-time.After(3 * time.Second)
-			if s.over() || l.over() {
-				t.Errorf("after a clock step of %d s, a peer heard 3 s ago was dropped: %v, %v", step, s.over(), l.over())
+			if s.over() || l.isClosed() {
+				t.Errorf("after a clock step of %d s, a peer heard 3 s ago was dropped: %v, %v", step, s.over(), l.isClosed())
 			}
 			<-time.After(4 * time.Second)
 			synctest.Wait()
-			if !errors.Is(s.err, wire.ErrUnreachable) || !l.over() {
-				t.Errorf("after a clock step of %d s, a peer silent for 7 s was not dropped: %v, %v", step, s.err, l.over())
+			if !errors.Is(s.err, wire.ErrUnreachable) || !l.isClosed() {
+				t.Errorf("after a clock step of %d s, a peer silent for 7 s was not dropped: %v, %v", step, s.err, l.isClosed())
 			}
 		})
 	}

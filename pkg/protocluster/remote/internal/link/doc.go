@@ -17,7 +17,7 @@
 //
 // An Endpoint probes a suspect address by dialing it, even if a connection exists,
 // because other nodes will need new connections. It logs a failure and reports it to the
-// unreachable node (see [Endpoint.Unreached]) and to the other nodes, which then probe
+// unreachable node (see [Endpoint.Unreachable]) and to the other nodes, which then probe
 // too. A probe that a report has started tells fewer nodes of a timeout, so probing ends on a slow network.
 //
 // Frames are size-checked before they are decoded, and a peer can act only for its own

@@ -58,17 +58,17 @@ func (e *Endpoint) drop(address, system string) {
 	}
 }
 
-// An acquaintance is what a link has learned of its peer. The link's watches are valid until it changes.
-type acquaintance struct {
+// An peerIncarnation is what a link has learned of its peer. The link's watches are valid until it changes.
+type peerIncarnation struct {
 	system   string // empty until the link has met its peer
 	lastDrop uint64
 }
 
-func (p Peer) acquaintance() acquaintance { return acquaintance{p.System, p.lastDrop} }
+func (p Peer) incarnation() peerIncarnation { return peerIncarnation{p.System, p.lastDrop} }
 
 // endedBy returns the reason that the watches made under a have ended, now that the peer at address is known as next. It returns nil
 // if they are still valid.
-func (a acquaintance) endedBy(next acquaintance, address string) error {
+func (a peerIncarnation) endedBy(next peerIncarnation, address string) error {
 	switch {
 	case a.system == "" || next.system == "":
 		return nil
@@ -80,19 +80,19 @@ func (a acquaintance) endedBy(next acquaintance, address string) error {
 	return nil
 }
 
-// meet ends the link's watches if the peer has restarted or dropped this node. It must be called for a session in either direction,
+// observe ends the link's watches if the peer has restarted or dropped this node. It must be called for a session in either direction,
 // before that session delivers a message. An actor may respond to the message with a new watch, which old news must not end.
-func (l *Link) meet(peer acquaintance) {
+func (l *Link) observe(peer peerIncarnation) {
 	l.mu.Lock()
-	ended := l.known.endedBy(peer, l.address)
+	ended := l.incarnation.endedBy(peer, l.address)
 	if ended == nil {
-		l.known = cmp.Or(l.known, peer)
+		l.incarnation = cmp.Or(l.incarnation, peer)
 		l.mu.Unlock()
 		return
 	}
 	watches := maps.Clone(l.watches)
 	clear(l.watches)
-	l.known = peer
+	l.incarnation = peer
 	if s := l.session; s != nil {
 		for w := range watches { // under the lock, so that it cannot cancel a new watch of the same actor
 			s.signal(remotepb.Signal_UNWATCH, w.Watched, w.Watcher, nil)
@@ -100,6 +100,6 @@ func (l *Link) meet(peer acquaintance) {
 	}
 	l.mu.Unlock()
 	for w := range watches {
-		l.e.node.Terminated(l.address, w, ended)
+		l.endpoint.node.Terminated(l.address, w, ended)
 	}
 }

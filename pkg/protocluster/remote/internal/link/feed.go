@@ -7,31 +7,31 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// A Feed holds the replies of a grain's stream. They never enter the send queue, which one update to many readers would fill.
+// A StreamQueue holds the replies of a grain's stream. They never enter the send queue, which one update to many readers would fill.
 // A lane's writer alternates between a batch of them and a queued batch.
-type Feed = grains.Feed
+type StreamQueue = grains.StreamQueue
 
 // turnBytes is how much a feed may send in one turn. With turns of one reply, large messages would starve a stream of small ones.
 const turnBytes = 16 << 10
 
-// A feedQueue gives a link's feeds turns. Every reply has its own future, so whichever lane has room may
+// A readyStreams gives a link's feeds turns. Every reply has its own future, so whichever lane has room may
 // take the next one, and a stream is not limited to the flow-control window of one lane.
-type feedQueue struct {
+type readyStreams struct {
 	wake chan struct{} // wakes one idle writer
 
 	mu      sync.Mutex
-	waiting []*Feed // those with replies, in the order of their turns
-	spent   int     // bytes that the first of them has sent in its turn
+	waiting []*StreamQueue // those with replies, in the order of their turns
+	spent   int            // bytes that the first of them has sent in its turn
 	closed  bool
 }
 
-// Feed sends the replies in f as fast as the connection takes them. It does not block.
-func (l *Link) Feed(f *Feed) {
-	l.feeds.add(f)
-	wakeUp(l.feeds.wake)
+// SendStream sends the replies in f as fast as the connection takes them. It does not block.
+func (l *Link) SendStream(f *StreamQueue) {
+	l.streams.add(f)
+	wakeUp(l.streams.wake)
 }
 
-func (q *feedQueue) add(f *Feed) {
+func (q *readyStreams) add(f *StreamQueue) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.closed {
@@ -42,7 +42,7 @@ func (q *feedQueue) add(f *Feed) {
 }
 
 // next takes a reply from the feed whose turn it is. It returns a nil feed if there is none.
-func (q *feedQueue) next() (r grains.FeedReply, f *Feed) {
+func (q *readyStreams) next() (r grains.StreamReply, f *StreamQueue) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.waiting) == 0 {
@@ -57,7 +57,7 @@ func (q *feedQueue) next() (r grains.FeedReply, f *Feed) {
 }
 
 // charge counts the size of an encoded reply toward the turn of f, unless that has ended.
-func (q *feedQueue) charge(f *Feed, size int) {
+func (q *readyStreams) charge(f *StreamQueue, size int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.waiting) == 0 || q.waiting[0] != f {
@@ -69,13 +69,13 @@ func (q *feedQueue) charge(f *Feed, size int) {
 	}
 }
 
-func (q *feedQueue) endTurn() {
+func (q *readyStreams) endTurn() {
 	q.waiting[0] = nil
 	q.waiting, q.spent = q.waiting[1:], 0
 }
 
 // close discards the replies that are waiting, and all later ones.
-func (q *feedQueue) close() {
+func (q *readyStreams) close() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for _, f := range q.waiting {
@@ -89,7 +89,7 @@ func (q *feedQueue) close() {
 func (l *lane) carriesFeeds() bool { return len(l.link.lanes) == 1 || l != l.link.lanes[0] }
 
 // sendFeeds sends a batch from the link's feeds, and reports whether there was one. Only the lane's writer may call it.
-func (o *outlet) sendFeeds() (sent bool, err error) {
+func (o *laneWriter) sendFeeds() (sent bool, err error) {
 	if !o.lane.carriesFeeds() {
 		return false, nil
 	}
@@ -102,7 +102,7 @@ func (o *outlet) sendFeeds() (sent bool, err error) {
 		return false, nil // the end of the session interrupts the streams
 	}
 	if o.gathered != nil { // b is full, so there may be work for another lane
-		wakeUp(o.lane.link.feeds.wake)
+		wakeUp(o.lane.link.streams.wake)
 	}
 	o.sending.Lock()
 	defer o.sending.Unlock()
@@ -110,19 +110,19 @@ func (o *outlet) sendFeeds() (sent bool, err error) {
 }
 
 // delaysLeaving counts b if the node is leaving, and reports whether the feeds have since supplied more than a full queue.
-func (o *outlet) delaysLeaving(b *wire.Batch) bool {
+func (o *laneWriter) delaysLeaving(b *wire.Batch) bool {
 	select {
 	case <-o.e.leaving:
-		return o.lane.link.parting.Add(int64(b.Size())) > int64(o.e.config.QueueBytes)
+		return o.lane.link.bytesSinceLeave.Add(int64(b.Size())) > int64(o.e.config.QueueBytes)
 	default:
 		return false
 	}
 }
 
 // gather returns the next batch from the link's feeds, or nil.
-func (o *outlet) gather() (b *wire.Batch) {
+func (o *laneWriter) gather() (b *wire.Batch) {
 	for b == nil {
-		r, f := o.lane.link.feeds.next()
+		r, f := o.lane.link.streams.next()
 		if f == nil {
 			b = o.gathered
 			o.gathered = nil
@@ -134,18 +134,18 @@ func (o *outlet) gather() (b *wire.Batch) {
 }
 
 // addReply encodes r, a reply of f, into o.gathered. If that takes a new batch, it returns the previous one.
-func (o *outlet) addReply(f *Feed, r grains.FeedReply) (full *wire.Batch) {
+func (o *laneWriter) addReply(f *StreamQueue, r grains.StreamReply) (full *wire.Batch) {
 	e := o.e
-	buf := e.parcels.Get().(*[]byte)
-	defer e.parcels.Put(buf)
-	p := wire.Parcel{Target: r.To, Reply: true, Lend: e.lend}
+	buf := e.encodeBuffers.Get().(*[]byte)
+	defer e.encodeBuffers.Put(buf)
+	p := wire.EncodedMessage{Target: r.To, Reply: true, Lend: e.lend}
 	if err := p.Pack(e.config.Types, buf, r.Message, e.config.MaxMessageBytes); err != nil {
 		m := wire.Message{To: r.To,
 			Message: r.Message}
 		e.node.Undelivered(o.lane.link.address, m, err)
 		return nil
 	}
-	o.lane.link.feeds.charge(f, p.Size())
+	o.lane.link.streams.charge(f, p.Size())
 	if o.gathered == nil || !o.gathered.Fits(&p) {
 		full = o.gathered
 		o.gathered = e.batches.Get().(*wire.Batch)

@@ -9,12 +9,12 @@ import (
 )
 
 func TestFeedsTakeTurns(t *testing.T) {
-	var q feedQueue
+	var q readyStreams
 	sizes := map[string]int{"a": turnBytes, "b": turnBytes / 2, "c": 1}
 	for _, reader := range []string{"a", "b", "c"} {
-		f := new(Feed)
+		f := new(StreamQueue)
 		for _, n := range []string{"1", "2", "3"} {
-			f.Add(grains.FeedReply{To: reader + n})
+			f.Add(grains.StreamReply{To: reader + n})
 		}
 		q.add(f)
 	}

@@ -38,10 +38,10 @@ func (e *Endpoint) wait(s *session) {
 		return // no new session is expected
 	}
 	l := w.link
-	dialed := l != nil && !l.over()
+	dialed := l != nil && !l.isClosed()
 	if !dialed {
 		l = newLink(e, s.Address, false, len(s.replies.lanes))
-		l.system, l.known = s.System, s.acquaintance()
+		l.peerID, l.incarnation = s.System, s.incarnation()
 	}
 	s.replies.mu.Lock()
 	s.replies.session = nil
@@ -75,14 +75,14 @@ func (l *Link) moveTo(other *Link, reason error) {
 		l.close(reason, 0)
 		return
 	}
-	watches, before := l.watches, l.known
-	l.state, l.watches, l.err, l.retry = closed, nil, reason, 0
+	watches, before := l.watches, l.incarnation
+	l.state, l.watches, l.err, l.retryAt = closed, nil, reason, 0
 	l.mu.Unlock()
 	other.mu.Lock()
-	ended := before.endedBy(other.known, l.address)
+	ended := before.endedBy(other.incarnation, l.address)
 	other.mu.Unlock()
-	close(l.gone)
-	l.feeds.close()
+	close(l.done)
+	l.streams.close()
 	for i, lane := range l.lanes {
 		other.lanes[i].append(lane.close(reason))
 	}
@@ -92,7 +92,7 @@ func (l *Link) moveTo(other *Link, reason error) {
 			err = other.watch(w)
 		}
 		if err != nil {
-			l.e.node.Terminated(l.address, w, err)
+			l.endpoint.node.Terminated(l.address, w, err)
 		}
 	}
 }

@@ -23,14 +23,14 @@ type lane struct {
 
 	mu     sync.Mutex
 	queue  []*wire.Batch // all batches but the last are full
-	outlet *outlet       // the current session's outlet, or nil
+	writer *laneWriter   // the current session's outlet, or nil
 	closed error
 }
 
 // push queues p without blocking. When messages arrive one at a time, push also sends p,
 // which avoids waking a writer goroutine on either side.
-func (l *lane) push(p *wire.Parcel) error {
-	limit, size := int64(l.link.e.config.QueueBytes), int64(p.Size())
+func (l *lane) push(p *wire.EncodedMessage) error {
+	limit, size := int64(l.link.endpoint.config.QueueBytes), int64(p.Size())
 	var reserve int64
 	if p.Reply && size <= tinyReply {
 		reserve = limit
@@ -44,13 +44,13 @@ func (l *lane) push(p *wire.Parcel) error {
 	idle, err := len(l.queue) == 0, l.closed
 	if err == nil {
 		if idle || !l.queue[len(l.queue)-1].Fits(p) {
-			l.queue = append(l.queue, l.link.e.batches.Get().(*wire.Batch))
+			l.queue = append(l.queue, l.link.endpoint.batches.Get().(*wire.Batch))
 		}
 		l.queue[len(l.queue)-1].Add(p)
 	}
-	var o *outlet // non-nil if this goroutine sends
-	if err == nil && idle && l.outlet.trySendDirect() {
-		o = l.outlet
+	var o *laneWriter // non-nil if this goroutine sends
+	if err == nil && idle && l.writer.trySendDirect() {
+		o = l.writer
 	}
 	l.mu.Unlock()
 	switch {
@@ -84,10 +84,10 @@ func (l *lane) close(reason error) []*wire.Batch {
 	return queue
 }
 
-func (l *lane) setOutlet(o *outlet) {
+func (l *lane) setWriter(o *laneWriter) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.outlet = o
+	l.writer = o
 }
 
 // write sends from the queue and the feeds until the session ends, or until the node is leaving and
@@ -99,12 +99,12 @@ func (l *lane) write(s *session, st stream) error {
 	case <-s.done:
 		return nil
 	}
-	o := &outlet{session: s, stream: st, lane: l}
-	l.setOutlet(o)
+	o := &laneWriter{session: s, stream: st, lane: l}
+	l.setWriter(o)
 	defer o.close()
 	var feedAdded <-chan struct{}
 	if l.carriesFeeds() {
-		feedAdded = l.link.feeds.wake
+		feedAdded = l.link.streams.wake
 	}
 	leaving, last := s.e.leaving, false
 	for !s.over() {

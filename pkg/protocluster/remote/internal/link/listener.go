@@ -16,7 +16,7 @@ const tlsHandshake = 22 // the type of the first record on a TLS connection
 // stopping closes only established connections, and would wait for the others to time out.
 type listener struct {
 	net.Listener
-	notices       *notices
+	notices       *warningLog
 	handshakeTime time.Duration // the longest that a handshake can last, including its rejection
 
 	mu     sync.Mutex
@@ -72,7 +72,7 @@ func (d *listener) closeRecent() {
 
 // logHandshakeError logs a handshake in which either side rejected the other's certificate. It
 // ignores connections that only check whether the port is open.
-func (t *notices) logHandshakeError(conn net.Conn, err error) {
+func (t *warningLog) logHandshakeError(conn net.Conn, err error) {
 	if why := explain(err); strings.Contains(why.text, "tls: ") || strings.Contains(why.text, "x509: ") {
 		t.warn("incoming connection failed", hostOf(conn.RemoteAddr()), why)
 	}
@@ -90,7 +90,7 @@ func hostOf(a net.Addr) string {
 // plaintext is insecure credentials that detect peers attempting a TLS handshake.
 type plaintext struct {
 	credentials.TransportCredentials
-	notices *notices
+	notices *warningLog
 }
 
 func (p plaintext) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
@@ -103,7 +103,7 @@ func (p plaintext) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInf
 
 // checkFirstByte logs a warning if the first byte of a plaintext connection starts a TLS
 // handshake.
-func (t *notices) checkFirstByte(conn net.Conn, first byte) {
+func (t *warningLog) checkFirstByte(conn net.Conn, first byte) {
 	if first == tlsHandshake {
 		t.warn("incoming connection failed", hostOf(conn.RemoteAddr()),
 			cause{text: "the peer uses TLS, but this node uses plaintext"})
@@ -113,7 +113,7 @@ func (t *notices) checkFirstByte(conn net.Conn, first byte) {
 // sniffedConn is a connection that inspects the first byte it reads.
 type sniffedConn struct {
 	net.Conn
-	notices *notices
+	notices *warningLog
 	seen    bool // accessed only by the single reader
 }
 

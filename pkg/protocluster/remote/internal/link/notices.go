@@ -8,36 +8,36 @@ import (
 )
 
 const (
-	noticeInterval = time.Minute // minimum interval between identical warnings
-	maxNotices     = 1024
+	warningInterval = time.Minute // minimum interval between identical warnings
+	maxWarnings     = 1024
 )
 
-// notices logs warnings about connections, and suppresses repeated ones.
-type notices struct {
+// warningLog logs warnings about connections, and suppresses repeated ones.
+type warningLog struct {
 	clock  *clock
 	logger func() *slog.Logger
 
 	mu     sync.Mutex
-	logged map[notice]time.Duration // when each was last logged
+	logged map[warning]time.Duration // when each was last logged
 }
 
-type notice struct{ text, peer, kind string }
+type warning struct{ text, peer, kind string }
 
 // fresh reports whether n should be logged at time now.
-func (t *notices) fresh(n notice, now time.Duration) bool {
+func (t *warningLog) fresh(n warning, now time.Duration) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	old := func(_ notice, at time.Duration) bool { return now-at >= noticeInterval }
+	old := func(_ warning, at time.Duration) bool { return now-at >= warningInterval }
 	if at, logged := t.logged[n]; logged && !old(n, at) {
 		return false
 	}
-	if len(t.logged) >= maxNotices {
+	if len(t.logged) >= maxWarnings {
 		maps.DeleteFunc(t.logged, old)
 	}
 	if t.logged == nil {
-		t.logged = make(map[notice]time.Duration)
+		t.logged = make(map[warning]time.Duration)
 	}
-	if len(t.logged) >= maxNotices {
+	if len(t.logged) >= maxWarnings {
 		return false // keep a peer from filling the disk with distinct warnings
 	}
 	t.logged[n] = now
@@ -45,12 +45,12 @@ func (t *notices) fresh(n notice, now time.Duration) bool {
 }
 
 // warn logs a problem with peer, at most once a minute for each kind of problem.
-func (t *notices) warn(text, peer string, why cause, more ...any) {
+func (t *warningLog) warn(text, peer string, why cause, more ...any) {
 	kind := why.hint
 	if kind == "" {
 		kind = why.text
 	}
-	if t.fresh(notice{text, peer, kind}, t.clock.read()) {
+	if t.fresh(warning{text, peer, kind}, t.clock.elapsed()) {
 		if peer != "" {
 			more = append(more, "peer", peer)
 		}

@@ -13,8 +13,8 @@ import (
 
 const maxText = 1 << 10 // maximum length of a signal's error text, in bytes
 
-// outbox queues the signals for a session's control stream.
-type outbox struct {
+// signalQueue queues the signals for a session's control stream.
+type signalQueue struct {
 	limit int           // in bytes, for bounces; other signals have a reserve of the same size
 	beat  atomic.Bool   // a heartbeat is due
 	wake  chan struct{} // wakes the writer
@@ -30,7 +30,7 @@ func sizeOf(s *remotepb.Signal) int {
 }
 
 // push queues s. It returns false if the outbox and its reserve are full.
-func (o *outbox) push(s *remotepb.Signal) bool {
+func (o *signalQueue) push(s *remotepb.Signal) bool {
 	defer wakeUp(o.wake)
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -38,7 +38,7 @@ func (o *outbox) push(s *remotepb.Signal) bool {
 }
 
 // pushBounce queues s without using the reserve. If s does not fit, room is closed once the writer has made progress.
-func (o *outbox) pushBounce(s *remotepb.Signal) (room <-chan struct{}, ok bool) {
+func (o *signalQueue) pushBounce(s *remotepb.Signal) (room <-chan struct{}, ok bool) {
 	defer wakeUp(o.wake)
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -52,7 +52,7 @@ func (o *outbox) pushBounce(s *remotepb.Signal) (room <-chan struct{}, ok bool) 
 }
 
 // add queues s if the outbox is below its limit plus reserve, so any signal fits in an empty one. The caller must hold o.mu.
-func (o *outbox) add(s *remotepb.Signal, reserve int) bool {
+func (o *signalQueue) add(s *remotepb.Signal, reserve int) bool {
 	if o.bytes-reserve >= o.limit {
 		return false
 	}
@@ -65,7 +65,7 @@ func (o *outbox) add(s *remotepb.Signal, reserve int) bool {
 }
 
 // take removes and returns the signals for one frame.
-func (o *outbox) take() []*remotepb.Signal {
+func (o *signalQueue) take() []*remotepb.Signal {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	n, bytes := 0, 0
@@ -86,7 +86,7 @@ func (o *outbox) take() []*remotepb.Signal {
 }
 
 // write sends signals and heartbeats until the session ends or the node leaves.
-func (o *outbox) write(s *session, st stream) error {
+func (o *signalQueue) write(s *session, st stream) error {
 	for {
 		if signals := o.take(); len(signals) > 0 || o.beat.Swap(false) {
 			f := new(remotepb.Frame)

@@ -12,9 +12,9 @@ import (
 // idle gives an ask the same latency, and many callers less throughput.
 const directSendThreshold = 16
 
-// An outlet writes a lane's batches to one session. It is also the mem.BufferPool for its
+// An laneWriter writes a lane's batches to one session. It is also the mem.BufferPool for its
 // frames, which is how it learns that gRPC has written them.
-type outlet struct {
+type laneWriter struct {
 	*session
 	stream
 	lane *lane
@@ -29,7 +29,7 @@ type outlet struct {
 // and the caller must call sendNow. Direct sending requires that no other goroutine is
 // sending, that messages arrive one at a time, and that gRPC has written all earlier
 // frames, so that it will not block.
-func (o *outlet) trySendDirect() bool {
+func (o *laneWriter) trySendDirect() bool {
 	if o == nil || o.inFlight.Load() > 0 || !o.sending.TryLock() {
 		return false
 	}
@@ -41,7 +41,7 @@ func (o *outlet) trySendDirect() bool {
 }
 
 // sendNow sends the next batch. It must be called after trySendDirect returns true.
-func (o *outlet) sendNow() {
+func (o *laneWriter) sendNow() {
 	_, more, err := o.send()
 	if err != nil {
 		o.fail(err)
@@ -53,7 +53,7 @@ func (o *outlet) sendNow() {
 
 // send sends the next batch, if any, and reports whether more are queued. The caller must
 // hold o.sending, which send unlocks.
-func (o *outlet) send() (sent, more bool, err error) {
+func (o *laneWriter) send() (sent, more bool, err error) {
 	defer o.sending.Unlock()
 	b, more := o.lane.pop()
 	if b == nil {
@@ -65,20 +65,20 @@ func (o *outlet) send() (sent, more bool, err error) {
 	return true, more, err
 }
 
-func (o *outlet) recycle(b *wire.Batch) {
+func (o *laneWriter) recycle(b *wire.Batch) {
 	b.Reset()
 	o.e.batches.Put(b)
 }
 
 // close detaches o from its lane and waits for any send in progress.
-func (o *outlet) close() {
-	o.lane.setOutlet(nil)
+func (o *laneWriter) close() {
+	o.lane.setWriter(nil)
 	o.sending.Lock()
 	defer o.sending.Unlock()
 }
 
 // write passes b to gRPC.
-func (o *outlet) write(b *wire.Batch) error {
+func (o *laneWriter) write(b *wire.Batch) error {
 	e := o.e
 	if b.Size() > max(o.limit, wire.BatchBytes) {
 		o.lane.link.refuse(b, wire.Fault(wire.ErrTooLarge, "message of %d bytes exceeds the limit of %d on %s; raise "+
@@ -106,10 +106,10 @@ func (o *outlet) write(b *wire.Batch) error {
 }
 
 // Get implements mem.BufferPool.
-func (o *outlet) Get(n int) *[]byte { return o.e.buffers.Get(n) }
+func (o *laneWriter) Get(n int) *[]byte { return o.e.buffers.Get(n) }
 
 // Put implements mem.BufferPool.
-func (o *outlet) Put(piece *[]byte) {
+func (o *laneWriter) Put(piece *[]byte) {
 	o.inFlight.Add(-1)
 	o.e.buffers.Put(piece)
 }

@@ -79,7 +79,7 @@ func onLane(t *testing.T, f func(t *testing.T, l *lane, w *fakeStream)) {
 		}
 		s.e.config.Types, s.e.config.MaxMessageBytes = types, 1<<20
 		w := &fakeStream{codec: newCodec(&s.e.buffers)}
-		l := newReplies(s, 1).lanes[0]
+		l := newReplyLink(s, 1).lanes[0]
 		go func() {
 			if err := l.write(s, w); err != nil {
 				s.fail(err)
@@ -94,7 +94,7 @@ func onLane(t *testing.T, f func(t *testing.T, l *lane, w *fakeStream)) {
 func (w *fakeStream) push(t *testing.T, l *lane, message any) (direct bool) {
 	t.Helper()
 	_, before := w.count()
-	if err := l.link.Push(&wire.Parcel{Target: "it"}, message); err != nil {
+	if err := l.link.Push(&wire.EncodedMessage{Target: "it"}, message); err != nil {
 		t.Error(err)
 	}
 	_, after := w.count()
@@ -149,10 +149,10 @@ func TestOutlet_BatchesConcurrentMessages(t *testing.T) {
 		}
 		synctest.Wait()
 		w.written()
-		l.outlet.sending.Lock() // makes the writer batch the next two
+		l.writer.sending.Lock() // makes the writer batch the next two
 		w.push(t, l, "together")
 		w.push(t, l, "together")
-		l.outlet.sending.Unlock()
+		l.writer.sending.Unlock()
 		synctest.Wait()
 		w.written()
 		w.one(t, l)
@@ -167,7 +167,7 @@ func TestOutlet_BatchesConcurrentMessages(t *testing.T) {
 func TestOutlet_PushDuringDirectSend(t *testing.T) {
 	onLane(t, func(t *testing.T, l *lane, w *fakeStream) {
 		w.one(t, l)
-		if !l.outlet.trySendDirect() {
+		if !l.writer.trySendDirect() {
 			t.Fatal("the lane is not in direct-send mode")
 		}
 		first := new(wire.Batch)
@@ -177,7 +177,7 @@ func TestOutlet_PushDuringDirectSend(t *testing.T) {
 		for range wire.BatchCount + 1 {
 			w.push(t, l, "more")
 		}
-		l.outlet.sendNow()
+		l.writer.sendNow()
 		w.left(t, 2)
 		if len(l.queue) > 0 {
 			t.Errorf("%d batches are still queued", len(l.queue))
@@ -203,14 +203,14 @@ func TestOutlet_ErrorEndsSession(t *testing.T) {
 	onLane(t, func(t *testing.T, l *lane, w *fakeStream) {
 		w.one(t, l)
 		w.err = errors.New("the network is gone")
-		o := l.outlet
+		o := l.writer
 		w.push(t, l, "skipped")
 		if !errors.Is(o.err, w.err) {
 			t.Errorf("the session ended with %v, want %v", o.err, w.err)
 		}
 		synctest.Wait()
-		if l.outlet != nil || w.push(t, l, "for the next session") || len(l.queue) != 1 {
-			t.Errorf("after the session ended, the lane has outlet %v and %d batches, want nil and 1", l.outlet, len(l.queue))
+		if l.writer != nil || w.push(t, l, "for the next session") || len(l.queue) != 1 {
+			t.Errorf("after the session ended, the lane has outlet %v and %d batches, want nil and 1", l.writer, len(l.queue))
 		}
 	})
 }

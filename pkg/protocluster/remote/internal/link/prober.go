@@ -36,11 +36,11 @@ const (
 // suspect probe it in turn, which limits the load on a slow network. The [origin] of a probe
 // limits who hears of its timeouts.
 type prober struct {
-	config  *Config
-	node    Node
-	clock   *clock
-	table   *table
-	notices *notices
+	config   *Config
+	node     Node
+	clock    *clock
+	table    *table
+	warnings *warningLog
 
 	attempts dialing.Attempts // holds the connections of probes that are slow to be established
 
@@ -98,7 +98,7 @@ func (s *prober) raise(address string, from origin) {
 		s.look(d)
 	}
 	if d != nil {
-		d.raised, d.origin = s.clock.read(), max(d.origin, from)
+		d.raised, d.origin = s.clock.elapsed(), max(d.origin, from)
 	}
 }
 
@@ -138,9 +138,9 @@ func (s *prober) resolve(ctx context.Context, d *suspect) {
 // the address or another node asked recently.
 func (s *prober) stillNeeded(d *suspect) bool {
 	s.mu.Lock()
-	since := s.clock.read() - d.raised
+	since := s.clock.elapsed() - d.raised
 	s.mu.Unlock()
-	if l := s.table.route(d.address).link; l != nil && !l.over() || since < minProbeDuration {
+	if l := s.table.route(d.address).link; l != nil && !l.isClosed() || since < minProbeDuration {
 		return true
 	}
 	return since < reportTTL && s.permits(d.address)
@@ -179,11 +179,11 @@ func (s *prober) confirm(d *suspect, why cause, timedOut bool) *session {
 	if first {
 		s.changed()
 	}
-	tellNode := why.blame != local && (!timedOut || d.origin >= hearsay)
+	tellNode := why.side != local && (!timedOut || d.origin >= hearsay)
 	tellOthers := tellNode && !d.spread && (!timedOut || d.origin >= ownDial)
 	d.spread = d.spread || tellOthers
 	s.mu.Unlock()
-	s.notices.warn("peer is unreachable", d.address, why)
+	s.warnings.warn("peer is unreachable", d.address, why)
 	s.table.useInbound(d.address, why)
 	if !tellNode {
 		return nil
@@ -230,7 +230,7 @@ func (s *prober) observe(from *session, m *remotepb.Signal) {
 	}
 	s.note(from, why)
 	s.raise(from.Address, complaint) // ignore the report if the reporter is unreachable itself
-	s.notices.warn("peer cannot reach this node", from.Address, explain(status.Error(codes.Unavailable, why)), "address", own)
+	s.warnings.warn("peer cannot reach this node", from.Address, explain(status.Error(codes.Unavailable, why)), "address", own)
 }
 
 func (s *prober) suspected(address string) bool {
@@ -242,7 +242,7 @@ func (s *prober) suspected(address string) bool {
 func (s *prober) note(from *session, dialError string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.reports[from.Address] = report{at: s.clock.read(), dialError: dialError, via: from}.after(s.reports[from.Address])
+	s.reports[from.Address] = report{at: s.clock.elapsed(), dialError: dialError, via: from}.after(s.reports[from.Address])
 	s.changed()
 }
 
@@ -258,21 +258,21 @@ func (s *prober) age(now time.Duration) {
 	s.changed()
 }
 
-// verdict returns a non-nil result if most peers have confirmed that they cannot dial
+// unreachable returns a non-nil result if most peers have confirmed that they cannot dial
 // this node. Reports from peers that are themselves unreachable are ignored, unless those
 // peers reject this node's certificate.
-func (s *prober) verdict(nodes map[string]bool) (why *Unreached, look <-chan struct{}) {
+func (s *prober) unreachable(nodes map[string]bool) (why *UnreachableError, look <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	u := &Unreached{Address: s.node.Address()}
+	u := &UnreachableError{Address: s.node.Address()}
 	for address, w := range s.reports {
-		if d := s.suspects[address]; w.confirmed && (d == nil || d.cause.blame == refused) {
+		if d := s.suspects[address]; w.confirmed && (d == nil || d.cause.side == refused) {
 			u.add(address, w.dialError)
 			nodes[address] = true
 		}
 	}
 	for address, d := range s.suspects {
-		if d.cause.blame == refused && !s.reports[address].confirmed {
+		if d.cause.side == refused && !s.reports[address].confirmed {
 			u.add(address, d.cause.String())
 			nodes[address] = true
 		}

@@ -13,8 +13,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// Unreached is the error reported when other nodes cannot dial this node's address.
-type Unreached struct {
+// UnreachableError is the error reported when other nodes cannot dial this node's address.
+type UnreachableError struct {
 	Address string
 	Nodes   int    // number of nodes that cannot dial it
 	Others  int    // number of peers, including those in Nodes
@@ -22,23 +22,23 @@ type Unreached struct {
 	Cause   string // that node's error
 }
 
-func (u *Unreached) add(node, why string) {
+func (u *UnreachableError) add(node, why string) {
 	if u.Nodes++; u.Node == "" || node < u.Node {
 		u.Node, u.Cause = node, why
 	}
 }
 
-func (u *Unreached) Error() string {
+func (u *UnreachableError) Error() string {
 	return fmt.Sprintf("remote: %d of %d nodes cannot dial "+
 		"this node at %s; %s reports: %s", u.Nodes, u.Others, u.Address, u.Node, u.Cause)
 }
 
 // Unwrap returns ErrUnreachable.
-func (u *Unreached) Unwrap() error { return wire.ErrUnreachable }
+func (u *UnreachableError) Unwrap() error { return wire.ErrUnreachable }
 
-// Unreached returns a non-nil result if most of this node's peers repeatedly report that
+// Unreachable returns a non-nil result if most of this node's peers repeatedly report that
 // they cannot dial it. The channel is closed when the result may have changed.
-func (e *Endpoint) Unreached() (why *Unreached, look <-chan struct{}) {
+func (e *Endpoint) Unreachable() (why *UnreachableError, look <-chan struct{}) {
 	nodes := make(map[string]bool)
 	sessions, _ := e.table.snapshot()
 	for _, s := range sessions {
@@ -46,7 +46,7 @@ func (e *Endpoint) Unreached() (why *Unreached, look <-chan struct{}) {
 			nodes[s.Address] = true
 		}
 	}
-	return e.prober.verdict(nodes)
+	return e.prober.unreachable(nodes)
 }
 
 // Connected reports whether this node has an outbound connection to address.
@@ -59,9 +59,9 @@ func (e *Endpoint) Connected(address string) bool {
 	return s != nil
 }
 
-// Settle waits until a pending connection to address is established or abandoned, or
+// AwaitConnection waits until a pending connection to address is established or abandoned, or
 // until ctx is done. It does not start a connection.
-func (e *Endpoint) Settle(ctx context.Context, address string) {
+func (e *Endpoint) AwaitConnection(ctx context.Context, address string) {
 	if l := e.table.route(address).link; l != nil {
 		_, _ = l.awaitSession(ctx) // on failure, the senders get the error
 	}
@@ -77,9 +77,9 @@ func (e *Endpoint) Redirect(address string, reason error) {
 	}
 }
 
-// Prove asks the node at address to dial this one, and returns true once it has. If the
+// CheckDialBack asks the node at address to dial this one, and returns true once it has. If the
 // node reports no result in time, Prove returns false and a nil error.
-func (e *Endpoint) Prove(ctx context.Context, address string) (bool, error) {
+func (e *Endpoint) CheckDialBack(ctx context.Context, address string) (bool, error) {
 	l, err := e.Link(address, false)
 	if err != nil {
 		return false, err
@@ -88,7 +88,7 @@ func (e *Endpoint) Prove(ctx context.Context, address string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	asked := e.read()
+	asked := e.elapsed()
 	// repeat, since the peer may not know this node yet
 	timeout, again := time.NewTimer(2*probeTimeout), time.NewTicker(minProbeBackoff)
 	defer timeout.Stop()
@@ -103,7 +103,7 @@ func (e *Endpoint) Prove(ctx context.Context, address string) (bool, error) {
 		case w.dialError == "" && w.at >= max(0, asked-probeTimeout): // a slow dial can succeed between two calls
 			return true, nil
 		case w.at >= asked:
-			return false, &Unreached{Address: e.node.Address(), Nodes: 1, Others: 1, Node: address, Cause: w.dialError}
+			return false, &UnreachableError{Address: e.node.Address(), Nodes: 1, Others: 1, Node: address, Cause: w.dialError}
 		}
 		select {
 		case <-look:
@@ -111,7 +111,7 @@ func (e *Endpoint) Prove(ctx context.Context, address string) (bool, error) {
 			ask = true
 		case <-timeout.C:
 			if w.at >= 0 { // the peer supports the request and is still trying
-				return false, &Unreached{
+				return false, &UnreachableError{
 					Address: e.node.Address(), Nodes: 1, Others: 1, Node: address, Cause: cmp.Or(w.dialError, "it has not connected yet"),
 				}
 			}
@@ -131,7 +131,7 @@ func (l *Link) awaitSession(ctx context.Context) (*session, error) {
 		timer := time.NewTimer(pause)
 		select {
 		case <-timer.C:
-		case <-l.gone:
+		case <-l.done:
 			return nil, l.Explain()
 		case <-ctx.Done():
 			return nil, errors.Join(context.Cause(ctx), l.Explain())

@@ -32,7 +32,7 @@ type session struct {
 	secret      string // presented by the peer to open a data lane
 	link        *Link  // queues messages for the peer; nil if they use another session
 	replies     *Link  // queues replies to this session's requests; set only if link is nil
-	control     outbox
+	control     signalQueue
 	heard       atomic.Int64   // when the last frame arrived, on the Endpoint's clock
 	quiet       int            // ticks since the last heartbeat; used only by beat
 	openStreams atomic.Int64   // streams on which the peer has not sent Goodbye
@@ -50,7 +50,7 @@ type session struct {
 
 func newSession(e *Endpoint, p Peer, l *Link, openStreams int) *session {
 	s := &session{
-		Peer: p, e: e, link: l, secret: rand.Text(), control: outbox{limit: e.config.QueueBytes, wake: make(chan struct{}, 1)},
+		Peer: p, e: e, link: l, secret: rand.Text(), control: signalQueue{limit: e.config.QueueBytes, wake: make(chan struct{}, 1)},
 		done: make(chan struct{}), ended: make(chan struct{}),
 		asks: map[string]*actor.Future{}, sweepAt: 64, watches: map[Watch]bool{},
 	}
@@ -70,9 +70,9 @@ func (s *session) over() bool {
 }
 
 // observe records that a frame has arrived. silence returns the time since the last one.
-func (s *session) observe() { s.heard.Store(int64(s.e.read())) }
+func (s *session) observe() { s.heard.Store(int64(s.e.elapsed())) }
 
-func (s *session) silence() time.Duration { return s.e.read() - time.Duration(s.heard.Load()) }
+func (s *session) silence() time.Duration { return s.e.elapsed() - time.Duration(s.heard.Load()) }
 
 // due reports whether a heartbeat should be sent on this tick, which is the case if half
 // of the peer's timeout would pass before the next one. Other traffic does not count,

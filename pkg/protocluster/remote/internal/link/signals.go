@@ -86,7 +86,7 @@ func (s *session) readControl(f *inbound) error {
 		case remotepb.Signal_GAVE_UP:
 			s.e.node.GaveUp(s.Address, signal.From)
 		case remotepb.Signal_DROPPED:
-			s.outbound().meet(acquaintance{s.System, signal.LastDrop})
+			s.outbound().observe(peerIncarnation{s.System, signal.LastDrop})
 		default:
 			s.e.Reject("unknown signal")
 		}

@@ -86,15 +86,15 @@ func (t *table) register(s *session, lanes int) (old *session, err error) {
 		return known.accepted, nil
 	case t.accepted >= maxSessions:
 		return nil, status.Errorf(codes.ResourceExhausted, "remote: %d nodes are already connected to %s", maxSessions, s.e.node.Address())
-	case s.Client && (l == nil || l.over()):
+	case s.Client && (l == nil || l.isClosed()):
 		l = newLink(s.e, s.Address, true, lanes)
 	case !s.Client && l != nil:
-		wakeUp(l.kick) // the peer is up, so dial it now
+		wakeUp(l.redial) // the peer is up, so dial it now
 	}
 	if s.Client {
 		s.link = l
 	} else {
-		s.replies = newReplies(s, lanes)
+		s.replies = newReplyLink(s, lanes)
 	}
 	t.sessions[s.secret] = s
 	t.accepted++

@@ -19,7 +19,7 @@ const alertTime = time.Second
 
 // serverTLS returns the listener's credentials. With TLS, every peer must present a
 // certificate.
-func serverTLS(c *tls.Config, n *notices) credentials.TransportCredentials {
+func serverTLS(c *tls.Config, n *warningLog) credentials.TransportCredentials {
 	if c == nil {
 		return plaintext{insecure.NewCredentials(), n}
 	}
@@ -49,7 +49,7 @@ func (r renewingCreds) ClientHandshake(ctx context.Context, authority string, co
 // connection immediately, with unread data, would reset it and lose the alert.
 type alertingCreds struct {
 	credentials.TransportCredentials
-	notices *notices
+	notices *warningLog
 }
 
 func (p alertingCreds) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {

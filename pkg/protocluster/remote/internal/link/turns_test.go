@@ -16,12 +16,12 @@ func TestOutlet_ChargesEachReplyToItsOwnFeed(t *testing.T) {
 	types, err := wire.NewTypes()
 	require.NoError(t, err)
 	s.e.config.Types, s.e.config.MaxMessageBytes = types, 1<<20
-	o := &outlet{session: s, lane: newReplies(s, 1).lanes[0]}
-	q := &o.lane.link.feeds
+	o := &laneWriter{session: s, lane: newReplyLink(s, 1).lanes[0]}
+	q := &o.lane.link.streams
 	for _, replies := range [][]string{{"a1"}, {"b1", "b2"}, {"c1", "c2"}} {
-		f := new(Feed)
+		f := new(StreamQueue)
 		for _, to := range replies {
-			f.Add(grains.FeedReply{To: to, Message: strings.Repeat("x", turnBytes)})
+			f.Add(grains.StreamReply{To: to, Message: strings.Repeat("x", turnBytes)})
 		}
 		q.add(f)
 	}

@@ -74,7 +74,7 @@ type Kind struct {
 var _ interface {
 	grains.Persistence
 	subscriptions.Stored
-	inspect.Keeper
+	inspect.StatefulKind
 	inspect.Fixture[driver.Value]
 } = (*Kind)(nil)
 
@@ -204,10 +204,10 @@ func (k *Kind) unregister(a *activation) {
 	}
 }
 
-// Database implements inspect.Keeper.
+// Database implements inspect.StatefulKind.
 func (k *Kind) Database() inspect.Database { return storeadmin.New(k.backend.Store) }
 
-// Unreadable implements inspect.Keeper.
+// Unreadable implements inspect.StatefulKind.
 func (k *Kind) Unreadable(ctx context.Context, id inspect.Identity) (why string, err error) {
 	r, err := k.backend.Store.Load(ctx, cluster.Identity(id), actor.Token{})
 	if err == nil {

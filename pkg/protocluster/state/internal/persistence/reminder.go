@@ -262,7 +262,7 @@ func withoutDeadline(ctx actor.Context, m *statepb.Reminder) actor.Envelope {
 	// If the deadline has passed in a long mailbox, the next attempt would be as late, so run this one with a proxy sender.
 	if scheduler := e.Sender; scheduler != nil && background.PastDeadline(ctx) {
 		system := ctx.System()
-		e.Sender = system.Internal(hooks.Key{}).Relay(ctx, func(reply any) { _ = system.TrySend(scheduler, reply) }).Sender()
+		e.Sender = system.Internal(hooks.Key{}).WithProxySender(ctx, func(reply any) { _ = system.TrySend(scheduler, reply) }).Sender()
 	}
 	return e
 }

@@ -127,7 +127,7 @@ func (r *request) isAbandoned() bool {
 
 // withProxySender returns the context of r with a proxy sender. Every reply to the proxy goes to route, from any sender.
 func (rp *replier) withProxySender(r *request) actor.Context {
-	return r.ctx.System().Internal(hooks.Key{}).Relay(r.ctx, func(reply any) {
+	return r.ctx.System().Internal(hooks.Key{}).WithProxySender(r.ctx, func(reply any) {
 		rp.route(output{answerTo: r, Message: reply})
 	})
 }

@@ -91,7 +91,7 @@ func (x *exchange) respond(ctx context.Context, text string, failed bool) error 
 }
 
 // transmit crosses b, and records the message e.
-func (x *exchange) transmit(ctx context.Context, b boundary, e event) error {
+func (x *exchange) transmit(ctx context.Context, b faultPoint, e event) error {
 	if h := x.hooks; h != nil {
 		e.lost = x.trial.cross(ctx, h.node, b, cluster.Identity{Kind: x.system}, e.call)
 		if h.exitIfKilled(); h.killed() {

@@ -48,7 +48,7 @@ func wait(ctx context.Context, n *rig.Node, d time.Duration) error {
 // cross is called when id reaches b on n. It injects the fault that is scheduled there, and
 // blocks while n is paused. It reports whether the caller must lose the message. The node may
 // have been killed by the time cross returns.
-func (r *trial) cross(ctx context.Context, n *rig.Node, b boundary, id cluster.Identity, call int) (lost bool) {
+func (r *trial) cross(ctx context.Context, n *rig.Node, b faultPoint, id cluster.Identity, call int) (lost bool) {
 	r.delay(ctx, n, maxStepDelay, fmt.Sprint(b, id))
 	r.awaitResume(ctx, n)
 	f, ok := r.reach(n, b, id, call)
@@ -75,7 +75,7 @@ func (r *trial) awaitResume(ctx context.Context, n *rig.Node) {
 }
 
 // reach counts a point, and injects the fault that is scheduled there, if any.
-func (r *trial) reach(n *rig.Node, b boundary, id cluster.Identity, call int) (injection, bool) {
+func (r *trial) reach(n *rig.Node, b faultPoint, id cluster.Identity, call int) (injection, bool) {
 	f, lane, ok := r.due(n, b, id)
 	if !ok {
 		return f, false
@@ -100,7 +100,7 @@ func (r *trial) reach(n *rig.Node, b boundary, id cluster.Identity, call int) (i
 
 // due counts a point, and returns the fault to inject there and the lane that it affects. A
 // member or the store has only one fault at a time, so a second one is skipped.
-func (r *trial) due(n *rig.Node, b boundary, id cluster.Identity) (f injection, lane string, ok bool) {
+func (r *trial) due(n *rig.Node, b faultPoint, id cluster.Identity) (f injection, lane string, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.armed || n.Killed.Load() {
@@ -164,10 +164,10 @@ func (r *trial) inject(f injection, n *rig.Node) (text string, repair func() str
 		n.Isolate()
 		return "partitioned from the other nodes", f.after("reconnected", func() { r.heal(n) })
 	case hold:
-		return fmt.Sprintf("%s delayed by %v", map[boundary]string{beforeReceive: "message", beforeRequest: "request",
+		return fmt.Sprintf("%s delayed by %v", map[faultPoint]string{beforeReceive: "message", beforeRequest: "request",
 			beforeResponse: "response"}[f.at.boundary], f.duration()), nil
 	default:
-		return map[boundary]string{beforeSend: "message lost", afterSave: "response lost", beforeReply: "reply lost",
+		return map[faultPoint]string{beforeSend: "message lost", afterSave: "response lost", beforeReply: "reply lost",
 			beforeRequest: "request lost", beforeResponse: "response lost"}[f.at.boundary], nil
 	}
 }

@@ -13,25 +13,25 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 )
 
-// A boundary is a step in the life of a message at which a fault can be injected.
-type boundary string
+// A faultPoint is a step in the life of a message at which a fault can be injected.
+type faultPoint string
 
 const (
-	beforeSend    boundary = "send"    // a client or a member is about to send a one-way message
-	beforeCall    boundary = "call"    // a member is about to make a request
-	beforeReceive boundary = "receive" // the handler is about to run
-	afterHandler  boundary = "handled" // the handler of a one-way message or reminder has returned
-	beforeLoad    boundary = "load"
-	beforeSave    boundary = "save"
-	afterSave     boundary = "saved" // the store has applied the change, but has not responded
-	beforeReply   boundary = "reply"
-	afterReply    boundary = "replied"
+	beforeSend    faultPoint = "send"    // a client or a member is about to send a one-way message
+	beforeCall    faultPoint = "call"    // a member is about to make a request
+	beforeReceive faultPoint = "receive" // the handler is about to run
+	afterHandler  faultPoint = "handled" // the handler of a one-way message or reminder has returned
+	beforeLoad    faultPoint = "load"
+	beforeSave    faultPoint = "save"
+	afterSave     faultPoint = "saved" // the store has applied the change, but has not responded
+	beforeReply   faultPoint = "reply"
+	afterReply    faultPoint = "replied"
 
-	beforeRequest  boundary = "request"  // a member is about to call an external system
-	beforeResponse boundary = "response" // the system has executed the call, but has not responded
+	beforeRequest  faultPoint = "request"  // a member is about to call an external system
+	beforeResponse faultPoint = "response" // the system has executed the call, but has not responded
 )
 
-func (b boundary) external() bool { return b == beforeRequest || b == beforeResponse }
+func (b faultPoint) external() bool { return b == beforeRequest || b == beforeResponse }
 
 // An action is a kind of fault.
 type action string
@@ -49,8 +49,8 @@ const (
 func allActions() []action { return []action{lose, kill, move, outage, suspend, isolate, hold} }
 
 // actions returns the faults that can be injected at b.
-func (b boundary) actions() []action {
-	return map[boundary][]action{
+func (b faultPoint) actions() []action {
+	return map[faultPoint][]action{
 		beforeSend:    {lose},
 		beforeCall:    {kill, isolate},
 		beforeReceive: {kill, move, suspend, isolate, hold},
@@ -69,7 +69,7 @@ func (b boundary) actions() []action {
 // A point is the nth time that an identity reaches a boundary, on any member. Unlike a time
 // or a position in the trace, it doesn't depend on how unrelated goroutines are scheduled.
 type point struct {
-	boundary boundary
+	boundary faultPoint
 	id       cluster.Identity // for beforeSend and beforeCall, the receiver; an external system has only a Kind
 	n        int              // starts at 1
 }
@@ -152,7 +152,7 @@ func parseSchedule(text string) (s schedule, err error) {
 		kind, kindErr := url.QueryUnescape(m[3])
 		identity, identityErr := url.QueryUnescape(m[4])
 		n, numberErr := strconv.Atoi(m[5])
-		f := injection{action: action(m[1]), at: point{boundary(m[2]), cluster.Identity{Kind: kind, Identity: identity}, n}}
+		f := injection{action: action(m[1]), at: point{faultPoint(m[2]), cluster.Identity{Kind: kind, Identity: identity}, n}}
 		switch {
 		case kindErr != nil || identityErr != nil || numberErr != nil || f.at.boundary.external() == strings.Contains(part, "/"):
 			return s, fmt.Errorf("%q has an invalid identity or number", part)

@@ -39,7 +39,7 @@ type trial struct {
 	counts    map[point]int
 	disrupted map[string]bool         // lanes with a fault in progress
 	paused    map[*rig.Node]time.Time // when each paused member resumes
-	transits  []*transit              // oldest first
+	transits  []*inFlightCall         // oldest first
 	workers   map[string]*nodeHooks   // by the number of each goroutine that has run a handler
 	calls     int                     // number of the latest call
 	durable   map[string]int          // the call of each posted message and reminder, by ID
@@ -130,7 +130,7 @@ func (r *trial) run(ctx context.Context, client *rig.Node) {
 	defer cancel()
 	recorder.Go(func() { r.recordLeases(ctx) })
 	r.failWith(r.step(ctx, "Run", r.scenario.Run, client))
-	r.settle()
+	r.awaitCalm()
 	r.failWith(r.awaitReady(ctx))
 	if r.err == nil {
 		r.record(event{lane: "test", kind: eventCheck, text: "the faults are over"})
@@ -167,9 +167,9 @@ type stepError struct {
 func (e *stepError) Error() string { return e.step + ": " + e.err.Error() }
 func (e *stepError) Unwrap() error { return e.err }
 
-// settle waits until there has been no fault for Scenario.Settle, and disarms the trial.
+// awaitCalm waits until there has been no fault for Scenario.Settle, and disarms the trial.
 // Faults are still injected in the meantime, because background work has fault points too.
-func (r *trial) settle() {
+func (r *trial) awaitCalm() {
 	r.locked(func() { r.calmFrom(time.Now()) })
 	for left := r.scenario.Settle; left > 0; {
 		rig.Advance(left)
