@@ -7,7 +7,7 @@
 // trip takes 0.1 ms when idle and 411 ms next to 16 CPU-bound goroutines.
 //
 // Start reading at pool.go and worker.go. shard.go implements the run queue, yield.go
-// chooses how goroutines yield, patrol.go detects blocked turns, delay.go measures how long
+// chooses how goroutines yield, watchdog.go detects blocked turns, delay.go measures how long
 // jobs wait, and caller.go identifies the current job.
 package dispatch
 

@@ -6,7 +6,7 @@
 // Start with page.go. Then follow the data from the members to a snapshot:
 //
 //	poller.go    polls one node
-//	composer.go  combines the results, using compare.go, moves.go, rates.go and timeline.go for the events and charts
+//	builder.go  combines the results, using compare.go, moves.go, rates.go and timeline.go for the events and charts
 //	snapshot.go  everything that the page shows at one moment
 //
 // Then follow it to the browser, whose files are in the directory static:

@@ -7,11 +7,11 @@
 //	snapshot.go            all members at one moment
 //	response.go            whether a member is responding and serving
 //	member.go              what is shown about a member
-//	verdict.go             the one-line summary, which also uses backlog.go and point.go
+//	health.go             the one-line summary, which also uses backlog.go and point.go
 //
 // For the state of one identity, continue with:
 //
-//	sighting.go            what the members report about it
+//	identity.go            what the members report about it
 //	activations.go         its history
 //	activation_reasons.go  why each activation started
 //	start_failure.go       why it can't start

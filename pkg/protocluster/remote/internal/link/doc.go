@@ -28,8 +28,8 @@
 // probe has one goroutine, and each stream has one or two. Close waits for all of them.
 //
 // Start reading at endpoint.go, table.go and link.go. Sessions are established in dial.go
-// and accept.go, and run in session.go. Outbound data passes through lane.go, feed.go, outlet.go,
-// outbox.go and codec.go, and signals.go handles the control stream. For reachability,
+// and accept.go, and run in session.go. Outbound data passes through lane.go, streams.go, lanewriter.go,
+// signalqueue.go and codec.go, and signals.go handles the control stream. For reachability,
 // dialer.go reports failed connections, prober.go probes their addresses, report.go
 // decides when another node's failure counts, reach.go exposes the results, and inbound.go
 // reroutes the traffic for undialable nodes.

@@ -1,7 +1,7 @@
 // Package explore implements testkit.Explore.
 //
-// schedule.go defines the faults, search.go chooses them, and trial.go runs one schedule, using boundaries.go to
-// intercept messages, transit.go to order them, and inject.go to start and end the faults. shrink.go simplifies a failure.
+// schedule.go defines the faults, search.go chooses them, and trial.go runs one schedule, using faultpoints.go to
+// intercept messages, inflight.go to order them, and inject.go to start and end the faults. shrink.go simplifies a failure.
 package explore
 
 import (

@@ -29,7 +29,7 @@ type mailboxUsage struct {
 	mu     sync.Mutex
 	stalls int // saves that are stalled; see cell.stall
 
-	prepaid atomic.Int32 // small messages that bytes already counts, and that have yet to arrive; see room.go
+	prepaid atomic.Int32 // small messages that bytes already counts, and that have yet to arrive; see quota.go
 }
 
 // A sizedMessage is a queued message that counts toward mailboxUsage.bytes, or whose wait is measured.
