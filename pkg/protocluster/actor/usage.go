@@ -24,7 +24,7 @@ type mailboxUsage struct {
 	queue     *mpsc.Queue[any, attached] // used only for its length
 	checkFrom *threshold                 // follows the backlog's pace
 
-	shedder admission.Backlog // told of deadlines only if policy.Deadlines; otherwise it rejects nothing
+	shedder admission.MailboxShedder // told of deadlines only if policy.Deadlines; otherwise it rejects nothing
 
 	mu     sync.Mutex
 	stalls int // saves that are stalled; see cell.stall

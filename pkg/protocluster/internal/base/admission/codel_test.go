@@ -67,7 +67,7 @@ func (c *codel) rejects(now, waited time.Duration) bool {
 //	CoDel (500 ms, 1 s)                                24%, 0%                                      80
 //	Reject everything above the target (500 ms, 5 s)   100%, 100%                                   328
 //	The same (4.8 s, 100 ms)                           18%, 0%                                      0
-func TestBacklog_ComparedWithCoDel(t *testing.T) {
+func TestMailboxShedder_ComparedWithCoDel(t *testing.T) {
 	meetsGoals := func(name string, start func(*simulation) server) bool {
 		run := func(streams ...stream) *simulation {
 			return simulate(t, 0, func(s *simulation) { s.offer(start(s), streams...) })

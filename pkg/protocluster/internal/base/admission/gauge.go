@@ -63,7 +63,7 @@ func (g *gauge) resume(now time.Time) {
 }
 
 // served implements Queue.Served.
-func (g *gauge) served(now time.Time, n, place int, stayed time.Duration) {
+func (g *gauge) served(now time.Time, n, position int, stayed time.Duration) {
 	if now.Sub(g.spanBegan) >= span {
 		copy(g.outflows[1:], g.outflows[:])
 		g.outflows[0] = outflow{}
@@ -78,12 +78,12 @@ func (g *gauge) served(now time.Time, n, place int, stayed time.Duration) {
 	// waiting, so it is capped.
 	g.stuck = 0
 	if overtook := stayed < min(g.latency, 2*MinWait)+MinWait/4; overtook {
-		g.stuck = place - 1
+		g.stuck = position - 1
 	}
 
 	// The latency is the shortest recent stay in a short queue.
 	replaces := stayed <= g.latency || now.Sub(g.latencyAt) > latencyWindow
-	if place <= minLength && replaces {
+	if position <= minLength && replaces {
 		g.latency = stayed
 		g.latencyAt = now
 	}
@@ -107,8 +107,8 @@ func (g *gauge) longest() time.Duration { return max(g.stays[0], g.stays[1]) }
 // observed is like longest, but also counts the time for which no entry has left.
 func (g *gauge) observed(now time.Time) time.Duration { return max(g.longest(), g.stalled(now)) }
 
-// settled reports whether the pace is unlikely to improve with larger batches.
-func (g *gauge) settled() bool { return g.outflows[1].entries >= fullSpan }
+// hasFullBatches reports whether the pace is unlikely to improve with larger batches.
+func (g *gauge) hasFullBatches() bool { return g.outflows[1].entries >= fullSpan }
 
 // steady reports whether the last spans agree on the pace, which they don't after a stall or while the batches grow.
 func (g *gauge) steady() bool {

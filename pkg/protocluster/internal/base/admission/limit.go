@@ -31,11 +31,11 @@ const (
 // therefore descends gradually to the same level, and each miss takes the time that it has wasted off the limit. A few
 // late requests then cost a few rejections, and if all are late, the limit descends as fast as the queue can drain.
 type limit struct {
-	wait     time.Duration // meaningful only while the limit is active
-	target   time.Duration // the wait that it is descending to; zero while it rises
-	changed  time.Time     // when wait was last set
-	rejected time.Time     // when it last fell or rejected a request; never after changed
-	settles  time.Time     // when the entries from before the last fall have left; it does not fall again until then
+	wait      time.Duration // meaningful only while the limit is active
+	target    time.Duration // the wait that it is descending to; zero while it rises
+	changed   time.Time     // when wait was last set
+	rejected  time.Time     // when it last fell or rejected a request; never after changed
+	drainedAt time.Time     // when the entries from before the last fall have left; it does not fall again until then
 
 	periodBegan    time.Time
 	judged, missed int // requests in this period, since the last fall; 0 <= missed <= judged
@@ -43,7 +43,7 @@ type limit struct {
 
 // active reports whether there is a limit.
 func (l *limit) active(now time.Time) bool {
-	needed := now.Sub(l.rejected) <= min(max(period, l.wait), maxQuiet) || now.Before(l.settles)
+	needed := now.Sub(l.rejected) <= min(max(period, l.wait), maxQuiet) || now.Before(l.drainedAt)
 	return l.wait > 0 && needed
 }
 
@@ -97,7 +97,7 @@ func (l *limit) miss(now time.Time) bool {
 	l.count(now)
 	l.missed++
 	widespread := l.missed >= minMissed && l.missed*missedShare >= l.judged
-	return widespread && !now.Before(l.settles)
+	return widespread && !now.Before(l.drainedAt)
 }
 
 // fall lowers the limit, given how long entries are waiting now.
@@ -114,6 +114,6 @@ func (l *limit) fall(now time.Time, wait, floor time.Duration) {
 		l.wait, l.target = max(from, to), to
 	}
 	l.changed, l.rejected = now, now
-	l.settles = now.Add(wait)
+	l.drainedAt = now.Add(wait)
 	l.judged, l.missed = 0, 0
 }

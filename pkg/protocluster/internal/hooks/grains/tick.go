@@ -17,8 +17,8 @@ type Tick struct {
 	Timer any // only the package that has set the timer can name its type
 
 	// Package state uses these to delay ticks while the store is overloaded. Only the grain accesses them.
-	Saved bool            // a step of the timer's latest tick had something to save
-	Turn  *admission.Turn // set from when the tick gets in line until it runs
+	Saved  bool              // a step of the timer's latest tick had something to save
+	Ticket *admission.Ticket // set from when the tick joins the wait queue until it runs
 }
 
 // NotInfluenceReceiveTimeout implements actor.NotInfluenceReceiveTimeout.

@@ -172,15 +172,15 @@ func TestBulk_ChangesNoResult_Slow(t *testing.T) {
 
 		v := c.Fresh()
 		g.fill(reflect.ValueOf(v).Elem(), oneOf(g, 0, minSkippedLength, minSkippedLength, minSkippedLength))
-		_, data, want := reference.StoredValue(v)
-		_, _, got := c.StoredValue(v)
+		_, data, want := reference.PrepareValue(v)
+		_, _, got := c.PrepareValue(v)
 		require.Equal(t, want == nil, got == nil, "seed %d, %v: got %v, want %v", seed, typ, got, want)
 		if want != nil {
 			refused++
 			continue
 		}
 
-		loaded, stored := c.Reloaded(v, data), reference.Reloaded(v, data)
+		loaded, stored := c.RoundTrip(v, data), reference.RoundTrip(v, data)
 		require.Equal(t, stored, loaded, "seed %d", seed)
 		require.Equal(t, negativeZeros(reflect.ValueOf(stored)), negativeZeros(reflect.ValueOf(loaded)), "seed %d, %v", seed, typ)
 		if len(c.withoutLongCollections(v, data).omitted) == 0 {

@@ -85,14 +85,14 @@ func TestNew_AcceptsFieldsThatLoseNothing(t *testing.T) {
 func TestValue_RefusesOnlyAURLThatWouldLoseItsUser(t *testing.T) {
 	type hook struct{ URL *url.URL }
 	c, h := codecOf[hook](t, nil), &hook{&url.URL{Scheme: "https", Host: "shop.example", Path: "/hook", RawQuery: "a=1"}}
-	version, data, err := c.StoredValue(h)
+	version, data, err := c.PrepareValue(h)
 	require.NoError(t, err)
 	loaded, err := c.Read(version, data)
 	require.NoError(t, err)
 	assert.Equal(t, h, loaded)
 
 	h.URL.User = url.User("ada")
-	_, _, err = c.StoredValue(h)
+	_, _, err = c.PrepareValue(h)
 	assert.ErrorContains(t, err, ".URL.User would load as a different value")
 }
 
@@ -142,7 +142,7 @@ func (m *meeting) UnmarshalText(text []byte) error {
 func wantHashNamed[T any](t *testing.T, v T) {
 	t.Helper()
 	c := codecOf[T](t, nil)
-	_, _, err := c.StoredValue(&v)
+	_, _, err := c.PrepareValue(&v)
 	require.ErrorContains(t, err, ".Hash would load as a different value")
 
 	data, err := c.Encode(&v)
@@ -169,6 +169,6 @@ func TestValue_AcceptsAHiddenFieldThatLosesNothing(t *testing.T) {
 		Next      meeting
 	}
 	v := &team{taggedUser{Name: "a"}, marshaledUser{Name: "b"}, meeting{At: time.Now(), Zone: time.UTC}}
-	_, _, err := codecOf[team](t, nil).StoredValue(v)
+	_, _, err := codecOf[team](t, nil).PrepareValue(v)
 	assert.NoError(t, err)
 }

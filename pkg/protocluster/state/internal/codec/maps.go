@@ -113,7 +113,7 @@ func (r mapValues) Check(values map[string]any) error {
 	if alwaysStorable || len(values) == 0 {
 		return nil
 	}
-	_, _, err := c.StoredValue(r.asMap(values))
+	_, _, err := c.PrepareValue(r.asMap(values))
 	return err
 }
 

@@ -105,7 +105,7 @@ func (c *Codec) checkSample(version, recordedVersion int, s *shape, sample *stor
 // checkLower checks that Lower turns value, which Lift has made of stored, back into stored.
 func (c *Codec) checkLower(previous *shape, stored, value any) error {
 	var data []byte
-	if err := catchPanic(func() (err error) { _, data, err = c.StoredValue(value); return err }); err != nil {
+	if err := catchPanic(func() (err error) { _, data, err = c.PrepareValue(value); return err }); err != nil {
 		return fmt.Errorf("%s can't be saved after Lift: %w", encodeTree(stored), err)
 	}
 	if unknown := previous.unknownMembers("", parseTree(data)); len(unknown) > 0 {

@@ -16,7 +16,7 @@ import (
 type rewriter struct {
 	priorityToKeep   map[memorySpan]int    // the result of overlappingSpans; raised to rootPriority once a reference has kept the span
 	rewrittenInPlace map[reflect.Type]bool // see typesBehindUnstoredFields
-	held             *Held                 // the memory that is changed in place
+	held             *Borrowed             // the memory that is changed in place
 	mustCopy         bool                  // it is inside a reference that could not keep its memory, so it copies everything
 }
 

@@ -83,7 +83,7 @@ func TestSettle_BehavesLikeALoad(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			p := new(plan)
 			set(p)
-			version, data, err := c.StoredValue(p)
+			version, data, err := c.PrepareValue(p)
 			require.NoError(t, err)
 			loaded, err := c.Read(version, data)
 			require.NoError(t, err)

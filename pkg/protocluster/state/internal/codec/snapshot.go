@@ -9,7 +9,7 @@ import (
 // This file encodes a journal's snapshots, and tells whether a stored one is out of date.
 
 // Snapshot returns the row to store for the state of a journal.
-func (c *Codec) Snapshot(v any) (driver.Value, error) { return AsValue(c.StoredValue(v)) }
+func (c *Codec) Snapshot(v any) (driver.Value, error) { return AsValue(c.PrepareValue(v)) }
 
 // WritesAs reports whether this program would write v, which it has read from a snapshot, exactly as it is stored. It ignores an
 // order that is not fixed, and the empty maps that Snapshot adds, because a Lift or UnmarshalJSON function may make or drop those.
@@ -17,7 +17,7 @@ func (c *Codec) WritesAs(v any, snapshot driver.Value) bool {
 	if snapshot.JSON == nil {
 		return true
 	}
-	version, data, err := c.StoredValue(v)
+	version, data, err := c.PrepareValue(v)
 	if err != nil || version != snapshot.Type {
 		return false
 	}
@@ -29,7 +29,7 @@ func (c *Codec) WritesAs(v any, snapshot driver.Value) bool {
 		return true
 	}
 
-	_, data, err = c.storedValue(v, marshal)
+	_, data, err = c.prepareValue(v, marshal)
 	if mayHaveAddedMaps := len(snapshot.JSON) > len(data); err != nil || !mayHaveAddedMaps {
 		return err == nil && matches(data, snapshot.JSON)
 	}

@@ -48,7 +48,7 @@ func TestValue_RefusesTimesThatWouldLoadDifferently(t *testing.T) {
 		{"not stored", calendar{cache: zurich}, ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			_, _, err := codecOf[calendar](t, nil).StoredValue(&tt.value)
+			_, _, err := codecOf[calendar](t, nil).PrepareValue(&tt.value)
 			if tt.want == "" {
 				assert.NoError(t, err)
 			} else {

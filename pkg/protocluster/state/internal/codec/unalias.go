@@ -24,9 +24,9 @@ import (
 // lead to a part that v no longer has. It leaves alone a value that cannot be stored, which a journal allows.
 //
 // Of the values in each state.Map, it covers those that mapValues point to.
-func (c *Codec) Unalias(v any, mapValues ...*any) { unalias(v, Held{}, mapValues) }
+func (c *Codec) Unalias(v any, mapValues ...*any) { unalias(v, Borrowed{}, mapValues) }
 
-func unalias(v any, held Held, mapValues []*any) {
+func unalias(v any, held Borrowed, mapValues []*any) {
 	priorities, err := findAliases(v, mapValues...)
 	for span := range held.sharedBy {
 		delete(priorities, span)

@@ -72,7 +72,7 @@ func (o *observer) next(s commit.Step, resumes bool, result save) (violated stri
 	o.excused = o.excused || transient || s.Interrupted && s.End != commit.Panicked
 	o.broken = o.broken || s.Interrupted || s.End == commit.Invalid
 	o.failed = o.failed || s.Answer.Failure() && s.End != commit.CalledSave
-	reports := !slices.Contains([]commit.Outcome{commit.Wait, commit.LogLoss, commit.SendForward, commit.Requeue}, outcome)
+	reports := !slices.Contains([]commit.Outcome{commit.Wait, commit.LogLoss, commit.SendForward, commit.RequeueOneWay}, outcome)
 	rejected := outcome == commit.Send && s.Answer == commit.Rejection
 	o.answered, o.over = o.answered || reports, result != saved || s.End == commit.Panicked || reports && arrival.IsPostedOrReminder()
 	runsOnce := arrival == commit.Posted || arrival == commit.Reminder && !o.policy.Manual
@@ -84,7 +84,7 @@ func (o *observer) next(s commit.Step, resumes bool, result save) (violated stri
 		return "a message has one outcome"
 	case (rejected || outcome == commit.NotDelivered) && o.changed:
 		return "a request that is reported as not executed has changed nothing"
-	case outcome == commit.Requeue && (arrival != commit.OneWay || o.changed || o.stashed || o.broken):
+	case outcome == commit.RequeueOneWay && (arrival != commit.OneWay || o.changed || o.stashed || o.broken):
 		return "a one-way message runs again only if it has saved nothing, has no verdict and doesn't return from the stash"
 	case outcome == commit.NotDelivered && o.stashed:
 		return "a stashed request is not also retried"
@@ -100,20 +100,20 @@ func (o *observer) next(s commit.Step, resumes bool, result save) (violated stri
 		return "a step that panics or is invalid changes nothing"
 	case o.broken && (changes || plan.Store != commit.Nothing):
 		return "nothing is stored once a step is invalid or interrupted"
-	case arrival.IsPostedOrReminder() && plan.Outcome != commit.Wait && o.excused != (plan.Outcome == commit.Redeliver):
+	case arrival.IsPostedOrReminder() && plan.Outcome != commit.Wait && o.excused != (plan.Outcome == commit.RetryUncounted):
 		return "an attempt is planned to be redelivered, and not to fail, exactly when the library has cut it short"
 	case s.Interrupted && s.End != commit.Panicked && first && !arrival.IsPostedOrReminder() && arrival != commit.OneWay &&
-		outcome != commit.Rerun:
+		outcome != commit.CallerRetriesInterrupted:
 		return "the caller of an interrupted request is told to retry"
 	case changes && o.failed && !o.policy.Manual:
 		return "a failed message changes nothing more"
-	case runsOnce && plan.Outcome == commit.Retry && o.changed:
+	case runsOnce && plan.Outcome == commit.RetryAfterFailure && o.changed:
 		return "a posted message or reminder is retried only if it has changed nothing"
 	case (plan.Store == commit.Consumed) != (runsOnce && (plan.Outcome == commit.Done || plan.Outcome == commit.Drop)):
 		return "a posted message or reminder is deleted exactly when it is done"
 	case plan.Outcome == commit.Done && (s.HasContinuations || o.failed || o.stashed || s.End != commit.Returned):
 		return "a message is done only when all its steps have succeeded"
-	case runsOnce && changes && plan.Store != commit.Consumed && plan.Store != commit.Begun:
+	case runsOnce && changes && plan.Store != commit.Consumed && plan.Store != commit.InProgress:
 		return "each change of a posted message or reminder is saved with its deletion or its mark"
 	case result != saved &&
 		slices.Contains([]commit.Outcome{commit.Send, commit.SendAsError, commit.SendForward, commit.Done, commit.Drop}, outcome):

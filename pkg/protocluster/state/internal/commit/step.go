@@ -67,7 +67,7 @@ const (
 	KeyAndAnswer           // the key and the answer
 	KeyAndRejection        // the key and a rejection: a repeat runs the handler again, and its calls get new keys
 	KeyDeleted             // the deletion of the key: a repeat runs the handler again, and its calls get the same keys
-	Begun                  // a placeholder for a posted message or reminder that has changed the state, so that it does not run again
+	InProgress             // a placeholder for a posted message or reminder that has changed the state, so that it does not run again
 	Consumed               // the deletion of the posted message, or of the placeholder if there is one
 )
 
@@ -79,23 +79,23 @@ const (
 	Wait Outcome = iota // nothing yet, or nothing more
 
 	// For requests.
-	Send             // the caller receives the answer as it was given
-	SendAsError      // the caller receives the rejection as an ordinary error
-	AskForRetry      // the caller is told to retry instead of receiving a MaskedTransient error, which is not stored
-	SendForward      // the request is forwarded, and its answer must be passed to MessageState.Answer
-	ReportUnstorable // the caller learns that the changes cannot be stored
-	NotDelivered     // the caller learns that the request had no effect
-	Uncertain        // the caller learns that the outcome is unknown
-	LogLoss          // changes were lost, and no caller is waiting
-	Requeue          // the one-way message runs again in the next activation
-	Rerun            // the request was interrupted, and the caller is told to retry it
+	Send                     // the caller receives the answer as it was given
+	SendAsError              // the caller receives the rejection as an ordinary error
+	CallerRetriesTransient   // the caller is told to retry instead of receiving a MaskedTransient error, which is not stored
+	SendForward              // the request is forwarded, and its answer must be passed to MessageState.Answer
+	ReportUnstorable         // the caller learns that the changes cannot be stored
+	NotDelivered             // the caller learns that the request had no effect
+	Uncertain                // the caller learns that the outcome is unknown
+	LogLoss                  // changes were lost, and no caller is waiting
+	RequeueOneWay            // the one-way message runs again in the next activation
+	CallerRetriesInterrupted // the request was interrupted, and the caller is told to retry it
 
 	// For posted messages and reminders.
 	Done
-	Drop      // done, although it failed
-	Retry     // the attempt failed
-	Park      // the attempt failed after it had saved changes, so only an operator may retry it
-	Redeliver // the attempt was interrupted through no fault of the message
+	Drop              // done, although it failed
+	RetryAfterFailure // the attempt failed
+	Park              // the attempt failed after it had saved changes, so only an operator may retry it
+	RetryUncounted    // the attempt was interrupted through no fault of the message
 )
 
 // A Failure is the reason that a save failed.

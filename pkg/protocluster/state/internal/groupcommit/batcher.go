@@ -29,8 +29,8 @@ const lowLatency, lowLatencyMemory = 2 * time.Millisecond, 10 * time.Second
 // that missed them on a busy machine would get no save through, and take the overload for an outage.
 const gapDivisor = 50
 
-// sparePoll is how often the goroutine that waits to run a spare batch looks whether it is still needed.
-const sparePoll = 20 * time.Millisecond
+// hedgePoll is how often the goroutine that waits to run a hedged batch looks whether it is still needed.
+const hedgePoll = 20 * time.Millisecond
 
 // maxBytes keeps the first batch of an overload short. A larger one would gain nothing.
 const maxBytes = 1 << 20
@@ -56,8 +56,8 @@ type batcher struct {
 	congestion    congestion // guarded by mu, as is noYieldBefore
 	noYieldBefore time.Time  // no batch yields before then
 
-	suspects      map[keyHash]*suspectSet // the suspected keys; guarded by mu, as is nextCleanupAt
-	nextCleanupAt time.Time               // when to forget the suspect sets that have expired
+	isolated      map[keyHash]*isolationSet // the isolated keys; guarded by mu, as is nextCleanupAt
+	nextCleanupAt time.Time                 // when to forget the isolation sets that have expired
 }
 
 // A call is the part of a [Call] that the batcher uses.
@@ -165,7 +165,7 @@ func (b *batcher) serve(ctx context.Context) {
 		}
 		began := time.Now()
 		var err error
-		if b.Isolates {
+		if b.IsolatesSlowKeys {
 			err = b.runInterruptibly(ctx, f)
 		} else {
 			err = b.run(ctx, batch)
@@ -182,21 +182,21 @@ func (b *batcher) startBatch(ctx context.Context) ([]*call, *runningBatch) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.waitUntilBatchMayStart(ctx)
-	if b.Gathers {
+	if b.WaitsForMore {
 		b.gather(ctx)
 		b.waitUntilBatchMayStart(ctx) // another goroutine may have started a batch
 	}
 
 	var batch []*call
-	var from *suspectSet
-	isSpare := len(b.inFlight) >= b.Parallel
+	var from *isolationSet
+	isHedged := len(b.inFlight) >= b.Parallel
 	switch {
-	case isSpare && b.allOvertaken(): // the store is healthy, so run all the calls that are not suspected
+	case isHedged && b.allOvertaken(): // the store is healthy, so run all the calls that are not isolated
 		batch = b.takeBatch(nil)
-	case isSpare: // the store may be overloaded, so try a single call
-		batch, from = b.takeSpareBatch()
+	case isHedged: // the store may be overloaded, so try a single call
+		batch, from = b.takeHedgedBatch()
 	default:
-		from = b.nextSuspectSet()
+		from = b.nextIsolationSet()
 		batch = b.takeBatch(from)
 	}
 	if len(batch) == 0 {
@@ -205,7 +205,7 @@ func (b *batcher) startBatch(ctx context.Context) ([]*call, *runningBatch) {
 	}
 	f := &runningBatch{began: time.Now(), calls: batch}
 	if from != nil {
-		f.carriesSuspect = isSpare
+		f.hasIsolatedKey = isHedged
 		f.isSlowCall = from.slow
 		f.timeLimit = from.timeLimit
 	}
@@ -230,10 +230,10 @@ func (b *batcher) timeUntilBatchMayStart() time.Duration {
 		return 0
 	}
 	newestAge := time.Since(b.inFlight[len(b.inFlight)-1].began)
-	if isSpare := len(b.inFlight) >= b.Parallel; isSpare && !b.allOvertaken() {
-		return min(slowBatch-newestAge, sparePoll)
+	if isHedged := len(b.inFlight) >= b.Parallel; isHedged && !b.allOvertaken() {
+		return min(slowBatch-newestAge, hedgePoll)
 	}
-	return b.Patience - newestAge
+	return b.MinOverlapDelay - newestAge
 }
 
 // removeInFlight records the end of a batch.
@@ -247,7 +247,7 @@ func (b *batcher) removeInFlight(f *runningBatch) {
 // answerCalls answers the calls of a batch that has ended with err. If one call may be at fault, it bisects
 // the batch, and answers each half as soon as it has a result.
 func (b *batcher) answerCalls(ctx context.Context, batch []*call, err error) {
-	if err != nil && len(batch) > 1 && b.Split != nil && b.Split(err) {
+	if err != nil && len(batch) > 1 && b.ShouldBisect != nil && b.ShouldBisect(err) {
 		for half := range slices.Chunk(batch, (len(batch)+1)/2) {
 			b.answerCalls(ctx, half, b.run(ctx, half))
 		}
@@ -288,9 +288,9 @@ func (b *batcher) adaptBatchSize(n int, took time.Duration, err error) {
 	}
 }
 
-// takeBatch dequeues the oldest calls of a suspect set, or those that are not suspected if from is nil, at most one per key. The remaining
-// calls keep their order. The caller holds b.mu.
-func (b *batcher) takeBatch(from *suspectSet) []*call {
+// takeBatch dequeues the oldest calls of an isolation set, or those that are not isolated if from is nil, at most one per key. The
+// remaining calls keep their order. The caller holds b.mu.
+func (b *batcher) takeBatch(from *isolationSet) []*call {
 	var batch, leftBehind []*call
 	limit := min(cmp.Or(b.reducedLimit, b.MaxBatch), cmp.Or(b.pacedLimit, b.MaxBatch))
 	rest := b.waiting
@@ -298,7 +298,7 @@ func (b *batcher) takeBatch(from *suspectSet) []*call {
 	for size := 0; len(rest) > 0 && len(batch) < limit && size < maxBytes; rest = rest[1:] {
 		switch c := rest[0]; {
 		case c.withdrawn:
-		case keysInBatch[c.key], b.suspects[c.key] != from:
+		case keysInBatch[c.key], b.isolated[c.key] != from:
 			leftBehind = append(leftBehind, c)
 		default:
 			keysInBatch[c.key] = true

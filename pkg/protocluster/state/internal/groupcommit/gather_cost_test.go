@@ -44,7 +44,7 @@ func TestGather_RespectsPatience(t *testing.T) {
 		const interval = 300 * time.Microsecond
 		s := newPacedStore(true)
 		s.Parallel = 2
-		s.Patience = 20 * time.Millisecond
+		s.MinOverlapDelay = 20 * time.Millisecond
 		s.batchesFor(t, interval, 200*time.Microsecond)
 		s.batchesFor(t, interval, 3*time.Millisecond)
 		<-time.After(time.Second)

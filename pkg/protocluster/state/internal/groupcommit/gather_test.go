@@ -23,7 +23,7 @@ type pacedStore struct {
 }
 
 func newPacedStore(gathers bool) *pacedStore {
-	s := &pacedStore{MaxBatch: 500, Parallel: 1, Timeout: time.Minute, Gathers: gathers}
+	s := &pacedStore{MaxBatch: 500, Parallel: 1, Timeout: time.Minute, WaitsForMore: gathers}
 	s.Run = func(context.Context, []*groupcommit.Call[int, int, int]) error {
 		s.batches.Add(1)
 		<-time.After(s.takes)

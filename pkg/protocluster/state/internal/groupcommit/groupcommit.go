@@ -3,7 +3,7 @@
 //
 // group.go has the generic types. batcher.go queues the calls, and sizes and runs the batches. Two optional features have files of their
 // own. gather.go lets a small batch wait for more calls. isolate.go finds the calls that are slow by themselves: when all regular batches
-// are stuck, it runs an extra, spare batch, and if that overtakes them, their keys become suspects and run apart from the others.
+// are stuck, it runs an extra, hedged batch, and if that overtakes them, their keys become suspects and run apart from the others.
 package groupcommit
 
 import (
@@ -40,16 +40,16 @@ type Group[K comparable, In, Out any] struct {
 
 // Settings are the fields of a [Group] that don't depend on its types.
 type Settings struct {
-	// Split reports whether a batch's error could have been caused by a single call. If
+	// ShouldBisect reports whether a batch's error could have been caused by a single call. If
 	// so, each half of the batch is retried on its own. If Split is nil, nothing is retried.
-	Split func(error) bool
+	ShouldBisect func(error) bool
 	// MaxBatch is the maximum number of calls in a batch.
 	MaxBatch int
-	// Parallel is the maximum number of batches in flight, not counting the spare one of Isolates.
+	// Parallel is the maximum number of batches in flight, not counting the hedged one of Isolates.
 	Parallel int
-	// Patience is how long a batch must have been in flight before another may start. Fewer batches cost less, but a stuck
+	// MinOverlapDelay is how long a batch must have been in flight before another may start. Fewer batches cost less, but a stuck
 	// batch must not block later calls. If the store is distant, a second batch starts immediately.
-	Patience time.Duration
+	MinOverlapDelay time.Duration
 	// Timeout is the timeout for one batch.
 	Timeout time.Duration
 	// Gap is the shortest pause between back-to-back batches. It gives other processes a chance to
@@ -57,11 +57,11 @@ type Settings struct {
 	Gap time.Duration
 	// Linger is how long a call that finds the group idle waits for others. It suits calls that come in bursts, and are in no hurry.
 	Linger time.Duration
-	// Gathers lets more calls join a small batch before it starts; see gather.go.
-	Gathers bool
-	// Isolates keeps slow calls from holding up the others; see isolate.go. It may run a call again, which must do no harm.
+	// WaitsForMore lets more calls join a small batch before it starts; see gather.go.
+	WaitsForMore bool
+	// IsolatesSlowKeys keeps slow calls from holding up the others; see isolate.go. It may run a call again, which must do no harm.
 	// Parallel must be at least 2.
-	Isolates bool
+	IsolatesSlowKeys bool
 }
 
 // A Call holds the input and result of one call in a batch.

@@ -29,7 +29,7 @@ type slow struct {
 func newSlow() *slow {
 	s := &slow{}
 	s.MaxBatch, s.Parallel, s.Timeout = 3, 1, time.Minute
-	s.Split = func(err error) bool { return errors.Is(err, errBad) }
+	s.ShouldBisect = func(err error) bool { return errors.Is(err, errBad) }
 	s.Run = func(ctx context.Context, batch []*groupcommit.Call[int, int, int]) error {
 		select {
 		case <-time.After(time.Second):
@@ -240,7 +240,7 @@ func TestGroup_StartsAnotherBatchOnlyBesideSlowOrDistantOnes(t *testing.T) {
 		"distant and two stuck": {nil, durations{time.Second, time.Second}, 26 * ms},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			g := &groupcommit.Group[int, time.Duration, int]{MaxBatch: 1, Parallel: 4, Patience: 20 * ms, Timeout: time.Minute}
+			g := &groupcommit.Group[int, time.Duration, int]{MaxBatch: 1, Parallel: 4, MinOverlapDelay: 20 * ms, Timeout: time.Minute}
 			g.Run = func(_ context.Context, batch []*groupcommit.Call[int, time.Duration, int]) error {
 				<-time.After(batch[0].In)
 				return nil

@@ -9,27 +9,27 @@ import (
 )
 
 // A call can be slow by itself, as when a trigger works on its row. It would hold up its batch, and its retries would hold up
-// every later one. A Group that Isolates finds such calls in four steps, and keeps them apart.
+// every later one. With IsolatesSlowKeys, a Group finds such calls in four steps, and keeps them apart.
 //
-//  1. Probe. Once all regular batches have been in flight for slowBatch, the Group runs one more, the spare batch. That has a single
+//  1. Hedge. Once all regular batches have been in flight for slowBatch, the Group runs one more, the hedged batch. That has a single
 //     call, or it would add to an overload. If all batches have been overtaken, there is no overload, and it takes every key that
-//     is not suspected.
+//     is not isolated.
 //  2. Interrupt. A batch is overtaken if a later one succeeds at a pace at which it would long have ended. The store is then healthy,
 //     so the batch is interrupted, and its calls are queued again. A slow store overtakes nothing, so none of its work is wasted.
-//  3. Narrow down. The keys of a batch that was overtaken or has timed out are split into suspect sets, which never share a batch. The
+//  3. Narrow down. The keys of a batch that was overtaken or has timed out are split into isolation sets, which never share a batch. The
 //     sets of an overtaken batch keep its time limit. A key leaves its set when one of its calls succeeds.
-//  4. Isolate. A key that was overtaken or has timed out on its own is slow, until one of its calls is quick. One slow call at a time
+//  4. Single out. A key that was overtaken or has timed out on its own is slow, until one of its calls is quick. One slow call at a time
 //     may take as long as it needs.
 
 const (
-	maxSuspectSets = 16          // few, because a call may wait for all the sets before it, but enough to split a batch in three rounds
-	suspectSetTTL  = time.Minute // how long an unused set is remembered
+	maxIsolationSets = 16          // few, because a call may wait for all the sets before it, but enough to split a batch in three rounds
+	isolationSetTTL  = time.Minute // how long an unused set is remembered
 )
 
 var errInterrupted = errors.New("interrupted, because its batch was slow")
 
-// A suspectSet is a set of keys, one of which may be slow. The nil set holds all the keys that are not suspected.
-type suspectSet struct {
+// An isolationSet is a set of keys, one of which may be slow. The nil set holds all the keys that are not isolated.
+type isolationSet struct {
 	slow       bool      // it has a single key, which is slow
 	lastRunAt  time.Time // when its keys were last in a batch
 	lastSeenAt time.Time // when it was made, or its slow key was last in the queue
@@ -37,13 +37,13 @@ type suspectSet struct {
 	timeLimit time.Duration // that of the batch that it comes from; see runningBatch
 }
 
-func (p *suspectSet) isSlow() bool { return p != nil && p.slow }
+func (p *isolationSet) isSlow() bool { return p != nil && p.slow }
 
 // A runningBatch is a batch that has started. Its mutable fields are guarded by batcher.mu.
 type runningBatch struct {
 	began          time.Time
 	calls          []*call
-	carriesSuspect bool // it is a spare batch with a suspected key, so it must soon make room for the others
+	hasIsolatedKey bool // it is a hedged batch with an isolated key, so it must soon make room for the others
 
 	isSlowCall bool          // it is the one slow call that may run
 	overtaken  bool          // it has taken longer than timeLimit
@@ -53,16 +53,16 @@ type runningBatch struct {
 
 // maxInFlight returns the maximum number of batches in flight.
 func (b *batcher) maxInFlight() int {
-	if b.Isolates {
+	if b.IsolatesSlowKeys {
 		return b.Parallel + 1
 	}
 	return b.Parallel
 }
 
-// takeSpareBatch dequeues the call of a spare batch, if there is one, and returns its suspect set. It prefers a key that is not
-// suspected, and avoids large calls and the keys in flight, whose rows may be locked. The caller holds b.mu, as it does for the next
+// takeHedgedBatch dequeues the call of a hedged batch, if there is one, and returns its isolation set. It prefers a key that is not
+// isolated, and avoids large calls and the keys in flight, whose rows may be locked. The caller holds b.mu, as it does for the next
 // six methods.
-func (b *batcher) takeSpareBatch() ([]*call, *suspectSet) {
+func (b *batcher) takeHedgedBatch() ([]*call, *isolationSet) {
 	inFlight := make(map[keyHash]bool)
 	for _, f := range b.inFlight {
 		for _, c := range f.calls {
@@ -70,7 +70,7 @@ func (b *batcher) takeSpareBatch() ([]*call, *suspectSet) {
 		}
 	}
 	eligible := func(c *call) bool {
-		if c.withdrawn || inFlight[c.key] || b.suspects[c.key].isSlow() {
+		if c.withdrawn || inFlight[c.key] || b.isolated[c.key].isSlow() {
 			return false
 		}
 		return c.size < maxBytes
@@ -78,7 +78,7 @@ func (b *batcher) takeSpareBatch() ([]*call, *suspectSet) {
 
 	i := slices.IndexFunc(b.waiting, eligible)
 	for newest, c := range slices.Backward(b.waiting) { // the oldest have arrived with the slow calls, and may be like them
-		if eligible(c) && b.suspects[c.key] == nil {
+		if eligible(c) && b.isolated[c.key] == nil {
 			i = newest
 			break
 		}
@@ -89,24 +89,24 @@ func (b *batcher) takeSpareBatch() ([]*call, *suspectSet) {
 	c := b.waiting[i]
 	c.started = true
 	b.waiting = slices.Delete(b.waiting, i, i+1)
-	return []*call{c}, b.suspects[c.key]
+	return []*call{c}, b.isolated[c.key]
 }
 
-// nextSuspectSet returns the set that the next regular batch is taken from. A slow key goes first, unless one is running.
-func (b *batcher) nextSuspectSet() *suspectSet {
-	if len(b.suspects) == 0 {
+// nextIsolationSet returns the set that the next regular batch is taken from. A slow key goes first, unless one is running.
+func (b *batcher) nextIsolationSet() *isolationSet {
+	if len(b.isolated) == 0 {
 		return nil
 	}
 	now := time.Now()
 	if now.After(b.nextCleanupAt) {
-		maps.DeleteFunc(b.suspects, func(_ keyHash, p *suspectSet) bool { return now.Sub(p.lastSeenAt) > suspectSetTTL })
+		maps.DeleteFunc(b.isolated, func(_ keyHash, p *isolationSet) bool { return now.Sub(p.lastSeenAt) > isolationSetTTL })
 		b.nextCleanupAt = now.Add(time.Second)
 	}
 
-	var others []*suspectSet // in the order of the queue
-	var slow *suspectSet     // the one that has gone longest without running
+	var others []*isolationSet // in the order of the queue
+	var slow *isolationSet     // the one that has gone longest without running
 	for _, c := range b.waiting {
-		switch p := b.suspects[c.key]; {
+		switch p := b.isolated[c.key]; {
 		case c.withdrawn:
 		case !p.isSlow():
 			others = append(others, p)
@@ -162,16 +162,16 @@ func (b *batcher) markOvertaken(f *runningBatch) {
 	}
 }
 
-// splitIntoSuspectSets assigns the keys of batch to new suspect sets.
-func (b *batcher) splitIntoSuspectSets(batch []*call, timeLimit time.Duration) {
-	if b.suspects == nil {
-		b.suspects = make(map[keyHash]*suspectSet)
+// splitIntoIsolationSets assigns the keys of batch to new isolation sets.
+func (b *batcher) splitIntoIsolationSets(batch []*call, timeLimit time.Duration) {
+	if b.isolated == nil {
+		b.isolated = make(map[keyHash]*isolationSet)
 	}
-	for calls := range slices.Chunk(batch, (len(batch)+maxSuspectSets-1)/maxSuspectSets) {
-		p := &suspectSet{slow: len(batch) == 1, lastRunAt: time.Now(), lastSeenAt: time.Now(), timeLimit: timeLimit}
+	for calls := range slices.Chunk(batch, (len(batch)+maxIsolationSets-1)/maxIsolationSets) {
+		p := &isolationSet{slow: len(batch) == 1, lastRunAt: time.Now(), lastSeenAt: time.Now(), timeLimit: timeLimit}
 		for _, c := range calls {
-			if p.slow || !b.suspects[c.key].isSlow() {
-				b.suspects[c.key] = p
+			if p.slow || !b.isolated[c.key].isSlow() {
+				b.isolated[c.key] = p
 			}
 		}
 	}
@@ -191,7 +191,7 @@ func (b *batcher) runInterruptibly(ctx context.Context, f *runningBatch) error {
 			defer b.mu.Unlock()
 			b.markOvertaken(f)
 		}).Stop()
-	case f.carriesSuspect:
+	case f.hasIsolatedKey:
 		defer time.AfterFunc(slowBatch, interrupt).Stop()
 	}
 	b.mu.Unlock()
@@ -200,12 +200,12 @@ func (b *batcher) runInterruptibly(ctx context.Context, f *runningBatch) error {
 	if err != nil && ctx.Err() != nil {
 		err = failAll(f.calls, errInterrupted)
 	}
-	b.updateSuspects(f, err)
+	b.updateIsolationSets(f, err)
 	return err
 }
 
-// updateSuspects updates the suspect sets after the batch of f has ended with err.
-func (b *batcher) updateSuspects(f *runningBatch, err error) {
+// updateIsolationSets updates the isolation sets after the batch of f has ended with err.
+func (b *batcher) updateIsolationSets(f *runningBatch, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
@@ -213,18 +213,18 @@ func (b *batcher) updateSuspects(f *runningBatch, err error) {
 	took := time.Since(f.began)
 	switch {
 	case f.overtaken:
-		b.splitIntoSuspectSets(f.calls, f.timeLimit)
+		b.splitIntoIsolationSets(f.calls, f.timeLimit)
 	case took >= b.Timeout:
-		b.splitIntoSuspectSets(f.calls, 0)
+		b.splitIntoIsolationSets(f.calls, 0)
 	case err == nil:
 		b.interruptOvertaken(f)
-		if stillSlow := f.isSlowCall && took > slowBatch+b.fastest; stillSlow || len(b.suspects) == 0 {
+		if stillSlow := f.isSlowCall && took > slowBatch+b.fastest; stillSlow || len(b.isolated) == 0 {
 			return
 		}
 		for _, c := range f.calls {
-			mayClear := f.isSlowCall || !b.suspects[c.key].isSlow() // a slow key is cleared only by a quick call of its own
+			mayClear := f.isSlowCall || !b.isolated[c.key].isSlow() // a slow key is cleared only by a quick call of its own
 			if c.Err == nil && mayClear {
-				delete(b.suspects, c.key)
+				delete(b.isolated, c.key)
 			}
 		}
 	}

@@ -21,8 +21,8 @@ type timedCall = groupcommit.Call[int, time.Duration, int]
 
 // isolating returns a Group whose batches take 5 ms and the sum of their inputs.
 func isolating() *groupcommit.Group[int, time.Duration, int] {
-	return &groupcommit.Group[int, time.Duration, int]{MaxBatch: 500, Parallel: 2, Patience: 20 * time.Millisecond, Timeout: 5 * time.Second,
-		Isolates: true,
+	return &groupcommit.Group[int, time.Duration, int]{MaxBatch: 500, Parallel: 2, MinOverlapDelay: 20 * time.Millisecond, Timeout: 5 * time.Second,
+		IsolatesSlowKeys: true,
 		Run: func(ctx context.Context, batch []*timedCall) error {
 			took := 5 * time.Millisecond
 			for _, c := range batch {
@@ -84,7 +84,7 @@ func TestGroup_SlowCallsHoldUpNoOthers(t *testing.T) {
 }
 
 // Admission takes a queue that stands still for an overload, so new calls must not wait while the slow ones are told apart.
-func TestGroup_OthersPassTheSuspects(t *testing.T) {
+func TestGroup_OthersPassTheIsolatedKeys(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := isolating()
 		defer g.Close()
@@ -150,7 +150,7 @@ func TestGroup_SlowSuccessesHoldUpNoOthers(t *testing.T) {
 	}
 }
 
-func TestGroup_LargeCallLeavesTheSpareBatchFree(t *testing.T) {
+func TestGroup_LargeCallLeavesTheHedgedBatchFree(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := isolating()
 		g.Size = func(d time.Duration) int { return int(d) }

@@ -37,7 +37,7 @@ func (in indexer) tryBlock(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.MarkHostsSuspect()
+	r.MarkHostsUnverified()
 	if err := r.Save(ctx, in.store, in.id); err != nil { // first, or an indexer would end the block
 		return err
 	}

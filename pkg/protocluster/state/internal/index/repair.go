@@ -85,7 +85,7 @@ func (rp *repairer) step(ctx context.Context) (more bool, _ error) {
 	}
 
 	switch {
-	case !rp.sampled, r.Done && r.IsSuspect(self):
+	case !rp.sampled, r.Done && r.IsUnverified(self):
 		return false, rp.sample(ctx, &r, self)
 	case r.Done, r.ScannerID() != self, time.Since(rp.changedAt) < stableTime:
 		return false, nil
@@ -93,7 +93,7 @@ func (rp *repairer) step(ctx context.Context) (more bool, _ error) {
 	return rp.scan(ctx, &r)
 }
 
-// sample checks a sample. If that follows a scan and is correct, this member has the scanner's keys, and is no longer suspect.
+// sample checks a sample. If that follows a scan and is correct, this member has the scanner's keys, and is now verified.
 func (rp *repairer) sample(ctx context.Context, r *agreement.Record, self string) error {
 	correct, err := rp.blockIfSampleIsWrong(ctx)
 	if errors.Is(err, driver.ErrIndexNotReady) { // it is still being built
@@ -104,8 +104,8 @@ func (rp *repairer) sample(ctx context.Context, r *agreement.Record, self string
 	}
 
 	rp.sampled = true
-	if correct && r.Done && r.IsSuspect(self) {
-		r.ClearSuspect(self)
+	if correct && r.Done && r.IsUnverified(self) {
+		r.MarkVerified(self)
 		return r.Save(ctx, rp.store, rp.id)
 	}
 	return nil

@@ -66,8 +66,8 @@ func (p *Attempt) placeholderID() (id string) {
 }
 
 // InterruptDropped interrupts an attempt that has neither its row nor the given placeholder in the store. That cancels the context of its
-// handler, and with it the work of its grain.Await. Once those have returned, the attempt ends with commit.Redeliver and saves nothing.
-// It does nothing if the actor itself may have deleted or replaced those rows. Any goroutine may call it, and it doesn't block.
+// handler, and with it the work of its grain.Await. Once those have returned, the attempt ends with commit.RetryUncounted and saves
+// nothing. It does nothing if the actor itself may have deleted or replaced those rows. Any goroutine may call it, and it doesn't block.
 func (p *Attempt) InterruptDropped(placeholder string) {
 	p.interruption.withLock(func(i *interruption) {
 		actorMayHaveDeleted := i.rowDeleted || i.placeholderID != placeholder || i.deferred

@@ -30,7 +30,7 @@ func (in *Inbox) HoldBack(p *Attempt) {
 
 	facts, err := in.loadFacts(p)
 	if err != nil {
-		in.finish(p, commit.Retry)
+		in.finish(p, commit.RetryAfterFailure)
 		return
 	}
 
@@ -38,7 +38,7 @@ func (in *Inbox) HoldBack(p *Attempt) {
 	facts.Budget = nil // no retry is made, so none is paid for
 	if decision, row := p.call.Begin(facts, in.client.Now()); decision == callstatus.Enqueue {
 		in.queueCall(p, row)
-		in.finish(p, commit.Retry)
+		in.finish(p, commit.RetryAfterFailure)
 		return
 	}
 

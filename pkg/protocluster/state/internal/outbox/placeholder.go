@@ -25,7 +25,7 @@ var errHandlerAbandoned = errors.New("the actor stopped before the handler had f
 // Record returns what a step of p must add to its transaction: the ID of a row to delete, and a placeholder to add. Either may
 // be missing. The argument erases reports whether the step erases the identity.
 func (p *Attempt) Record(record commit.Record, erases bool, now time.Time) (consumed string, placeholder *driver.Message) {
-	savesEarly := record == commit.Begun               // the step saves changes, and others follow it
+	savesEarly := record == commit.InProgress          // the step saves changes, and others follow it
 	needsPlaceholder := p.placeholder == nil || erases // erasing may delete the existing placeholder
 	switch {
 	case record == commit.Consumed: // this is the last step

@@ -30,13 +30,13 @@ type activation struct {
 	activationInfo
 
 	// These decide whether a message reaches the handler.
-	deduplicator deduplicator    // requests with idempotency keys
-	inbox        outbox.Inbox    // posted messages
-	subscriber   subscriber.Gate // publications
-	throttle     throttle        // any message, while the store is overloaded
+	deduplicator deduplicator      // requests with idempotency keys
+	inbox        outbox.Inbox      // posted messages
+	subscriber   subscriber.Filter // publications
+	throttle     throttle          // any message, while the store is overloaded
 
-	schedules *schedules
-	dormant   bool // the grain is erased, and no handler has run, not even that of *actor.Started; see package subscriber
+	schedules    *schedules
+	startPending bool // the grain is erased, and no handler has run, not even that of *actor.Started; see package subscriber
 
 	// A message then passes these in order.
 	runner      runner      // runs its handler
@@ -45,7 +45,7 @@ type activation struct {
 	saver       saver       // writes those to the store
 	replier     replier     // reports its outcome
 
-	draftMu sync.Mutex // lets the goroutines that a handler waits for add to its changes
+	pendingMu sync.Mutex // lets the goroutines that a handler waits for add to its changes
 
 	// ended is canceled when the activation ends, which tells the work of grain.Await to give up. The handlers' context
 	// would not do, because a restart doesn't cancel it. Both fields are nil until Await needs them.
@@ -87,7 +87,7 @@ func newActivation(k *Kind) *activation {
 	a.workingCopy = workingCopy{activationInfo: i, codec: k.Codec(), saver: &a.saver}
 	a.saver = saver{activationInfo: i, inbox: &a.inbox}
 	a.batch = batch{activationInfo: i, saver: &a.saver, replier: &a.replier}
-	a.replier = replier{activationInfo: i, recordLateAnswers: a.runner.recordLateAnswers}
+	a.replier = replier{activationInfo: i, recordAsyncAnswers: a.runner.recordAsyncAnswers}
 	return a
 }
 
@@ -109,7 +109,7 @@ func (k *Kind) wrapContinuation(ctx actor.Context, then grains.Continuation) gra
 func (k *Kind) send(next actor.SendFunc) actor.SendFunc {
 	return func(from actor.Context, to *actor.PID, e actor.Envelope) {
 		a := k.activationByHandle(from.Value(grains.ActivationKey{}))
-		if a == nil || !a.replier.intercept(output{from: from, to: to, Envelope: e, sendFunc: next}) {
+		if a == nil || !a.replier.intercept(pendingAnswer{from: from, to: to, Envelope: e, sendFunc: next}) {
 			next(from, to, e)
 		}
 	}
@@ -143,7 +143,7 @@ func (a *activation) dispatch(ctx actor.Context, next actor.ReceiveFunc) {
 	if !a.subscriber.Admits(ctx, &a.client, a.saver.erasedAt.Load()) {
 		return
 	}
-	if a.dormant && !a.wake(ctx, next) {
+	if a.startPending && !a.wake(ctx, next) {
 		return
 	}
 
@@ -176,9 +176,9 @@ func (a *activation) admit(ctx actor.Context, resumed *request) (*request, actor
 	case resumed != nil:
 		return resumed, ctx
 	case ctx.Sender() == nil:
-		if turn, ok := a.throttle.awaitStoreTurn(ctx); ok {
+		if ticket, ok := a.throttle.awaitSavePermit(ctx); ok {
 			r := a.newRequest(ctx, commit.OneWay)
-			r.noCallerWaits, r.storeTurn = true, turn
+			r.noCallerWaits, r.saveTicket = true, ticket
 			return r, ctx
 		}
 	case a.isKeyed(ctx.Envelope().Meta):
@@ -197,8 +197,8 @@ func (a *activation) start(ctx actor.Context, next actor.ReceiveFunc) {
 		return
 	}
 
-	a.dormant = a.saver.record.erased && lateStarterOf(ctx).MayStartLate()
-	if !a.dormant {
+	a.startPending = a.saver.record.erased && lateStarterOf(ctx).MayStartLate()
+	if !a.startPending {
 		a.runStarted(ctx, next)
 	}
 }
@@ -213,14 +213,14 @@ func lateStarterOf(ctx actor.Context) lateStarter {
 	return ctx.Value(grains.ActivationKey{}).(lateStarter)
 }
 
-// wake runs the *actor.Started handler of a dormant activation, and reports whether to handle the message of ctx now.
+// wake runs the *actor.Started handler of an activation that starts lazily, and reports whether to handle the message of ctx now.
 func (a *activation) wake(ctx actor.Context, next actor.ReceiveFunc) bool {
 	if _, isIdle := ctx.Message().(*actor.ReceiveTimeout); isIdle { // no message has asked for the grain
 		ctx.Poison(ctx.Self())
 		return false
 	}
 
-	a.dormant = false
+	a.startPending = false
 	return lateStarterOf(ctx).StartLate(ctx, func(ctx actor.Context) { a.runStarted(ctx, next) })
 }
 
@@ -304,10 +304,10 @@ func (a *activation) load(ctx actor.Context) error {
 
 // stop runs the *actor.Stopping handler, unless the state may not match the store.
 func (a *activation) stop(ctx actor.Context, next actor.ReceiveFunc) {
-	if !a.workingCopy.loaded() || a.dormant {
+	if !a.workingCopy.loaded() || a.startPending {
 		return
 	}
-	a.runner.recordLateAnswers()
+	a.runner.recordAsyncAnswers()
 	panicked, _ := ctx.Value(grains.Failed{}).(bool)
 	canSave := a.runner.flush()
 	if canSave && !panicked && !a.runner.needsReload {
@@ -332,11 +332,11 @@ func (a *activation) end(ctx actor.Context, next actor.ReceiveFunc) {
 	defer a.unregister(a)
 	defer a.replier.abandon()
 	defer a.inbox.Abandon()
-	if _, stopped := ctx.Message().(*actor.Stopped); stopped && a.batch.hasEntries() {
+	if _, stopped := ctx.Message().(*actor.Stopped); stopped && a.batch.hasPending() {
 		a.replier.setFatalError(errEnded) // a graceful stop would have saved the batch, so the actor was killed and must not save
 	}
 	a.runner.flush()
-	if !a.dormant {
+	if !a.startPending {
 		next(ctx)
 	}
 }

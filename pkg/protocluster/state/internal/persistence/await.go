@@ -46,9 +46,9 @@ func (k *Kind) Await(ctx context.Context) (grains.Awaiting, error) {
 	if !s.arrival.IsPostedOrReminder() {
 		return grains.Awaiting{Class: grains.Requested, Abandoned: a.ended}, nil
 	}
-	k.slowMethods.Store(s.method(), true)
-	if s.slowCall == nil { // the method was thought to be quick and has already run, so a move must now wait for this call too
-		a.beginSlowCall(s.request)
+	k.longMethods.Store(s.method(), true)
+	if s.longCall == nil { // the method was thought to be quick and has already run, so a move must now wait for this call too
+		a.beginLongCall(s.request)
 	}
 	return grains.Awaiting{Class: grains.Durable, Abandoned: a.ended, Working: a.workCounter(s.request)}, nil
 }

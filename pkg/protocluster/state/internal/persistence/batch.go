@@ -16,7 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
 
-// This file groups finished steps into transactions. A step is one run of a handler or continuation, and its batchEntry holds the
+// This file groups finished steps into transactions. A step is one run of a handler or continuation, and its pendingCommit holds the
 // changes to save and the replies to send afterward.
 
 // A batch is committed once it has maxBatch steps, or its first step ended maxBatchAge ago. If the
@@ -37,17 +37,17 @@ type batch struct {
 	saver   *saver
 	replier *replier
 
-	mu      sync.Mutex
-	entries []*batchEntry // in the order in which their steps ended
-	// The actor reserves the batch from when it begins to finish a step or to commit, until it has added the entry or flushed.
+	mu    sync.Mutex
+	steps []*pendingCommit // in the order in which their steps ended
+	// The actor reserves the batch from when it begins to finish a step or to commit, until it has added the step or flushed.
 	// Invariant: at most one of these two fields is set, so a save never overlaps another save or the finishing of a step.
 	reserved    bool
 	timerCommit *actor.Future // not nil while the timer commits, and completes afterward
 
 	// Only the actor uses these.
-	began          time.Time   // when the first entry began to wait; zero after a flush
-	timer          *time.Timer // calls commitOverdue; nil unless the actor has begun other work while entries wait
-	suspendedUntil time.Time   // no entry waits before this time; see stopBatching
+	began          time.Time   // when the first step began to wait; zero after a flush
+	timer          *time.Timer // calls commitOverdue; nil unless the actor has begun other work while steps wait
+	suspendedUntil time.Time   // no step waits before this time; see stopBatching
 }
 
 var errEarlierSave = fmt.Errorf("%w: an earlier save failed, or the actor stopped", actor.ErrNotDelivered)
@@ -72,7 +72,7 @@ func (b *batch) awaitTimer() {
 
 // add appends e to the batch, which must be reserved. If e may wait, and the batch has something to save and room
 // for more, add ends the reservation and returns true. Otherwise the caller must flush.
-func (b *batch) add(e *batchEntry, mayWait bool) (waits bool) {
+func (b *batch) add(e *pendingCommit, mayWait bool) (waits bool) {
 	if e.erase { // an erasure must delete the earlier steps' replies and events, so save those first
 		b.commitWaiting()
 	}
@@ -80,16 +80,16 @@ func (b *batch) add(e *batchEntry, mayWait bool) (waits bool) {
 	failure := b.replier.markAwaitingSave(e)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.entries = append(b.entries, e)
+	b.steps = append(b.steps, e)
 	mustBeLast := e.erase || e.leavesStateUnusable
-	nothingToSave := b.entries[0].empty()
+	nothingToSave := b.steps[0].empty()
 	switch {
 	case !mayWait, failure != nil, mustBeLast, nothingToSave:
 		return false
-	case len(b.entries) == 1:
+	case len(b.steps) == 1:
 		b.began = time.Now()
 		b.timer = nil // any earlier timer has fired
-	case len(b.entries) >= maxBatch, time.Since(b.began) >= maxBatchAge:
+	case len(b.steps) >= maxBatch, time.Since(b.began) >= maxBatchAge:
 		return false
 	}
 	b.reserved = false
@@ -113,29 +113,29 @@ func (b *batch) flush() (unusable bool) {
 // commitWaiting is like flush, but leaves the batch reserved.
 func (b *batch) commitWaiting() (unusable bool) {
 	b.reserve()
-	entries := b.entries // the timer leaves them alone while the batch is reserved
-	b.entries = nil
-	unusable = len(entries) > 0 && entries[len(entries)-1].leavesStateUnusable
-	b.commit(entries)
+	steps := b.steps // the timer leaves them alone while the batch is reserved
+	b.steps = nil
+	unusable = len(steps) > 0 && steps[len(steps)-1].leavesStateUnusable
+	b.commit(steps)
 	return unusable
 }
 
-// commit saves entries in one transaction, and reports their outcomes.
-func (b *batch) commit(entries []*batchEntry) {
-	if len(entries) == 0 {
+// commit saves steps in one transaction, and reports their outcomes.
+func (b *batch) commit(steps []*pendingCommit) {
+	if len(steps) == 0 {
 		return
 	}
 
-	last := entries[len(entries)-1]
+	last := steps[len(steps)-1]
 	if b.replier.fatalError() != nil && !last.savedEarly {
-		b.replier.reportNotSaved(entries, errEarlierSave)
+		b.replier.reportNotSaved(steps, errEarlierSave)
 		return
 	}
 
 	merged := &last.changes
-	if len(entries) > 1 {
+	if len(steps) > 1 {
 		merged = new(changes)
-		for _, e := range entries {
+		for _, e := range steps {
 			merged.merge(&e.changes)
 		}
 	}
@@ -143,46 +143,46 @@ func (b *batch) commit(entries []*batchEntry) {
 	err := last.saveErr
 	if !merged.empty() {
 		if !last.savedEarly {
-			err = b.saveAndTime(last.ctx, merged, pacingOf(entries))
+			err = b.saveAndTime(last.ctx, merged, pacingOf(steps))
 		}
 		if !errors.Is(err, wire.ErrRowLocked) { // a lock makes its own requests late, however short the store's queue is
-			b.reportMissedDeadlines(entries)
+			b.reportMissedDeadlines(steps)
 		}
-		b.reportSaveTime(entries, merged, err)
+		b.reportSaveTime(steps, merged, err)
 	}
 
 	switch {
 	case err == nil:
-		b.replier.reportSaved(entries)
-	case errors.Is(err, driver.ErrRefused) && len(entries) > 1: // find the step that is at fault
-		for i := range entries {
-			b.commit(entries[i : i+1])
+		b.replier.reportSaved(steps)
+	case errors.Is(err, driver.ErrRefused) && len(steps) > 1: // find the step that is at fault
+		for i := range steps {
+			b.commit(steps[i : i+1])
 		}
 	default:
 		if errors.Is(err, driver.ErrRefused) {
 			b.stopBatching()
 		}
 		if failureOf(err) == commit.MaybeWritten {
-			b.keepInDoubt(entries, err)
+			b.keepInDoubt(steps, err)
 		}
 		b.replier.failAndStop(err)
-		b.replier.reportNotSaved(entries, err)
+		b.replier.reportNotSaved(steps, err)
 	}
 }
 
-// hasEntries reports whether any steps are waiting for a commit.
-func (b *batch) hasEntries() bool {
+// hasPending reports whether any steps are waiting for a commit.
+func (b *batch) hasPending() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return len(b.entries) > 0
+	return len(b.steps) > 0
 }
 
 // lastReminderChange returns the last change that the waiting steps make to the reminder with the given name, if there is one.
 func (b *batch) lastReminderChange(name string) (r reminder.Rows, ok bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.awaitTimer() // the steps that the timer is committing are neither in b.entries nor in the store
-	for _, e := range slices.Backward(b.entries) {
+	b.awaitTimer() // the steps that the timer is committing are neither in b.steps nor in the store
+	for _, e := range slices.Backward(b.steps) {
 		if r, ok := e.reminders.Last(name); ok {
 			return r, true
 		}
@@ -206,7 +206,7 @@ func (b *batch) stopBatching() {
 	time.AfterFunc(duration, func() { b.unbatchedUntil.CompareAndDelete(at, until) })
 }
 
-// startOverdueTimer starts the timer for the waiting entries, because the actor is about to do other work, which may take any time.
+// startOverdueTimer starts the timer for the waiting steps, because the actor is about to do other work, which may take any time.
 func (b *batch) startOverdueTimer() {
 	if !b.began.IsZero() && b.timer == nil {
 		b.timer = time.AfterFunc(overdueAfter-time.Since(b.began), b.commitOverdue)
@@ -216,17 +216,17 @@ func (b *batch) startOverdueTimer() {
 // commitOverdue commits the batch from the timer's goroutine, unless the actor is about to.
 func (b *batch) commitOverdue() {
 	b.mu.Lock()
-	if b.reserved || b.timerCommit != nil || len(b.entries) == 0 {
+	if b.reserved || b.timerCommit != nil || len(b.steps) == 0 {
 		b.mu.Unlock()
 		return
 	}
 
-	entries := b.entries
+	steps := b.steps
 	timerCommit := b.actorCtx.System().NewFuture(0)
-	b.entries = nil
+	b.steps = nil
 	b.timerCommit = timerCommit
 	b.mu.Unlock()
-	b.commit(entries)
+	b.commit(steps)
 	if b.outputGate != nil && b.replier.fatalError() == nil {
 		b.outputGate.ReleaseKept()
 	}
@@ -237,18 +237,18 @@ func (b *batch) commitOverdue() {
 	timerCommit.Complete(true)
 }
 
-// pacingOf says how the save of entries waits for an overloaded store. If a step has no caller that could retry it, a failure
-// would lose that step, so the whole save queues for its turn and is retried.
-func pacingOf(entries []*batchEntry) (p storeclient.Pacing) {
+// pacingOf says how the save of steps waits for an overloaded store. If a step has no caller that could retry it, a failure
+// would lose that step, so the whole save queues for its permit and is retried.
+func pacingOf(steps []*pendingCommit) (p storeclient.Pacing) {
 	callerWaits := false
-	for _, e := range entries {
-		own := e.results[0].request // any further results are outputs for other callers
+	for _, e := range steps {
+		own := e.results[0].request // any further results are answers for other callers
 
-		if p.Turn == nil { // only the first step can have waited for its turn
+		if p.Ticket == nil { // only the first step can have waited for its permit
 			p = own.pacing()
 		}
 		callerWaits = callerWaits || !own.noCallerWaits || len(e.results) > 1
 	}
-	p.CallerWaits = callerWaits && p.Turn != nil
+	p.CallerWaits = callerWaits && p.Ticket != nil
 	return p
 }

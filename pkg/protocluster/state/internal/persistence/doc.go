@@ -4,14 +4,15 @@
 // A [Kind] is installed as middleware, and creates an activation for each actor. A message then passes these stages:
 //
 //  1. activation.go dispatches it. A request with an idempotency key may turn out to be a repeat (dedupe.go), and one that
-//     an overloaded store could not save in time is rejected (throttle.go). A message without a caller waits for its turn
+//     an overloaded store could not save in time is rejected (throttle.go). A message without a caller waits for its permit
 //     instead. Posted calls come from package outbox (posted.go), and reminders from package reminder
 //     (reminder.go). An erased grain drops the publications of its former topics (package subscriber).
 //     What is admitted becomes a request (request.go).
 //  2. The runner (step.go) runs a step: the handler, or one of its continuations. The step changes the working copy
-//     (workingcopy.go), which is the state in memory plus a draft of everything else to save. A savepoint can undo that (savepoint.go).
-//     Package mapfield does both for the entries of a state.Map.
-//  3. finish.go finishes the step. It keeps or discards the changes, and turns the step into an entry (entry.go): a copy of what to
+//     (workingcopy.go), which is the state in memory plus the pending changes, which are everything else to save. A savepoint can undo that
+//     (savepoint.go). Package mapfield does both for the entries of a state.Map.
+//  3. finish.go finishes the step. It keeps or discards the changes, and turns the step into a pending commit (pendingcommit.go): a copy of
+//  what to
 //     save, and the results to report afterward.
 //  4. batch.go commits one entry, or with BatchCommits several, in one transaction, which saver.go writes.
 //  5. The replier (reply.go) then sends the one-way messages (sends.go) and the replies.
@@ -19,7 +20,7 @@
 //     The later one-way messages of a batch then return to the mailbox.
 //
 // A call that the library cancels runs again instead of failing (failure.go). await.go has the rules for grain.Await, and
-// slowcall.go delays a move to another member for the calls that use it.
+// longcall.go delays a move to another member for the calls that use it.
 //
 // A grain's schedules are in schedule.go. The comments use these terms:
 //
@@ -38,6 +39,6 @@
 //   - An activation has at most one save in progress. After one has failed, it saves nothing more.
 //
 // Only the actor's own goroutine uses an activation's parts, with three exceptions that have locks: any goroutine may
-// answer a request (late.go), a goroutine that a handler waits for may add to the draft (handler.go), and a timer
+// answer a request (async.go), a goroutine that a handler waits for may add to the pending changes (handler.go), and a timer
 // commits a batch that a slow handler would delay.
 package persistence

@@ -54,10 +54,10 @@ func (d *doubt) resolve(stored driver.Record) {
 	})
 }
 
-// keepInDoubt takes the messages and publications of entries, whose save has failed with cause and may have been applied.
-func (b *batch) keepInDoubt(entries []*batchEntry, cause error) {
+// keepInDoubt takes the messages and publications of steps, whose save has failed with cause and may have been applied.
+func (b *batch) keepInDoubt(steps []*pendingCommit, cause error) {
 	d := &doubt{from: b.saver.version, writer: b.saver.lastWriter, cause: cause}
-	for _, e := range entries {
+	for _, e := range steps {
 		b.replier.endSends(e.sends, func(m grains.HeldSend) { d.sends = append(d.sends, m) })
 		d.published = append(d.published, e.published...)
 		e.sends, e.published = nil, nil

@@ -12,7 +12,7 @@ import (
 )
 
 // This file undoes failed runs of a handler under incoming filters, which are the application's middleware. All the runs belong to one
-// step, whose changes are saved together. A run's outputs are its replies and forwarded requests.
+// step, whose changes are saved together. A run's answers are its replies and forwarded requests.
 
 // A handlerRun is one call of the handler by the incoming filters. A filter can retry the handler or hide its error, and the
 // step would then save the failed run's changes. A run that fails is therefore undone before the filters see its error.
@@ -20,7 +20,7 @@ type handlerRun struct {
 	message         any
 	savepoint       savepoint
 	undoLog         undo.Log
-	outputsBefore   int  // number of the step's outputs that precede the run
+	outputsBefore   int  // number of the step's answers that precede the run
 	publishedBefore int  // number of the step's publications that precede the run
 	sendsBefore     int  // number of the step's one-way messages that precede the run
 	awaitCalls      int  // number of the run's calls of grain.Await
@@ -89,7 +89,7 @@ func (rn *runner) beginRun(s *step) {
 	run.sendsBefore = rn.replier.countSends(s)
 }
 
-// undoRun discards the changes of the latest run within s, and the outputs that could reveal them.
+// undoRun discards the changes of the latest run within s, and the answers that could reveal them.
 func (rn *runner) undoRun(s *step) {
 	run := s.lastHandlerRun
 	if run.undone || !s.canUndo() {

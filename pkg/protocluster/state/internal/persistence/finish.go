@@ -12,17 +12,17 @@ import (
 )
 
 // This file finishes a step, which is one run of a handler or continuation. It gathers the facts about the step, asks package commit
-// for a plan, and carries that out: it keeps or undoes the step's changes, and puts them and its outputs (replies and forwarded
-// requests) into an entry for the batch. The draft holds the changes other than to the state itself. A posted message comes from the
-// outbox, and a Manual kind saves only when a handler calls state.Save.
+// for a plan, and carries that out: it keeps or undoes the step's changes, and puts them and its answers (replies and forwarded
+// requests) into a pending commit for the batch. The pending changes holds the changes other than to the state itself. A posted message
+// comes from the outbox, and a Manual kind saves only when a handler calls state.Save.
 
-// A stepFinisher turns one step into an entry.
+// A stepFinisher turns one step into a pending commit.
 type stepFinisher struct {
 	*runner
 
 	step             *step
-	outputs          []output
-	answerIndex      int // index in outputs of the step's answer to its own message, or -1
+	answers          []pendingAnswer
+	answerIndex      int // index in answers of the step's answer to its own message, or -1
 	facts            commit.Step
 	stateCompared    bool     // the state has been encoded and compared with the step's savepoint
 	encoded          encoding // the encoded state, if stateCompared is set
@@ -36,7 +36,7 @@ type stepFinisher struct {
 
 // finishStep ends s and returns its entry, which the caller must pass to addToBatch. If s is calling Save and its
 // changes cannot be stored, or it has been interrupted, finishStep only sets s.invalidErr and returns nil.
-func (rn *runner) finishStep(s *step, end commit.End) *batchEntry {
+func (rn *runner) finishStep(s *step, end commit.End) *pendingCommit {
 	if p := s.posted; p != nil {
 		p.DeferInterrupts()
 		defer p.AllowInterrupts()
@@ -47,7 +47,7 @@ func (rn *runner) finishStep(s *step, end commit.End) *batchEntry {
 	}
 
 	rn.batch.reserve()
-	sf := stepFinisher{runner: rn, step: s, outputs: rn.replier.endStep(s, end)}
+	sf := stepFinisher{runner: rn, step: s, answers: rn.replier.endStep(s, end)}
 	sf.detachReplies()
 	began := rn.timing.timeOutsideStore()
 	sf.gatherFacts(end)
@@ -55,13 +55,13 @@ func (rn *runner) finishStep(s *step, end commit.End) *batchEntry {
 	sf.invalidateIfAwaitMisused()
 	sf.computeIndexKeys()
 
-	e := rn.newEntry(s.ctx)
+	e := rn.newPendingCommit(s.ctx)
 	progress := s.MessageState // a copy, in case the plan turns out to be impossible
 	plan := progress.End(sf.facts)
 	if err := sf.applyPlan(e, plan); err != nil {
 		s.invalidErr = fmt.Errorf("state: save %s: %w: %w", rn.client.ID(), driver.ErrRefused, err)
 		if end == commit.CalledSave { // the step continues, and fails when it ends
-			rn.replier.addOutputs(s, slices.DeleteFunc(sf.outputs, s.isAnswer))
+			rn.replier.addAnswers(s, slices.DeleteFunc(sf.answers, s.isAnswer))
 			rn.flush()
 			return nil
 		}
@@ -73,7 +73,7 @@ func (rn *runner) finishStep(s *step, end commit.End) *batchEntry {
 	}
 
 	rn.timing.reportStepEnd(began, e, end == commit.CalledSave)
-	rn.timing.reportConsumed(rn.workingCopy.draft.consumedPosts)
+	rn.timing.reportConsumed(rn.workingCopy.pending.consumedPosts)
 	rn.replier.recordProgress(s.request, progress)
 	sf.addResults(e, plan)
 	sf.notifyParts(e, plan)
@@ -104,7 +104,7 @@ func (sf *stepFinisher) gatherFacts(end commit.End) {
 		sf.facts.End = commit.Invalid
 	}
 
-	s.savesOnReturn = s.savesOnReturn || end == commit.CalledSave || sf.workingCopy.draft.erase // even in a Manual kind
+	s.savesOnReturn = s.savesOnReturn || end == commit.CalledSave || sf.workingCopy.pending.erase // even in a Manual kind
 	sf.stateCompared = end != commit.Panicked && sf.mustCompare()
 	if !sf.stateCompared {
 		sf.facts.Changed = sf.facts.End == commit.Invalid || end == commit.Panicked // the state was not compared, so assume the worst
@@ -117,9 +117,9 @@ func (sf *stepFinisher) gatherFacts(end commit.End) {
 // classifyAnswer finds the step's answer to its own message, and records in sf.facts what kind it is.
 func (sf *stepFinisher) classifyAnswer() {
 	s := sf.step
-	sf.answerIndex = s.indexOfAnswer(sf.outputs)
+	sf.answerIndex = s.indexOfAnswer(sf.answers)
 	if sf.answerIndex >= 0 {
-		sf.facts.Answer = sf.outputs[sf.answerIndex].classify()
+		sf.facts.Answer = sf.answers[sf.answerIndex].classify()
 		s.markAnswered()
 	}
 	if s.rejectedByFilter && sf.facts.Answer == commit.Error {
@@ -139,7 +139,7 @@ func (sf *stepFinisher) classifyAnswer() {
 // answerError returns the step's answer to its own message, if that is an error.
 func (sf *stepFinisher) answerError() (err error) {
 	if sf.answerIndex >= 0 {
-		err, _ = sf.outputs[sf.answerIndex].Message.(error)
+		err, _ = sf.answers[sf.answerIndex].Message.(error)
 	}
 	return err
 }
@@ -153,7 +153,7 @@ func (sf *stepFinisher) mustCompare() bool {
 	}
 	skipsAudit := s.readOnly && !sf.auditor.decideAudit(s)
 	leavesNoRecord := s.arrival == commit.OneWay || s.arrival == commit.UnkeyedRequest || s.arrival == commit.GeneratedKey
-	return !skipsAudit || !sf.succeeded() || !leavesNoRecord || !sf.workingCopy.draft.empty()
+	return !skipsAudit || !sf.succeeded() || !leavesNoRecord || !sf.workingCopy.pending.empty()
 }
 
 // succeeded reports whether the handler has returned without answering with an error.
@@ -163,7 +163,7 @@ func (sf *stepFinisher) succeeded() bool {
 
 // applyPlan moves the changes of the step to e or discards them, and adds the records that plan asks
 // for. If they cannot be stored, it returns an error and has no effect, so the step can still be undone.
-func (sf *stepFinisher) applyPlan(e *batchEntry, plan commit.Plan) error {
+func (sf *stepFinisher) applyPlan(e *pendingCommit, plan commit.Plan) error {
 	s, w := sf.step, sf.workingCopy
 	replies, err := sf.storedAnswer(plan)
 	if err != nil {
@@ -173,8 +173,8 @@ func (sf *stepFinisher) applyPlan(e *batchEntry, plan commit.Plan) error {
 	switch {
 	case !plan.KeepChanges:
 		sf.undoChanges(e)
-	case !s.savesOnReturn: // a Manual kind: the changes stay in the draft until Save, and there are no idempotency keys
-		s.posted.SetPlaceholder(w.draft.recordPosted(s.posted, plan.Store, sf.client.Now))
+	case !s.savesOnReturn: // a Manual kind: the changes stay in the pending changes until Save, and there are no idempotency keys
+		s.posted.SetPlaceholder(w.pending.recordPosted(s.posted, plan.Store, sf.client.Now))
 		return nil
 	case sf.unstorableErr != nil:
 		return sf.unstorableErr
@@ -188,7 +188,7 @@ func (sf *stepFinisher) applyPlan(e *batchEntry, plan commit.Plan) error {
 			return err
 		}
 	}
-	e.replies = replies // this overwrites nothing, because a draft never contains replies
+	e.replies = replies // this overwrites nothing, because the pending changes never contains replies
 	posted := sf.attempt(plan)
 	placeholder := e.recordPosted(posted, plan.Store, sf.client.Now)
 	sf.schedules.finishCall(s, plan, &e.changes)
@@ -212,7 +212,7 @@ func (sf *stepFinisher) applyPlan(e *batchEntry, plan commit.Plan) error {
 }
 
 // undoChanges discards the changes of the step. After a panic there is no need, because the actor restarts and reloads its state.
-func (sf *stepFinisher) undoChanges(e *batchEntry) {
+func (sf *stepFinisher) undoChanges(e *pendingCommit) {
 	s := sf.step
 	if sf.facts.Changed && sf.facts.End != commit.Panicked {
 		e.discarded = true
@@ -234,7 +234,7 @@ func (sf *stepFinisher) storedAnswer(plan commit.Plan) ([]driver.Reply, error) {
 
 	var answer any
 	if sf.answerIndex >= 0 {
-		answer = sf.outputs[sf.answerIndex].reply(plan.Outcome)
+		answer = sf.answers[sf.answerIndex].reply(plan.Outcome)
 	}
 
 	r, err := s.keyed.Encode(plan.Store, answer, sf.client.Types())
@@ -248,10 +248,10 @@ func (sf *stepFinisher) storedAnswer(plan commit.Plan) ([]driver.Reply, error) {
 	return []driver.Reply{r}, nil
 }
 
-// addResults adds the outcome of the step and its other outputs to e.
-func (sf *stepFinisher) addResults(e *batchEntry, plan commit.Plan) {
+// addResults adds the outcome of the step and its other answers to e.
+func (sf *stepFinisher) addResults(e *pendingCommit, plan commit.Plan) {
 	s := sf.step
-	revealsUndone := !plan.KeepChanges && sf.facts.Changed // the step's outputs may reveal the discarded changes, so they must not be sent
+	revealsUndone := !plan.KeepChanges && sf.facts.Changed // the step's answers may reveal the discarded changes, so they must not be sent
 	if sf.outputGate != nil {
 		sf.outputGate.EndStep(!revealsUndone)
 	}
@@ -268,22 +268,22 @@ func (sf *stepFinisher) addResults(e *batchEntry, plan commit.Plan) {
 	ownResult := result{request: s.request, outcome: plan.Outcome, cause: sf.recordFailure()}
 	answered := slices.Contains([]commit.Outcome{commit.Send, commit.SendAsError, commit.SendForward}, plan.Outcome)
 	if answered {
-		ownResult.output = sf.outputs[sf.answerIndex]
+		ownResult.pendingAnswer = sf.answers[sf.answerIndex]
 	}
-	if plan.Outcome == commit.AskForRetry {
+	if plan.Outcome == commit.CallerRetriesTransient {
 		sf.client.Warn("state: a handler failed after it was canceled or a call of its own got no answer, so its caller was "+
 			"told to retry; if the error is unrelated, this needs no change; otherwise wrap its cause with %w, or use state.Final",
 			"error", ownResult.cause)
 		ownResult.cause = dedupe.ErrInPlaceOfMasked(s.ctx)
 		answered = true
 	}
-	ownResult.interrupted = plan.Outcome == commit.Redeliver || plan.Outcome == commit.Rerun
+	ownResult.interrupted = plan.Outcome == commit.RetryUncounted || plan.Outcome == commit.CallerRetriesInterrupted
 	if ownResult.interrupted {
 		sf.logInterruption(s)
 	}
 	e.results = append(e.results, ownResult)
 
-	for i, o := range sf.outputs {
+	for i, o := range sf.answers {
 		isOwnResult := answered && i == sf.answerIndex
 		switch {
 		case o.answerTo != s.request:
@@ -294,7 +294,7 @@ func (sf *stepFinisher) addResults(e *batchEntry, plan commit.Plan) {
 			if s.arrival == commit.Posted {
 				o.Sender = nil // no caller waits for a posted message, so the rejection of a forwarded copy would go unnoticed
 			}
-			e.results = append(e.results, result{output: o})
+			e.results = append(e.results, result{pendingAnswer: o})
 		}
 	}
 
@@ -304,7 +304,7 @@ func (sf *stepFinisher) addResults(e *batchEntry, plan commit.Plan) {
 }
 
 // notifyParts tells the other parts of the activation about the step.
-func (sf *stepFinisher) notifyParts(e *batchEntry, plan commit.Plan) {
+func (sf *stepFinisher) notifyParts(e *pendingCommit, plan commit.Plan) {
 	s := sf.step
 	sf.storedReplies.Add(e.replies, e.erase)
 	sf.throttle.noteStep(s.request, !e.empty(), sf.facts.HasContinuations)
@@ -316,7 +316,7 @@ func (sf *stepFinisher) notifyParts(e *batchEntry, plan commit.Plan) {
 	}
 
 	sf.replier.limitForwardedReminder(s.request)
-	sf.endSlowCallIfDone()
+	sf.endLongCallIfDone()
 	if len(e.reminders.All) > 0 {
 		sf.inbox.Withdraw(e.consumedPosts, s.posted)
 	}

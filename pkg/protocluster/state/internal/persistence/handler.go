@@ -16,7 +16,7 @@ import (
 )
 
 // This file implements the functions of package state that a handler calls with its context; that package documents them. Most
-// add to the draft, which holds the changes, other than to the state itself, that are saved when the handler returns.
+// add to the pending changes, which holds the changes, other than to the state itself, that are saved when the handler returns.
 
 // State implements state.Of. It returns nil if the actor has no state.
 func State(ctx context.Context) any {
@@ -40,8 +40,8 @@ func Save(ctx context.Context) error {
 
 // Raise implements state.Raise.
 func Raise(ctx context.Context, event any) {
-	if a := lockDraft(ctx, "Raise"); a != nil {
-		defer a.draftMu.Unlock()
+	if a := lockPendingChanges(ctx, "Raise"); a != nil {
+		defer a.pendingMu.Unlock()
 		if err := a.workingCopy.raise(event); err != nil {
 			a.runner.invalidateStep(err)
 		}
@@ -50,11 +50,11 @@ func Raise(ctx context.Context, event any) {
 
 // Erase implements state.Erase.
 func Erase(ctx context.Context) {
-	a := lockDraft(ctx, "Erase")
+	a := lockPendingChanges(ctx, "Erase")
 	if a == nil {
 		return
 	}
-	defer a.draftMu.Unlock()
+	defer a.pendingMu.Unlock()
 	a.workingCopy.eraseAll()
 }
 
@@ -64,10 +64,10 @@ func (*Kind) Subscribed(ctx context.Context, kind, identity, topic string) {
 	if a == nil || a.client.ID() != (cluster.Identity{Kind: kind, Identity: identity}) || !a.replier.calledFromHandler(ctx) {
 		return
 	}
-	a.draftMu.Lock()
-	defer a.draftMu.Unlock()
-	if draft := &a.workingCopy.draft; draft.erase {
-		draft.resubscribed = append(draft.resubscribed, topic)
+	a.pendingMu.Lock()
+	defer a.pendingMu.Unlock()
+	if pending := &a.workingCopy.pending; pending.erase {
+		pending.resubscribed = append(pending.resubscribed, topic)
 	}
 }
 
@@ -114,12 +114,12 @@ func currentStep(ctx context.Context) *step {
 	return nil
 }
 
-// lockDraft returns the activation of ctx with draftMu locked, for a function such as Post that adds to the draft.
-// If ctx doesn't belong to a running handler with state, lockDraft logs why, fails the request of ctx and returns nil.
+// lockPendingChanges returns the activation of ctx with pendingMu locked, for a function such as Post that adds to the pending changes.
+// If ctx doesn't belong to a running handler with state, lockPendingChanges logs why, fails the request of ctx and returns nil.
 // If ctx belongs to no message, it panics, since nothing else would keep a handler that has passed the wrong context from succeeding.
-func lockDraft(ctx context.Context, function string) *activation {
+func lockPendingChanges(ctx context.Context, function string) *activation {
 	if a := activationOf(ctx); a != nil && a.replier.calledFromHandler(ctx) {
-		a.draftMu.Lock()
+		a.pendingMu.Lock()
 		return a
 	}
 

@@ -59,12 +59,12 @@ type Kind struct {
 	journalHandlers  readOnlyCode // all handlers, if the kind stores events
 	auditBudget      codec.CheckBudget
 
-	slowMethods      sync.Map // by methodKey, whether the method has awaited; see mayBeSlow
+	longMethods      sync.Map // by methodKey, whether the method has awaited; see mayRunLong
 	unbatchedUntil   sync.Map // by nodeIdentity, the time.Time until which steps are not batched; see stopBatching
 	doubts           sync.Map // by nodeIdentity, the *doubt that its last activation has left
 	savingOperations sync.Map // keys are the operations that have saved while the store was overloaded; see throttle.wouldJoinSaveBacklog
 
-	stepPool, entryPool sync.Pool // allocating them takes a tenth of a batched request's time
+	stepPool, commitPool sync.Pool // allocating them takes a tenth of a batched request's time
 
 	mu     sync.RWMutex
 	active map[activationHandle]*activation
@@ -226,7 +226,7 @@ func (k *Kind) StoreState(ctx context.Context, kind, identity string, state any)
 	}
 
 	id := cluster.Identity{Kind: kind, Identity: identity}
-	value, err := codec.AsValue(k.Codec().StoredValue(state))
+	value, err := codec.AsValue(k.Codec().PrepareValue(state))
 	if err != nil {
 		return err
 	}

@@ -21,18 +21,18 @@ func (*Kind) Post(ctx context.Context, p grains.Post) { Post(ctx, p) }
 
 // Post implements state.Post.
 func Post(ctx context.Context, p grains.Post) {
-	a := lockDraft(ctx, "Post")
+	a := lockPendingChanges(ctx, "Post")
 	if a == nil {
 		return
 	}
-	defer a.draftMu.Unlock()
+	defer a.pendingMu.Unlock()
 	m, err := outbox.NewMessage(ctx, &a.client, p)
 	if err != nil {
 		a.runner.invalidateStep(err)
 		return
 	}
 	a.warnIfNotServed()
-	a.workingCopy.draft.posts = append(a.workingCopy.draft.posts, m)
+	a.workingCopy.pending.posts = append(a.workingCopy.pending.posts, m)
 }
 
 // handlePosted passes a posted message to the handler. The request r is nil, unless the handler has stashed the message, and it is now
@@ -43,12 +43,12 @@ func (a *activation) handlePosted(ctx actor.Context, p *outbox.Attempt, r *reque
 	} else {
 		r = a.newRequest(ctx, commit.Posted)
 		r.posted = p
-		if !a.admitSlowCall(r) {
+		if !a.admitLongCall(r) {
 			a.inbox.HoldBack(p)
 			return
 		}
 		if !a.inbox.Begin(ctx, p) {
-			a.endSlowCall(r)
+			a.endLongCall(r)
 			return
 		}
 	}
@@ -89,5 +89,5 @@ func (o inboxOwner) Rejects(ctx actor.Context) bool {
 
 func (o inboxOwner) ReminderMessage(m *statepb.Reminder) any { return o.a.reminderMessage(m) }
 
-func (o inboxOwner) Consumed() []string { return o.a.workingCopy.draft.consumedPosts }
+func (o inboxOwner) Consumed() []string { return o.a.workingCopy.pending.consumedPosts }
 func (o inboxOwner) Batches() bool      { return o.a.batchesCommits }

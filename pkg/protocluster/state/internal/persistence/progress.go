@@ -10,7 +10,7 @@ import (
 )
 
 // This file has the methods through which the runner tells the replier how far each message has come. They exist because the
-// replier's lock guards that progress. A step is one run of a handler or continuation, and its outputs are the replies and forwarded
+// replier's lock guards that progress. A step is one run of a handler or continuation, and its answers are the replies and forwarded
 // requests that wait for its save. A stashed message is one that the handler has set aside to handle again later.
 
 // resumedBy returns the stashed or forwarded request that has returned from sender, if any. It also returns rp.fatalErr.
@@ -60,7 +60,7 @@ func (rp *replier) beginContinuation(s *step) error {
 	s.pendingContinuations--
 	rp.beginStep(s)
 	if s.deferredRejection != nil {
-		s.outputs = append(s.outputs, *s.deferredRejection)
+		s.answers = append(s.answers, *s.deferredRejection)
 		s.deferredRejection = nil
 	}
 	return rp.fatalErr
@@ -78,60 +78,60 @@ func (rp *replier) calledFromHandler(ctx context.Context) bool {
 	return rp.currentStep != nil && sameMessage(rp.currentStep.ctx, handler)
 }
 
-// addOutputs adds outputs to those of s.
-func (rp *replier) addOutputs(s *step, outputs []output) {
+// addAnswers adds answers to those of s.
+func (rp *replier) addAnswers(s *step, answers []pendingAnswer) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	s.outputs = append(s.outputs, outputs...)
+	s.answers = append(s.answers, answers...)
 }
 
 // hasAnswer reports whether s has answered its own message.
 func (rp *replier) hasAnswer(s *step) bool {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	return s.indexOfAnswer(s.outputs) >= 0
+	return s.indexOfAnswer(s.answers) >= 0
 }
 
-// countOutputs returns the number of outputs and of publications that s has so far.
-func (rp *replier) countOutputs(s *step) (outputs, published int) {
+// countOutputs returns the number of answers and of publications that s has so far.
+func (rp *replier) countOutputs(s *step) (answers, published int) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	return len(s.outputs), len(s.published)
+	return len(s.answers), len(s.published)
 }
 
-// retractAnswers removes the answers that s has given to its own message after its first n outputs. The argument revealsUndone
-// reports whether its other outputs since then may reveal changes that have been undone.
+// retractAnswers removes the answers that s has given to its own message after its first n answers. The argument revealsUndone
+// reports whether its other answers since then may reveal changes that have been undone.
 func (rp *replier) retractAnswers(s *step, n int, revealsUndone bool) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	others := slices.DeleteFunc(s.outputs[n:], s.isAnswer)
+	others := slices.DeleteFunc(s.answers[n:], s.isAnswer)
 	for i := range others {
 		others[i].revealsUndone = revealsUndone
 	}
-	s.outputs = s.outputs[:n+len(others)]
+	s.answers = s.answers[:n+len(others)]
 }
 
-// endStep returns the outputs of s, which has ended. A step that is calling Save stays current, and keeps the answers to its own
+// endStep returns the answers of s, which has ended. A step that is calling Save stays current, and keeps the answers to its own
 // message for its next part.
-func (rp *replier) endStep(s *step, end commit.End) []output {
+func (rp *replier) endStep(s *step, end commit.End) []pendingAnswer {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 
-	outputs := s.outputs
+	answers := s.answers
 	if end == commit.CalledSave {
-		s.outputs = slices.DeleteFunc(slices.Clone(outputs), func(o output) bool { return !s.isAnswer(o) })
-		return outputs
+		s.answers = slices.DeleteFunc(slices.Clone(answers), func(o pendingAnswer) bool { return !s.isAnswer(o) })
+		return answers
 	}
 
 	rp.currentStep = nil
 	s.stashed = s.stashed || s.calledStash
-	if i := s.indexOfAnswer(outputs); i >= 0 && rp.tryDeferRejection(outputs[i]) {
-		outputs = slices.Delete(outputs, i, i+1)
+	if i := s.indexOfAnswer(answers); i >= 0 && rp.tryDeferRejection(answers[i]) {
+		answers = slices.Delete(answers, i, i+1)
 	}
-	if s.outlivesStep(outputs) {
+	if s.outlivesStep(answers) {
 		rp.requests.trackBySender(s.request)
 	}
-	return outputs
+	return answers
 }
 
 // recordProgress records that a step has brought r to the given state.
@@ -153,7 +153,7 @@ func (rp *replier) noteErasure(eraser *request) {
 }
 
 // markAwaitingSave records that the results of e wait for a save, and returns rp.fatalErr.
-func (rp *replier) markAwaitingSave(e *batchEntry) error {
+func (rp *replier) markAwaitingSave(e *pendingCommit) error {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	for i := range e.results {

@@ -123,8 +123,8 @@ func (sf *stepFinisher) encodeAndAudit() {
 	failsAnyway := sf.unstorableErr != nil || sf.facts.Answer.Failure()
 	// Only read-only code that is known to change the state gets a savepoint that can undo it.
 	needsUndo := sf.unstorableErr != nil || failsAnyway && w.differsFromBaseline(sf.encoded)
-	draftChanged := w.draft.erase || len(w.draft.events) > len(s.savepoint.draft.events)
-	sf.readOnlyViolated = needsUndo || draftChanged || w.changedBeyondAllocation(sf.encoded)
+	pendingChanged := w.pending.erase || len(w.pending.events) > len(s.savepoint.pending.events)
+	sf.readOnlyViolated = needsUndo || pendingChanged || w.changedBeyondAllocation(sf.encoded)
 	if !sf.readOnlyViolated {
 		return
 	}

@@ -20,19 +20,19 @@ import (
 )
 
 // This file sets, cancels and handles reminders, which are timers in the store. The scheduler (package reminder) sends one to its
-// grain when it is due, and repeats it until the grain replies. The draft holds the changes that are saved when the handler returns. A
-// scheduled call (schedule.go) is stored as a reminder with a reserved name.
+// grain when it is due, and repeats it until the grain replies. The pending changes holds the changes that are saved when the handler
+// returns. A scheduled call (schedule.go) is stored as a reminder with a reserved name.
 //
 // The first save of a reminder's changes completes the reminder, so that nothing repeats them. If it has further steps, it continues as
 // a posted message (posted.go): that save stores a placeholder, which is parked unless the last step deletes it.
 
 // Remind implements state.Remind.
 func Remind(ctx context.Context, name string, at time.Time, every time.Duration, eachMissed bool) {
-	a := lockDraft(ctx, "Remind")
+	a := lockPendingChanges(ctx, "Remind")
 	if a == nil {
 		return
 	}
-	defer a.draftMu.Unlock()
+	defer a.pendingMu.Unlock()
 	if reminder.IsSchedule(name) {
 		a.runner.invalidateStep(fmt.Errorf("the reminder name %.50q is reserved for scheduled calls; put your own prefix before it", name))
 		return
@@ -46,16 +46,17 @@ func Remind(ctx context.Context, name string, at time.Time, every time.Duration,
 	a.setReminder(ctx, r)
 }
 
-// setReminder adds r to the draft. If the *actor.Started handler sets it, a stored reminder with the same interval continues instead.
+// setReminder adds r to the pending changes. If the *actor.Started handler sets it, a stored reminder with the same interval continues
+// instead.
 func (a *activation) setReminder(ctx context.Context, r driver.Reminder) {
-	s, draft := a.runner.currentStep(), &a.workingCopy.draft
-	if !s.starting() || r.Every == 0 || a.saver.version == 0 || draft.erase {
+	s, pending := a.runner.currentStep(), &a.workingCopy.pending
+	if !s.starting() || r.Every == 0 || a.saver.version == 0 || pending.erase {
 		a.workingCopy.setReminder(r)
 		return
 	}
 
 	stored, err := reminder.Find(s.readContext(ctx), &a.client, r.Name)
-	_, hasUnsavedChange := a.unsavedRows(draft, r.Name)
+	_, hasUnsavedChange := a.unsavedRows(pending, r.Name)
 	switch {
 	case err != nil:
 		a.replier.failAndStop(err)
@@ -81,8 +82,8 @@ func (a *activation) orNow(at time.Time) time.Time {
 
 // Forget implements state.Forget.
 func Forget(ctx context.Context, name string) {
-	if a := lockDraft(ctx, "Forget"); a != nil {
-		defer a.draftMu.Unlock()
+	if a := lockPendingChanges(ctx, "Forget"); a != nil {
+		defer a.pendingMu.Unlock()
 		if !reminder.IsSchedule(name) { // only Unschedule may cancel the reminder of a schedule
 			a.workingCopy.setReminder(a.newReminder(name, time.Time{}, 0))
 		}
@@ -98,14 +99,14 @@ func (i *activationInfo) newReminder(name string, at time.Time, every time.Durat
 	return reminder.New(i.client.ID(), name, at, every)
 }
 
-// deferDueReminders removes from the draft, and returns, each reminder that the *actor.Started handler has set while a
+// deferDueReminders removes from the pending changes, and returns, each reminder that the *actor.Started handler has set while a
 // stored reminder of that name is due. The stored reminder may be what activated the actor. If the handler replaced it
 // on every activation, it would never fire.
 func (a *activation) deferDueReminders(ctx context.Context) (deferred []driver.Reminder, err error) {
-	if a.saver.version == 0 || a.workingCopy.draft.erase {
+	if a.saver.version == 0 || a.workingCopy.pending.erase {
 		return nil, nil // no reminders are stored
 	}
-	kept := slices.DeleteFunc(lastOfEach(a.workingCopy.draft.reminders.All, reminderName), func(r reminder.Rows) bool {
+	kept := slices.DeleteFunc(lastOfEach(a.workingCopy.pending.reminders.All, reminderName), func(r reminder.Rows) bool {
 		cancels := r.At.IsZero()
 		postsCalls := reminder.IsSchedule(r.Name) && !a.savesManually // schedules.setOnStart protects those
 		if cancels || postsCalls || err != nil {
@@ -120,7 +121,7 @@ func (a *activation) deferDueReminders(ctx context.Context) (deferred []driver.R
 		}
 		return replacesDue
 	})
-	a.workingCopy.draft.reminders = reminder.Changes{All: kept}
+	a.workingCopy.pending.reminders = reminder.Changes{All: kept}
 	return deferred, err
 }
 
@@ -189,7 +190,7 @@ type dueReminder struct {
 // attempt returns the posted message that the step belongs to, or nil. It creates one for a reminder for which plan needs a placeholder.
 func (sf *stepFinisher) attempt(plan commit.Plan) *outbox.Attempt {
 	s := sf.step
-	if s.posted == nil && plan.Store == commit.Begun {
+	if s.posted == nil && plan.Store == commit.InProgress {
 		return outbox.AttemptOfReminder(sf.client.ID(), s.reminder())
 	}
 	return s.posted

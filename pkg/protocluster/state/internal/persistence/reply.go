@@ -22,13 +22,13 @@ import (
 
 // A replier keeps each answer until the changes that it might reveal are saved, and then reports the outcome of its
 // message. progress.go records how far each message has come, request.go finds the requests that await an answer, and
-// late.go handles answers that come from outside a request's own steps.
+// async.go handles answers that come from outside a request's own steps.
 //
 // Any goroutine may send an answer, so a replier is safe for concurrent use.
 type replier struct {
 	*activationInfo
 
-	recordLateAnswers func() // runner.recordLateAnswers; the actor calls it to process the lateAnswers
+	recordAsyncAnswers func() // runner.recordAsyncAnswers; the actor calls it to process the asyncAnswers
 
 	// mu also guards the fields of request and step that say so. Only the replier's methods lock it, and they
 	// send nothing while they hold it.
@@ -36,8 +36,8 @@ type replier struct {
 	// currentStep is the running step, or nil. Only the actor sets it, so the actor reads it without mu.
 	currentStep *step
 	requests    requestTable
-	// lateAnswers holds answers from other goroutines. Invariant: if there are any, the actor has been told to call recordLateAnswers.
-	lateAnswers []output
+	// asyncAnswers holds answers from other goroutines. Invariant: if there are any, the actor has been told to call recordAsyncAnswers.
+	asyncAnswers []pendingAnswer
 	// postedResults holds the outcomes of posted messages until the next flush, because only the actor may act on them.
 	postedResults []outbox.Result
 	// requeued holds the one-way messages that must run again, in order, until the next flush returns them to the mailbox.
@@ -50,7 +50,7 @@ type replier struct {
 
 // intercept takes over a message that the actor is sending, if it is an answer. It reports whether
 // it did.
-func (rp *replier) intercept(o output) bool {
+func (rp *replier) intercept(o pendingAnswer) bool {
 	sender := o.from.Sender()
 	switch {
 	case o.to == nil:
@@ -75,18 +75,18 @@ func (rp *replier) intercept(o output) bool {
 func sameMessage(c, d actor.Context) bool { return c.System().Internal(hooks.Key{}).SameMessage(c, d) }
 
 // noteError records the error o if it is the current step's response to its one-way message.
-func (rp *replier) noteError(o output) {
+func (rp *replier) noteError(o pendingAnswer) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	if s := rp.currentStep; s != nil && s.arrival == commit.OneWay && sameMessage(s.ctx, o.from) {
-		s.outputs = append(s.outputs, output{answerTo: s.request, Envelope: o.Envelope})
+		s.answers = append(s.answers, pendingAnswer{answerTo: s.request, Envelope: o.Envelope})
 	}
 }
 
 // route sends the answer o as soon as any state that it might reveal has been saved. It returns false
 // if o answers no request that the activation tracks, and the caller should send it now. Any
 // goroutine may call it.
-func (rp *replier) route(o output) bool {
+func (rp *replier) route(o pendingAnswer) bool {
 	rp.mu.Lock()
 	s := rp.currentStep
 	caller := o.caller()
@@ -110,7 +110,7 @@ func (rp *replier) route(o output) bool {
 	case !answersCurrentStep && rp.tryDeferRejection(o): // postponed; endStep does the same for a step's answer to its own request
 	case answersCurrentStep, s != nil && rp.onActorGoroutine():
 		// The answer may reveal the running step's changes, so it waits for their save.
-		s.outputs = append(s.outputs, o)
+		s.answers = append(s.answers, o)
 	case r == nil && saveFailed && rp.onActorGoroutine():
 		failure := rp.fatalErr
 		rp.mu.Unlock()
@@ -145,13 +145,13 @@ func (rp *replier) requestOf(caller *actor.PID, from actor.Context) *request {
 	return rp.requests.bySender[caller]
 }
 
-// reportSaved reports the outcomes of entries, which have been saved.
-func (rp *replier) reportSaved(entries []*batchEntry) {
-	for _, e := range entries {
+// reportSaved reports the outcomes of steps, which have been saved.
+func (rp *replier) reportSaved(steps []*pendingCommit) {
+	for _, e := range steps {
 		rp.endSends(e.sends, grains.HeldSend.Send)
 	}
-	publish(entries)
-	for _, e := range entries {
+	publish(steps)
+	for _, e := range steps {
 		for i := range e.results {
 			r := &e.results[i]
 			if r.request == nil {
@@ -179,14 +179,14 @@ func failureOf(err error) commit.Failure {
 	return commit.MaybeWritten
 }
 
-// reportNotSaved reports that the save of entries failed with err.
-func (rp *replier) reportNotSaved(entries []*batchEntry, err error) {
+// reportNotSaved reports that the save of steps failed with err.
+func (rp *replier) reportNotSaved(steps []*pendingCommit, err error) {
 	failure := failureOf(err)
 
 	// Steps that were batched behind a failed save may run again in the next activation, unless the actor was killed: then it has
 	// lost its identity, and with it the messages that it has handled.
 	mayRunAgain := rp.batchesCommits && errors.Is(err, errEarlierSave) && !errors.Is(rp.fatalError(), errEnded)
-	for _, e := range entries {
+	for _, e := range steps {
 		rp.endSends(e.sends, dropSend)
 		for i := range e.results {
 			r := &e.results[i]
@@ -225,7 +225,7 @@ func (rp *replier) concludeAndUnlock(r *result) {
 			rp.logLoss(req, r.cause)
 		}
 		return
-	case commit.Requeue:
+	case commit.RequeueOneWay:
 		rp.requeued = append(rp.requeued, req.ctx.Envelope())
 		rp.mu.Unlock()
 		return

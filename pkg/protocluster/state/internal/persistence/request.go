@@ -29,10 +29,10 @@ type request struct {
 	sender  *actor.PID    // as the handler sees it; a proxy sender if the request has a key
 	key     string        // its entry in requestTable.byKey, if it has one
 
-	keyed     *dedupe.KeyedRequest // set if it has an idempotency key
-	posted    *outbox.Attempt      // set if it is from the outbox, or is a reminder with a placeholder there
-	slowCall  *grains.LongCall     // set while a move to another member would wait for it
-	storeTurn *storeclient.Turn    // set if it has waited for the store before it ran
+	keyed      *dedupe.KeyedRequest // set if it has an idempotency key
+	posted     *outbox.Attempt      // set if it is from the outbox, or is a reminder with a placeholder there
+	longCall   *grains.LongCall     // set while a move to another member would wait for it
+	saveTicket *storeclient.Ticket  // set if it has waited for the store before it ran
 
 	dueReminder *dueReminder // set if it is a plain reminder, unless the kind is Manual
 
@@ -53,7 +53,7 @@ type request struct {
 	// positive, an answer from another goroutine waits for the actor.
 	unsavedSteps int
 
-	deferredRejection *output // an answer that is postponed until the next continuation; see tryDeferRejection
+	deferredRejection *pendingAnswer // an answer that is postponed until the next continuation; see tryDeferRejection
 
 	repeats        []actor.Context // later attempts that wait for the outcome
 	repliedEarly   bool            // the first caller has its answer, although that is not stored yet
@@ -68,7 +68,7 @@ func (i *activationInfo) newRequest(ctx actor.Context, arrival commit.Arrival) *
 }
 
 // isAnswer reports whether o answers r.
-func (r *request) isAnswer(o output) bool { return o.answerTo == r }
+func (r *request) isAnswer(o pendingAnswer) bool { return o.answerTo == r }
 
 // outlivesActivation reports whether r is a one-way message that the next activation could handle instead.
 func (r *request) outlivesActivation() bool {
@@ -93,8 +93,8 @@ func (r *request) recordFailure(err error) error {
 func (r *request) hasOpenSteps() bool { return r.pendingContinuations+r.unsavedSteps > 0 }
 
 // outlivesStep reports whether r can still be answered, or return to the handler, after a step with the given
-// outputs. The caller must hold replier.mu.
-func (r *request) outlivesStep(outputs []output) bool {
+// answers. The caller must hold replier.mu.
+func (r *request) outlivesStep(answers []pendingAnswer) bool {
 	switch {
 	case r.stashed:
 		return true
@@ -103,11 +103,11 @@ func (r *request) outlivesStep(outputs []output) bool {
 	case !r.Unanswered():
 		return false
 	}
-	answer := r.indexOfAnswer(outputs)
+	answer := r.indexOfAnswer(answers)
 	if answer < 0 {
 		return true
 	}
-	return r.keyed != nil && outputs[answer].forwards() // the other actor's answer has to be stored
+	return r.keyed != nil && answers[answer].forwards() // the other actor's answer has to be stored
 }
 
 // isAbandoned reports whether nothing is left to do for r, and no caller can be waiting for it. The caller must
@@ -128,7 +128,7 @@ func (r *request) isAbandoned() bool {
 // withProxySender returns the context of r with a proxy sender. Every reply to the proxy goes to route, from any sender.
 func (rp *replier) withProxySender(r *request) actor.Context {
 	return r.ctx.System().Internal(hooks.Key{}).WithProxySender(r.ctx, func(reply any) {
-		rp.route(output{answerTo: r, Message: reply})
+		rp.route(pendingAnswer{answerTo: r, Message: reply})
 	})
 }
 
@@ -245,7 +245,7 @@ func (rp *replier) abandon() {
 	rp.setFatalError(errEnded)
 	var waiting []actor.Context
 	rp.mu.Lock()
-	late := rp.lateAnswers
+	late := rp.asyncAnswers
 	for _, r := range rp.requests.byKey {
 		if r.arrival == commit.Reminder && len(r.repeats) == 0 && !r.stashed {
 			waiting = append(waiting, r.ctx)
@@ -254,7 +254,7 @@ func (rp *replier) abandon() {
 		r.repeats = nil
 	}
 
-	rp.lateAnswers = nil
+	rp.asyncAnswers = nil
 	rp.requests = requestTable{}
 	rp.mu.Unlock()
 	for _, o := range late {
@@ -273,9 +273,9 @@ func (r *request) pacing() storeclient.Pacing {
 	if !r.noCallerWaits {
 		return storeclient.Pacing{}
 	}
-	p := storeclient.Pacing{Turn: r.storeTurn}
-	if p.Turn == nil {
-		p.Turn = new(storeclient.Turn)
+	p := storeclient.Pacing{Ticket: r.saveTicket}
+	if p.Ticket == nil {
+		p.Ticket = new(storeclient.Ticket)
 	}
 	_, p.Stopping = r.ctx.Message().(*actor.Stopping)
 	return p

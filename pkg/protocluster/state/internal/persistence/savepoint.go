@@ -9,13 +9,13 @@ import (
 )
 
 // This file rolls back the changes of a failed handler. They are of two sorts: changes to the state's memory, which an undo.Log
-// restores, and additions to the draft, which holds everything else to save. A journal is a kind that stores events. It keeps a
+// restores, and additions to the pending changes, which holds everything else to save. A journal is a kind that stores events. It keeps a
 // replica, a second copy of the state that only events change, to detect direct changes.
 
 // A savepoint is a moment to which a working copy can be rolled back: the beginning of a step, or of one run of a
 // handler under incoming filters.
 type savepoint struct {
-	draft changes
+	pending changes
 
 	hash         [32]byte // hash of the encoded state; a step that ends with another hash has changes to save
 	restoredHash [32]byte // hash that a rollback must restore; differs from hash if the state already had unsaved changes
@@ -31,7 +31,7 @@ type savepoint struct {
 
 // setSavepoint sets the savepoint p to the present. Unless log is nil, it prepares log so that rollBack can restore the state.
 func (w *workingCopy) setSavepoint(p *savepoint, log *undo.Log) {
-	*p = savepoint{draft: w.draft, hash: w.baseline.hash, restoredHash: w.baseline.hash, undoLog: log}
+	*p = savepoint{pending: w.pending, hash: w.baseline.hash, restoredHash: w.baseline.hash, undoLog: log}
 	if log == nil {
 		return
 	}
@@ -58,7 +58,7 @@ func (w *workingCopy) copyBeforeEvent() {
 		if p == nil || p.undoLog == nil || !p.undoLog.Empty() {
 			continue
 		}
-		if w.history.CanRewind() && !w.pointersHeld {
+		if w.history.CanRewind() && !w.pointersBorrowed {
 			p.rewinds = true
 			continue
 		}
@@ -73,7 +73,7 @@ func (w *workingCopy) copyBeforeEvent() {
 	}
 }
 
-// changedSince reports whether the state, whose encoding is e, or the draft has changed since p.
+// changedSince reports whether the state, whose encoding is e, or the pending changes has changed since p.
 func (w *workingCopy) changedSince(p *savepoint, e encoding) bool {
 	return e.hash != p.hash || w.draftChangedSince(p)
 }
@@ -84,7 +84,7 @@ func (w *workingCopy) changedDataSince(p *savepoint, e encoding) bool {
 }
 
 func (w *workingCopy) draftChangedSince(p *savepoint) bool {
-	return w.draft.erase || w.draft.countHandlerChanges() > p.draft.countHandlerChanges()
+	return w.pending.erase || w.pending.countHandlerChanges() > p.pending.countHandlerChanges()
 }
 
 // differsFrom is like changedSince, but encodes the state itself.
@@ -96,12 +96,12 @@ func (w *workingCopy) differsFrom(p *savepoint) bool {
 // rollBack undoes the changes made since p. It reports whether the stored fields are restored, and
 // whether everything else in the state is too.
 func (w *workingCopy) rollBack(p *savepoint) (restored, fullyRestored bool) {
-	w.draft = p.draft
+	w.pending = p.pending
 	if p.undoLog == nil {
 		return false, false
 	}
 	if p.rewinds {
-		err := w.history.Rewind(w.value, p.draft.erase, p.draft.events)
+		err := w.history.Rewind(w.value, p.pending.erase, p.pending.events)
 		return err == nil, err == nil
 	}
 

@@ -185,9 +185,9 @@ func (sv *saver) write(ctx context.Context, tx transaction, pacing storeclient.P
 	switch {
 	case tx.singleAttempt:
 		err = sv.client.WriteOnce(ctx, attempt)
-	case pacing.Turn != nil:
+	case pacing.Ticket != nil:
 		pacing.Bytes = 2 * sizeOf(c) // the working copy holds about as much again
-		err = sv.client.WriteInTurn(ctx, pacing, attempt)
+		err = sv.client.WriteUntilAnswered(ctx, pacing, attempt)
 	default:
 		err = sv.client.Write(ctx, attempt)
 	}

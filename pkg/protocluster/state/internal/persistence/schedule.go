@@ -43,11 +43,11 @@ func (k *Kind) ScheduleOn(ctx context.Context, p grains.Post, cron, zone string)
 
 // setSchedule sets the schedule of p, or fails the step if the schedule is invalid.
 func (k *Kind) setSchedule(ctx context.Context, p grains.Post, rule schedule.Rule) {
-	a := lockDraft(ctx, "Schedule")
+	a := lockPendingChanges(ctx, "Schedule")
 	if a == nil {
 		return
 	}
-	defer a.draftMu.Unlock()
+	defer a.pendingMu.Unlock()
 	rule.First = a.storedTime(rule.First)
 	call, err := scheduledCall(p)
 	name := call.Name()
@@ -77,11 +77,11 @@ func (k *Kind) setSchedule(ctx context.Context, p grains.Post, rule schedule.Rul
 
 // Unschedule implements grains.Persistence.
 func (k *Kind) Unschedule(ctx context.Context, p grains.Post) {
-	a := lockDraft(ctx, "Unschedule")
+	a := lockPendingChanges(ctx, "Unschedule")
 	if a == nil {
 		return
 	}
-	defer a.draftMu.Unlock()
+	defer a.pendingMu.Unlock()
 	call, err := scheduledCall(p)
 	switch name := call.Name(); {
 	case err != nil:

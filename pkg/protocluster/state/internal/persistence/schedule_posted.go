@@ -18,7 +18,7 @@ import (
 
 // This file turns a schedule's due times into calls that the grain posts to itself. A schedule is stored in two rows
 // (schedule_rows.go): a reminder for its next time, and a record of its latest call. A call is withdrawn if its schedule is canceled
-// while it runs. The draft holds the changes that are saved when the handler returns.
+// while it runs. The pending changes holds the changes that are saved when the handler returns.
 
 // schedules runs the schedules of one activation. Each method loads a schedule, lets package schedule decide, and adds the result
 // to a step's changes.
@@ -28,9 +28,9 @@ type schedules struct {
 	stepBegan time.Time // in whole milliseconds
 }
 
-// set adds to the draft the changes that give the schedule with the given name a new rule.
+// set adds to the pending changes the changes that give the schedule with the given name a new rule.
 func (sc *schedules) set(ctx context.Context, name string, rule schedule.Rule) error {
-	draft := &sc.workingCopy.draft
+	pending := &sc.workingCopy.pending
 	s := sc.runner.currentStep()
 	now := sc.client.Now().Truncate(time.Millisecond)
 	if s != nil {
@@ -40,16 +40,16 @@ func (sc *schedules) set(ctx context.Context, name string, rule schedule.Rule) e
 	runningCall := s.callOfSchedule(name)
 	withdrawn := runningCall != nil && runningCall.Withdrawn() && s.hasAwaited
 	starting := s.starting() && sc.saver.version > 0
-	_, hasUnsavedChange := sc.unsavedRows(draft, name)
+	_, hasUnsavedChange := sc.unsavedRows(pending, name)
 	oneFutureCall := !rule.Repeats() && rule.First.After(sc.client.Now())
 	if oneFutureCall && !hasUnsavedChange && !starting && !withdrawn { // it replaces whatever is stored, so nothing needs to be read
-		draft.reminders.Add(reminder.Rows{Reminder: sc.newReminder(name, rule.First, 0)})
+		pending.reminders.Add(reminder.Rows{Reminder: sc.newReminder(name, rule.First, 0)})
 		return nil
 	}
 
-	rows, err := sc.loadScheduleWith(s.readContext(ctx), draft, name)
+	rows, err := sc.loadScheduleWith(s.readContext(ctx), pending, name)
 	// A schedule may look new although an old release has run it.
-	if err == nil && rule.Repeats() && !rows.ScheduleState().HasRepeated && !draft.erase {
+	if err == nil && rule.Repeats() && !rows.ScheduleState().HasRepeated && !pending.erase {
 		err = sc.mergeLegacyRecord(s.readContext(ctx), &rows)
 	}
 	if err != nil {
@@ -69,7 +69,7 @@ func (sc *schedules) set(ctx context.Context, name string, rule schedule.Rule) e
 	} else {
 		next, callAt = rows.ScheduleState().Set(rule, now)
 	}
-	sc.addChanges(draft, rows, next, callAt)
+	sc.addChanges(pending, rows, next, callAt)
 	return nil
 }
 
@@ -88,17 +88,17 @@ func (sc *schedules) setOnStart(ctx context.Context, before schedule.State, rule
 	return before.SetOnStart(rule, before.Remaining.First)
 }
 
-// cancel adds to the draft the changes that end a schedule, and deletes its unfinished call.
+// cancel adds to the pending changes the changes that end a schedule, and deletes its unfinished call.
 func (sc *schedules) cancel(ctx context.Context, name string) error {
-	draft := &sc.workingCopy.draft
-	rows, err := sc.loadScheduleWith(sc.runner.currentStep().readContext(ctx), draft, name)
+	pending := &sc.workingCopy.pending
+	rows, err := sc.loadScheduleWith(sc.runner.currentStep().readContext(ctx), pending, name)
 	if err != nil {
 		return err
 	}
 	if callID := rows.Record.Call; callID != "" {
-		draft.consumedPosts = append(draft.consumedPosts, callID)
+		pending.consumedPosts = append(pending.consumedPosts, callID)
 	}
-	sc.addChanges(draft, rows, rows.ScheduleState().Cancel(), time.Time{})
+	sc.addChanges(pending, rows, rows.ScheduleState().Cancel(), time.Time{})
 	return nil
 }
 
@@ -116,7 +116,7 @@ func (sc *schedules) handlerForDue(ctx actor.Context, m *statepb.Reminder) (acto
 			now = rows.At
 		}
 		next, callAt := rows.ScheduleState().Tick(now)
-		sc.addChanges(&sc.workingCopy.draft, rows, next, callAt)
+		sc.addChanges(&sc.workingCopy.pending, rows, next, callAt)
 	}, rows.CheckCalendar()
 }
 

@@ -46,7 +46,7 @@ type step struct {
 	invalidErr            error // why its changes cannot be stored
 
 	// These are guarded by replier.mu.
-	outputs        []output
+	answers        []pendingAnswer
 	published      []grains.Publication
 	publishedBytes int
 	sends          *stepSends // nil until it sends a one-way message
@@ -68,9 +68,9 @@ func (k *Kind) newStep(ctx actor.Context, r *request) *step {
 }
 
 func (k *Kind) recycleStep(s *step) {
-	clear(s.outputs)
+	clear(s.answers)
 	s.undoLog.Reset()
-	*s = step{outputs: s.outputs[:0], undoLog: s.undoLog}
+	*s = step{answers: s.answers[:0], undoLog: s.undoLog}
 	k.stepPool.Put(s)
 }
 
@@ -78,7 +78,7 @@ func (k *Kind) recycleStep(s *step) {
 func (s *step) canUndo() bool { return s.savepoint.undoLog != nil && s.UndoesOnError() }
 
 // A runner runs an activation's steps, one at a time: it sets a savepoint, calls the handler, turns the handler's
-// changes into an entry, and passes the entry to the batch. Only the actor uses it.
+// changes into a pending commit, and passes that to the batch. Only the actor uses it.
 type runner struct {
 	*activationInfo
 
@@ -98,7 +98,7 @@ type runner struct {
 	pendingAwaits        int  // number of continuations of grain.Await that are pending or running
 	changedOutsideStep   bool // the state has a change that was made outside a step; see checkChangeOutsideStep
 	registeringInternal  bool // the continuation being registered is not the application's
-	// flushScheduled is set while a call of flush is in the mailbox. Invariant: it is set whenever entries are
+	// flushScheduled is set while a call of flush is in the mailbox. Invariant: it is set whenever steps are
 	// waiting between two messages.
 	flushScheduled bool
 	// buffering is set while the gate buffers the actor's output: from the beginning of a step until a flush between steps.
@@ -225,10 +225,10 @@ func (rn *runner) normalizeAfter(s *step) {
 		w.normalize()
 	case w.history != nil: // only events share its references, and no message owns those
 	case s.pendingContinuations > 0:
-		w.held.Add(s.request, w.value, w.maps.OpenValues()...)
-		w.maps.Close(func(any) bool { return true }) // only forgets the deleted entries
+		w.borrowed.Add(s.request, w.value, w.maps.OpenValues()...)
+		w.maps.Close(func(any) bool { return true }) // only forgets the deleted steps
 	default:
-		w.held.Release(s.request)
+		w.borrowed.Release(s.request)
 		if w.needsNormalizing {
 			w.separateReferences()
 		}
@@ -253,7 +253,7 @@ func (rn *runner) begin(s *step) {
 	}
 
 	rn.workingCopy.stepStart = &s.savepoint
-	rn.workingCopy.pointersHeld = rn.pendingContinuations > 0
+	rn.workingCopy.pointersBorrowed = rn.pendingContinuations > 0
 	s.savesOnReturn = !rn.savesManually
 	switch {
 	case !rn.savesManually:
@@ -265,7 +265,7 @@ func (rn *runner) begin(s *step) {
 		// transaction. But if the state has earlier changes, which only Save may store, the message has to wait for Save too.
 		rn.workingCopy.setSavepoint(&s.savepoint, log)
 		e, err := rn.workingCopy.encode()
-		s.savesOnReturn = err == nil && e.hash == s.savepoint.hash && rn.workingCopy.draft.empty()
+		s.savesOnReturn = err == nil && e.hash == s.savepoint.hash && rn.workingCopy.pending.empty()
 		s.followsUnsavedChanges = !s.savesOnReturn
 		s.savepoint.hash, s.savepoint.restoredHash = e.hash, e.hash
 	}
@@ -321,7 +321,7 @@ func (rn *runner) refusedError(why error) error {
 }
 
 // mayWaitForBatch reports whether e may wait for later steps to join its batch.
-func (rn *runner) mayWaitForBatch(e *batchEntry) bool {
+func (rn *runner) mayWaitForBatch(e *pendingCommit) bool {
 	if !rn.batch.enabled() || rn.needsReload || index.HasClaims(e.indexKeys) {
 		return false
 	}
@@ -338,13 +338,13 @@ func (rn *runner) mayWaitForBatch(e *batchEntry) bool {
 }
 
 // commitNow adds e to the batch, and commits the batch at once.
-func (rn *runner) commitNow(e *batchEntry) {
+func (rn *runner) commitNow(e *pendingCommit) {
 	const mayWait = false
 	rn.addToBatch(e, mayWait)
 }
 
 // addToBatch adds e to the batch, and commits the batch, either now or after the messages that are in the mailbox.
-func (rn *runner) addToBatch(e *batchEntry, mayWait bool) {
+func (rn *runner) addToBatch(e *pendingCommit, mayWait bool) {
 	if waits := rn.batch.add(e, mayWait); !waits {
 		rn.flush()
 		return

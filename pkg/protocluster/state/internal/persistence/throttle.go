@@ -14,8 +14,8 @@ import (
 )
 
 // This file protects an overloaded store. A request whose save would come too late is rejected before its handler runs. A message
-// without a caller, such as a timer's tick, cannot be rejected, so it queues for a turn to save: the member's admission.Window limits
-// how many such saves run at once.
+// without a caller, such as a timer's tick, cannot be rejected, so it queues for a permit to save: the member's
+// admission.ConcurrencyLimiter limits how many such saves run at once.
 
 // While the store is overloaded, a request is delayed for at most maxWait. The load is checked about every waitPoll.
 const maxWait, waitPoll = 3 * time.Second, 100 * time.Millisecond
@@ -39,7 +39,7 @@ func operationOf(ctx actor.Context) operation {
 }
 
 // noteStep records whether a step of r has something to save, so that the throttle learns which operations and timers write.
-// If r continues in a later step, it keeps its turn for that one.
+// If r continues in a later step, it keeps its permit for that one.
 func (t *throttle) noteStep(r *request, saves, continues bool) {
 	ctx := r.ctx
 	if _, starting := ctx.Message().(*actor.Started); !starting && !t.handledFirstMessage {
@@ -49,8 +49,8 @@ func (t *throttle) noteStep(r *request, saves, continues bool) {
 
 	switch tick, isTick := ctx.Message().(*grains.Tick); {
 	case !saves:
-		if r.storeTurn != nil && !continues {
-			t.client.Queues().Window.Cancel(r.storeTurn)
+		if r.saveTicket != nil && !continues {
+			t.client.Queues().SaveLimiter.Cancel(r.saveTicket)
 		}
 	case isTick: // all timers share this type, so each keeps its own record
 		tick.Saved = true
@@ -92,7 +92,7 @@ func (t *throttle) wouldJoinSaveBacklog(ctx actor.Context) bool {
 // delayWhile waits while busy returns true, given how long it has waited. A message that joins a batch adds no save, so it
 // never waits. If the actor is stopped or suspended meanwhile, delayWhile returns the message to the mailbox, and returns false.
 func (t *throttle) delayWhile(ctx actor.Context, busy func(waited time.Duration) bool) bool {
-	if t.batch.hasEntries() || !busy(0) {
+	if t.batch.hasPending() || !busy(0) {
 		return true
 	}
 	defer ctx.System().Internal(hooks.Key{}).Yield(ctx)()
@@ -116,49 +116,49 @@ func (t *throttle) rejectIfTooLate(ctx actor.Context, workBegun bool) bool {
 	return err != nil
 }
 
-// reportMissedDeadlines tells the store's overload control if a request in entries has passed its deadline while saves are being delayed.
-func (b *batch) reportMissedDeadlines(entries []*batchEntry) {
+// reportMissedDeadlines tells the store's overload control if a request in steps has passed its deadline while saves are being delayed.
+func (b *batch) reportMissedDeadlines(steps []*pendingCommit) {
 	writes := &b.client.Queues().Writes
-	isLate := func(e *batchEntry) bool { return background.PastDeadline(e.ctx) }
-	if writes.Delayed() && slices.ContainsFunc(entries, isLate) {
+	isLate := func(e *pendingCommit) bool { return background.PastDeadline(e.ctx) }
+	if writes.Delayed() && slices.ContainsFunc(steps, isLate) {
 		writes.Missed()
 	}
 }
 
-// awaitStoreTurn reports whether the one-way message of ctx may run now, and returns its turn if it has waited for one. A message that is
-// likely to save waits before it runs, where a stop loses nothing. Any other waits when it saves.
-func (t *throttle) awaitStoreTurn(ctx actor.Context) (turn *storeclient.Turn, ok bool) {
+// awaitSavePermit reports whether the one-way message of ctx may run now, and returns its ticket if it has waited for a permit. A message
+// that is likely to save waits before it runs, where a stop loses nothing. Any other waits when it saves.
+func (t *throttle) awaitSavePermit(ctx actor.Context) (ticket *storeclient.Ticket, ok bool) {
 	if tick, ok := ctx.Message().(*grains.Tick); ok {
-		return t.awaitStoreTurnForTick(ctx, tick)
+		return t.awaitSavePermitForTick(ctx, tick)
 	}
-	window := &t.client.Queues().Window
-	if !t.wouldJoinSaveBacklog(ctx) || t.batch.hasEntries() || !window.Full() { // a message that joins a batch adds no save
+	limiter := &t.client.Queues().SaveLimiter
+	if !t.wouldJoinSaveBacklog(ctx) || t.batch.hasPending() || !limiter.Full() { // a message that joins a batch adds no save
 		return nil, true
 	}
-	turn = new(storeclient.Turn)
-	t.client.AwaitTurn(ctx, turn)
+	ticket = new(storeclient.Ticket)
+	t.client.AwaitPermit(ctx, ticket)
 	if ctx.Err() != nil { // the actor has been stopped or suspended
-		window.Cancel(turn)
+		limiter.Cancel(ticket)
 		actor.Internal(hooks.Key{}).HandleNext(ctx, []actor.Envelope{ctx.Envelope()})
 		return nil, false
 	}
-	return turn, true
+	return ticket, true
 }
 
-// awaitStoreTurnForTick is like awaitStoreTurn for a tick. Other messages may overtake a tick, so it waits outside the mailbox,
+// awaitSavePermitForTick is like awaitSavePermit for a tick. Other messages may overtake a tick, so it waits outside the mailbox,
 // and the grain carries on.
-func (t *throttle) awaitStoreTurnForTick(ctx actor.Context, tick *grains.Tick) (turn *storeclient.Turn, ok bool) {
-	window := &t.client.Queues().Window
-	if hasWaited := tick.Turn != nil; tick.Saved && !hasWaited && window.Full() {
-		tick.Turn = new(storeclient.Turn)
+func (t *throttle) awaitSavePermitForTick(ctx actor.Context, tick *grains.Tick) (ticket *storeclient.Ticket, ok bool) {
+	limiter := &t.client.Queues().SaveLimiter
+	if hasWaited := tick.Ticket != nil; tick.Saved && !hasWaited && limiter.Full() {
+		tick.Ticket = new(storeclient.Ticket)
 		resend := func() bool { return ctx.System().Internal(hooks.Key{}).Resend(ctx, actor.Envelope{Message: tick}) }
 		const urgent = false
-		if queued := window.Join(tick.Turn, urgent, resend); queued {
+		if queued := limiter.Join(tick.Ticket, urgent, resend); queued {
 			return nil, false
 		}
 	}
-	turn = tick.Turn
-	tick.Turn = nil
+	ticket = tick.Ticket
+	tick.Ticket = nil
 	tick.Saved = false
-	return turn, true
+	return ticket, true
 }

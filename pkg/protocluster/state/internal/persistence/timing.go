@@ -79,7 +79,7 @@ func (t *timing) addEncoding(began time.Duration) {
 
 // reportStepEnd reports the time that it took to prepare a step and turn it into e. began is the result of timeOutsideStore before
 // that work.
-func (t *timing) reportStepEnd(began time.Duration, e *batchEntry, continues bool) {
+func (t *timing) reportStepEnd(began time.Duration, e *pendingCommit, continues bool) {
 	if t != nil {
 		t.timer.Encoded(max(t.encodingTime+t.timeOutsideStore()-began, 0))
 		t.encodingTime = 0
@@ -130,12 +130,12 @@ func (c *changes) rowCounts() inspect.Rows {
 }
 
 // reportSaveTime reports the save of c, which ended with err, for each call that has waited for it.
-func (b *batch) reportSaveTime(entries []*batchEntry, c *changes, err error) {
+func (b *batch) reportSaveTime(steps []*pendingCommit, c *changes, err error) {
 	t := b.timing
 	if t == nil {
 		return
 	}
-	for _, e := range entries {
+	for _, e := range steps {
 		message := e.ctx.Message()
 		if p, ok := message.(*outbox.Attempt); ok {
 			message = p.Decoded()

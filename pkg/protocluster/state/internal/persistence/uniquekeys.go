@@ -23,14 +23,14 @@ func (sf *stepFinisher) computeIndexKeys() {
 	if w.index == nil || !sf.stateCompared || !s.savesOnReturn || sf.unstorableErr != nil {
 		return
 	}
-	if unchanged := !w.differsFromBaseline(sf.encoded) && !w.draft.erase && len(w.draft.events) == 0; unchanged {
+	if unchanged := !w.differsFromBaseline(sf.encoded) && !w.pending.erase && len(w.pending.events) == 0; unchanged {
 		return
 	}
 	if trial := s.MessageState; !trial.End(sf.facts).KeepChanges { // End changes its receiver, so ask a copy whether the step will be saved
 		return
 	}
 
-	exists := len(w.draft.events) > 0 || !w.draft.erase && !w.staysUnsaved(s)
+	exists := len(w.pending.events) > 0 || !w.pending.erase && !w.staysUnsaved(s)
 	sf.indexKeys, sf.unstorableErr = w.index.KeysWithClaims(w.value, sf.encoded.data, exists)
 	if !index.HasClaims(sf.indexKeys) {
 		return
@@ -49,22 +49,22 @@ func (sf *stepFinisher) addIndexKeys(c *changes) (err error) {
 	c.indexKeys = sf.indexKeys
 	deletesState := c.hasState && c.state.JSON == nil
 	if deletesState && slices.ContainsFunc(c.indexKeys, func(k driver.IndexKeys) bool { return len(k.Keys) > 0 }) {
-		c.state, err = codec.AsValue(sf.workingCopy.codec.StoredValue(sf.workingCopy.value))
+		c.state, err = codec.AsValue(sf.workingCopy.codec.PrepareValue(sf.workingCopy.value))
 	}
 	return err
 }
 
 // saveIfAddsUniqueKey saves e at once if it claims a key in a unique index, and returns an error if another identity has just taken
 // the key. Saving this early means that the step can then still be undone. Any other result is left in e for batch.commit to report.
-func (sf *stepFinisher) saveIfAddsUniqueKey(e *batchEntry) error {
+func (sf *stepFinisher) saveIfAddsUniqueKey(e *pendingCommit) error {
 	if !index.HasClaims(e.indexKeys) || sf.replier.fatalError() != nil {
 		return nil //nolint:nilerr // the commit reports an earlier failure
 	}
 
 	saveErr := sf.uniqueCheckErr
 	if saveErr == nil {
-		answersAnother := func(o output) bool { return o.answerTo != nil && !sf.step.isAnswer(o) }
-		if slices.ContainsFunc(sf.outputs, answersAnother) {
+		answersAnother := func(o pendingAnswer) bool { return o.answerTo != nil && !sf.step.isAnswer(o) }
+		if slices.ContainsFunc(sf.answers, answersAnother) {
 			return nil // the answer to the other request may have to be stored in the same transaction
 		}
 		saveErr = sf.batch.saveAndTime(sf.step.ctx, &e.changes, sf.step.pacing())

@@ -27,10 +27,10 @@ import (
 const defaultMaxSize = 64 << 20
 
 // A workingCopy is an identity's state in memory, together with the other changes that the running step has made. When a step
-// ends, its changes are either accepted, which means that an entry has a copy of them for the [saver], or rolled back to a
+// ends, its changes are either accepted, which means that a pending commit has a copy of them for the [saver], or rolled back to a
 // savepoint. Only the actor may use it.
 //
-// A handler changes only value, draft and the history's replica, and a savepoint restores exactly those. The other
+// A handler changes only value, pending and the history's replica, and a savepoint restores exactly those. The other
 // fields change when a step is accepted.
 type workingCopy struct {
 	*activationInfo
@@ -39,7 +39,7 @@ type workingCopy struct {
 	saver *saver
 
 	value   any              // *T; nil until loaded
-	draft   changes          // the changes since the baseline that are not in value, such as events and posted messages
+	pending changes          // the changes since the baseline that are not in value, such as events and posted messages
 	history *journal.History // nil unless the kind stores events
 	index   *index.Tracker   // nil unless it has indexes
 	maps    mapfield.Tracker
@@ -56,9 +56,9 @@ type workingCopy struct {
 	acceptedVersion uint64
 
 	needsNormalizing bool // a step may have left value in another form than a load would return; see normalize
-	pointersHeld     bool // a continuation that was pending when the step began may hold a pointer into value
+	pointersBorrowed bool // a continuation that was pending when the step began may hold a pointer into value
 
-	held codec.Held // the memory of value that pending continuations may use; zero unless one has been pending since normalize
+	borrowed codec.Borrowed // the memory of value that pending continuations may use; zero unless one has been pending since normalize
 
 	// Incoming filters may run the handler several times in one step, and each run can be undone by itself.
 	stepStart *savepoint // of the running step; meaningless between steps
@@ -151,7 +151,7 @@ func (w *workingCopy) saveOverdueSnapshot(ctx context.Context) {
 	w.normalize()
 }
 
-// raise applies an event to the state and adds it to the draft.
+// raise applies an event to the state and adds it to the pending changes.
 func (w *workingCopy) raise(raised any) error {
 	var event any
 	if w.history != nil {
@@ -160,19 +160,19 @@ func (w *workingCopy) raise(raised any) error {
 	if event == nil {
 		return fmt.Errorf("the kind has no events of type %v; declare the type in its state.Journal", reflect.TypeOf(raised).Elem())
 	}
-	stored, err := codec.AsValue(w.Journal().Events().StoredValue(event))
+	stored, err := codec.AsValue(w.Journal().Events().PrepareValue(event))
 	if err != nil {
 		return err
 	}
 
 	w.copyBeforeEvent()
-	w.draft.events = append(w.draft.events, stored)
+	w.pending.events = append(w.pending.events, stored)
 	return w.history.Apply(w.value, event, stored)
 }
 
-// setReminder adds r to the draft, where it replaces any with the same name.
+// setReminder adds r to the pending changes, where it replaces any with the same name.
 func (w *workingCopy) setReminder(r driver.Reminder) {
-	w.draft.reminders.Add(reminder.Rows{Reminder: r})
+	w.pending.reminders.Add(reminder.Rows{Reminder: r})
 }
 
 // eraseAll resets the state and makes the next save delete the stored data.
@@ -184,8 +184,8 @@ func (w *workingCopy) eraseAll() {
 	reflect.ValueOf(w.value).Elem().SetZero()
 	w.maps.Allocate()
 
-	toOthers := slices.DeleteFunc(slices.Clone(w.draft.posts), func(m driver.Message) bool { return m.To == w.client.ID() })
-	w.draft = changes{erase: true, posts: toOthers, consumedPosts: w.draft.consumedPosts}
+	toOthers := slices.DeleteFunc(slices.Clone(w.pending.posts), func(m driver.Message) bool { return m.To == w.client.ID() })
+	w.pending = changes{erase: true, posts: toOthers, consumedPosts: w.pending.consumedPosts}
 }
 
 // encode encodes the state. It fails if the state has changed in a way that would not be stored.
@@ -239,9 +239,9 @@ func (w *workingCopy) hash(data []byte) [32]byte {
 	return sha256.Sum256(w.codec.Merge(w.value, data, w.unknownFields()))
 }
 
-// unknownFields returns the stored fields that T lacks, unless the draft erases them.
+// unknownFields returns the stored fields that T lacks, unless the pending changes erases them.
 func (w *workingCopy) unknownFields() codec.Unknown {
-	if w.draft.erase {
+	if w.pending.erase {
 		return nil
 	}
 	return w.storedUnknownFields
@@ -274,20 +274,21 @@ func (w *workingCopy) changedBeyondAllocation(e encoding) bool {
 func (w *workingCopy) hasUnsavedChanges() bool {
 	e, err := w.encode()
 	stateChanged := err == nil && w.differsFromBaseline(e)
-	return stateChanged || !w.draft.empty()
+	return stateChanged || !w.pending.empty()
 }
 
 // staysUnsaved reports whether the step s leaves its identity without a stored state, although it may have made empty maps and slices.
 // Storing those would give an identity that is erased, or only started or read, the index keys of the zero state.
 func (w *workingCopy) staysUnsaved(s *step) bool {
 	_, isStart := s.ctx.Message().(*actor.Started)
-	mayStayUnsaved := w.draft.erase || !w.hasStoredState && (isStart || s.readOnly)
+	mayStayUnsaved := w.pending.erase || !w.hasStoredState && (isStart || s.readOnly)
 	return mayStayUnsaved && w.history == nil && w.codec.IsZero(w.value)
 }
 
-// changesToSave returns the draft together with the state, whose encoding at the end of s is e. The step can still be undone afterward.
+// changesToSave returns the pending changes together with the state, whose encoding at the end of s is e. The step can still be undone
+// afterward.
 func (w *workingCopy) changesToSave(s *step, e encoding) (changes, error) {
-	c := w.draft
+	c := w.pending
 	var err error
 	switch {
 	case w.history != nil:
@@ -300,7 +301,7 @@ func (w *workingCopy) changesToSave(s *step, e encoding) (changes, error) {
 	case c.erase || w.differsFromBaseline(e) && !w.staysUnsaved(s):
 		c.hasState = true // saving an empty state deletes the old one
 		if !w.staysUnsaved(s) {
-			c.state, err = codec.AsValue(w.codec.StoredState(w.value, e.data, w.unknownFields()))
+			c.state, err = codec.AsValue(w.codec.PrepareState(w.value, e.data, w.unknownFields()))
 		}
 		if err == nil {
 			c.mapRows, err = w.maps.Writes(e.maps, c.erase)
@@ -367,7 +368,7 @@ func (w *workingCopy) versionAfter(c *changes) uint64 {
 	return max(w.acceptedVersion, w.saver.version) + uint64(len(c.events))
 }
 
-// accept records that an entry has c, the result of changesToSave, so that those changes can no longer be rolled back. The argument
+// accept records that a pending commit has c, the result of changesToSave, so that those changes can no longer be rolled back. The argument
 // version is the entry's versionAfter.
 func (w *workingCopy) accept(e encoding, c *changes, version uint64) {
 	if c.hasState {
@@ -375,7 +376,7 @@ func (w *workingCopy) accept(e encoding, c *changes, version uint64) {
 		w.storedUnknownFields = w.unknownFields().Remaining(w.value)
 	}
 	w.maps.Accept(e.maps, c.hasState)
-	w.draft = changes{}
+	w.pending = changes{}
 	w.setBaseline(e)
 	w.acceptedVersion = version
 	w.index.Accept(c.indexKeys)
@@ -391,11 +392,11 @@ func (w *workingCopy) setBaseline(e encoding) {
 //
 // A journal is normalized only when it takes a snapshot, because a load then replays the later events in the same way.
 func (w *workingCopy) normalize() {
-	if !w.needsNormalizing && w.held.IsZero() {
+	if !w.needsNormalizing && w.borrowed.IsZero() {
 		return
 	}
 
-	w.held = codec.Held{}
+	w.borrowed = codec.Borrowed{}
 	w.separateReferences()
 	if w.history != nil {
 		w.codec.Unalias(w.history.Replica())
@@ -405,13 +406,13 @@ func (w *workingCopy) normalize() {
 // separateReferences is the part of normalize that need not wait for the continuations of other messages.
 func (w *workingCopy) separateReferences() {
 	w.needsNormalizing = false
-	w.storedUnknownFields = w.codec.UnaliasState(w.value, w.storedUnknownFields, w.held, w.maps.OpenValues()...)
-	w.maps.Close(w.held.SharesMemoryWith)
+	w.storedUnknownFields = w.codec.UnaliasState(w.value, w.storedUnknownFields, w.borrowed, w.maps.OpenValues()...)
+	w.maps.Close(w.borrowed.SharesMemoryWith)
 }
 
 // isInState reports whether value, which is a pointer, shares memory with the state.
 func (w *workingCopy) isInState(value any) bool {
-	var all codec.Held
+	var all codec.Borrowed
 	all.Add(nil, w.value, w.maps.OpenValues()...)
 	return all.SharesMemoryWith(value)
 }

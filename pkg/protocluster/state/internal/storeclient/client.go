@@ -83,7 +83,7 @@ func (c *Client) Read(ctx context.Context, f func(ctx context.Context) error) er
 		defer c.onRead(time.Now())
 	}
 	if ctx.Value(untilAnsweredKey{}) != nil {
-		return c.newPersistentCall(ctx, Pacing{}, f).run(ctx, withRetries())
+		return c.newUnboundedRetry(ctx, Pacing{}, f).run(ctx, withRetries())
 	}
 	return c.call(ctx, &c.queues.Reads, withRetries(), f)
 }
@@ -145,7 +145,7 @@ func (c *Client) recordLatency(q *admission.Calls, took time.Duration) {
 		return
 	}
 	c.health.writeTook.Store(int64(took))
-	c.queues.Window.Served(took)
+	c.queues.SaveLimiter.Served(took)
 }
 
 // Warn logs a warning, unless the kind has logged one within the last WarnEvery.

@@ -3,7 +3,7 @@
 // A [Backend] is the store of one kind, with a record of its health. A [Client] uses it on behalf of one
 // identity. It retries each call for [Timeout], and counts the calls in progress, so that package admission can reject
 // requests while the store is overloaded. Background work that repeats anyway makes single attempts with [Once].
-// The saves that cannot be rejected take turns instead (turn.go), and are retried until the store answers (persistent.go).
+// The saves that cannot be rejected wait for a permit instead (permit.go), and are retried until the store answers (unbounded.go).
 //
 // Invariant: an error matches actor.ErrNotDelivered only if no attempt can have changed anything.
 package storeclient

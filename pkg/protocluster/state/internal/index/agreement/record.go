@@ -32,8 +32,8 @@ type Host struct {
 	ID string `json:"id"`
 	// Registered is empty until the member registers. One without the index never does. Release v0.17.0 stores a checksum here.
 	Registered string `json:"build,omitempty"`
-	// Suspect is set if it was there when a sample found a wrong entry, until its own sample agrees with a finished scan.
-	Suspect bool `json:"suspect,omitempty"`
+	// Unverified is set if it was there when a sample found a wrong entry, until its own sample agrees with a finished scan.
+	Unverified bool `json:"suspect,omitempty"`
 }
 
 func recordID(id driver.IndexID) cluster.Identity {
@@ -85,23 +85,23 @@ func (r *Record) UpdateHosts(ids []string, self string) (changed bool) {
 	return true
 }
 
-// MarkHostsSuspect records that a sample has found a wrong entry. Any registered host may be the one with the other keys.
-func (r *Record) MarkHostsSuspect() {
+// MarkHostsUnverified records that a sample has found a wrong entry. Any registered host may be the one with the other keys.
+func (r *Record) MarkHostsUnverified() {
 	for i, h := range r.Hosts {
-		r.Hosts[i].Suspect = h.Registered != ""
+		r.Hosts[i].Unverified = h.Registered != ""
 	}
 	r.restartScan()
 }
 
-// IsSuspect reports whether the host with the given ID, which must be one of r.Hosts, is suspect.
-func (r *Record) IsSuspect(id string) bool { return r.Hosts[r.hostIndex(id)].Suspect }
+// IsUnverified reports whether the host with the given ID, which must be one of r.Hosts, is unverified.
+func (r *Record) IsUnverified(id string) bool { return r.Hosts[r.hostIndex(id)].Unverified }
 
-// ClearSuspect records that the sample of the host with the given ID agrees with the finished scan.
-func (r *Record) ClearSuspect(id string) { r.Hosts[r.hostIndex(id)].Suspect = false }
+// MarkVerified records that the sample of the host with the given ID agrees with the finished scan.
+func (r *Record) MarkVerified(id string) { r.Hosts[r.hostIndex(id)].Unverified = false }
 
 // Repaired reports whether the scan is done, and every host agrees with it.
 func (r *Record) Repaired() bool {
-	return r.Done && !slices.ContainsFunc(r.Hosts, func(h Host) bool { return h.Suspect })
+	return r.Done && !slices.ContainsFunc(r.Hosts, func(h Host) bool { return h.Unverified })
 }
 
 func (r *Record) restartScan() { r.LastScanned, r.Done = "", false }

@@ -43,13 +43,13 @@ func TestRecord_IsRepairedOnceEveryRegisteredHostAgrees(t *testing.T) {
 	view := []string{"a", "b", "without the index"}
 	r.UpdateHosts(view, "a")
 	r.UpdateHosts(view, "b")
-	r.MarkHostsSuspect()
+	r.MarkHostsUnverified()
 	r.Done = true
-	r.ClearSuspect("b")
+	r.MarkVerified("b")
 	assert.False(t, r.Repaired())
-	r.ClearSuspect("a")
+	r.MarkVerified("a")
 	assert.True(t, r.Repaired())
-	r.MarkHostsSuspect()
+	r.MarkHostsUnverified()
 	assert.False(t, r.Done)
 }
 

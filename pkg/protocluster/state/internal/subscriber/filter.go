@@ -6,11 +6,11 @@
 //   - A topic marks each publication with grains.TopicHeader. The grain reads that subscription first, and drops the publication if
 //     the subscription has ended. It admits all other messages.
 //   - If the subscription can't be read, the publication is set aside until it can, and other messages overtake it.
-//   - An activation begins dormant, whatever has caused it, because the handler of *actor.Started could save a state or subscribe again.
+//   - An activation starts lazily, whatever has caused it, because the handler of *actor.Started could save a state or subscribe again.
 //     That handler runs just before the first message that is admitted. If none is, no handler runs. From then on, restarts and
 //     further attempts after a failed start are ordinary ones.
 //
-// A [Gate] decides what is admitted, and package persistence does the rest. The package starts no goroutines.
+// A [Filter] decides what is admitted, and package persistence does the rest. The package starts no goroutines.
 package subscriber
 
 import (
@@ -33,77 +33,77 @@ const ErasedType = -1
 const (
 	retryDelay = 2 * time.Second
 
-	// maxHeld is how many publications are set aside. Further ones block the mailbox, whose limit then applies.
-	maxHeld = 1024
+	// maxDeferred is how many publications are set aside. Further ones block the mailbox, whose limit then applies.
+	maxDeferred = 1024
 )
 
-// A Gate drops the publications of the subscriptions that an erasure has ended. The zero Gate is ready to use, and only its
+// A Filter drops the publications of the subscriptions that an erasure has ended. The zero Filter is ready to use, and only its
 // activation's actor may use it.
-type Gate struct {
+type Filter struct {
 	erasedAt  uint64               // identifies the erasure that confirmed refers to
 	confirmed []subscriptions.Mark // the topics to which the grain has been found to subscribe since then
-	held      []actor.Envelope     // the publications that are set aside, oldest first
+	deferred  []actor.Envelope     // the publications that are set aside, oldest first
 
-	retryPending bool // always set while held isn't empty
+	retryPending bool // always set while deferred isn't empty
 }
 
-// retry is the Timer of the tick that releases the held publications.
+// retry is the Timer of the tick that releases the deferred publications.
 type retry struct{}
 
 // Admits reports whether the activation should handle the message of ctx now. The argument erasedAt is zero unless the grain is
 // erased, and changes with each erasure.
-func (g *Gate) Admits(ctx actor.Context, client *storeclient.Client, erasedAt uint64) bool {
+func (f *Filter) Admits(ctx actor.Context, client *storeclient.Client, erasedAt uint64) bool {
 	if tick, ok := ctx.Message().(*grains.Tick); ok && tick.Timer == (retry{}) {
-		g.retryPending = false
-		g.Release(ctx)
+		f.retryPending = false
+		f.Release(ctx)
 		return false
 	}
-	if erasedAt == 0 && len(g.held) == 0 {
+	if erasedAt == 0 && len(f.deferred) == 0 {
 		return true
 	}
-	if erasedAt != g.erasedAt {
-		g.erasedAt, g.confirmed = erasedAt, nil
+	if erasedAt != f.erasedAt {
+		f.erasedAt, f.confirmed = erasedAt, nil
 	}
 
 	topic := subscriptions.Mark(ctx.Header(grains.TopicHeader))
-	if topic == "" || ctx.Sender() != nil || slices.Contains(g.confirmed, topic) {
+	if topic == "" || ctx.Sender() != nil || slices.Contains(f.confirmed, topic) {
 		return true
 	}
-	if len(g.held) > 0 { // publications stay in order
-		g.hold(ctx)
+	if len(f.deferred) > 0 { // publications stay in order
+		f.setAside(ctx)
 		return false
 	}
 
 	ended, err := hasEnded(ctx, client, topic)
 	if err != nil {
-		g.hold(ctx)
+		f.setAside(ctx)
 		return false
 	}
 	if !ended { // the opposite isn't remembered, because any node may subscribe the grain again
-		g.confirmed = append(g.confirmed, topic)
+		f.confirmed = append(f.confirmed, topic)
 	}
 	return !ended
 }
 
-// hold sets the publication of ctx aside until the next retry.
-func (g *Gate) hold(ctx actor.Context) {
-	g.held = append(g.held, ctx.Envelope())
-	if len(g.held) > maxHeld {
+// setAside sets the publication of ctx aside until the next retry.
+func (f *Filter) setAside(ctx actor.Context) {
+	f.deferred = append(f.deferred, ctx.Envelope())
+	if len(f.deferred) > maxDeferred {
 		background.Sleep(ctx, retryDelay)
-		g.Release(ctx)
+		f.Release(ctx)
 		return
 	}
-	if !g.retryPending {
-		g.retryPending = true
+	if !f.retryPending {
+		f.retryPending = true
 		ctx.System().Internal(hooks.Key{}).SendTick(ctx, retryDelay, &grains.Tick{Timer: retry{}})
 	}
 }
 
 // Release returns the publications that were set aside to the front of the mailbox.
-func (g *Gate) Release(ctx actor.Context) {
-	if len(g.held) > 0 {
-		actor.Internal(hooks.Key{}).HandleNext(ctx, g.held)
-		g.held = nil
+func (f *Filter) Release(ctx actor.Context) {
+	if len(f.deferred) > 0 {
+		actor.Internal(hooks.Key{}).HandleNext(ctx, f.deferred)
+		f.deferred = nil
 	}
 }
 

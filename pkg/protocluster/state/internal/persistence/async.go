@@ -13,8 +13,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/deepcopy"
 )
 
-// This file handles late answers: those that come from a goroutine, from another message's handler, or from the actor to which a
-// request was forwarded, rather than from the request's own step (a run of its handler or continuation). A late answer may have to
+// This file handles async answers: those that come from a goroutine, from another message's handler, or from the actor to which a
+// request was forwarded, rather than from the request's own step (a run of its handler or continuation). An async answer may have to
 // be stored under the request's idempotency key, so it is usually queued for the actor, which saves it in a step of its own.
 
 // AnswerLater implements grains.Persistence.
@@ -64,7 +64,7 @@ func (r *request) markAnswered() {
 
 // deferAndUnlock leaves the answer o for the actor to record. The actor may be busy for a long time, so the answer is
 // also sent now if the request's key is already stored, which keeps a repeat from running. rp.mu must be locked.
-func (rp *replier) deferAndUnlock(o output) {
+func (rp *replier) deferAndUnlock(o pendingAnswer) {
 	r, early := o.answerTo, o
 	keyStored := r.HasStoredKey() && r.unsavedSteps == 0
 	waiting := r.Unanswered() && !r.repliedEarly
@@ -77,9 +77,9 @@ func (rp *replier) deferAndUnlock(o output) {
 	}
 
 	r.repliedEarly = r.repliedEarly || sendNow
-	rp.lateAnswers = append(rp.lateAnswers, o)
-	if len(rp.lateAnswers) == 1 {
-		rp.actorCtx.System().Internal(hooks.Key{}).Interject(rp.actorCtx, rp.recordLateAnswers)
+	rp.asyncAnswers = append(rp.asyncAnswers, o)
+	if len(rp.asyncAnswers) == 1 {
+		rp.actorCtx.System().Internal(hooks.Key{}).Interject(rp.actorCtx, rp.recordAsyncAnswers)
 	}
 	rp.mu.Unlock()
 	if sendNow {
@@ -89,8 +89,8 @@ func (rp *replier) deferAndUnlock(o output) {
 
 // answerAndUnlock reports the answer o to a request that has no unsaved steps. The caller must hold
 // rp.mu.
-func (rp *replier) answerAndUnlock(o output) {
-	r := result{request: o.answerTo, output: o}
+func (rp *replier) answerAndUnlock(o pendingAnswer) {
+	r := result{request: o.answerTo, pendingAnswer: o}
 	r.cause, _ = o.Message.(error)
 	r.outcome = r.request.Answer(o.classify(), r.request.pendingContinuations > 0).Outcome
 	_, panicked := o.Message.(*actor.PanicError)
@@ -125,7 +125,7 @@ func (rp *replier) expectAnswer(r *result) {
 // tryDeferRejection postpones the answer o until the next continuation of its request, if o is a rejection and a
 // continuation is pending. A rejection tells the caller that nothing has happened, which the continuation of a Manual kind
 // could still make untrue. tryDeferRejection reports whether it postponed o. The caller must hold rp.mu.
-func (rp *replier) tryDeferRejection(o output) bool {
+func (rp *replier) tryDeferRejection(o pendingAnswer) bool {
 	r := o.answerTo
 	if r == nil || r.pendingContinuations == 0 {
 		return false
@@ -136,7 +136,7 @@ func (rp *replier) tryDeferRejection(o output) bool {
 	if !mayStillSave || !hasCaller || !firstAnswer || o.classify() != commit.Rejection {
 		return false
 	}
-	kept := o // a pointer to o would move every output to the heap
+	kept := o // a pointer to o would move every answer to the heap
 	r.deferredRejection = &kept
 	return true
 }
@@ -148,25 +148,25 @@ func (rp *replier) answeredElsewhere(r *request, answer commit.Answer) commit.Pl
 	return r.Answer(answer, r.pendingContinuations > 0)
 }
 
-// takeLateAnswers removes and returns the answers that wait for the actor.
-func (rp *replier) takeLateAnswers() []output {
+// takeAsyncAnswers removes and returns the answers that wait for the actor.
+func (rp *replier) takeAsyncAnswers() []pendingAnswer {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	late := rp.lateAnswers
-	rp.lateAnswers = nil
-	return late
+	async := rp.asyncAnswers
+	rp.asyncAnswers = nil
+	return async
 }
 
-// recordLateAnswers runs a step without a handler for the answers from other goroutines, so that they are stored and sent like any other.
-func (rn *runner) recordLateAnswers() {
-	late := rn.replier.takeLateAnswers()
-	if len(late) == 0 {
+// recordAsyncAnswers runs a step without a handler for the answers from other goroutines, so that they are stored and sent like any other.
+func (rn *runner) recordAsyncAnswers() {
+	async := rn.replier.takeAsyncAnswers()
+	if len(async) == 0 {
 		return
 	}
 
 	if rn.replier.fatalError() != nil {
 		rn.flush()
-		for _, o := range late {
+		for _, o := range async {
 			rn.replier.route(o)
 		}
 		return
@@ -176,24 +176,24 @@ func (rn *runner) recordLateAnswers() {
 		s := rn.currentStep()
 		s.readOnly = true
 		// If the save that deletes a reminder's placeholder gave up, the reminder would be parked although it has succeeded.
-		s.noCallerWaits = slices.ContainsFunc(late, func(o output) bool { return o.answerTo.hasPlaceholder() })
-		rn.replier.addOutputs(s, late)
+		s.noCallerWaits = slices.ContainsFunc(async, func(o pendingAnswer) bool { return o.answerTo.hasPlaceholder() })
+		rn.replier.addAnswers(s, async)
 	})
 }
 
 // addAnswerToOtherRequest adds to e an answer that the step gave to the caller of another message. If revealsUndone is set, it could
 // reveal changes that were discarded, so an error replaces it.
-func (sf *stepFinisher) addAnswerToOtherRequest(e *batchEntry, o output, revealsUndone bool) {
+func (sf *stepFinisher) addAnswerToOtherRequest(e *pendingCommit, o pendingAnswer, revealsUndone bool) {
 	if revealsUndone {
 		if o.answerTo == nil && !isFuture(o.caller()) {
 			return
 		}
-		o = output{answerTo: o.answerTo, from: o.from, to: o.caller(), sendFunc: o.sendFunc, Message: errAnswerDiscarded()}
+		o = pendingAnswer{answerTo: o.answerTo, from: o.from, to: o.caller(), sendFunc: o.sendFunc, Message: errAnswerDiscarded()}
 	}
 
 	r := o.answerTo
 	if r == nil {
-		e.results = append(e.results, result{output: o})
+		e.results = append(e.results, result{pendingAnswer: o})
 		return
 	}
 
@@ -213,5 +213,5 @@ func (sf *stepFinisher) addAnswerToOtherRequest(e *batchEntry, o output, reveals
 		sf.inbox.Advance(r.posted, plan.Outcome, stashed)
 	}
 	cause, _ := o.Message.(error)
-	e.results = append(e.results, result{request: r, outcome: plan.Outcome, output: o, cause: r.recordFailure(cause)})
+	e.results = append(e.results, result{request: r, outcome: plan.Outcome, pendingAnswer: o, cause: r.recordFailure(cause)})
 }

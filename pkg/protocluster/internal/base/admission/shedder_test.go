@@ -10,11 +10,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/admission"
 )
 
-// A mailbox handles one request at a time, and uses a Backlog as an actor does.
+// A mailbox handles one request at a time, and uses a MailboxShedder as an actor does.
 type mailbox struct {
 	*simulation
 
-	backlog    admission.Backlog
+	backlog    admission.MailboxShedder
 	queue      []*request
 	busy       bool
 	countdown  int
@@ -68,7 +68,7 @@ func (m *mailbox) finish(r *request) {
 	m.next()
 }
 
-func TestBacklog_KeepsAnswering(t *testing.T) {
+func TestMailboxShedder_KeepsAnswering(t *testing.T) {
 	rows := []struct{ cost, timeout, lasts time.Duration }{
 		{ms / 2, 100 * ms, 2 * sec},
 		{20 * ms, 200 * ms, 10 * sec},
@@ -103,14 +103,14 @@ func stall(s *simulation) []stream {
 	}
 }
 
-func TestBacklog_StallRejectsNothing(t *testing.T) {
+func TestMailboxShedder_StallRejectsNothing(t *testing.T) {
 	for seed := range 40 * seeds() {
 		s := simulate(t, seed, func(s *simulation) { s.offer(newMailbox(s), stall(s)...) })
 		assert.Zero(t, s.total().rejected, "seed %d", seed)
 	}
 }
 
-func TestBacklog_BurstRejectsNothing(t *testing.T) {
+func TestMailboxShedder_BurstRejectsNothing(t *testing.T) {
 	for seed := range seeds() {
 		s := simulate(t, seed, func(s *simulation) {
 			s.offer(newMailbox(s), steady(0.8, 30*sec, 10*ms, 5*sec), stream{n: 450, from: sec, cost: 10 * ms, timeout: 5 * sec})
@@ -120,7 +120,7 @@ func TestBacklog_BurstRejectsNothing(t *testing.T) {
 }
 
 // No handler runs in vain here, but callers should still learn early that they won't get a turn.
-func TestBacklog_RejectsBehindAStandingQueue(t *testing.T) {
+func TestMailboxShedder_RejectsBehindAStandingQueue(t *testing.T) {
 	for seed := range seeds() {
 		s := simulate(t, seed, func(s *simulation) {
 			s.offer(newMailbox(s), steady(2, 20*sec, 10*ms, time.Hour), stream{n: 200, gap: 100 * ms, cost: ms, timeout: sec})
@@ -130,7 +130,7 @@ func TestBacklog_RejectsBehindAStandingQueue(t *testing.T) {
 }
 
 // Slow queries that arrive over some time leave a standing queue, but no handler runs in vain.
-func TestBacklog_SpreadStallCostsNoAnswers(t *testing.T) {
+func TestMailboxShedder_SpreadStallCostsNoAnswers(t *testing.T) {
 	for _, queries := range []int{10, 20} {
 		for seed := range 10 * seeds() {
 			answered := func(sheds bool) int {

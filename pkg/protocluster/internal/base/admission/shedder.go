@@ -18,7 +18,7 @@ const (
 	margin = 3
 )
 
-// A Backlog decides which requests to reject from the mailbox of one actor.
+// A MailboxShedder decides which requests to reject from the mailbox of one actor.
 //
 // The control law: reject nothing until the actor has lost the time of maxLost messages. Time is lost if the
 // request that it was spent on ends after its deadline, or if requests are still expiring a whole queue after
@@ -32,7 +32,7 @@ const (
 //
 // The zero value is ready for use. Any goroutine may call Pace and AdmitArrival. Only the actor may call the
 // other methods.
-type Backlog struct {
+type MailboxShedder struct {
 	pace atomic.Int64 // see Pace; nonzero only if own.lost >= maxLost
 	own  history
 }
@@ -55,21 +55,21 @@ type history struct {
 	lost     float64 // in messages; never falls
 }
 
-// Pace returns the time per message, or zero if the backlog admits every request.
-func (b *Backlog) Pace() time.Duration { return time.Duration(b.pace.Load()) }
+// Pace returns the time per message, or zero if the shedder admits every request.
+func (s *MailboxShedder) Pace() time.Duration { return time.Duration(s.pace.Load()) }
 
 // AdmitArrival reports whether a request with the given time left should join the queued messages, and returns
 // how long they are expected to take.
-func (b *Backlog) AdmitArrival(left time.Duration, queued int) (wait time.Duration, ok bool) {
-	pace := b.Pace()
+func (s *MailboxShedder) AdmitArrival(left time.Duration, queued int) (wait time.Duration, ok bool) {
+	pace := s.Pace()
 	wait = pace * time.Duration(queued)
 	return wait, wait == 0 || wait+pace <= usable(left)
 }
 
-// AdmitHead is like AdmitArrival for a request whose turn has come. It demands a margin only as far as others
+// AdmitHead is like AdmitArrival for a request at the head of the mailbox. It demands a margin only as far as others
 // can take the request's place, so it always admits the last message.
-func (b *Backlog) AdmitHead(deadline time.Time, behind int) (wait time.Duration, ok bool) {
-	pace := b.Pace()
+func (s *MailboxShedder) AdmitHead(deadline time.Time, behind int) (wait time.Duration, ok bool) {
+	pace := s.Pace()
 	wait = pace * time.Duration(behind)
 	reply := min(wait/16, MinWait) // allows for the network, but stays small beside short deadlines
 	need := min(margin*pace, wait) + reply
@@ -77,14 +77,14 @@ func (b *Backlog) AdmitHead(deadline time.Time, behind int) (wait time.Duration,
 }
 
 // Started records that the actor is about to handle a request.
-func (b *Backlog) Started(deadline time.Time) { b.own.deadline = deadline }
+func (s *MailboxShedder) Started(deadline time.Time) { s.own.deadline = deadline }
 
 // Skipped records that a request has left the queue because it was rejected or canceled.
-func (b *Backlog) Skipped() { b.own.advance(1) }
+func (s *MailboxShedder) Skipped() { s.own.advance(1) }
 
 // Expired records that a request has left the queue because its deadline had passed.
-func (b *Backlog) Expired(behind int) {
-	switch h := &b.own; {
+func (s *MailboxShedder) Expired(behind int) {
+	switch h := &s.own; {
 	case !h.expired:
 		h.expired = true
 		h.older = behind
@@ -98,8 +98,8 @@ func (b *Backlog) Expired(behind int) {
 
 // Measure reads the clock after a message, and returns the number of messages to handle before the next call.
 // Once per window, it calls report with the time per message.
-func (b *Backlog) Measure(report func(pace time.Duration)) (stride int) {
-	h, now := &b.own, time.Now()
+func (s *MailboxShedder) Measure(report func(pace time.Duration)) (stride int) {
+	h, now := &s.own, time.Now()
 	if h.read.IsZero() {
 		*h = history{read: now, stride: 1, windowBegan: now}
 		return h.stride
@@ -112,8 +112,8 @@ func (b *Backlog) Measure(report func(pace time.Duration)) (stride int) {
 		h.endWindow(now, pace)
 		report(h.median)
 	}
-	if h.lost >= maxLost && b.Pace() != h.median {
-		b.pace.Store(int64(h.median))
+	if h.lost >= maxLost && s.Pace() != h.median {
+		s.pace.Store(int64(h.median))
 	}
 
 	h.stride = 1
@@ -124,13 +124,13 @@ func (b *Backlog) Measure(report func(pace time.Duration)) (stride int) {
 }
 
 // Reset ends the backlog. Its measurements say little about the next one.
-func (b *Backlog) Reset() {
-	b.pace.Store(0)
-	b.own = history{}
+func (s *MailboxShedder) Reset() {
+	s.pace.Store(0)
+	s.own = history{}
 }
 
 // Measuring reports whether Measure has been called since the last Reset.
-func (b *Backlog) Measuring() bool { return !b.own.read.IsZero() }
+func (s *MailboxShedder) Measuring() bool { return !s.own.read.IsZero() }
 
 // advance records that n messages have left the queue.
 func (h *history) advance(n int) { h.older = max(h.older-n, 0) }

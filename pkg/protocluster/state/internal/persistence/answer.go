@@ -18,8 +18,8 @@ import (
 // This file has what a handler sends that could reveal unsaved state, and that is therefore held until the save: replies, forwarded
 // requests, and publications to topics. A step is one run of a handler or continuation.
 
-// An output is a reply or a forwarded request that may reveal the state, and so waits until the state is saved.
-type output struct {
+// A pendingAnswer is a reply or a forwarded request that may reveal the state, and so waits until the state is saved.
+type pendingAnswer struct {
 	actor.Envelope
 
 	answerTo      *request // nil if the activation no longer tracks the request
@@ -30,12 +30,12 @@ type output struct {
 }
 
 // forwards reports whether o passes a request on to another actor.
-func (o *output) forwards() bool {
+func (o *pendingAnswer) forwards() bool {
 	return o.Sender != nil && !isFuture(o.to) && !o.Sender.Equal(o.from.Self())
 }
 
 // isForPostedMessage reports whether o answers or forwards a posted message, which the activation may no longer track.
-func (o *output) isForPostedMessage() bool {
+func (o *pendingAnswer) isForPostedMessage() bool {
 	if o.answerTo != nil {
 		return o.answerTo.posted != nil
 	}
@@ -43,12 +43,12 @@ func (o *output) isForPostedMessage() bool {
 }
 
 // leavesNode reports whether o goes to another node.
-func (o *output) leavesNode() bool {
+func (o *pendingAnswer) leavesNode() bool {
 	return o.to != nil && !slices.Contains([]string{"", "local", o.from.System().Address()}, o.to.Address)
 }
 
 // caller returns the PID that is waiting for o or for the answer to it.
-func (o *output) caller() *actor.PID {
+func (o *pendingAnswer) caller() *actor.PID {
 	if o.forwards() {
 		return o.Sender
 	}
@@ -56,7 +56,7 @@ func (o *output) caller() *actor.PID {
 }
 
 // classify returns the kind of answer that o is.
-func (o *output) classify() commit.Answer {
+func (o *pendingAnswer) classify() commit.Answer {
 	err, failed := o.Message.(error)
 	_, rejected := err.(*actor.RejectedError) //nolint:errorlint // a wrapped rejection is about another message
 	switch {
@@ -77,7 +77,7 @@ func (o *output) classify() commit.Answer {
 }
 
 // reply returns the message of o in the form that the caller receives for the given outcome.
-func (o *output) reply(outcome commit.Outcome) any {
+func (o *pendingAnswer) reply(outcome commit.Outcome) any {
 	message := outbox.WithoutDelay(o.Message)
 	final, wasFinal := message.(*finalError)
 	if wasFinal {
@@ -91,14 +91,14 @@ func (o *output) reply(outcome commit.Outcome) any {
 }
 
 // send passes o on unchanged.
-func (o *output) send() {
+func (o *pendingAnswer) send() {
 	if o.sendFunc != nil {
 		o.sendFunc(o.from, o.to, o.Envelope)
 	}
 }
 
 // respond sends reply, in place of o, to the sender of ctx.
-func (o *output) respond(ctx actor.Context, reply any) {
+func (o *pendingAnswer) respond(ctx actor.Context, reply any) {
 	if o.sendFunc != nil {
 		o.sendFunc(ctx, ctx.Sender(), actor.Envelope{Message: reply, Sender: o.Sender, Meta: o.Meta})
 	} else {
@@ -106,12 +106,12 @@ func (o *output) respond(ctx actor.Context, reply any) {
 	}
 }
 
-// indexOfAnswer returns the index of the output that answers r, or -1. For a posted message or
-// reminder, any error outranks other outputs, and forwarding outranks a reply.
-func (r *request) indexOfAnswer(outputs []output) int {
+// indexOfAnswer returns the index of the answer that answers r, or -1. For a posted message or
+// reminder, any error outranks other answers, and forwarding outranks a reply.
+func (r *request) indexOfAnswer(answers []pendingAnswer) int {
 	best := -1
-	for i := range outputs {
-		switch o := &outputs[i]; {
+	for i := range answers {
+		switch o := &answers[i]; {
 		case o.answerTo != r: // it is for another request
 		case !r.arrival.IsPostedOrReminder() || o.classify().Failure():
 			return i
@@ -125,8 +125,8 @@ func (r *request) indexOfAnswer(outputs []output) int {
 // detachReplies replaces the step's replies with copies, because they may point into the state. A reply to another node is
 // encoded before the next step begins, unless it waits in a batch.
 func (sf *stepFinisher) detachReplies() {
-	for i := range sf.outputs {
-		o := &sf.outputs[i]
+	for i := range sf.answers {
+		o := &sf.answers[i]
 		encodedInTime := !sf.batchesCommits && o.leavesNode()
 		copied := sf.outputGate != nil && sf.outputGate.IsCopy(o.Message)
 		if !o.forwards() && !encodedInTime && !copied {
@@ -168,7 +168,7 @@ func (*Kind) InStep(ctx context.Context) bool {
 // Publish implements grains.Persistence.
 func (*Kind) Publish(ctx context.Context, p grains.Publication) error {
 	if a := activationOf(ctx); a != nil && a.replier.calledFromHandler(ctx) {
-		if held, err := a.replier.holdPublication(p); held || err != nil {
+		if held, err := a.replier.bufferPublication(p); held || err != nil {
 			return err
 		}
 	}
@@ -176,8 +176,8 @@ func (*Kind) Publish(ctx context.Context, p grains.Publication) error {
 	return nil
 }
 
-// holdPublication adds p to the running step, if there is one.
-func (rp *replier) holdPublication(p grains.Publication) (held bool, _ error) {
+// bufferPublication adds p to the running step, if there is one.
+func (rp *replier) bufferPublication(p grains.Publication) (held bool, _ error) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	switch s := rp.currentStep; {
@@ -204,10 +204,10 @@ func (rp *replier) takePublished(s *step, n int) []grains.Publication {
 	return taken
 }
 
-// publish sends the publications of entries, which have been saved.
-func publish(entries []*batchEntry) {
+// publish sends the publications of steps, which have been saved.
+func publish(steps []*pendingCommit) {
 	var all []grains.Publication
-	for _, e := range entries {
+	for _, e := range steps {
 		all = append(all, e.published...)
 	}
 	if len(all) == 0 {
@@ -217,7 +217,7 @@ func publish(entries []*batchEntry) {
 		p.Send()
 	}
 
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(entries[0].ctx), maxPublishWait)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(steps[0].ctx), maxPublishWait)
 	defer cancel()
 	for _, p := range all {
 		p.Await(ctx)

@@ -12,22 +12,22 @@ import (
 )
 
 // saveFor makes a save that takes d, half of it for the attempt that succeeds.
-func saveFor(w *admission.Window, d time.Duration) {
-	s := w.Begin(new(admission.Turn))
+func saveFor(w *admission.ConcurrencyLimiter, d time.Duration) {
+	s := w.Begin(new(admission.Ticket))
 	<-time.After(d)
 	w.Served(d / 2)
 	w.End(s, d)
 }
 
-func TestWindow_PassesOnPlacesThatAreNotUsed(t *testing.T) {
+func TestConcurrencyLimiter_PassesOnPlacesThatAreNotUsed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, called := new(admission.Window), make(chan int, 4)
+		w, called := new(admission.ConcurrencyLimiter), make(chan int, 4)
 		saveFor(w, 4*time.Second) // leaves two places
 		go saveFor(w, time.Minute)
 		go saveFor(w, 4*time.Second)
 		synctest.Wait()
 		const stopped, canceled, slow, last = 0, 1, 2, 3
-		var turns [4]admission.Turn
+		var turns [4]admission.Ticket
 		for i := range turns {
 			assert.True(t, w.Join(&turns[i], false, func() bool { called <- i; return i != stopped }))
 		}
@@ -40,9 +40,9 @@ func TestWindow_PassesOnPlacesThatAreNotUsed(t *testing.T) {
 	})
 }
 
-func TestWindow_IgnoresASaveThatWasOvertaken(t *testing.T) {
+func TestConcurrencyLimiter_IgnoresASaveThatWasOvertaken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := new(admission.Window)
+		w := new(admission.ConcurrencyLimiter)
 		time.AfterFunc(time.Second, func() { saveFor(w, time.Millisecond) })
 		saveFor(w, 4*time.Second)
 		for range 10 {
@@ -54,16 +54,16 @@ func TestWindow_IgnoresASaveThatWasOvertaken(t *testing.T) {
 	})
 }
 
-func TestWindow_HasNoLimitOnceTheStoreStopsMakingProgress(t *testing.T) {
+func TestConcurrencyLimiter_HasNoLimitOnceTheStoreStopsMakingProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, called := new(admission.Window), make(chan int, 4)
+		w, called := new(admission.ConcurrencyLimiter), make(chan int, 4)
 		saveFor(w, 4*time.Second) // leaves two places
 		for range 2 {
-			s := w.Begin(new(admission.Turn))
+			s := w.Begin(new(admission.Ticket))
 			time.AfterFunc(13*time.Second, func() { w.End(s, 13*time.Second) })
 		}
 		for i := range 4 {
-			assert.True(t, w.Join(new(admission.Turn), i == 3, func() bool { called <- i; return true }))
+			assert.True(t, w.Join(new(admission.Ticket), i == 3, func() bool { called <- i; return true }))
 		}
 		began := time.Now()
 		assert.Equal(t, []int{3, 0, 1, 2}, []int{<-called, <-called, <-called, <-called})
@@ -73,12 +73,12 @@ func TestWindow_HasNoLimitOnceTheStoreStopsMakingProgress(t *testing.T) {
 	})
 }
 
-func TestWindow_HasNoLimitForAStoreWithoutAQueue(t *testing.T) {
+func TestConcurrencyLimiter_HasNoLimitForAStoreWithoutAQueue(t *testing.T) {
 	for _, latency := range []time.Duration{time.Millisecond, 1900 * time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {
-			w := new(admission.Window)
+			w := new(admission.ConcurrencyLimiter)
 			for range 500 {
-				s := w.Begin(new(admission.Turn))
+				s := w.Begin(new(admission.Ticket))
 				time.AfterFunc(latency, func() {
 					w.Served(latency)
 					w.End(s, latency)
@@ -91,17 +91,17 @@ func TestWindow_HasNoLimitForAStoreWithoutAQueue(t *testing.T) {
 	}
 }
 
-func TestWindow_KeepsUpWithAStoreThatBecomesDistant(t *testing.T) {
+func TestConcurrencyLimiter_KeepsUpWithAStoreThatBecomesDistant(t *testing.T) {
 	for name, latency := range map[string]func(i int) time.Duration{
 		"step":   func(i int) time.Duration { return time.Duration(300+1500*min(i/200, 1)) * time.Millisecond },
 		"jitter": func(i int) time.Duration { return time.Duration(1500+i*37%400) * time.Millisecond },
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			const saves, settled = 3000, 2000
-			w, heldBack := new(admission.Window), 0
+			w, heldBack := new(admission.ConcurrencyLimiter), 0
 			for i := range saves {
 				if !w.Full() {
-					s := w.Begin(new(admission.Turn))
+					s := w.Begin(new(admission.Ticket))
 					time.AfterFunc(latency(i), func() {
 						w.Served(latency(i))
 						w.End(s, latency(i))
@@ -117,9 +117,9 @@ func TestWindow_KeepsUpWithAStoreThatBecomesDistant(t *testing.T) {
 	}
 }
 
-func TestWindow_DoesNotTakeAnOccasionalSlowSaveForAnOverload(t *testing.T) {
+func TestConcurrencyLimiter_DoesNotTakeAnOccasionalSlowSaveForAnOverload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := new(admission.Window)
+		w := new(admission.ConcurrencyLimiter)
 		time.AfterFunc(500*time.Millisecond, func() { w.Served(time.Millisecond) })
 		<-time.After(time.Second)
 		w.Served(time.Second)
@@ -133,10 +133,10 @@ func TestWindow_DoesNotTakeAnOccasionalSlowSaveForAnOverload(t *testing.T) {
 }
 
 // fill begins saves until w is full or has limit of them, and ends them all after d. It returns their number.
-func fill(w *admission.Window, limit int, d time.Duration) int {
+func fill(w *admission.ConcurrencyLimiter, limit int, d time.Duration) int {
 	var saves []admission.Save
 	for len(saves) < limit && !w.Full() {
-		saves = append(saves, w.Begin(new(admission.Turn)))
+		saves = append(saves, w.Begin(new(admission.Ticket)))
 	}
 	<-time.After(d)
 	for _, s := range saves {
@@ -146,10 +146,10 @@ func fill(w *admission.Window, limit int, d time.Duration) int {
 	return len(saves)
 }
 
-func TestWindow_FollowsTheSpeedOfTheStore(t *testing.T) {
+func TestConcurrencyLimiter_FollowsTheSpeedOfTheStore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const limit, quick = 1000, 300 * time.Millisecond
-		w := new(admission.Window)
+		w := new(admission.ConcurrencyLimiter)
 		fill(w, 1, quick)
 		fill(w, 40, 3*time.Second)
 		assert.Equal(t, 22, fill(w, limit, 3*time.Second), "after 40 saves have taken twice the target")
@@ -163,14 +163,14 @@ func TestWindow_FollowsTheSpeedOfTheStore(t *testing.T) {
 	})
 }
 
-func TestWindow_LimitsAQueueThatIsStillGrowing(t *testing.T) {
+func TestConcurrencyLimiter_LimitsAQueueThatIsStillGrowing(t *testing.T) {
 	for saves, want := range map[int]int{10: 1000, 20: 32} { // a few saves don't wait for each other
 		synctest.Test(t, func(t *testing.T) {
-			w := new(admission.Window)
+			w := new(admission.ConcurrencyLimiter)
 			fill(w, 1, 200*time.Millisecond)
 			var last admission.Save
 			for range saves {
-				last = w.Begin(new(admission.Turn))
+				last = w.Begin(new(admission.Ticket))
 			}
 			<-time.After(time.Second)
 			w.Served(time.Second)
@@ -181,15 +181,15 @@ func TestWindow_LimitsAQueueThatIsStillGrowing(t *testing.T) {
 }
 
 // A distant store never stops counting as overloaded, so only growth can lift the limit.
-func TestWindow_RecoversAlthoughSlowHandlersReserveItsPlaces(t *testing.T) {
+func TestConcurrencyLimiter_RecoversAlthoughSlowHandlersReserveItsPlaces(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const handler, latency, messages = 1400 * time.Millisecond, 600 * time.Millisecond, 6000
-		w := new(admission.Window)
+		w := new(admission.ConcurrencyLimiter)
 		fill(w, 1, latency)
 		fill(w, 20, 3*time.Second)
 		var running sync.WaitGroup
 		for range messages {
-			turn := new(admission.Turn)
+			turn := new(admission.Ticket)
 			run := func() bool {
 				running.Go(func() {
 					<-time.After(handler)
@@ -211,7 +211,7 @@ func TestWindow_RecoversAlthoughSlowHandlersReserveItsPlaces(t *testing.T) {
 	})
 }
 
-func TestWindow_GetsItsShareBeforeNewRequests(t *testing.T) {
+func TestConcurrencyLimiter_GetsItsShareBeforeNewRequests(t *testing.T) {
 	const size, slow = 22, 3 * time.Second
 	for _, row := range []struct {
 		name            string
@@ -231,18 +231,18 @@ func TestWindow_GetsItsShareBeforeNewRequests(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := admission.NewStore(4 * time.Second)
-			s.Window.Served(time.Second)
+			s.SaveLimiter.Served(time.Second)
 			var saves []admission.Save
 			for range 40 {
-				saves = append(saves, s.Window.Begin(new(admission.Turn)))
+				saves = append(saves, s.SaveLimiter.Begin(new(admission.Ticket)))
 			}
 			<-time.After(slow)
 			for _, save := range saves {
-				s.Window.Served(row.succeeded)
-				s.Window.End(save, slow)
+				s.SaveLimiter.Served(row.succeeded)
+				s.SaveLimiter.End(save, slow)
 			}
 			for range row.saves {
-				s.Window.Begin(new(admission.Turn))
+				s.SaveLimiter.Begin(new(admission.Ticket))
 			}
 			for range row.saves + row.requests {
 				s.Writes.Enter(time.Now())

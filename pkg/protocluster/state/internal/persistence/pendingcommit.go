@@ -15,9 +15,9 @@ import (
 // This file has the data that a finished step leaves for the batch: the changes to save, and the results to report once they are
 // saved. A step is one run of a handler or continuation.
 
-// A batchEntry is a step that has ended. It shares no memory with the state, so it can be saved
+// A pendingCommit is a step that has ended. It shares no memory with the state, so it can be saved
 // whatever later steps do.
-type batchEntry struct {
+type pendingCommit struct {
 	changes
 
 	ctx                 actor.Context
@@ -34,28 +34,28 @@ type batchEntry struct {
 	savesAgain bool // its handler has saved before; set only if the dashboard measures the node
 }
 
-// newEntry returns an empty entry, which recycle takes back once its results are reported.
-func (k *Kind) newEntry(ctx actor.Context) *batchEntry {
-	e, _ := k.entryPool.Get().(*batchEntry)
+// newPendingCommit returns an empty entry, which recycle takes back once its results are reported.
+func (k *Kind) newPendingCommit(ctx actor.Context) *pendingCommit {
+	e, _ := k.commitPool.Get().(*pendingCommit)
 	if e == nil {
-		e = new(batchEntry)
+		e = new(pendingCommit)
 	}
 	e.ctx = ctx
 	return e
 }
 
-func (k *Kind) recycle(e *batchEntry) {
+func (k *Kind) recycle(e *pendingCommit) {
 	clear(e.results)
-	*e = batchEntry{results: e.results[:0]}
-	k.entryPool.Put(e)
+	*e = pendingCommit{results: e.results[:0]}
+	k.commitPool.Put(e)
 }
 
 // A result is an outcome that waits for a save.
 type result struct {
-	request *request // nil for an output that is simply passed on
-	outcome commit.Outcome
-	output        // the answer, if the outcome needs one
-	cause   error // why the message failed, if it did
+	request       *request // nil for an answer that is simply passed on
+	outcome       commit.Outcome
+	pendingAnswer       // the answer, if the outcome needs one
+	cause         error // why the message failed, if it did
 
 	interrupted bool // the library has canceled the message, so cause is not its own failure
 }
@@ -69,7 +69,7 @@ func (r *result) replyToSender() any {
 	switch r.outcome {
 	case commit.Send, commit.SendAsError:
 		return r.reply(r.outcome)
-	case commit.AskForRetry:
+	case commit.CallerRetriesTransient:
 		return r.cause
 	case commit.ReportUnstorable: // a retry would fail too, so send it as the actor's own error
 		return &actor.ReplyError{Err: unstorableError{r.cause}}
@@ -77,7 +77,7 @@ func (r *result) replyToSender() any {
 		return &actor.RejectedError{Reason: r.cause}
 	case commit.Done, commit.Drop, commit.Park: // the scheduler has nothing more to do
 		return &statepb.Done{}
-	case commit.Retry: // the scheduler must back off, even after a rejection
+	case commit.RetryAfterFailure: // the scheduler must back off, even after a rejection
 		return &actor.ReplyError{Err: r.cause}
 	default:
 		return errUnknownOutcome(r.cause)
@@ -87,8 +87,8 @@ func (r *result) replyToSender() any {
 // changes is what one or more steps add to a transaction. Its slices are only appended to, so a savepoint only needs a copy of the struct.
 //
 // A new kind of change is a field here, which the method countHandlerChanges must count, and the method add must merge. A handler
-// appends it to workingCopy.draft, as Post does, and saver.prepare passes it to the store. It needs no code to be undone, because a
-// savepoint restores the whole draft. Erase drops it from the draft, unless workingCopy.eraseAll keeps it.
+// appends it to workingCopy.pending, as Post does, and saver.prepare passes it to the store. It needs no code to be undone, because a
+// savepoint restores the whole pending changes. Erase drops it from the pending changes, unless workingCopy.eraseAll keeps it.
 type changes struct {
 	state       driver.Value // the state or snapshot after the changes, if hasState is set
 	hasState    bool

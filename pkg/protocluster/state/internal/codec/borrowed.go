@@ -7,16 +7,16 @@ import (
 	"sort"
 )
 
-// Held describes the memory of a state that pending continuations may have pointers to. UnaliasState changes such memory in place, where
-// it would otherwise replace it with a copy, and so lose a continuation's changes. The zero value holds nothing.
-type Held struct {
+// Borrowed describes the memory of a state that pending continuations may have pointers to. UnaliasState changes such memory in place,
+// where it would otherwise replace it with a copy, and so lose a continuation's changes. The zero value holds nothing.
+type Borrowed struct {
 	spans []memorySpan // of the state, when the last continuation was registered; sorted, and without overlaps
 	// sharedBy has the memory to which several references lead, and the waiting message that has made them. They stay shared until it ends.
 	sharedBy map[memorySpan]any
 }
 
 // Add records that message waits for a continuation. The other arguments are those of Unalias.
-func (h *Held) Add(message, v any, mapValues ...*any) {
+func (h *Borrowed) Add(message, v any, mapValues ...*any) {
 	if h.sharedBy == nil {
 		h.sharedBy = map[memorySpan]any{}
 	}
@@ -31,7 +31,7 @@ func (h *Held) Add(message, v any, mapValues ...*any) {
 }
 
 // setSpans holds the memory of references, which are sorted by their start.
-func (h *Held) setSpans(references []reference) {
+func (h *Borrowed) setSpans(references []reference) {
 	h.spans = h.spans[:0]
 	for _, r := range references {
 		if last := len(h.spans) - 1; last >= 0 && r.start < h.spans[last].end {
@@ -43,15 +43,15 @@ func (h *Held) setSpans(references []reference) {
 }
 
 // Release records that message has ended.
-func (h *Held) Release(message any) {
+func (h *Borrowed) Release(message any) {
 	maps.DeleteFunc(h.sharedBy, func(_ memorySpan, sharer any) bool { return sharer == message })
 }
 
 // IsZero reports whether Add has never been called.
-func (h *Held) IsZero() bool { return h.sharedBy == nil }
+func (h *Borrowed) IsZero() bool { return h.sharedBy == nil }
 
 // SharesMemoryWith reports whether value, which is a pointer, or one of the references in it leads to memory that is held.
-func (h *Held) SharesMemoryWith(value any) (shares bool) {
+func (h *Borrowed) SharesMemoryWith(value any) (shares bool) {
 	if len(h.spans) == 0 {
 		return false
 	}
@@ -61,12 +61,12 @@ func (h *Held) SharesMemoryWith(value any) (shares bool) {
 }
 
 // includes reports whether the pointer, slice or map v leads to memory that is held.
-func (h *Held) includes(v reflect.Value) bool {
+func (h *Borrowed) includes(v reflect.Value) bool {
 	start := spanOf(v).start
 	return h.overlaps(memorySpan{start, start + 1})
 }
 
-func (h *Held) overlaps(s memorySpan) bool {
+func (h *Borrowed) overlaps(s memorySpan) bool {
 	i := sort.Search(len(h.spans), func(i int) bool { return h.spans[i].end > s.start })
 	return i < len(h.spans) && h.spans[i].start < s.end
 }

@@ -17,8 +17,8 @@ const defaultEvery = 100
 // eventOverhead is what reading an event costs apart from its data, expressed in bytes of a snapshot.
 const eventOverhead = 64
 
-// A trail is an activation's latest snapshot, and the later events that can no longer be undone. Only the actor uses it.
-type trail struct {
+// A replayLog is an activation's latest snapshot, and the later events that can no longer be undone. Only the actor uses it.
+type replayLog struct {
 	snapshotSize   int  // zero if there is no snapshot
 	snapshotFailed bool // the latest attempt at a snapshot has failed, so the size is unknown
 
@@ -29,18 +29,18 @@ type trail struct {
 	lossy      bool // the snapshot would not load as the state that it was taken of
 }
 
-// newTrail returns a trail that begins with snapshot, which may be empty.
-func newTrail(snapshot driver.Value) trail {
-	t := trail{snapshotSize: len(snapshot.JSON)}
+// newReplayLog returns a replayLog that begins with snapshot, which may be empty.
+func newReplayLog(snapshot driver.Value) replayLog {
+	t := replayLog{snapshotSize: len(snapshot.JSON)}
 	if t.isLarge() {
 		t.snapshot = snapshot
 	}
 	return t
 }
 
-func (t *trail) isLarge() bool { return t.snapshotSize > codec.SmallState }
+func (t *replayLog) isLarge() bool { return t.snapshotSize > codec.SmallState }
 
-func (t *trail) add(event driver.Value) {
+func (t *replayLog) add(event driver.Value) {
 	if t.isLarge() {
 		t.events = append(t.events, event)
 		t.replayCost += eventOverhead + len(event.JSON)
@@ -52,25 +52,25 @@ func (t *trail) add(event driver.Value) {
 func (h *History) Extend(events []driver.Value, snapshot *driver.Value, snapshotErr error) {
 	switch {
 	case snapshotErr != nil:
-		h.trail = trail{snapshotFailed: true}
+		h.replayLog = replayLog{snapshotFailed: true}
 	case snapshot != nil:
-		h.trail = newTrail(*snapshot)
-		h.trail.lossy = h.trail.isLarge() && !h.journal.stateCodec.LoadsIntact(h.replica)
+		h.replayLog = newReplayLog(*snapshot)
+		h.replayLog.lossy = h.replayLog.isLarge() && !h.journal.stateCodec.LoadsIntact(h.replica)
 	default:
 		for _, e := range events {
-			h.trail.add(e)
+			h.replayLog.add(e)
 		}
 	}
 }
 
 // SnapshotSize returns the size of the latest snapshot in bytes, or zero if there is none.
-func (h *History) SnapshotSize() int { return h.trail.snapshotSize }
+func (h *History) SnapshotSize() int { return h.replayLog.snapshotSize }
 
 // snapshotsEarly reports whether a save takes a snapshot before the interval has passed, which is the default for a small state. The save
 // rewrites the identity's row anyway, and then neither a query nor an activation has to read events. Such a snapshot must lose nothing
 // that a replay would restore.
 func (h *History) snapshotsEarly() bool {
-	isSmall := !h.trail.isLarge() && !h.trail.snapshotFailed
+	isSmall := !h.replayLog.isLarge() && !h.replayLog.snapshotFailed
 	c := h.journal.stateCodec
 	return h.journal.snapshotEvery == 0 && isSmall && c.IsPlainData() && c.LoadsIntact(h.replica)
 }
@@ -81,7 +81,7 @@ func (h *History) intervalPassed(versions uint64) bool {
 	if every := h.journal.snapshotEvery; every != 0 {
 		return versions >= every
 	}
-	return versions >= defaultEvery && h.trail.replayCost >= len(h.trail.snapshot.JSON)
+	return versions >= defaultEvery && h.replayLog.replayCost >= len(h.replayLog.snapshot.JSON)
 }
 
 // SnapshotEndsBatch reports whether the latest snapshot should be saved before the next step runs. A snapshot stays due until it is
@@ -89,20 +89,20 @@ func (h *History) intervalPassed(versions uint64) bool {
 func (h *History) SnapshotEndsBatch() bool {
 	every := h.journal.snapshotEvery
 	snapshotsAreRare := every == 0 || every >= defaultEvery // otherwise the batches would be too short
-	return h.trail.isLarge() && snapshotsAreRare
+	return h.replayLog.isLarge() && snapshotsAreRare
 }
 
 // CanRewind reports whether Rewind can undo events, so that the state need not be copied before them. The result changes only in Extend.
 func (h *History) CanRewind() bool {
-	return h.trail.isLarge() && !h.trail.lossy && !h.journal.stateCodec.HasUnstoredFields()
+	return h.replayLog.isLarge() && !h.replayLog.lossy && !h.journal.stateCodec.HasUnstoredFields()
 }
 
-// Rewind sets the state value and the replica to the end of the trail, or to zero if erased is set, and applies events to them.
+// Rewind sets the state value and the replica to the end of the replay log, or to zero if erased is set, and applies events to them.
 // Pointers into the state, other than value itself, then refer to the discarded state.
 func (h *History) Rewind(value any, erased bool, events []driver.Value) error {
-	from := h.trail
+	from := h.replayLog
 	if erased {
-		from = trail{}
+		from = replayLog{}
 	}
 
 	rebuilt, err := h.readSnapshot(from.snapshot)

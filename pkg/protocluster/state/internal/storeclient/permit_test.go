@@ -81,18 +81,18 @@ func (host) Stall(func() error) (end func()) { return func() {} }
 
 func (host) NoteLoss() {}
 
-// heldFor returns the context of an activation that gives up after d.
-func heldFor(ctx context.Context, d time.Duration) context.Context {
+// retryingFor returns the context of an activation that gives up after d.
+func retryingFor(ctx context.Context, d time.Duration) context.Context {
 	return context.WithValue(ctx, grains.ActivationKey{}, host{until: time.Now().Add(d)})
 }
 
-// held returns the context of an activation that outlasts the test.
-func held(t *testing.T) context.Context {
+// retrying returns the context of an activation that outlasts the test.
+func retrying(t *testing.T) context.Context {
 	t.Helper()
-	return heldFor(t.Context(), time.Hour)
+	return retryingFor(t.Context(), time.Hour)
 }
 
-func TestWriteInTurn_WhileOtherSavesMakeProgress(t *testing.T) {
+func TestWriteUntilAnswered_WhileOtherSavesMakeProgress(t *testing.T) {
 	const round = storeclient.Timeout
 	unknown, unsent := errors.New("no response"), fmt.Errorf("%w: no connection", actor.ErrNotDelivered)
 	for _, row := range []struct {
@@ -117,9 +117,9 @@ func TestWriteInTurn_WhileOtherSavesMakeProgress(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			withClient(t, func(t *testing.T, client *storeclient.Client) {
-				ctx, began := heldFor(t.Context(), row.limit), time.Now()
-				err := client.WriteInTurn(ctx, storeclient.Pacing{Turn: new(storeclient.Turn)}, func(ctx context.Context) error {
-					client.Queues().Window.Served(time.Second)
+				ctx, began := retryingFor(t.Context(), row.limit), time.Now()
+				err := client.WriteUntilAnswered(ctx, storeclient.Pacing{Ticket: new(storeclient.Ticket)}, func(ctx context.Context) error {
+					client.Queues().SaveLimiter.Served(time.Second)
 					return row.rounds[min(int(time.Since(began)/round), len(row.rounds)-1)](ctx)
 				})
 				require.ErrorIs(t, err, row.want)
@@ -133,7 +133,7 @@ func TestWriteInTurn_WhileOtherSavesMakeProgress(t *testing.T) {
 var errLocked = fmt.Errorf("%w: %w", wire.ErrRowLocked, actor.ErrNotDelivered)
 
 // Each of four rounds finds the row locked (L) or just times out (T), and a fifth would succeed.
-func TestWriteInTurn_OutlastsALock(t *testing.T) {
+func TestWriteUntilAnswered_OutlastsALock(t *testing.T) {
 	for n := range 16 {
 		rounds := strings.NewReplacer("0", "T", "1", "L").Replace(fmt.Sprintf("%04b", n))
 		for _, queue := range []bool{false, true} {
@@ -142,8 +142,8 @@ func TestWriteInTurn_OutlastsALock(t *testing.T) {
 				if queue {
 					others = 3 * time.Second
 				}
-				err := client.WriteInTurn(held(t), storeclient.Pacing{Turn: new(storeclient.Turn)}, func(ctx context.Context) error {
-					client.Queues().Window.Served(others)
+				err := client.WriteUntilAnswered(retrying(t), storeclient.Pacing{Ticket: new(storeclient.Ticket)}, func(ctx context.Context) error {
+					client.Queues().SaveLimiter.Served(others)
 					switch i := int(time.Since(began) / storeclient.Timeout); {
 					case i >= len(rounds):
 						return nil
@@ -158,7 +158,7 @@ func TestWriteInTurn_OutlastsALock(t *testing.T) {
 	}
 }
 
-func TestWriteInTurn_WaitsForALockOnAnIdleStore(t *testing.T) {
+func TestWriteUntilAnswered_WaitsForALockOnAnIdleStore(t *testing.T) {
 	for _, row := range []struct {
 		name   string
 		then   error // the result of the attempts after the first second
@@ -170,8 +170,8 @@ func TestWriteInTurn_WaitsForALockOnAnIdleStore(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			withClient(t, func(t *testing.T, client *storeclient.Client) {
-				ctx, began := heldFor(t.Context(), 10*storeclient.Timeout), time.Now()
-				err := client.WriteInTurn(ctx, storeclient.Pacing{Turn: new(storeclient.Turn)}, func(context.Context) error {
+				ctx, began := retryingFor(t.Context(), 10*storeclient.Timeout), time.Now()
+				err := client.WriteUntilAnswered(ctx, storeclient.Pacing{Ticket: new(storeclient.Ticket)}, func(context.Context) error {
 					if time.Since(began) < time.Second {
 						return errLocked
 					}
@@ -184,11 +184,11 @@ func TestWriteInTurn_WaitsForALockOnAnIdleStore(t *testing.T) {
 	}
 }
 
-func TestWriteInTurn_OutlastsTimeoutsAfterALongLock(t *testing.T) {
+func TestWriteUntilAnswered_OutlastsTimeoutsAfterALongLock(t *testing.T) {
 	withClient(t, func(t *testing.T, client *storeclient.Client) {
 		began := time.Now()
-		require.NoError(t, client.WriteInTurn(held(t), storeclient.Pacing{Turn: new(storeclient.Turn)}, func(ctx context.Context) error {
-			client.Queues().Window.Served(time.Second)
+		require.NoError(t, client.WriteUntilAnswered(retrying(t), storeclient.Pacing{Ticket: new(storeclient.Ticket)}, func(ctx context.Context) error {
+			client.Queues().SaveLimiter.Served(time.Second)
 			switch round := time.Since(began) / storeclient.Timeout; {
 			case round < 30:
 				return hangs(errLocked)(ctx)
@@ -200,10 +200,10 @@ func TestWriteInTurn_OutlastsTimeoutsAfterALongLock(t *testing.T) {
 	})
 }
 
-func TestWriteInTurn_OutlastsALongLock(t *testing.T) {
+func TestWriteUntilAnswered_OutlastsALongLock(t *testing.T) {
 	withClient(t, func(t *testing.T, client *storeclient.Client) {
 		began := time.Now()
-		require.NoError(t, client.WriteInTurn(held(t), storeclient.Pacing{Turn: new(storeclient.Turn)}, func(context.Context) error {
+		require.NoError(t, client.WriteUntilAnswered(retrying(t), storeclient.Pacing{Ticket: new(storeclient.Ticket)}, func(context.Context) error {
 			if time.Since(began) < 10*time.Minute {
 				return errLocked
 			}
@@ -213,11 +213,11 @@ func TestWriteInTurn_OutlastsALongLock(t *testing.T) {
 }
 
 // An attempt on a locked row fails at once, so hundreds of waiting saves could otherwise overload the store.
-func TestWriteInTurn_RetriesSlowlyDuringALongLock(t *testing.T) {
+func TestWriteUntilAnswered_RetriesSlowlyDuringALongLock(t *testing.T) {
 	const seconds = 60
 	withClient(t, func(t *testing.T, client *storeclient.Client) {
 		began, attempts := time.Now(), 0
-		require.NoError(t, client.WriteInTurn(held(t), storeclient.Pacing{Turn: new(storeclient.Turn)}, func(context.Context) error {
+		require.NoError(t, client.WriteUntilAnswered(retrying(t), storeclient.Pacing{Ticket: new(storeclient.Ticket)}, func(context.Context) error {
 			if time.Since(began) < seconds*time.Second {
 				attempts++
 				return errLocked
@@ -229,11 +229,11 @@ func TestWriteInTurn_RetriesSlowlyDuringALongLock(t *testing.T) {
 }
 
 // If the error matched ErrNotDelivered, the cluster could repeat a message whose changes have been saved.
-func TestWriteInTurn_KeepsAnUnknownOutcomeThroughALock(t *testing.T) {
+func TestWriteUntilAnswered_KeepsAnUnknownOutcomeThroughALock(t *testing.T) {
 	withClient(t, func(t *testing.T, client *storeclient.Client) {
 		next := errors.New("no response")
-		ctx := heldFor(t.Context(), time.Minute)
-		err := client.WriteInTurn(ctx, storeclient.Pacing{Turn: new(storeclient.Turn)}, func(context.Context) error {
+		ctx := retryingFor(t.Context(), time.Minute)
+		err := client.WriteUntilAnswered(ctx, storeclient.Pacing{Ticket: new(storeclient.Ticket)}, func(context.Context) error {
 			err := next
 			next = errLocked
 			return err
@@ -243,20 +243,20 @@ func TestWriteInTurn_KeepsAnUnknownOutcomeThroughALock(t *testing.T) {
 	})
 }
 
-func TestWriteInTurn_FreesThePlaceOfALockedRow(t *testing.T) {
+func TestWriteUntilAnswered_FreesThePlaceOfALockedRow(t *testing.T) {
 	for _, others := range []time.Duration{time.Second, 3 * time.Second} { // how long other saves take to succeed
 		withClient(t, func(t *testing.T, client *storeclient.Client) {
-			window := &client.Queues().Window
+			window := &client.Queues().SaveLimiter
 			leaveTwoPlaces := func() {
 				window.Served(others)
-				window.End(window.Begin(new(storeclient.Turn)), time.Hour)
+				window.End(window.Begin(new(storeclient.Ticket)), time.Hour)
 			}
 			leaveTwoPlaces()
 			var saves sync.WaitGroup
-			leaving := heldFor(t.Context(), 2*storeclient.Timeout) // or they would never give up
+			leaving := retryingFor(t.Context(), 2*storeclient.Timeout) // or they would never give up
 			for range 2 {
 				saves.Go(func() {
-					assert.ErrorIs(t, client.WriteInTurn(leaving, storeclient.Pacing{Turn: new(storeclient.Turn)}, hangs(errLocked)), errLocked)
+					assert.ErrorIs(t, client.WriteUntilAnswered(leaving, storeclient.Pacing{Ticket: new(storeclient.Ticket)}, hangs(errLocked)), errLocked)
 				})
 			}
 			testkit.Advance(time.Second)
@@ -266,8 +266,8 @@ func TestWriteInTurn_FreesThePlaceOfALockedRow(t *testing.T) {
 			saves.Wait()
 
 			leaveTwoPlaces()
-			window.Begin(new(storeclient.Turn))
-			window.Begin(new(storeclient.Turn))
+			window.Begin(new(storeclient.Ticket))
+			window.Begin(new(storeclient.Ticket))
 			assert.True(t, window.Full(), "each place has been freed only once")
 		})
 	}
@@ -291,7 +291,9 @@ func backlog(t *testing.T, client *storeclient.Client, n int) (save write, wait 
 	var saves sync.WaitGroup
 	errs := make([]error, n)
 	for i := range n {
-		saves.Go(func() { errs[i] = client.WriteInTurn(held(t), storeclient.Pacing{Turn: new(storeclient.Turn)}, save) })
+		saves.Go(func() {
+			errs[i] = client.WriteUntilAnswered(retrying(t), storeclient.Pacing{Ticket: new(storeclient.Ticket)}, save)
+		})
 	}
 	return save, func() {
 		saves.Wait()
@@ -299,7 +301,7 @@ func backlog(t *testing.T, client *storeclient.Client, n int) (save write, wait 
 	}
 }
 
-func TestWriteInTurn_WaitsAsLongAsTheLineAdvances(t *testing.T) {
+func TestWriteUntilAnswered_WaitsAsLongAsTheLineAdvances(t *testing.T) {
 	withClient(t, func(t *testing.T, client *storeclient.Client) {
 		began := time.Now()
 		_, wait := backlog(t, client, 600)
@@ -308,7 +310,7 @@ func TestWriteInTurn_WaitsAsLongAsTheLineAdvances(t *testing.T) {
 	})
 }
 
-func TestWriteInTurn_PassesTheLineIfSomethingWaits(t *testing.T) {
+func TestWriteUntilAnswered_PassesTheLineIfSomethingWaits(t *testing.T) {
 	const soon = 10 * time.Second // it still follows the saves that have reached the store, whose number varies
 	for _, row := range []struct {
 		name         string
@@ -326,10 +328,10 @@ func TestWriteInTurn_PassesTheLineIfSomethingWaits(t *testing.T) {
 				save, wait := backlog(t, client, 200)
 				defer wait()
 				testkit.Advance(10 * time.Second)
-				ctx := held(t)
+				ctx := retrying(t)
 				began, pacing := time.Now(), row.pacing
-				pacing.Turn = new(storeclient.Turn)
-				require.NoError(t, client.WriteInTurn(ctx, pacing, func(ctx context.Context) error {
+				pacing.Ticket = new(storeclient.Ticket)
+				require.NoError(t, client.WriteUntilAnswered(ctx, pacing, func(ctx context.Context) error {
 					if row.timesOut && time.Since(began) < storeclient.Timeout {
 						return needs(time.Hour)(ctx)
 					}
@@ -341,7 +343,7 @@ func TestWriteInTurn_PassesTheLineIfSomethingWaits(t *testing.T) {
 	}
 }
 
-func TestWriteInTurn_LeavesTheLineOnlyForAStop(t *testing.T) {
+func TestWriteUntilAnswered_LeavesTheLineOnlyForAStop(t *testing.T) {
 	const suspendAt, stopAt = time.Second, 10*time.Second + time.Millisecond
 	for _, row := range []struct {
 		name      string
@@ -359,8 +361,8 @@ func TestWriteInTurn_LeavesTheLineOnlyForAStop(t *testing.T) {
 				system, began, attempted := client.Node().System(), time.Now(), make(chan time.Time, 1)
 				pid := system.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
 					if ctx.Message() == "save" {
-						pacing := storeclient.Pacing{Turn: new(storeclient.Turn)}
-						assert.NoError(t, client.WriteInTurn(heldFor(ctx, time.Hour), pacing, func(ctx context.Context) error {
+						pacing := storeclient.Pacing{Ticket: new(storeclient.Ticket)}
+						assert.NoError(t, client.WriteUntilAnswered(retryingFor(ctx, time.Hour), pacing, func(ctx context.Context) error {
 							attempted <- time.Now()
 							return save(ctx)
 						}))
@@ -378,13 +380,13 @@ func TestWriteInTurn_LeavesTheLineOnlyForAStop(t *testing.T) {
 }
 
 // A member whose saves wait behind those of other members would otherwise see no progress.
-func TestWriteInTurn_MakesALongAttemptAfterWaiting(t *testing.T) {
+func TestWriteUntilAnswered_MakesALongAttemptAfterWaiting(t *testing.T) {
 	withClient(t, func(t *testing.T, client *storeclient.Client) {
 		_, wait := backlog(t, client, 200)
 		defer wait()
 		testkit.Advance(10 * time.Second)
 		attempts := 0
-		require.NoError(t, client.WriteInTurn(held(t), storeclient.Pacing{Turn: new(storeclient.Turn)}, func(ctx context.Context) error {
+		require.NoError(t, client.WriteUntilAnswered(retrying(t), storeclient.Pacing{Ticket: new(storeclient.Ticket)}, func(ctx context.Context) error {
 			attempts++
 			return needs(3900 * time.Millisecond)(ctx)
 		}))
@@ -392,10 +394,10 @@ func TestWriteInTurn_MakesALongAttemptAfterWaiting(t *testing.T) {
 	})
 }
 
-func TestWriteInTurn_DoesNotRepeatASaveThatOutlastedALock(t *testing.T) {
+func TestWriteUntilAnswered_DoesNotRepeatASaveThatOutlastedALock(t *testing.T) {
 	withClient(t, func(t *testing.T, client *storeclient.Client) {
 		attempts := 0
-		err := client.WriteInTurn(held(t), storeclient.Pacing{Turn: new(storeclient.Turn)}, func(context.Context) error {
+		err := client.WriteUntilAnswered(retrying(t), storeclient.Pacing{Ticket: new(storeclient.Ticket)}, func(context.Context) error {
 			attempts++
 			if attempts == 1 {
 				return errLocked
