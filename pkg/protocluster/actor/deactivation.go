@@ -27,14 +27,16 @@ const (
 func (c *cell) isVirtual() bool { return c.props.shedding != nil }
 
 // deactivates reports whether a graceful stop of c is part of a virtual actor's deactivation.
-func (c *cell) deactivates() bool { return c.isVirtual() || c.extras != nil && c.extras.drained }
+func (c *cell) deactivates() bool {
+	return c.isVirtual() || c.extras != nil && c.extras.drainedByParent
+}
 
 // draining reports whether c is stopping, and lets its children finish their queues first.
-func (c *cell) draining() bool { return c.phase == stopping && c.extras.drains }
+func (c *cell) draining() bool { return c.phase == stopping && c.extras.drainsChildren }
 
 // stopGracefully stops an actor that has finished its own work.
 func (c *cell) stopGracefully() {
-	c.ensureExtras().drains = c.deactivates()
+	c.ensureExtras().drainsChildren = c.deactivates()
 	for _, descendant := range c.extras.descendants.all() {
 		descendant.cancelIfListening()
 	}
@@ -47,7 +49,7 @@ func (c *cell) cancelIfListening() {
 	var decide sync.Once // keeps c from beginning another message during the cancellation
 	timer := time.AfterFunc(listenTimeout, func() {
 		decide.Do(func() {
-			if c.user.Empty() && c.batched.Load() == 0 && c.pending.Load() == 0 {
+			if c.mailbox.Empty() && c.batchLen.Load() == 0 && c.pendingCount.Load() == 0 {
 				c.life.Suspend()
 			}
 		})
@@ -63,7 +65,7 @@ func (c *cell) poisonChild(child *cell) {
 	}
 
 	child.postSystem(inTurn(func() {
-		child.ensureExtras().drained = true
+		child.ensureExtras().drainedByParent = true
 		child.poison()
 	}))
 	if unlimited := c.isVirtual() && c.props.poisonChildren; !unlimited {
@@ -102,7 +104,7 @@ func (c *cell) screenMailbox() {
 			break
 		}
 		if c.limit > 0 {
-			c.waiting.Add(-1)
+			c.queued.Add(-1)
 		}
 		c.setAside(c.batch.Next())
 		c.batch.Done()
@@ -118,7 +120,7 @@ func (c *cell) setAside(message any, with attached) {
 	waits := c.props.poisonChildren || c.draining()
 	switch {
 	case waits && c.props.handoff == nil:
-		if e, ok := c.unhandled(c.release(message), with); ok {
+		if e, ok := c.unhandled(c.uncount(message), with); ok {
 			var one messageQueue
 			one.Push(e, queuedBytes(nil, e))
 			c.disposeUndelivered(one)
@@ -127,20 +129,20 @@ func (c *cell) setAside(message any, with attached) {
 		// It is permanent for this caller, because the next activation starts only after the caller has stopped.
 		why := fmt.Errorf("%w: %s is waiting for its children to stop, and cannot answer them; use Send (%w)",
 			ErrStopped, displayName(&c.pid), ErrPermanent)
-		if e, ok := c.unhandled(c.release(message), with); ok {
+		if e, ok := c.unhandled(c.uncount(message), with); ok {
 			c.system.refuse(&c.pid, e, why)
 		}
 	default:
 		c.extras.afterPill.Add(message, with)
 		if c.limit > 0 && c.props.handoff != nil {
-			c.waiting.Add(1) // a successor has no more room than this mailbox
+			c.queued.Add(1) // a successor has no more room than this mailbox
 		}
 	}
 }
 
 // isDescendantsRequest reports whether sender is the future of an unanswered request that a descendant of c has made.
 func (c *cell) isDescendantsRequest(sender *PID) bool {
-	f := FutureOf(sender.origin())
+	f := FutureOf(sender.originalSender())
 	if f == nil || f.Completed() {
 		return false
 	}

@@ -48,12 +48,12 @@ func (e *CycleError) Is(target error) bool {
 
 // requester is a handler that has made a request. For a relay, only sender is set.
 type requester struct {
-	cell    *cell
-	to      *PID // the target of the request
-	sender  *PID // sender and meta belong to the message being handled
-	meta    *Meta
-	hook    uint64 // the message's number if it is *Started or *Stopping, otherwise 0
-	blocked func() // if non-nil, called when the handler blocks; guarded by the future's mu
+	cell            *cell
+	to              *PID // the target of the request
+	sender          *PID // sender and meta belong to the message being handled
+	meta            *Meta
+	lifecycleNumber uint64 // the message's number if it is *Started or *Stopping, otherwise 0
+	blocked         func() // if non-nil, called when the handler blocks; guarded by the future's mu
 }
 
 type requesterKey struct{}
@@ -62,14 +62,14 @@ func (c Context) requester(to *PID) *requester {
 	a := &requester{cell: c.cell, to: to, sender: c.sender, meta: c.meta}
 	switch c.message.(type) {
 	case *Started, *Stopping:
-		a.hook = c.number
+		a.lifecycleNumber = c.number
 	}
 	return a
 }
 
 // awaited tracks the callers that are waiting for an actor to start or stop.
 type awaited struct {
-	hook uint64 // the number of the *Started or *Stopping message
+	lifecycleNumber uint64 // the number of the *Started or *Stopping message
 
 	mu    sync.Mutex
 	by    []Envelope // the waiting requests
@@ -85,12 +85,12 @@ func (l *latestAwaited) get(hook uint64) *awaited {
 	for {
 		w := l.record.Load()
 		switch {
-		case w != nil && w.hook == hook:
+		case w != nil && w.lifecycleNumber == hook:
 			return w
-		case w != nil && w.hook > hook:
-			return &awaited{hook: hook} // already handled, so the record is discarded
+		case w != nil && w.lifecycleNumber > hook:
+			return &awaited{lifecycleNumber: hook} // already handled, so the record is discarded
 		}
-		if l.record.CompareAndSwap(w, &awaited{hook: hook}) {
+		if l.record.CompareAndSwap(w, &awaited{lifecycleNumber: hook}) {
 			return l.record.Load()
 		}
 	}
@@ -222,10 +222,10 @@ func (f *Future) cyclePath(to *PID, asked *Future, limit int) []*PID {
 
 // cyclePath is like Future.cyclePath for the callers that are waiting for a.
 func (a *requester) cyclePath(to *PID, asked *Future, limit int) []*PID {
-	if a.hook == 0 {
+	if a.lifecycleNumber == 0 {
 		return a.cell.system.cyclePath(Envelope{Sender: a.sender, Meta: a.meta}, to, asked, limit)
 	}
-	for _, e := range a.cell.awaits.get(a.hook).waiters(asked) {
+	for _, e := range a.cell.awaits.get(a.lifecycleNumber).waiters(asked) {
 		if cyclePath := a.cell.system.cyclePath(e, to, asked, limit); cyclePath != nil {
 			return cyclePath
 		}
@@ -235,7 +235,7 @@ func (a *requester) cyclePath(to *PID, asked *Future, limit int) []*PID {
 
 // cyclePath is like Future.cyclePath for the callers that are waiting for a reply to e.
 func (s *System) cyclePath(e Envelope, to *PID, asked *Future, limit int) []*PID {
-	if f := FutureOf(e.Sender.origin()); f != nil && f.requester.Load() != nil {
+	if f := FutureOf(e.Sender.originalSender()); f != nil && f.requester.Load() != nil {
 		return f.cyclePath(to, asked, limit)
 	}
 	for _, chain := range e.Meta.callers() {
@@ -273,7 +273,7 @@ func (m *Meta) releaseCallers() {
 // withCallers returns e with a header that lists the handlers waiting for its reply, for
 // delivery to another node.
 func (s *System) withCallers(e Envelope) Envelope {
-	f := FutureOf(e.Sender.origin())
+	f := FutureOf(e.Sender.originalSender())
 	if f == nil || f.requester.Load() == nil {
 		return e
 	}
@@ -325,11 +325,11 @@ func (f *Future) chains(limit int) []string {
 // chains returns the chains of handlers that are waiting for a.
 func (a *requester) chains(limit int) (chains []string) {
 	waits := []Envelope{{Sender: a.sender, Meta: a.meta}}
-	if a.hook != 0 {
-		waits = a.cell.awaits.get(a.hook).waiters(nil)
+	if a.lifecycleNumber != 0 {
+		waits = a.cell.awaits.get(a.lifecycleNumber).waiters(nil)
 	}
 	for _, e := range waits {
-		if f := FutureOf(e.Sender.origin()); f != nil && f.requester.Load() != nil {
+		if f := FutureOf(e.Sender.originalSender()); f != nil && f.requester.Load() != nil {
 			chains = append(chains, f.chains(limit)...)
 			continue
 		}

@@ -49,10 +49,10 @@ func (c *cell) handleEviction(e *eviction) {
 		e.decline()
 		e.onIdle()
 	default:
-		if c.pending.Load() > 0 {
+		if c.pendingCount.Load() > 0 {
 			c.extras.interrupted = max(c.extras.interrupted, grains.Requested) // the next call must not wait for ticks
 		}
-		c.poisoned()
+		c.handlePoisonPill()
 	}
 }
 
@@ -60,12 +60,12 @@ func (c *cell) handleEviction(e *eviction) {
 // might never all be finished at once.
 func (c *cell) hasAwaitedContinuations() bool {
 	needed := func(k *continuation) bool { return !k.ofTick || k.class == grains.NotRetried }
-	return c.pending.Load() > 0 && slices.ContainsFunc(c.extras.pending, needed)
+	return c.pendingCount.Load() > 0 && slices.ContainsFunc(c.extras.pending, needed)
 }
 
 // setPending records the number of continuations that remain. Once the actor has no work, it queues a declined eviction again.
 func (c *cell) setPending(n int32) {
-	c.pending.Store(n)
+	c.pendingCount.Store(n)
 	if e := c.extras.eviction; e != nil && !c.hasAwaitedContinuations() {
 		c.extras.eviction = nil
 		_ = c.post(Envelope{Message: e}) // an error means that the actor has stopped

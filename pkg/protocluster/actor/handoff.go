@@ -50,7 +50,7 @@ func (c *cell) prependMessages(b messageQueue) {
 	}
 
 	c.ensureUsage().count(b.Bytes())
-	c.waiting.Add(int32(b.Len()))
+	c.queued.Add(int32(b.Len()))
 	c.ensureExtras().prepended = b
 	c.countBatch()
 }
@@ -80,7 +80,7 @@ func (c *cell) fetchPrepended() bool {
 		case markSentIfWanted(e):
 			c.batch.Add(e.Message, attached{e.Sender, e.Meta})
 		default: // its caller has stopped waiting
-			c.waiting.Add(-1)
+			c.queued.Add(-1)
 		}
 	}
 	return !c.batch.Empty()
@@ -99,7 +99,7 @@ func (c *cell) closeMailbox() (rest messageQueue) {
 		rest.Append(inherited)
 	}
 
-	c.user.Close(&c.batch)
+	c.mailbox.Close(&c.batch)
 	c.drainBatch(&rest)
 	return rest
 }
@@ -110,7 +110,7 @@ func (c *cell) drainBatch(rest *messageQueue) {
 	for !c.batch.Empty() {
 		item, with := c.batch.Next()
 		sized, _ := item.(*sizedMessage)
-		e, ok := c.unhandled(c.release(item), with)
+		e, ok := c.unhandled(c.uncount(item), with)
 		sentByFailedStart := sized != nil && sized.fromStart && !c.madeProgress()
 		if ok && !sentByFailedStart {
 			rest.Push(e, queuedBytes(c.props.shedding, e))

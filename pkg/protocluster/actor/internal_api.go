@@ -181,7 +181,7 @@ func (i internals) Strained(p *Props) bool {
 // that have none. Only the actor may call it.
 func (i internals) Upcoming(c Context, n int) []*Meta {
 	var all []*Meta
-	for _, with := range c.cell.user.Peek(&c.cell.batch, n) {
+	for _, with := range c.cell.mailbox.Peek(&c.cell.batch, n) {
 		if with.meta != nil {
 			all = append(all, with.meta)
 		}

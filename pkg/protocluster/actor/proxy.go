@@ -15,7 +15,7 @@ func (internals) WithProxySender(c Context, then func(reply any)) Context {
 	f.pid.Address, f.pid.future = c.sender.Address, f
 	f.state.Store(proxied)
 	f.requester.Store(&both.requester)
-	f.then = func(value any, err error) {
+	f.onComplete = func(value any, err error) {
 		if err != nil {
 			value = replyFor(err)
 		}
@@ -42,8 +42,8 @@ func replyFor(err error) error {
 	return err
 }
 
-// origin returns the PID that p stands in for, or p itself if it is not a pending relay.
-func (p *PID) origin() *PID {
+// originalSender returns the PID that p stands in for, or p itself if it is not a pending relay.
+func (p *PID) originalSender() *PID {
 	for f := FutureOf(p); f != nil; f = FutureOf(p) {
 		a := f.requester.Load()
 		if a == nil || a.cell != nil {

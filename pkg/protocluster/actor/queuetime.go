@@ -13,9 +13,9 @@ import (
 // reads only one clock.
 func (c *cell) epoch() time.Time { return c.props.shedding.Timed }
 
-// stamp returns the item to queue in place of item.
-func (c *cell) stamp(item any) any {
-	if !c.checkFrom.enabled() {
+// withArrivalTime returns the item to queue in place of item.
+func (c *cell) withArrivalTime(item any) any {
+	if !c.screenFrom.enabled() {
 		return item
 	}
 	return c.stampIfBusy(item)
@@ -29,7 +29,7 @@ func (c *cell) stampIfBusy(item any) any {
 }
 
 // timed reports whether the waits of the actor's messages are measured.
-func (c *cell) timed() bool { return c.checkFrom.enabled() && !c.epoch().IsZero() }
+func (c *cell) timed() bool { return c.screenFrom.enabled() && !c.epoch().IsZero() }
 
 // stamped returns item with its time of arrival, unless it is one of the library's own messages.
 func (c *cell) stamped(item any) any {

@@ -34,7 +34,7 @@ func weightOf(policy *grains.Shedding, message any) int64 {
 
 // uncountedLength returns the queue length up to which a one-way message is accepted without being counted, and its weight.
 func (c *cell) uncountedLength(message any) (length int, weight int64) {
-	length = c.checkFrom.unchecked(nil)
+	length = c.screenFrom.unchecked(nil)
 	if length == 0 || c.runState.Load() == idle {
 		return length, weightUnknown
 	}
@@ -77,7 +77,7 @@ func (c *cell) quotaRequest(access grains.Access) grains.QuotaRequest {
 	if m := c.usage.Load(); m != nil {
 		claim.Held = m.bytes.Load()
 	}
-	if c.checkFrom.has(starting) {
+	if c.screenFrom.has(starting) {
 		parked, _ := c.props.Value(grains.BufferedBytes{}).(int64)
 		claim.Held += parked
 	}
@@ -93,16 +93,16 @@ func (i internals) QuotaRequest(id string) (claim grains.QuotaRequest, found boo
 
 	claim = c.quotaRequest(grains.Ordinary)
 	if c.limit > 0 {
-		claim.Queued, claim.MailboxLimit = int(c.waiting.Load()), int(c.limit)
+		claim.Queued, claim.MailboxLimit = int(c.queued.Load()), int(c.limit)
 	} else {
-		claim.Queued, claim.MailboxLimit = c.user.Len(), defaultMailboxLimit
+		claim.Queued, claim.MailboxLimit = c.mailbox.Len(), defaultMailboxLimit
 	}
 	return claim, true
 }
 
 // postPromised is like post for a one-way message to a virtual actor, to which no limit applies.
 func (c *cell) postPromised(e Envelope) error {
-	c.waiting.Add(1)
+	c.queued.Add(1)
 	return c.postScreened(e, weightUnknown, math.MaxInt, grains.Promised)
 }
 
@@ -115,8 +115,8 @@ func (m *mailboxUsage) count(bytes int64) {
 	}
 }
 
-// release stops counting item, and returns its message.
-func (c *cell) release(item any) any {
+// uncount stops counting item, and returns its message.
+func (c *cell) uncount(item any) any {
 	if w, ok := item.(*sizedMessage); ok {
 		if w.size > 0 {
 			c.usage.Load().count(-w.size)
@@ -168,5 +168,5 @@ func (m *mailboxUsage) addStalls(n int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.stalls += n
-	m.checkFrom.mark(stalled, m.stalls > 0)
+	m.screenFrom.mark(stalled, m.stalls > 0)
 }

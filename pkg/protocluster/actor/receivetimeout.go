@@ -47,7 +47,7 @@ func (c *cell) checkIdle(t *receiveTimer) {
 		return
 	}
 	left := t.after - time.Since(c.extras.lastUsed)
-	if c.phase != running || c.takenFromMailbox() > 0 || !c.user.Empty() || left <= 0 && !c.mayHandleNext() {
+	if c.phase != running || c.takenFromMailbox() > 0 || !c.mailbox.Empty() || left <= 0 && !c.mayHandleNext() {
 		left = t.after
 	}
 	if left > 0 {

@@ -74,7 +74,7 @@ func (c Context) ReenterAfter(f *Future, then func(value any, err error)) {
 	}
 	k := &continuation{then: then, sender: c.sender, meta: c.meta, number: c.number, incarnation: c.cell.incarnation.Load()}
 	_, k.ofTick = c.Message().(*grains.Tick)
-	c.cell.pending.Store(c.cell.ensureExtras().pending.add(k))
+	c.cell.pendingCount.Store(c.cell.ensureExtras().pending.add(k))
 	f.onDone(func(value any, err error) {
 		k.value, k.err = value, err
 		_ = c.cell.post(Envelope{Message: k, Sender: c.sender, Meta: c.meta})
@@ -88,7 +88,7 @@ func (i internals) Busy(pid *PID) bool {
 	return c != nil && c.busy()
 }
 
-func (c *cell) busy() bool { return c.runState.Load() == busy || c.pending.Load() > 0 }
+func (c *cell) busy() bool { return c.runState.Load() == busy || c.pendingCount.Load() > 0 }
 
 // reenter runs k unless it belongs to a previous instance.
 func (c *cell) reenter(k *continuation) {
@@ -125,9 +125,9 @@ func (c *cell) dropContinuations() {
 	c.setPending(0)
 }
 
-// poisoned stops the actor once it has no pending continuations, held replies or poisoned
+// handlePoisonPill stops the actor once it has no pending continuations, held replies or poisoned
 // children.
-func (c *cell) poisoned() {
+func (c *cell) handlePoisonPill() {
 	if c.props.poisonChildren && c.extras != nil {
 		for child := range c.extras.children {
 			c.poisonChild(child)
@@ -155,7 +155,7 @@ func (i internals) Finish(pid *PID) {
 		switch c.phase {
 		case finishing, stopping: // already stopping soon
 		case running:
-			c.poisoned()
+			c.handlePoisonPill()
 		default:
 			c.beginStop(nil)
 		}
@@ -167,7 +167,7 @@ func (i internals) Finish(pid *PID) {
 func (c *cell) poison() { _ = c.post(Envelope{Message: &PoisonPill{}}) }
 
 func (c *cell) unfinished() bool {
-	return c.pending.Load() > 0 || c.awaitsChildren() || c.hasGatedReplies()
+	return c.pendingCount.Load() > 0 || c.awaitsChildren() || c.hasGatedReplies()
 }
 
 func (c *cell) awaitsChildren() bool {
@@ -196,8 +196,8 @@ func (c *cell) startFinishTimer() {
 	})
 }
 
-// finish runs the queued continuations and sets other messages aside as undelivered.
-func (c *cell) finish() {
+// runLastContinuations runs the queued continuations and sets other messages aside as undelivered.
+func (c *cell) runLastContinuations() {
 	for c.phase == finishing && c.unfinished() {
 		empty := c.batch.Empty() && !c.fetch()
 		if empty && c.mayInterrupt() {
@@ -207,7 +207,7 @@ func (c *cell) finish() {
 			return
 		}
 		if c.limit > 0 {
-			c.waiting.Add(-1)
+			c.queued.Add(-1)
 		}
 		message, with := c.batch.Next()
 		if k, ok := message.(*continuation); ok {

@@ -192,10 +192,10 @@ func (s *System) spawn(p *Props, parent *cell, id string) (*cell, error) {
 		c = new(cell)
 	}
 	c.system, c.props, c.parent, c.Turn = s, p, parent, c
-	c.limit, c.wraps = int32(min(p.mailboxLimit, math.MaxInt32)), len(p.senders) > 0
+	c.limit, c.hasSenderMiddleware = int32(min(p.mailboxLimit, math.MaxInt32)), len(p.senders) > 0
 	if p.shedding != nil {
-		c.checkFrom.set(defaultMailboxLimit)
-		c.checkFrom.mark(starting, true)
+		c.screenFrom.set(defaultMailboxLimit)
+		c.screenFrom.mark(starting, true)
 	}
 	c.pid.Address, c.pid.ID = s.Address(), id
 	c.pid.cell.Store(c)

@@ -20,9 +20,9 @@ type mailboxUsage struct {
 	bytes   atomic.Int64 // what its one-way messages count in policy.Room
 	fetched atomic.Int64 // messages left in the actor's batch at the last clock reading
 
-	policy    *grains.Shedding
-	queue     *mpsc.Queue[any, attached] // used only for its length
-	checkFrom *threshold                 // follows the backlog's pace
+	policy     *grains.Shedding
+	queue      *mpsc.Queue[any, attached] // used only for its length
+	screenFrom *threshold                 // follows the backlog's pace
 
 	shedder admission.MailboxShedder // told of deadlines only if policy.Deadlines; otherwise it rejects nothing
 
@@ -63,7 +63,7 @@ func (m *mailboxUsage) admit(e Envelope) error {
 	if !waits || m.policy.Tick(e.Message) {
 		return nil
 	}
-	if m.policy.Deadlines && m.checkFrom.has(stalled) {
+	if m.policy.Deadlines && m.screenFrom.has(stalled) {
 		return tooLate(m.policy, errStalled, 2*stallRetry)
 	}
 	if wait, ok := m.shedder.AdmitArrival(left, m.queued()); !ok {
@@ -93,7 +93,7 @@ func (m *mailboxUsage) measure(fetched int) (countdown int16) {
 		m.policy.Waiting(pace * time.Duration(m.queued()))
 	})
 	if pace := m.shedder.Pace(); pace != before && pace > 0 {
-		m.checkFrom.set(int32(min(admission.MinWait/pace, defaultMailboxLimit)))
+		m.screenFrom.set(int32(min(admission.MinWait/pace, defaultMailboxLimit)))
 	}
 	return int16(stride)
 }
@@ -101,7 +101,7 @@ func (m *mailboxUsage) measure(fetched int) (countdown int16) {
 // reset ends the backlog, and with it the screening of requests.
 func (m *mailboxUsage) reset() {
 	if m.shedder.Pace() != 0 { // otherwise, do not write to the cache line that senders use
-		m.checkFrom.set(defaultMailboxLimit)
+		m.screenFrom.set(defaultMailboxLimit)
 	}
 	m.fetched.Store(0)
 	m.shedder.Reset()

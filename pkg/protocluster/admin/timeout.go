@@ -21,7 +21,7 @@ func (q *invocation) chooseTimeout(ctx context.Context, node dashboardpb.Reporte
 	case q.timeout > 0:
 		return q.timeout
 	case q.drains():
-		return drainTime(ctx, node, q.GetAbout()) + drainMargin
+		return drainTime(ctx, node, q.GetArgument()) + drainMargin
 	case q.all, q.kind != "":
 		return bulkTimeout
 	}
@@ -36,7 +36,7 @@ func drainTime(ctx context.Context, node dashboardpb.ReporterClient, member stri
 	var plan struct {
 		Seconds float64 `json:"drainSeconds"`
 	}
-	reply, err := node.Ask(ctx, &dashboardpb.AskRequest{Question: "drain", About: member})
+	reply, err := node.Ask(ctx, &dashboardpb.AskRequest{Command: "drain", Argument: member})
 	if err != nil || json.Unmarshal(reply.GetJson(), &plan) != nil {
 		return 0
 	}

@@ -49,7 +49,7 @@ type workRow struct {
 func (s *shop) work() (row workRow, counts map[string]int) {
 	s.t.Helper()
 	var list struct{ Methods []workRow }
-	_, err := s.command(1, &dashboardpb.AskRequest{Question: "work"}, &list)
+	_, err := s.command(1, &dashboardpb.AskRequest{Command: "work"}, &list)
 	require.NoError(s.t, err)
 	require.Len(s.t, list.Methods, 1)
 	counts = make(map[string]int)

@@ -19,7 +19,7 @@ import (
 )
 
 func (g *fixture) deactivate(member int, id string) (text string, err error) {
-	return g.command(member, &dashboardpb.AskRequest{Question: "deactivate", About: id, Do: true}, new(struct{}))
+	return g.command(member, &dashboardpb.AskRequest{Command: "deactivate", Argument: id, Apply: true}, new(struct{}))
 }
 
 func TestDeactivate_ReloadsARepairedState(t *testing.T) {
@@ -86,7 +86,7 @@ func TestDeactivate_RequiresTheCredential(t *testing.T) {
 	open(t, 1, func(g *fixture) {
 		g.visit(1)
 		for _, question := range []string{"deactivate", "own-deactivation"} {
-			assert.Contains(t, g.text(&dashboardpb.AskRequest{Question: question, About: "user/0"}), "PermissionDenied")
+			assert.Contains(t, g.text(&dashboardpb.AskRequest{Command: question, Argument: "user/0"}), "PermissionDenied")
 		}
 	})
 }
@@ -104,7 +104,7 @@ func TestDeactivate_ReportsAHostThatDoesNotAnswer(t *testing.T) {
 
 func TestAsk_ReportsAnIdentityThatCannotStart(t *testing.T) {
 	inspecting(t, func(t *testing.T, g *fixture, store *memory.Store) {
-		members, work := &dashboardpb.AskRequest{Question: "members"}, &dashboardpb.AskRequest{Question: "work"}
+		members, work := &dashboardpb.AskRequest{Command: "members"}, &dashboardpb.AskRequest{Command: "work"}
 		save(t, store, &driver.Change{ID: user("bob"), State: value(`{"Note":7}`)})
 		g.ask(user("ada"), "post user/bob")
 		for range 20 {

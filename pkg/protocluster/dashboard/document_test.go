@@ -21,7 +21,7 @@ func TestList_QuotesControlCharactersInTheNextCommand(t *testing.T) {
 		for _, name := range []string{"a\n'\\\u202eé", "b"} {
 			save(t, store, &driver.Change{ID: user(name), State: value(`{}`)})
 		}
-		assert.Contains(t, g.text(&dashboardpb.AskRequest{Question: "list", About: "user", Limit: 1}),
+		assert.Contains(t, g.text(&dashboardpb.AskRequest{Command: "list", Argument: "user", Limit: 1}),
 			`list -after $'a\x0a\'\\\xe2\x80\xaeé' user/`)
 	})
 }
@@ -36,9 +36,9 @@ func TestList_BoundsTheSearchThroughDeletedIdentities(t *testing.T) {
 		}
 		g.ask(user("d"), "work 0s")
 		assert.Regexp(t, `ON\nuser/a .*\nFor more, run the command: list -after b09\d+ user/\n$`,
-			g.text(&dashboardpb.AskRequest{Question: "list", About: "user"}))
-		assert.Regexp(t, `^None so far.\nFor more`, g.text(&dashboardpb.AskRequest{Question: "list", About: "user/b"}))
-		assert.Regexp(t, `ON\nuser/c .*\nuser/d .*\n$`, g.text(&dashboardpb.AskRequest{Question: "list", About: "user", After: "b09998"}))
+			g.text(&dashboardpb.AskRequest{Command: "list", Argument: "user"}))
+		assert.Regexp(t, `^None so far.\nFor more`, g.text(&dashboardpb.AskRequest{Command: "list", Argument: "user/b"}))
+		assert.Regexp(t, `ON\nuser/c .*\nuser/d .*\n$`, g.text(&dashboardpb.AskRequest{Command: "list", Argument: "user", After: "b09998"}))
 	})
 }
 
@@ -52,7 +52,7 @@ func TestMessages_FiltersByKind(t *testing.T) {
 				Messages []struct{ ID string }
 				Next     string
 			}
-			request := &dashboardpb.AskRequest{Question: "messages", Filter: &dashboardpb.Filter{From: "user"}, After: after, Limit: 2}
+			request := &dashboardpb.AskRequest{Command: "messages", Filter: &dashboardpb.Filter{From: "user"}, After: after, Limit: 2}
 			_, err := g.command(0, request, &page)
 			assert.NoError(t, err)
 			for _, m := range page.Messages {
@@ -63,7 +63,7 @@ func TestMessages_FiltersByKind(t *testing.T) {
 		assert.Equal(t, []string{"user/1 0", "user/1 1", "user/1 2", "user/2 0", "user/2 1"}, ids)
 		for _, command := range []string{"messages", "parked", "retry-all"} {
 			for _, f := range []*dashboardpb.Filter{{To: "usr"}, {To: "usr/1"}, {From: "usr"}} {
-				assert.Contains(t, g.text(&dashboardpb.AskRequest{Question: command, Filter: f}), "No member hosts kind usr.", command)
+				assert.Contains(t, g.text(&dashboardpb.AskRequest{Command: command, Filter: f}), "No member hosts kind usr.", command)
 			}
 		}
 	})
@@ -89,7 +89,7 @@ func TestInspect_LabelsCalls(t *testing.T) {
 		testkit.Advance(time.Second)
 		assert.Regexp(t, `NOTE\n.* posted\n.* request\n`, g.inspect("user/2"))
 		park(t, store, "user", "*go:main.Charge", 1)
-		for _, text := range []string{g.inspect("user/0"), g.text(&dashboardpb.AskRequest{Question: "parked"})} {
+		for _, text := range []string{g.inspect("user/0"), g.text(&dashboardpb.AskRequest{Command: "parked"})} {
 			assert.Contains(t, text, " *main.Charge ")
 		}
 	})

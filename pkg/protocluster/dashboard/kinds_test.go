@@ -28,7 +28,7 @@ func TestKinds_WarnsOfSchedulesWithoutAMethod(t *testing.T) {
 				{ID: user(i), Name: "Ordinary()", At: later, Wake: later},
 			}})
 		}
-		text := g.text(&dashboardpb.AskRequest{Question: "kinds"})
+		text := g.text(&dashboardpb.AskRequest{Command: "kinds"})
 		assert.Regexp(t, `! Kind user has no method Gone, .*original_method`, text)
 		assert.Equal(t, 1, strings.Count(text, "has no method"), text)
 	}, func(c *fixtureConfig) { c.kind = kind })

@@ -72,7 +72,7 @@ func TestWork_ShowsAProjectionWithoutAHostUntilItIsDropped(t *testing.T) {
 		s.raise("1")
 		testkit.Advance(90 * time.Second)
 		assert.Contains(t, s.admin("work", "", ""), "no member hosts it. If you have removed or renamed it, run the admin command drop -kind")
-		assert.Contains(t, s.text(&dashboardpb.AskRequest{Question: "drop-kind", About: "projection-old", Do: true}), "no longer measured")
+		assert.Contains(t, s.text(&dashboardpb.AskRequest{Command: "drop-kind", Argument: "projection-old", Apply: true}), "no longer measured")
 		assert.NotContains(t, s.admin("work", "", ""), "projection-old")
 	})
 }

@@ -56,7 +56,7 @@ func TestAsk_Members(t *testing.T) {
 		at := g.visit(30)
 		for asked := range 3 {
 			var all roll
-			text, err := g.command(asked, &dashboardpb.AskRequest{Question: "members"}, &all)
+			text, err := g.command(asked, &dashboardpb.AskRequest{Command: "members"}, &all)
 			require.NoError(t, err)
 			require.Len(t, all.Members, 3)
 			total := 0
@@ -71,11 +71,11 @@ func TestAsk_Members(t *testing.T) {
 			assert.Equal(t, testkit.NodeAddress(asked), all.Asked)
 		}
 		var all roll
-		text, err := g.command(0, &dashboardpb.AskRequest{Question: "members"}, &all)
+		text, err := g.command(0, &dashboardpb.AskRequest{Command: "members"}, &all)
 		require.NoError(t, err)
 		assert.True(t, strings.HasPrefix(text, "Healthy: 30 identities on 3 members."), "%s", text)
 		g.Pause(2)
-		text, err = g.command(0, &dashboardpb.AskRequest{Question: "members"}, &all)
+		text, err = g.command(0, &dashboardpb.AskRequest{Command: "members"}, &all)
 		require.NoError(t, err)
 		assert.True(t, strings.HasPrefix(text, testkit.NodeAddress(2)+" is not responding."), "%s", text)
 		g.Resume(2)
@@ -90,26 +90,26 @@ func TestAsk_Where(t *testing.T) {
 			Stays                    []struct{ Name, Address, Why string }
 		}
 		for id, address := range at {
-			text, err := g.command(1, &dashboardpb.AskRequest{Question: "where", About: id.String()}, &found)
+			text, err := g.command(1, &dashboardpb.AskRequest{Command: "where", Argument: id.String()}, &found)
 			require.NoError(t, err)
 			require.Equal(t, address, found.Where)
 			assert.True(t, strings.HasSuffix(found.Placement, "placement assigns this identity to "+found.Stays[0].Name), "%s", found.Placement)
 			assert.Contains(t, text, id.String()+" is on "+found.Stays[0].Name+".")
 		}
-		text, err := g.command(1, &dashboardpb.AskRequest{Question: "where", About: "user/nobody"}, &found)
+		text, err := g.command(1, &dashboardpb.AskRequest{Command: "where", Argument: "user/nobody"}, &found)
 		require.NoError(t, err)
 		assert.Contains(t, text, "user/nobody is not active; the next message will activate it")
-		text, err = g.command(1, &dashboardpb.AskRequest{Question: "where", About: "cat/1"}, &found)
+		text, err = g.command(1, &dashboardpb.AskRequest{Command: "where", Argument: "cat/1"}, &found)
 		require.NoError(t, err)
 		assert.Contains(t, text, "no member that is up hosts kind cat")
-		_, err = g.command(1, &dashboardpb.AskRequest{Question: "where", About: "nobody"}, &found)
+		_, err = g.command(1, &dashboardpb.AskRequest{Command: "where", Argument: "nobody"}, &found)
 		assert.Equal(t, codes.InvalidArgument, status.Code(err), "%v", err)
 
 		host := g.NodeOf(g.client, user(1))
 		g.Crash(host)
 		testkit.Advance(10 * time.Second)
 		g.ask(user(1), secret)
-		text, err = g.command((host+1)%3, &dashboardpb.AskRequest{Question: "where", About: "user/1"}, &found)
+		text, err = g.command((host+1)%3, &dashboardpb.AskRequest{Command: "where", Argument: "user/1"}, &found)
 		require.NoError(t, err)
 		assert.Contains(t, text, "when "+testkit.NodeAddress(host)+" left the cluster", "activation reason")
 	})
@@ -133,16 +133,16 @@ func TestAsk_Drain(t *testing.T) {
 			}
 		}
 		var plan, done departure
-		text, err := g.command(0, &dashboardpb.AskRequest{Question: "drain", About: "m2"}, &plan)
+		text, err := g.command(0, &dashboardpb.AskRequest{Command: "drain", Argument: "m2"}, &plan)
 		require.NoError(t, err)
 		assert.Contains(t, text, "Dry run: draining m2 would move these identities.")
 		require.False(t, plan.Told)
 		assert.Equal(t, 300, plan.DrainSeconds)
 		require.Len(t, g.client.View().Members, 3, "a dry run must not drain the member")
 
-		_, err = g.command(0, &dashboardpb.AskRequest{Question: "drain", About: "m4", Do: true}, &done)
+		_, err = g.command(0, &dashboardpb.AskRequest{Command: "drain", Argument: "m4", Apply: true}, &done)
 		require.ErrorContains(t, err, "the members are m1, m2, m3")
-		text, err = g.command(0, &dashboardpb.AskRequest{Question: "drain", About: "m2", Do: true}, &done)
+		text, err = g.command(0, &dashboardpb.AskRequest{Command: "drain", Argument: "m2", Apply: true}, &done)
 		require.NoError(t, err)
 		leaving.Wait()
 		assert.Contains(t, text, "m2 left after ")
@@ -173,9 +173,9 @@ func TestAsk_Drain(t *testing.T) {
 func TestAsk_DrainRequiresAuthorization(t *testing.T) {
 	open(t, 2, func(g *fixture) {
 		g.reporters[1].OnDrain(func() { t.Error("an unauthorized caller drained the member") })
-		_, err := g.command(0, &dashboardpb.AskRequest{Question: "drain", About: "m2", Do: true}, nil)
+		_, err := g.command(0, &dashboardpb.AskRequest{Command: "drain", Argument: "m2", Apply: true}, nil)
 		assert.Equal(t, codes.PermissionDenied, status.Code(err), "%v", err)
-		_, err = g.command(0, &dashboardpb.AskRequest{Question: "weather"}, nil)
+		_, err = g.command(0, &dashboardpb.AskRequest{Command: "weather"}, nil)
 		assert.Equal(t, codes.Unimplemented, status.Code(err), "%v", err)
 	})
 }
@@ -191,7 +191,7 @@ func TestReporter_LogKeepsAttributes(t *testing.T) {
 		log := slog.New(g.reporters[0].Log(slog.DiscardHandler)).With("name", "m1", "store", "etcd")
 		log.WithGroup("seat").With("epoch", 7).Warn("the lease has ended", "token", hidden("abc"), slog.Group("by", "ms", 3))
 		log.Warn("it is back", slog.Attr{})
-		text, err := g.command(0, &dashboardpb.AskRequest{Question: "failures"}, new(struct{}))
+		text, err := g.command(0, &dashboardpb.AskRequest{Command: "failures"}, new(struct{}))
 		require.NoError(t, err)
 		assert.Contains(t, text, "the lease has ended store=etcd seat.epoch=7 seat.token=*** seat.by.ms=3\n")
 		assert.Contains(t, text, "it is back store=etcd\n")
@@ -203,7 +203,7 @@ func TestAsk_Failures(t *testing.T) {
 		var got struct {
 			Failures []struct{ Member, Level, Text string }
 		}
-		text, err := g.command(0, &dashboardpb.AskRequest{Question: "failures"}, &got)
+		text, err := g.command(0, &dashboardpb.AskRequest{Command: "failures"}, &got)
 		require.NoError(t, err)
 		assert.Contains(t, text, "No member has logged a warning")
 		for i, name := range []string{"m1", "m2"} {
@@ -214,7 +214,7 @@ func TestAsk_Failures(t *testing.T) {
 				log.Warn("seat: the lease has ended", "epoch", n)
 			}
 		}
-		text, err = g.command(0, &dashboardpb.AskRequest{Question: "failures"}, &got)
+		text, err = g.command(0, &dashboardpb.AskRequest{Command: "failures"}, &got)
 		require.NoError(t, err)
 		require.Len(t, got.Failures, 100)
 		assert.Equal(t, "m1", got.Failures[0].Member)

@@ -54,7 +54,7 @@ func withWriters(store state.Store) func(*fixtureConfig) {
 }
 
 func (g *fixture) dropStalled(member int, id string, waiting bool) (text string, err error) {
-	request := &dashboardpb.AskRequest{Question: "drop-stalled", About: id, Do: true, Filter: &dashboardpb.Filter{Waiting: waiting}}
+	request := &dashboardpb.AskRequest{Command: "drop-stalled", Argument: id, Apply: true, Filter: &dashboardpb.Filter{Waiting: waiting}}
 	return g.command(member, request, new(stalls))
 }
 
@@ -74,7 +74,7 @@ func TestAsk_StalledSave(t *testing.T) {
 				testkit.Advance(10 * time.Second)
 				for member := range 2 {
 					var list stalls
-					text, err := g.command(member, &dashboardpb.AskRequest{Question: "stalled"}, &list)
+					text, err := g.command(member, &dashboardpb.AskRequest{Command: "stalled"}, &list)
 					require.NoError(t, err)
 					require.Len(t, list.Identities, 1)
 					assert.InDelta(t, 6, list.Identities[0].Seconds, 1)
@@ -89,7 +89,7 @@ func TestAsk_StalledSave(t *testing.T) {
 
 				testkit.Advance(2 * time.Second)
 				assert.Equal(t, row.state, g.ask(user("ada"), ""))
-				text, err = g.command(0, &dashboardpb.AskRequest{Question: "stalled"}, new(stalls))
+				text, err = g.command(0, &dashboardpb.AskRequest{Command: "stalled"}, new(stalls))
 				require.NoError(t, err)
 				assert.Equal(t, "No identity is stalled.\n", text)
 			}, withWriters(chokingStore{memory.New()}))
@@ -110,7 +110,7 @@ func TestAsk_StalledStart(t *testing.T) {
 		testkit.Advance(30 * time.Second)
 
 		var list stalls
-		text, err := g.command(0, &dashboardpb.AskRequest{Question: "stalled"}, &list)
+		text, err := g.command(0, &dashboardpb.AskRequest{Command: "stalled"}, &list)
 		require.NoError(t, err)
 		require.Regexp(t, `user/ada +m1 +start +\d.* 2 .*the store is down`, text)
 		assert.InDelta(t, 26, list.Identities[0].Seconds, 1, "later attempts must not reset the time")

@@ -28,7 +28,7 @@ func TestPage_ShowsStateStoreOutage(t *testing.T) {
 		testkit.Advance(time.Minute)
 		assert.Contains(t, get(g.page, "/").Body.String(), "State store failing for ")
 		assert.Regexp(t, `(?m)^protocluster_state_outage_seconds [56]\d`, get(metrics, "/metrics").Body.String())
-		text, err := g.command(0, &dashboardpb.AskRequest{Question: "members"}, new(struct{}))
+		text, err := g.command(0, &dashboardpb.AskRequest{Command: "members"}, new(struct{}))
 		require.NoError(t, err)
 		assert.Contains(t, text, "State store failing for ")
 
@@ -61,7 +61,7 @@ func TestAsk_ManagesParkedMessages_Slow(t *testing.T) {
 	}), state.Keep(store, state.Type[int]{}), state.WithRetries(state.RetryPolicy{For: 4 * time.Minute, MaxDelay: time.Minute}))
 	open(t, 1, func(g *fixture) {
 		summary := func() string {
-			text, err := g.command(0, &dashboardpb.AskRequest{Question: "members"}, new(struct{}))
+			text, err := g.command(0, &dashboardpb.AskRequest{Command: "members"}, new(struct{}))
 			require.NoError(t, err)
 			return text
 		}
@@ -71,7 +71,7 @@ func TestAsk_ManagesParkedMessages_Slow(t *testing.T) {
 		var parked struct {
 			Messages []struct{ ID, To, Error string }
 		}
-		_, err := g.command(0, &dashboardpb.AskRequest{Question: "parked"}, &parked)
+		_, err := g.command(0, &dashboardpb.AskRequest{Command: "parked"}, &parked)
 		require.NoError(t, err)
 		require.Len(t, parked.Messages, 2)
 
@@ -79,7 +79,7 @@ func TestAsk_ManagesParkedMessages_Slow(t *testing.T) {
 		for _, m := range parked.Messages {
 			assert.Contains(t, m.Error, "account is frozen")
 			command := map[string]string{"user/2": "retry", "user/3": "drop"}[m.To]
-			_, err := g.command(0, &dashboardpb.AskRequest{Question: command, About: m.ID}, new(struct{}))
+			_, err := g.command(0, &dashboardpb.AskRequest{Command: command, Argument: m.ID}, new(struct{}))
 			require.NoError(t, err)
 		}
 		testkit.Advance(3 * time.Minute)

@@ -61,7 +61,7 @@ func (c *Commands) deactivateOn(ctx context.Context, now *survey.Snapshot, addre
 		case l.IsLocal():
 			_, err = c.deactivateHere(ctx, identity)
 		default:
-			_, err = l.Ask(ctx, &dashboardpb.AskRequest{Question: ownDeactivation, About: identity, Do: true})
+			_, err = l.Ask(ctx, &dashboardpb.AskRequest{Command: ownDeactivation, Argument: identity, Apply: true})
 		}
 	}
 

@@ -43,7 +43,7 @@ type stallRow struct {
 }
 
 func newStallList(request *dashboardpb.AskRequest) *stallList {
-	return &stallList{Identities: []stallRow{}, Errors: []string{}, Dropped: request.GetDo(), Waiting: request.GetFilter().GetWaiting()}
+	return &stallList{Identities: []stallRow{}, Errors: []string{}, Dropped: request.GetApply(), Waiting: request.GetFilter().GetWaiting()}
 }
 
 // stalls asks all members concurrently to list their stalled identities, or to drop what one holds.
@@ -53,7 +53,7 @@ func (c *Commands) stalls(ctx context.Context, now *survey.Snapshot, request *da
 	}
 	ctx, cancel := context.WithTimeout(ctx, survey.Timeout)
 	defer cancel()
-	own := &dashboardpb.AskRequest{Question: ownStalls, About: request.GetAbout(), Do: drop, Limit: request.GetLimit(),
+	own := &dashboardpb.AskRequest{Command: ownStalls, Argument: request.GetArgument(), Apply: drop, Limit: request.GetLimit(),
 		Filter: request.GetFilter()}
 
 	all := newStallList(own)
@@ -73,7 +73,7 @@ func (c *Commands) stalls(ctx context.Context, now *survey.Snapshot, request *da
 
 	if drop && all.Total == 0 {
 		return nil, status.Errorf(codes.NotFound, "%s", strings.Join(append([]string{
-			fmt.Sprintf("%.100q is not stalled; list the stalled identities with the stalled command", request.GetAbout())},
+			fmt.Sprintf("%.100q is not stalled; list the stalled identities with the stalled command", request.GetArgument())},
 			all.Errors...), "; could not ask "))
 	}
 	return all, nil
@@ -97,7 +97,7 @@ func (c *Commands) localStalls(ctx context.Context, request *dashboardpb.AskRequ
 	node, list := c.reporter.Node(), newStallList(request)
 	var stalls []inspect.Stall
 	if list.Dropped {
-		kind, identity, _ := strings.Cut(request.GetAbout(), "/")
+		kind, identity, _ := strings.Cut(request.GetArgument(), "/")
 		stalls = inspect.Of(node).DropStalled(inspect.Identity{Kind: kind, Identity: identity}, list.Waiting)
 	} else {
 		stalls = inspect.Of(node).Stalled()

@@ -10,7 +10,7 @@ import (
 
 // Active returns a page of the names of this node's activations, and the name after it.
 func (r *Reporter) Active(request *dashboardpb.AskRequest) []string {
-	kind, prefix, _ := strings.Cut(request.GetAbout(), "/")
+	kind, prefix, _ := strings.Cut(request.GetArgument(), "/")
 	names, size := []string{}, RowLimit(request.GetLimit())+1
 	for _, id := range r.journal.Active() {
 		name := id.Identity

@@ -15,7 +15,7 @@ import (
 
 // A Kind is a kind in the configuration of the reporter's node.
 type Kind struct {
-	Keeper   inspect.StatefulKind // nil unless the kind has state
+	Stateful inspect.StatefulKind // nil unless the kind has state
 	Database inspect.Database     // likewise
 	Service  string               // the current name of a typed grain's service
 	Methods  []string             // nil unless the kind is typed
@@ -25,7 +25,7 @@ type Kind struct {
 
 func watch(from cluster.Kind) (k Kind) {
 	if keeper, ok := from.Props.Value(grains.StateKey{}).(inspect.StatefulKind); ok {
-		k.Keeper, k.Database = keeper, keeper.Database()
+		k.Stateful, k.Database = keeper, keeper.Database()
 	}
 	if from.Service != nil {
 		k.Service, k.descriptor = string(from.Service.FullName()), from.Service

@@ -1587,9 +1587,9 @@ func (x *Message) GetEncoded() int64 {
 // AskRequest holds an admin command and its argument.
 type AskRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Question      string                 `protobuf:"bytes,1,opt,name=question,proto3" json:"question,omitempty"`
-	About         string                 `protobuf:"bytes,2,opt,name=about,proto3" json:"about,omitempty"`
-	Do            bool                   `protobuf:"varint,3,opt,name=do,proto3" json:"do,omitempty"`       // apply the change; false for a dry run or a query
+	Command       string                 `protobuf:"bytes,1,opt,name=command,proto3" json:"command,omitempty"`
+	Argument      string                 `protobuf:"bytes,2,opt,name=argument,proto3" json:"argument,omitempty"`
+	Apply         bool                   `protobuf:"varint,3,opt,name=apply,proto3" json:"apply,omitempty"` // apply the change; false for a dry run or a query
 	Limit         uint32                 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"` // maximum number of rows to list; 0 for the default
 	After         string                 `protobuf:"bytes,5,opt,name=after,proto3" json:"after,omitempty"`  // where the previous page ended
 	Filter        *Filter                `protobuf:"bytes,6,opt,name=filter,proto3" json:"filter,omitempty"`
@@ -1627,23 +1627,23 @@ func (*AskRequest) Descriptor() ([]byte, []int) {
 	return file_dashboardpb_dashboard_proto_rawDescGZIP(), []int{14}
 }
 
-func (x *AskRequest) GetQuestion() string {
+func (x *AskRequest) GetCommand() string {
 	if x != nil {
-		return x.Question
+		return x.Command
 	}
 	return ""
 }
 
-func (x *AskRequest) GetAbout() string {
+func (x *AskRequest) GetArgument() string {
 	if x != nil {
-		return x.About
+		return x.Argument
 	}
 	return ""
 }
 
-func (x *AskRequest) GetDo() bool {
+func (x *AskRequest) GetApply() bool {
 	if x != nil {
-		return x.Do
+		return x.Apply
 	}
 	return false
 }
@@ -2425,12 +2425,12 @@ const file_dashboardpb_dashboard_proto_rawDesc = "" +
 	"\x06paused\x18\t \x01(\x03R\x06paused\x12\x14\n" +
 	"\x05saved\x18\n" +
 	" \x01(\x03R\x05saved\x12\x18\n" +
-	"\aencoded\x18\v \x01(\x03R\aencoded\"\xb2\x01\n" +
+	"\aencoded\x18\v \x01(\x03R\aencoded\"\xbc\x01\n" +
 	"\n" +
-	"AskRequest\x12\x1a\n" +
-	"\bquestion\x18\x01 \x01(\tR\bquestion\x12\x14\n" +
-	"\x05about\x18\x02 \x01(\tR\x05about\x12\x0e\n" +
-	"\x02do\x18\x03 \x01(\bR\x02do\x12\x14\n" +
+	"AskRequest\x12\x18\n" +
+	"\acommand\x18\x01 \x01(\tR\acommand\x12\x1a\n" +
+	"\bargument\x18\x02 \x01(\tR\bargument\x12\x14\n" +
+	"\x05apply\x18\x03 \x01(\bR\x05apply\x12\x14\n" +
 	"\x05limit\x18\x04 \x01(\rR\x05limit\x12\x14\n" +
 	"\x05after\x18\x05 \x01(\tR\x05after\x126\n" +
 	"\x06filter\x18\x06 \x01(\v2\x1e.protocluster.dashboard.FilterR\x06filter\"\xa0\x01\n" +

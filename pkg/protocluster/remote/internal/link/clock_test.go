@@ -27,20 +27,20 @@ func TestClock_IgnoresWallClockSteps(t *testing.T) {
 			var ahead atomic.Int64
 			begin := time.Now()
 			s := fuzzed()
-			s.e.config.Heartbeat, s.e.config.DeadAfter = time.Second, 5*time.Second
-			s.e.clock = clock{began: base, now: func() time.Time { return set(base.Add(time.Since(begin)), ahead.Load()) }}
-			l := newLink(s.e, "client-y", true, 1)
-			s.e.table.remember(s)
-			s.e.table.change(l.address, func(w *route) { w.link = l })
+			s.endpoint.config.Heartbeat, s.endpoint.config.DeadAfter = time.Second, 5*time.Second
+			s.endpoint.clock = clock{began: base, now: func() time.Time { return set(base.Add(time.Since(begin)), ahead.Load()) }}
+			l := newLink(s.endpoint, "client-y", true, 1)
+			s.endpoint.table.remember(s)
+			s.endpoint.table.change(l.address, func(w *route) { w.link = l })
 			ctx, cancel := context.WithCancel(t.Context())
-			go s.e.beat(ctx)
+			go s.endpoint.beat(ctx)
 			defer cancel()
 			<-time.After(1500 * time.Millisecond)
 			s.observe()
 			ahead.Store(step)
 			<-time.After(3 * time.Second)
-			if s.over() || l.isClosed() {
-				t.Errorf("after a clock step of %d s, a peer heard 3 s ago was dropped: %v, %v", step, s.over(), l.isClosed())
+			if s.hasEnded() || l.isClosed() {
+				t.Errorf("after a clock step of %d s, a peer heard 3 s ago was dropped: %v, %v", step, s.hasEnded(), l.isClosed())
 			}
 			<-time.After(4 * time.Second)
 			synctest.Wait()

@@ -103,18 +103,18 @@ func (l *lane) write(s *session, st stream) error {
 	l.setWriter(o)
 	defer o.close()
 	var feedAdded <-chan struct{}
-	if l.carriesFeeds() {
+	if l.carriesStreams() {
 		feedAdded = l.link.streams.wake
 	}
-	leaving, last := s.e.leaving, false
-	for !s.over() {
+	leaving, last := s.endpoint.leaving, false
+	for !s.hasEnded() {
 		runtime.Gosched() // let other senders add to the batch
 		o.sending.Lock()
 		sent, _, err := o.send()
 		if err != nil {
 			return err
 		}
-		fed, err := o.sendFeeds()
+		fed, err := o.sendStreams()
 		if err != nil {
 			return err
 		}

@@ -67,7 +67,7 @@ func (o *laneWriter) send() (sent, more bool, err error) {
 
 func (o *laneWriter) recycle(b *wire.Batch) {
 	b.Reset()
-	o.e.batches.Put(b)
+	o.endpoint.batches.Put(b)
 }
 
 // close detaches o from its lane and waits for any send in progress.
@@ -79,7 +79,7 @@ func (o *laneWriter) close() {
 
 // write passes b to gRPC.
 func (o *laneWriter) write(b *wire.Batch) error {
-	e := o.e
+	e := o.endpoint
 	if b.Size() > max(o.limit, wire.BatchBytes) {
 		o.lane.link.refuse(b, wire.Fault(wire.ErrTooLarge, "message of %d bytes exceeds the limit of %d on %s; raise "+
 			"WithMaxMessageBytes there",
@@ -106,10 +106,10 @@ func (o *laneWriter) write(b *wire.Batch) error {
 }
 
 // Get implements mem.BufferPool.
-func (o *laneWriter) Get(n int) *[]byte { return o.e.buffers.Get(n) }
+func (o *laneWriter) Get(n int) *[]byte { return o.endpoint.buffers.Get(n) }
 
 // Put implements mem.BufferPool.
 func (o *laneWriter) Put(piece *[]byte) {
 	o.inFlight.Add(-1)
-	o.e.buffers.Put(piece)
+	o.endpoint.buffers.Put(piece)
 }

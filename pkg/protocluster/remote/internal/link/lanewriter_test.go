@@ -77,8 +77,8 @@ func onLane(t *testing.T, f func(t *testing.T, l *lane, w *fakeStream)) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.e.config.Types, s.e.config.MaxMessageBytes = types, 1<<20
-		w := &fakeStream{codec: newCodec(&s.e.buffers)}
+		s.endpoint.config.Types, s.endpoint.config.MaxMessageBytes = types, 1<<20
+		w := &fakeStream{codec: newCodec(&s.endpoint.buffers)}
 		l := newReplyLink(s, 1).lanes[0]
 		go func() {
 			if err := l.write(s, w); err != nil {

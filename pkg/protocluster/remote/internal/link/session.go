@@ -28,12 +28,12 @@ type stream interface {
 // client's single session serves both directions.
 type session struct {
 	Peer
-	e           *Endpoint
+	endpoint    *Endpoint
 	secret      string // presented by the peer to open a data lane
 	link        *Link  // queues messages for the peer; nil if they use another session
 	replies     *Link  // queues replies to this session's requests; set only if link is nil
 	control     signalQueue
-	heard       atomic.Int64   // when the last frame arrived, on the Endpoint's clock
+	lastHeard   atomic.Int64   // when the last frame arrived, on the Endpoint's clock
 	quiet       int            // ticks since the last heartbeat; used only by beat
 	openStreams atomic.Int64   // streams on which the peer has not sent Goodbye
 	done        chan struct{}  // closed when the session fails
@@ -50,7 +50,7 @@ type session struct {
 
 func newSession(e *Endpoint, p Peer, l *Link, openStreams int) *session {
 	s := &session{
-		Peer: p, e: e, link: l, secret: rand.Text(), control: signalQueue{limit: e.config.QueueBytes, wake: make(chan struct{}, 1)},
+		Peer: p, endpoint: e, link: l, secret: rand.Text(), control: signalQueue{limit: e.config.QueueBytes, wake: make(chan struct{}, 1)},
 		done: make(chan struct{}), ended: make(chan struct{}),
 		asks: map[string]*actor.Future{}, sweepAt: 64, watches: map[Watch]bool{},
 	}
@@ -59,8 +59,8 @@ func newSession(e *Endpoint, p Peer, l *Link, openStreams int) *session {
 	return s
 }
 
-// over reports whether the session has failed.
-func (s *session) over() bool {
+// hasEnded reports whether the session has failed.
+func (s *session) hasEnded() bool {
 	select {
 	case <-s.done:
 		return true
@@ -70,16 +70,18 @@ func (s *session) over() bool {
 }
 
 // observe records that a frame has arrived. silence returns the time since the last one.
-func (s *session) observe() { s.heard.Store(int64(s.e.elapsed())) }
+func (s *session) observe() { s.lastHeard.Store(int64(s.endpoint.elapsed())) }
 
-func (s *session) silence() time.Duration { return s.e.elapsed() - time.Duration(s.heard.Load()) }
+func (s *session) silence() time.Duration {
+	return s.endpoint.elapsed() - time.Duration(s.lastHeard.Load())
+}
 
 // due reports whether a heartbeat should be sent on this tick, which is the case if half
 // of the peer's timeout would pass before the next one. Other traffic does not count,
 // because a large message may take longer than that to arrive.
 func (s *session) due() bool {
 	s.quiet++
-	if s.e.config.AdaptiveHeartbeat && 2*time.Duration(s.quiet+1)*s.e.config.Heartbeat <= s.silenceTimeout {
+	if s.endpoint.config.AdaptiveHeartbeat && 2*time.Duration(s.quiet+1)*s.endpoint.config.Heartbeat <= s.silenceTimeout {
 		return false
 	}
 	s.quiet = 0
@@ -109,8 +111,8 @@ func (s *session) serveLane(st stream, i int) {
 }
 
 func (s *session) serve(read, write func() error) {
-	s.e.work.Go(func() { s.fail(read()) })
-	s.e.work.Go(func() {
+	s.endpoint.work.Go(func() { s.fail(read()) })
+	s.endpoint.work.Go(func() {
 		if err := write(); err != nil {
 			s.fail(err)
 		}
@@ -118,7 +120,7 @@ func (s *session) serve(read, write func() error) {
 }
 
 func (s *session) read(st stream, handle func(*inbound) error) (err error) {
-	defer s.e.recoverPanic(&err)
+	defer s.endpoint.recoverPanic(&err)
 	var f inbound
 	defer f.release()
 	for {
@@ -126,7 +128,7 @@ func (s *session) read(st stream, handle func(*inbound) error) (err error) {
 		err := st.RecvMsg(&f)
 		if err != nil {
 			if status.Code(err) == codes.ResourceExhausted {
-				s.e.Reject("oversized frame")
+				s.endpoint.Reject("oversized frame")
 			}
 			return err
 		}
@@ -155,15 +157,15 @@ func (s *session) outbound() *Link {
 
 // laneReader returns the handler for a data lane's frames.
 func (s *session) laneReader() func(*inbound) error {
-	batch := wire.NewReader(s.e.config.Types, s.Address)
+	batch := wire.NewReader(s.endpoint.config.Types, s.Address)
 	return func(f *inbound) error {
 		if f.Batch == nil {
-			return s.e.violation("wrong frame", codes.InvalidArgument, "a data lane carries only batches")
+			return s.endpoint.violation("wrong frame", codes.InvalidArgument, "a data lane carries only batches")
 		}
 		if err := batch.Read(f.Batch); err != nil {
-			return s.e.violation("malformed batch", codes.InvalidArgument, "malformed batch: %v", err)
+			return s.endpoint.violation("malformed batch", codes.InvalidArgument, "malformed batch: %v", err)
 		}
-		for _, bounce := range s.e.node.Receive(s.Peer, batch) {
+		for _, bounce := range s.endpoint.node.Receive(s.Peer, batch) {
 			if err := s.sendBounce(bounce); err != nil {
 				return err
 			}
@@ -194,15 +196,15 @@ func (s *session) end() {
 		f.Fail(s.broken())
 	}
 	for w := range watches {
-		s.e.node.Unwatched(s.Address, w)
+		s.endpoint.node.Unwatched(s.Address, w)
 	}
 	if s.replies != nil {
-		s.e.wait(s)
+		s.endpoint.wait(s)
 		s.replies.close(wire.Fault(wire.ErrUnreachable, "the connection to %s ended before the reply was sent: %s",
 			s.Address, reason(s.err)), 0)
 	}
 	s.lanes.Wait()
-	s.e.table.forget(s)
+	s.endpoint.table.forget(s)
 	close(s.ended)
 }
 

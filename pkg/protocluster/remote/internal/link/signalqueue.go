@@ -100,7 +100,7 @@ func (o *signalQueue) write(s *session, st stream) error {
 		}
 		select {
 		case <-o.wake:
-		case <-s.e.leaving:
+		case <-s.endpoint.leaving:
 			return st.Send(&remotepb.Frame{Goodbye: true})
 		case <-s.done:
 			return nil

@@ -41,14 +41,14 @@ func (s *session) sendBounce(bounce *remotepb.Signal) error {
 			select {
 			case <-room:
 				continue
-			case <-time.After(s.e.config.DeadAfter):
+			case <-time.After(s.endpoint.config.DeadAfter):
 				err = s.stalled()
 			case <-s.done:
 				err = s.err
-			case <-s.e.leaving: // the outbox may have no writer, and the session is about to end
+			case <-s.endpoint.leaving: // the outbox may have no writer, and the session is about to end
 			}
 		}
-		s.e.Reject("bounce dropped")
+		s.endpoint.Reject("bounce dropped")
 		return err
 	}
 }
@@ -63,11 +63,11 @@ func (e *Endpoint) Bounce(m wire.Message, err error) *remotepb.Signal {
 // readControl handles a frame on the control stream.
 func (s *session) readControl(f *inbound) error {
 	if f.Hello != nil || f.Join != nil || f.Batch != nil {
-		return s.e.violation("wrong frame", codes.InvalidArgument, "the control stream carries only signals")
+		return s.endpoint.violation("wrong frame", codes.InvalidArgument, "the control stream carries only signals")
 	}
 	signals, err := wire.ReadSignals(f.Signals)
 	if err != nil {
-		return s.e.violation("malformed signals", codes.InvalidArgument, "malformed signals: %v", err)
+		return s.endpoint.violation("malformed signals", codes.InvalidArgument, "malformed signals: %v", err)
 	}
 	for _, signal := range signals {
 		w := Watch{Watcher: signal.From, Watched: signal.To}
@@ -76,19 +76,19 @@ func (s *session) readControl(f *inbound) error {
 			s.watch(w)
 		case remotepb.Signal_UNWATCH:
 			s.unwatch(w)
-			s.e.node.Unwatched(s.Address, w)
+			s.endpoint.node.Unwatched(s.Address, w)
 		case remotepb.Signal_TERMINATED:
 			s.terminated(signal)
 		case remotepb.Signal_BOUNCE:
 			s.bounced(signal)
 		case remotepb.Signal_UNREACHED, remotepb.Signal_REACHED:
-			s.e.prober.observe(s, signal)
+			s.endpoint.prober.observe(s, signal)
 		case remotepb.Signal_GAVE_UP:
-			s.e.node.GaveUp(s.Address, signal.From)
+			s.endpoint.node.GaveUp(s.Address, signal.From)
 		case remotepb.Signal_DROPPED:
 			s.outbound().observe(peerIncarnation{s.System, signal.LastDrop})
 		default:
-			s.e.Reject("unknown signal")
+			s.endpoint.Reject("unknown signal")
 		}
 	}
 	return nil
@@ -103,12 +103,12 @@ func (s *session) watch(w Watch) {
 	}
 	s.mu.Unlock()
 	if full {
-		s.e.Reject("too many watches")
+		s.endpoint.Reject("too many watches")
 		s.signal(remotepb.Signal_TERMINATED, w.Watcher, w.Watched,
 			wire.Fault(wire.ErrForbidden, "a client may watch at most %d actors", maxWatches))
 		return
 	}
-	s.e.node.Watched(s.Address, w)
+	s.endpoint.node.Watched(s.Address, w)
 }
 
 // unwatch removes one of the peer's watches and reports whether it existed.
@@ -124,10 +124,10 @@ func (s *session) unwatch(w Watch) bool {
 func (s *session) terminated(signal *remotepb.Signal) {
 	w := Watch{Watcher: signal.To, Watched: signal.From}
 	if l := s.outbound(); l == nil || !l.unwatch(w) {
-		s.e.Reject("terminated without watch") // or the watch was just canceled
+		s.endpoint.Reject("terminated without watch") // or the watch was just canceled
 		return
 	}
-	s.e.node.Terminated(s.Address, w, wire.UnpackFailure(signal.Failure))
+	s.endpoint.node.Terminated(s.Address, w, wire.UnpackFailure(signal.Failure))
 }
 
 // bounced handles a message that the peer could not deliver.
@@ -141,11 +141,11 @@ func (s *session) bounced(signal *remotepb.Signal) {
 		Message: wire.Bounced{Type: signal.Type}}
 	switch f := s.asked(signal.To); {
 	case f != nil && wire.FailRequest(f, err):
-		s.e.node.Failed(s.Address, m, err)
-	case s.link == nil && !actor.Internal(hooks.Key{}).IsFuture(to) && !s.e.table.route(s.Address).both:
+		s.endpoint.node.Failed(s.Address, m, err)
+	case s.link == nil && !actor.Internal(hooks.Key{}).IsFuture(to) && !s.endpoint.table.route(s.Address).both:
 		// This session carried only replies.
-		s.e.Reject("bounce of nothing")
+		s.endpoint.Reject("bounce of nothing")
 	default:
-		s.e.node.Undelivered(s.Address, m, err)
+		s.endpoint.node.Undelivered(s.Address, m, err)
 	}
 }

@@ -35,7 +35,7 @@ func TestBounceOfARequestWaitsForRoom(t *testing.T) {
 		{"peer reads", func(s *session) { s.control.take() }, time.Second, nil},
 		{"peer stalls", func(*session) {}, deadAfter, wire.ErrUnreachable},
 		{"session ends", func(s *session) { s.fail(actor.ErrStopped) }, time.Second, actor.ErrStopped},
-		{"node leaves", func(s *session) { close(s.e.leaving) }, time.Second, nil},
+		{"node leaves", func(s *session) { close(s.endpoint.leaving) }, time.Second, nil},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -46,7 +46,7 @@ func TestBounceOfARequestWaitsForRoom(t *testing.T) {
 				read, frame := s.laneReader(), &inbound{Batch: []byte{}}
 				require.NoError(t, read(frame)) // fills the outbox
 				s.signal(remotepb.Signal_WATCH, "a", "b", nil)
-				require.False(t, s.over(), "bounces must leave room for other signals")
+				require.False(t, s.hasEnded(), "bounces must leave room for other signals")
 
 				began := time.Now()
 				time.AfterFunc(time.Second, func() { row.event(s) })

@@ -85,12 +85,12 @@ func (q *readyStreams) close() {
 	q.closed = true
 }
 
-// carriesFeeds reports whether l sends from the feeds. The first of several lanes is kept for the small replies of other calls.
-func (l *lane) carriesFeeds() bool { return len(l.link.lanes) == 1 || l != l.link.lanes[0] }
+// carriesStreams reports whether l sends from the feeds. The first of several lanes is kept for the small replies of other calls.
+func (l *lane) carriesStreams() bool { return len(l.link.lanes) == 1 || l != l.link.lanes[0] }
 
-// sendFeeds sends a batch from the link's feeds, and reports whether there was one. Only the lane's writer may call it.
-func (o *laneWriter) sendFeeds() (sent bool, err error) {
-	if !o.lane.carriesFeeds() {
+// sendStreams sends a batch from the link's feeds, and reports whether there was one. Only the lane's writer may call it.
+func (o *laneWriter) sendStreams() (sent bool, err error) {
+	if !o.lane.carriesStreams() {
 		return false, nil
 	}
 	b := o.gather()
@@ -112,8 +112,8 @@ func (o *laneWriter) sendFeeds() (sent bool, err error) {
 // delaysLeaving counts b if the node is leaving, and reports whether the feeds have since supplied more than a full queue.
 func (o *laneWriter) delaysLeaving(b *wire.Batch) bool {
 	select {
-	case <-o.e.leaving:
-		return o.lane.link.bytesSinceLeave.Add(int64(b.Size())) > int64(o.e.config.QueueBytes)
+	case <-o.endpoint.leaving:
+		return o.lane.link.bytesSinceLeave.Add(int64(b.Size())) > int64(o.endpoint.config.QueueBytes)
 	default:
 		return false
 	}
@@ -135,7 +135,7 @@ func (o *laneWriter) gather() (b *wire.Batch) {
 
 // addReply encodes r, a reply of f, into o.gathered. If that takes a new batch, it returns the previous one.
 func (o *laneWriter) addReply(f *StreamQueue, r grains.StreamReply) (full *wire.Batch) {
-	e := o.e
+	e := o.endpoint
 	buf := e.encodeBuffers.Get().(*[]byte)
 	defer e.encodeBuffers.Put(buf)
 	p := wire.EncodedMessage{Target: r.To, Reply: true, Lend: e.lend}

@@ -81,13 +81,13 @@ func (t *table) register(s *session, lanes int) (old *session, err error) {
 	l := known.link
 	switch {
 	case !t.open:
-		return nil, s.e.stopping()
+		return nil, s.endpoint.stopping()
 	case known.accepted != nil:
 		return known.accepted, nil
 	case t.accepted >= maxSessions:
-		return nil, status.Errorf(codes.ResourceExhausted, "remote: %d nodes are already connected to %s", maxSessions, s.e.node.Address())
+		return nil, status.Errorf(codes.ResourceExhausted, "remote: %d nodes are already connected to %s", maxSessions, s.endpoint.node.Address())
 	case s.Client && (l == nil || l.isClosed()):
-		l = newLink(s.e, s.Address, true, lanes)
+		l = newLink(s.endpoint, s.Address, true, lanes)
 	case !s.Client && l != nil:
 		wakeUp(l.redial) // the peer is up, so dial it now
 	}

@@ -15,7 +15,7 @@ func TestOutlet_ChargesEachReplyToItsOwnFeed(t *testing.T) {
 	s := fuzzed()
 	types, err := wire.NewTypes()
 	require.NoError(t, err)
-	s.e.config.Types, s.e.config.MaxMessageBytes = types, 1<<20
+	s.endpoint.config.Types, s.endpoint.config.MaxMessageBytes = types, 1<<20
 	o := &laneWriter{session: s, lane: newReplyLink(s, 1).lanes[0]}
 	q := &o.lane.link.streams
 	for _, replies := range [][]string{{"a1"}, {"b1", "b2"}, {"c1", "c2"}} {
