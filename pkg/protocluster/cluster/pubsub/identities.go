@@ -65,7 +65,7 @@ func addTo(m *clusterpb.IdentityChange, to subscriber, on bool) {
 	}
 }
 
-// carrying returns the message in which m travels.
-func carrying(m *clusterpb.IdentityChange) *clusterpb.Subscriptions {
+// wrapChange returns the message in which m travels.
+func wrapChange(m *clusterpb.IdentityChange) *clusterpb.Subscriptions {
 	return &clusterpb.Subscriptions{Control: &clusterpb.Subscriptions_Change{Change: m}}
 }

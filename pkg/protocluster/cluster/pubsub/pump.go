@@ -10,26 +10,26 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
 )
 
-// This file empties an outbox's queues for virtual actors. One goroutine, the pump, tries them in rounds. It doesn't run while
+// This file empties the send queues for virtual actors. One goroutine, the pump, tries them in rounds. It doesn't run while
 // all of their kinds lack a host, and a new view starts it again.
 
 // The pump rests for minRest whenever it has left restAfter queues waiting, which limits the cost of the attempts that fail.
 const minRest, restAfter = 2 * time.Millisecond, 64
 
 // wake makes the pump try every queue once more. If the node no longer starts work, wake gives the queues up.
-func (o *outbox) wake() {
+func (o *sendQueues) wake() {
 	o.mu.Lock()
 	running := o.pumping
 	o.pumping, o.due = true, true
 	o.mu.Unlock()
 
 	if !running {
-		o.local.pumps.Store(o, nil)
-		o.local.run("publications", o.pump)
+		o.ext.pumps.Store(o, nil)
+		o.ext.run("publications", o.pump)
 	}
 }
 
-func (o *outbox) pump(ctx context.Context) {
+func (o *sendQueues) pump(ctx context.Context) {
 	for failures := 1; ; failures++ {
 		blocked, sent := o.round(ctx)
 		if sent {
@@ -44,7 +44,7 @@ func (o *outbox) pump(ctx context.Context) {
 }
 
 // stopPump reports whether the pump may end, because wake has not been called during its latest round.
-func (o *outbox) stopPump() bool {
+func (o *sendQueues) stopPump() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.due {
@@ -53,13 +53,13 @@ func (o *outbox) stopPump() bool {
 
 	o.pumping = false
 	if len(o.grainQueues()) == 0 {
-		o.local.pumps.Delete(o)
+		o.ext.pumps.Delete(o)
 	}
 	return true
 }
 
 // grainQueues returns the queues for virtual actors, in random order. The caller must hold o.mu.
-func (o *outbox) grainQueues() []*queue {
+func (o *sendQueues) grainQueues() []*queue {
 	all := make([]*queue, 0, len(o.queues))
 	for to, q := range o.queues {
 		if !to.relay {
@@ -70,8 +70,8 @@ func (o *outbox) grainQueues() []*queue {
 }
 
 // round sends what can leave now. It returns one of the queues that need another round, if there are any.
-func (o *outbox) round(ctx context.Context) (blocked *queue, sent bool) {
-	o.backlogs() // which updates them
+func (o *sendQueues) round(ctx context.Context) (blocked *queue, sent bool) {
+	o.predecessorQueues() // which updates them
 	o.mu.Lock()
 	queues := o.grainQueues()
 	o.due = false
@@ -84,8 +84,8 @@ func (o *outbox) round(ctx context.Context) (blocked *queue, sent bool) {
 			continue
 		}
 
-		if kind := q.to.kind; kind != kindName && !isHosted(o.local.node, kind) { // a node without topics doesn't watch the view
-			o.local.warnOfUnhosted(kind, o.misses.topic)
+		if kind := q.to.kind; kind != kindName && !isHosted(o.ext.node, kind) { // a node without topics doesn't watch the view
+			o.ext.warnOfUnhosted(kind, o.misses.topic)
 		} else {
 			n, empty := o.pass(q, 0)
 			if sent = sent || n > 0; empty {
@@ -102,7 +102,7 @@ func (o *outbox) round(ctx context.Context) (blocked *queue, sent bool) {
 
 // awaitRoom is the pause between two rounds. The pump spends it in line with the node's other senders, which could otherwise take
 // all the room of a grain.
-func (o *outbox) awaitRoom(ctx context.Context, q *queue, pause time.Duration) {
+func (o *sendQueues) awaitRoom(ctx context.Context, q *queue, pause time.Duration) {
 	until := time.Now().Add(pause)
 	if n, _ := o.pass(q, pause); n == 0 {
 		background.Sleep(ctx, time.Until(until))
@@ -110,13 +110,13 @@ func (o *outbox) awaitRoom(ctx context.Context, q *queue, pause time.Duration) {
 }
 
 // pass sends the messages of q until one has to wait. Only the first waits for room, for at most timeout.
-func (o *outbox) pass(q *queue, timeout time.Duration) (n int, empty bool) {
+func (o *sendQueues) pass(q *queue, timeout time.Duration) (n int, empty bool) {
 	if o.isFollowing(q.to) {
 		return 0, false
 	}
 	for _, p := range o.advance(q, 0) {
 		if q.retry == nil {
-			q.retry = p.retrier(o.local.node, q.to.identity())
+			q.retry = p.retrier(o.ext.node, q.to.identity())
 		}
 		err := q.retry.try(p, timeout)
 		if mayPass(err) || errors.Is(err, cluster.ErrClosed) { // whyGiveUp will report the latter
@@ -131,20 +131,20 @@ func (o *outbox) pass(q *queue, timeout time.Duration) (n int, empty bool) {
 }
 
 // whyGiveUp returns nil for as long as the messages of q have to be kept. This is the only rule for that.
-func (o *outbox) whyGiveUp(ctx context.Context, q *queue) error {
+func (o *sendQueues) whyGiveUp(ctx context.Context, q *queue) error {
 	switch {
 	case o.isRevoked():
 		return errRemoved
-	case ctx.Err() == nil && !o.local.isStranded(q.to.kind) && !q.dismissed.Load():
+	case ctx.Err() == nil && !o.ext.isStranded(q.to.kind) && !q.dismissed.Load():
 		return nil
-	case o.local.isRetired(q.to.kind):
+	case o.ext.isRetired(q.to.kind):
 		return errUnhosted
 	}
 	return errLeft
 }
 
 // giveUp drops all messages of q.
-func (o *outbox) giveUp(q *queue, why error) {
+func (o *sendQueues) giveUp(q *queue, why error) {
 	q.retry = nil
 	for waiting := o.advance(q, 0); len(waiting) > 0; waiting = o.advance(q, len(waiting)) {
 		for _, p := range waiting {

@@ -31,7 +31,7 @@ func (r *registry) useStore(ctx actor.Context, f func(context.Context) error, th
 		err = f(ctx)
 		done.Complete(true)
 	}
-	if r.local.tasks.Go("subscriptions", run) == nil {
+	if r.ext.tasks.Go("subscriptions", run) == nil {
 		err = &actor.RejectedError{Reason: actor.ErrStopped}
 		done.Complete(true)
 	}
@@ -55,11 +55,11 @@ func (r *registry) refresh(ctx actor.Context) error {
 	if r.loading != nil || r.complete && (time.Since(r.loaded) < reloadEvery || !mayDiffer) {
 		return nil
 	}
-	if last := r.local.loadFailure.Load(); !r.complete && last != nil {
+	if last := r.ext.loadFailure.Load(); !r.complete && last != nil {
 		if time.Since(last.at) < loadPause {
 			return last.err
 		}
-		if !r.local.loadFailure.CompareAndSwap(last, &loadFailure{last.err, time.Now()}) { // one registry tries for all
+		if !r.ext.loadFailure.CompareAndSwap(last, &loadFailure{last.err, time.Now()}) { // one registry tries for all
 			return last.err
 		}
 	}
@@ -76,9 +76,9 @@ func (r *registry) load(ctx actor.Context) {
 		return
 	}
 
-	changes, unsaved, handovers := maps.Clone(r.all), maps.Clone(r.unsaved), r.handovers
+	changes, unsaved, handoffs := maps.Clone(r.all), maps.Clone(r.unsaved), r.handoffs
 	r.useStore(ctx, func(ctx context.Context) error { return r.reconcile(ctx, changes, unsaved) }, func(err error) {
-		if r.handovers != handovers {
+		if r.handoffs != handoffs {
 			return // useStore begins it again
 		}
 		r.loading.Complete(true)
@@ -86,13 +86,13 @@ func (r *registry) load(ctx actor.Context) {
 
 		switch {
 		case err == nil:
-			r.local.loadFailure.Store(nil)
+			r.ext.loadFailure.Store(nil)
 			clear(r.unsaved)
 			for to, on := range changes {
 				r.note(to, on)
 			}
 		case !r.complete:
-			r.local.loadFailure.Store(&loadFailure{err, time.Now()})
+			r.ext.loadFailure.Store(&loadFailure{err, time.Now()})
 			return
 		}
 		r.complete, r.loaded = true, time.Now()
@@ -123,7 +123,7 @@ func (r *registry) reconcile(ctx context.Context, list, unsaved map[subscriber]b
 	for _, id := range foreign {
 		list[toIdentity(id)] = true
 	}
-	return r.stores.Change(ctx, r.local.node, r.topic, foreign, nil)
+	return r.stores.Change(ctx, r.ext.node, r.topic, foreign, nil)
 }
 
 // noteErased records the subscribers of an erasure's notice, and reports whether any is not known to be unsubscribed.
@@ -143,7 +143,7 @@ func (r *registry) finishErasures(ctx actor.Context) {
 	clear(r.erased)
 
 	r.useStore(ctx, func(ctx context.Context) (err error) {
-		ids, err = r.stores.FinishErasures(ctx, r.local.node, r.topic, ids)
+		ids, err = r.stores.FinishErasures(ctx, r.ext.node, r.topic, ids)
 		return err
 	}, func(err error) {
 		if err != nil {
@@ -161,7 +161,7 @@ func (r *registry) finishErasures(ctx actor.Context) {
 
 func (r *registry) save(ctx context.Context, changes map[subscriber]bool) error {
 	ids := byOutcome(changes)
-	return r.stores.Change(ctx, r.local.node, r.topic, ids[true], ids[false])
+	return r.stores.Change(ctx, r.ext.node, r.topic, ids[true], ids[false])
 }
 
 // byOutcome returns the identities that changes adds and removes.

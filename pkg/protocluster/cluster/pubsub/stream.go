@@ -22,7 +22,7 @@ const (
 	leavingRelayTTL = 10 * time.Second
 )
 
-// A stream numbers the publications of an outbox for one relay, from zero. The relay takes them only in that order, so they can
+// A stream numbers the publications of a sendQueues for one relay, from zero. The relay takes them only in that order, so they can
 // leave without waiting for the earlier ones to be confirmed. They don't use cluster.Send, because a relay may be on a client.
 type stream struct {
 	id    uint64
@@ -31,7 +31,7 @@ type stream struct {
 }
 
 // streamTo returns the stream for a relay. The caller must hold o.mu.
-func (o *outbox) streamTo(relay subscriber) *stream {
+func (o *sendQueues) streamTo(relay subscriber) *stream {
 	s := o.streams[relay]
 	if s == nil {
 		maps.DeleteFunc(o.streams, func(to subscriber, s *stream) bool { return o.queues[to] == nil && time.Since(s.used) > relayTTL })
@@ -43,7 +43,7 @@ func (o *outbox) streamTo(relay subscriber) *stream {
 }
 
 // sendAhead sends p, which is about to join q, unless it has to wait for its turn. The caller must hold o.mu.
-func (o *outbox) sendAhead(q *queue, p *publication) {
+func (o *sendQueues) sendAhead(q *queue, p *publication) {
 	hasRoom := len(q.messages) < maxQueued && q.bytes < maxAheadBytes
 	if !hasRoom || len(q.ahead) < len(q.messages) || o.follows(q.to) || o.isRevoked() {
 		return
@@ -51,11 +51,11 @@ func (o *outbox) sendAhead(q *queue, p *publication) {
 	s := o.streamTo(q.to)
 	batch := &clusterpb.RelayBatch{Stream: s.id, Number: s.first + uint64(len(q.ahead)), Member: o.member,
 		Publications: []*clusterpb.Publication{p.encoded}}
-	q.ahead = append(q.ahead, o.local.node.System().RequestFuture(q.to.pid(), batch, relayTTL))
+	q.ahead = append(q.ahead, o.ext.node.System().RequestFuture(q.to.pid(), batch, relayTTL))
 }
 
 // nextReply returns the reply that confirms the first n of the waiting publications. It sends them, unless they have been sent ahead.
-func (o *outbox) nextReply(q *queue, waiting []*publication) (reply *actor.Future, n int) {
+func (o *sendQueues) nextReply(q *queue, waiting []*publication) (reply *actor.Future, n int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if len(q.ahead) > 0 {
@@ -70,12 +70,12 @@ func (o *outbox) nextReply(q *queue, waiting []*publication) (reply *actor.Futur
 		}
 		batch.Publications = append(batch.Publications, p.encoded)
 	}
-	return o.local.node.System().RequestFuture(q.to.pid(), batch, relayTTL), len(batch.Publications)
+	return o.ext.node.System().RequestFuture(q.to.pid(), batch, relayTTL), len(batch.Publications)
 }
 
 // rewind makes the publications of q leave again. If the relay has found a gap before the first, because earlier ones were given
 // up, they start a new stream.
-func (o *outbox) rewind(q *queue, gap bool) {
+func (o *sendQueues) rewind(q *queue, gap bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	q.ahead = nil
@@ -85,9 +85,9 @@ func (o *outbox) rewind(q *queue, gap bool) {
 }
 
 // drain sends the messages of a relay's queue in order, until it is empty.
-func (o *outbox) drain(ctx context.Context, q *queue) {
+func (o *sendQueues) drain(ctx context.Context, q *queue) {
 	for waiting := o.advance(q, 0); len(waiting) > 0; {
-		for len(o.backlogs()) > 0 && o.isFollowing(q.to) && ctx.Err() == nil {
+		for len(o.predecessorQueues()) > 0 && o.isFollowing(q.to) && ctx.Err() == nil {
 			background.Sleep(ctx, retryDelay)
 		}
 
@@ -101,7 +101,7 @@ func (o *outbox) drain(ctx context.Context, q *queue) {
 
 // deliverBatch repeats the first of the waiting publications of q until the relay confirms them.
 // It returns how many have been confirmed or given up, which may be the whole queue.
-func (o *outbox) deliverBatch(ctx context.Context, q *queue, waiting []*publication) (int, error) {
+func (o *sendQueues) deliverBatch(ctx context.Context, q *queue, waiting []*publication) (int, error) {
 	for began := time.Now(); ; {
 		if o.isRevoked() {
 			return o.queued(q.to), errRemoved
@@ -114,7 +114,7 @@ func (o *outbox) deliverBatch(ctx context.Context, q *queue, waiting []*publicat
 		o.rewind(q, err == nil)
 
 		patience := relayTTL
-		if o.local.leaving.Load() {
+		if o.ext.leaving.Load() {
 			patience = leavingRelayTTL
 		}
 		switch {

@@ -7,11 +7,11 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
 
-// A Mark identifies the topic of a publication to a subscriber. It is the value of the header grains.TopicHeader.
-type Mark string
+// A TopicID identifies the topic of a publication to a subscriber. It is the value of the header grains.TopicHeader.
+type TopicID string
 
-// MarkOf returns the mark of a topic. Unlike the name, it is always short and valid UTF-8.
-func MarkOf(topic string) Mark { return Mark(hash(topic)) }
+// TopicIDOf returns the ID of a topic. Unlike the name, it is always short and valid UTF-8.
+func TopicIDOf(topic string) TopicID { return TopicID(hash(topic)) }
 
 // A Status is what one store has of a subscription.
 type Status int
@@ -24,7 +24,7 @@ const (
 )
 
 // StatusIn returns what store has of the subscription of id to a topic.
-func StatusIn(ctx context.Context, store driver.Store, topic Mark, id cluster.Identity) (Status, error) {
+func StatusIn(ctx context.Context, store driver.Store, topic TopicID, id cluster.Identity) (Status, error) {
 	switch r, err := topic.subscribers().load(ctx, store, nameOf(id)); {
 	case r.State.JSON != nil:
 		return active, err

@@ -46,9 +46,9 @@ const (
 	erasing = 2 // like present, unless the subscriber's own record has the same Writer; see Erase
 )
 
-func subscribersOf(topic string) list { return MarkOf(topic).subscribers() }
+func subscribersOf(topic string) list { return TopicIDOf(topic).subscribers() }
 
-func (m Mark) subscribers() list { return allSubscribers + list(m+"/") }
+func (m TopicID) subscribers() list { return allSubscribers + list(m+"/") }
 
 func topicsOf(id cluster.Identity) list { return list("subscriber/" + hash(nameOf(id)) + "/") }
 

@@ -15,8 +15,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/dashboard/internal/survey"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/callstatus"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/census"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/queuestats"
 )
 
 // This file determines why outbox messages wait.
@@ -34,7 +34,7 @@ func (m *messageRow) storedReason(now time.Time) (messageStatus, string) {
 	switch e.Call.Status {
 	case callstatus.Delayed:
 		return delayed, "it was posted with a delay"
-	case callstatus.Behind:
+	case callstatus.Blocked:
 		return held, "it must follow call " + e.Behind + ", which is failing, parked, queued or unfinished"
 	case callstatus.Queued:
 		return queued, "it has waited " + display.Span(now.Sub(e.Call.Row().Queued).Seconds()) +
@@ -127,7 +127,7 @@ func (c *Commands) explainRunning(ctx context.Context, lists []*messageList) {
 			kinds[list.Messages[i].entry.To.Kind] = true
 		}
 	}
-	reports := census.Ask(ctx, c.reporter.Node(), slices.Collect(maps.Keys(kinds))...)
+	reports := queuestats.Ask(ctx, c.reporter.Node(), slices.Collect(maps.Keys(kinds))...)
 	for _, list := range lists {
 		for i := range list.Messages {
 			m := &list.Messages[i]

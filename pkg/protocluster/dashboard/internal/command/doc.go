@@ -18,5 +18,5 @@
 // inspect_findings.go and inspect_slowness.go, and lays them out in inspect_layout.go.
 //
 // The commands share databases.go, which finds the node's databases, relay.go, which passes a command to a host of its kind, and
-// nudge.go, which notifies the receivers of changed calls.
+// notify.go, which notifies the receivers of changed calls.
 package command

@@ -82,7 +82,7 @@ func (r *Row) Tally(s callstatus.Status) Tally { return r.Calls[s.String()] }
 
 // waiting returns the number of calls that Remaining is about.
 func (r *Row) waiting() int {
-	return r.Tally(callstatus.Queued).Count + r.Tally(callstatus.Behind).Count - r.BlockedByFailure
+	return r.Tally(callstatus.Queued).Count + r.Tally(callstatus.Blocked).Count - r.BlockedByFailure
 }
 
 // IsStalled reports whether the method's queue has stopped for long enough to be pointed out.

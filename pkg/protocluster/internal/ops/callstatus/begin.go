@@ -10,7 +10,7 @@ import (
 type Facts struct {
 	Paused  bool // its method is paused
 	Limited bool // its method has a limit
-	Turn    bool // the dispatcher has invited it
+	Offered bool // the leader has offered it a permit
 	// Budget pays for a retry, and reports whether it could. It is called at most once. If it is nil, retries are free.
 	Budget func() bool
 	Policy Policy
@@ -21,14 +21,14 @@ type Decision uint8
 
 // The decisions. Except for Run and Stay, the row that comes with them must be stored.
 const (
-	Run      Decision = iota
-	Stay              // it keeps its place in the queue
-	Enqueue           // it joins the queue, or keeps its place there with a new row
-	Postpone          // it skips this retry
+	Run        Decision = iota
+	StayQueued          // it keeps its position in the queue
+	Enqueue             // it joins the queue, or keeps its position there with a new row
+	Postpone            // it skips this retry
 	Park
 )
 
-// queueFor keeps a queued call out of its receiver's inbox for good. The varying time lets a turn name this stay in the queue.
+// queueFor keeps a queued call out of its receiver's inbox for good. The varying time lets an offer name this stay in the queue.
 const queueFor = 100 * 365 * 24 * time.Hour
 
 // The errors that the library stores for a call that has not reported one.
@@ -46,13 +46,13 @@ func (c Call) Begin(f Facts, now time.Time) (Decision, Row) {
 	case r.Crashes >= poison.Limit:
 		r.Attempts, r.Error = max(r.Attempts, r.Crashes), crashed
 		return Park, r.postponed(time.Time{})
-	case f.Paused && f.Turn:
-		return Stay, r
+	case f.Paused && f.Offered:
+		return StayQueued, r
 	case f.Paused:
 		return Enqueue, c.withoutPeriod().queued(now)
 	case pays && !f.Budget():
 		return Postpone, r.postponed(now.Add(f.Policy.delay(c.Failure.Since, now)))
-	case f.Limited && !f.Turn:
+	case f.Limited && !f.Offered:
 		return Enqueue, r.queued(now)
 	}
 	return Run, r
@@ -77,7 +77,7 @@ func (c Call) withoutPeriod() Row {
 // No call was waiting then, so it goes before those that are now.
 func (c Call) Requeue(started time.Time) Row { return c.row.queued(started) }
 
-// queued returns r in its method's queue. If it is there already, it keeps its place.
+// queued returns r in its method's queue. If it is there already, it keeps its position.
 func (r Row) queued(now time.Time) Row {
 	if r.Queued.IsZero() {
 		r.Queued = now.Truncate(time.Millisecond)
@@ -93,26 +93,26 @@ func (r Row) Block(wake time.Time) Row {
 	return r
 }
 
-// postponed returns r with another Wake, which ends its hold.
+// postponed returns r with another Wake, which ends its queue entry.
 func (r Row) postponed(wake time.Time) Row {
 	r.Wake, r.Queued, r.Crashes = wake.Truncate(time.Millisecond), time.Time{}, 0
 	return r
 }
 
 // Count returns the row to store before an attempt that may crash its member, since nothing can be stored afterward. The
-// attempt's outcome replaces it. A queued call keeps its place for one crash, and backs off after more.
+// attempt's outcome replaces it. A queued call keeps its position for one crash, and backs off after more.
 func (c Call) Count(now time.Time) Row {
 	r, f := c.row, c.Failure
 	f.Cause = unended
 	r.Attempts, r.Error, r.Crashes = max(r.Attempts, 1), f.String(), r.Crashes+1
-	if keepsPlace := r.Crashes == 1 && !r.Queued.IsZero(); !keepsPlace {
+	if keepsPosition := r.Crashes == 1 && !r.Queued.IsZero(); !keepsPosition {
 		r.Wake, r.Queued = now.Add(poison.Backoff(r.Crashes)).Truncate(time.Millisecond), time.Time{}
 	}
 	return r
 }
 
 // Stash returns the row of a call that its handler has set aside. That may last for any length of time, during which it must
-// not block its successors and cannot crash the member. It leaves the queue, but its turn continues.
+// not block its successors and cannot crash the member. It leaves the queue, but its offer continues.
 func (c Call) Stash(now time.Time) Row {
 	r := c.row
 	r.Wake, r.Queued = now.Truncate(time.Millisecond), time.Time{}

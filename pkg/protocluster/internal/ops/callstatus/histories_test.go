@@ -46,7 +46,7 @@ func (l life) successors(t *testing.T, limited bool, policy callstatus.Policy) (
 		l.now = l.row.Wake
 	}
 	for _, event := range []string{"paused", "no budget", "begin"} {
-		facts := callstatus.Facts{Paused: event == "paused", Limited: limited, Turn: status == callstatus.Queued, Policy: policy}
+		facts := callstatus.Facts{Paused: event == "paused", Limited: limited, Offered: status == callstatus.Queued, Policy: policy}
 		if policy.For > 0 {
 			facts.Budget = func() bool { return event != "no budget" }
 		}
@@ -54,7 +54,7 @@ func (l life) successors(t *testing.T, limited bool, policy callstatus.Policy) (
 		case decision != callstatus.Run:
 			next = append(next, l.after(event, r))
 		case event == "begin":
-			require.True(t, !limited || facts.Turn, "it runs without a turn:%s", l.trace)
+			require.True(t, !limited || facts.Offered, "it runs without a turn:%s", l.trace)
 			next = append(next, l.endings(policy)...)
 		default:
 			require.NotEqual(t, "paused", event, "it runs during a pause:%s", l.trace)
@@ -92,7 +92,7 @@ func TestTransitions_InEveryShortHistory(t *testing.T) {
 				require.Equal(t, l.row.Queued, next.row.Queued, "it has lost its place:%s", next.trace)
 			}
 			if hasHold := !next.row.Queued.IsZero() || next.row.Crashes > 0; hasHold {
-				require.True(t, next.row.MayHaveHold(), "its hold would not be read:%s", next.trace)
+				require.True(t, next.row.MayHaveQueueEntry(), "its hold would not be read:%s", next.trace)
 			}
 			if waits := next.row.Wake.IsZero() || next.row.Wake.After(next.now); waits && !next.row.Delayed {
 				require.Positive(t, next.row.Attempts, "its successors would overtake it:%s", next.trace)
@@ -149,7 +149,7 @@ func TestDecode_TheRowsOfEarlierReleases(t *testing.T) {
 	}{
 		"posted":              {row: callstatus.Row{Wake: time.Unix(0, 0)}, status: callstatus.Ready},
 		"delayed":             {row: callstatus.Row{Wake: later, Delayed: true}, status: callstatus.Delayed},
-		"behind":              {row: callstatus.Row{Wake: start}, known: callstatus.Context{Behind: true}, status: callstatus.Behind},
+		"behind":              {row: callstatus.Row{Wake: start}, known: callstatus.Context{Blocked: true}, status: callstatus.Blocked},
 		"queued for an hour":  {row: callstatus.Row{Wake: later, Attempts: 1, Queued: start}, status: callstatus.Queued},
 		"with a turn":         {row: callstatus.Row{Wake: later, Queued: start}, known: callstatus.Context{Running: true}, status: callstatus.Running},
 		"released":            {row: callstatus.Row{Wake: start, Attempts: 1}, status: callstatus.Ready},

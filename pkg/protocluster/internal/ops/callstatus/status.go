@@ -3,8 +3,8 @@
 //
 // A call is posted as Ready, or as Delayed until its time. Its receiver then calls [Call.Begin], which leads to:
 //
-//	Running   by default, or with a place in its limit (package dispatch decides when)
-//	Queued    if its method is paused or its limit has no room; it is not touched again until its turn
+//	Running   by default, or with a permit in its limit (package planning decides when)
+//	Queued    if its method is paused or its limit has no room; it is not touched again until its offer
 //	Failing   once more, without an attempt, if too many of the method's calls are being retried
 //	Parked    if it has crashed too many members
 //
@@ -13,17 +13,17 @@
 //	it succeeds        the call is deleted, in the transaction that saves its changes; so is one with a final error
 //	it fails           Failing until its backoff ends, and then Begin again; Parked if its retries are used up. Waiting for
 //	                   an index counts as Failing, but uses up nothing
-//	it is interrupted  as before the attempt, so a Queued call keeps its place; this is not a failure
+//	it is interrupted  as before the attempt, so a Queued call keeps its position; this is not a failure
 //	its member crashes as if interrupted, but the next attempt is counted in advance; if that one meets a crash too, the
 //	                   call is a Suspect until its backoff ends, and then Begin again
 //
 // A Failing or Suspect call whose method has a queue joins the back each time. So does a Queued call that the
-// dispatcher has released because its receiver never takes it; it is Ready meanwhile. A stashed call is still Running.
+// leader has released because its receiver never takes it; it is Ready meanwhile. A stashed call is still Running.
 // An attempt that has saved some
 // changes is Parked if it fails or is interrupted, since another would repeat them. A Parked call becomes Ready when an
 // operator retries it. An operator can drop a call in any status, and canceling a schedule deletes its call.
 //
-// An undelayed call is Behind while an earlier undelayed call from its sender to its receiver is Queued, Running, Failing,
+// An undelayed call is Blocked while an earlier undelayed call from its sender to its receiver is Queued, Running, Failing,
 // a Suspect or Parked. It is Ready once that call is gone, or is stashed or has saved changes.
 package callstatus
 
@@ -39,8 +39,8 @@ type Status uint8
 const (
 	Delayed Status = iota // its time
 	Ready                 // its receiver
-	Behind                // an earlier call
-	Queued                // its turn, because of a limit or a pause
+	Blocked               // an earlier call
+	Queued                // its offer, because of a limit or a pause
 	Running               // the end of its attempt
 	Failing               // a retry
 	Suspect               // the backoff after a crash; a row looks the same during the attempt, which is counted in advance
@@ -64,13 +64,13 @@ type Row struct {
 	Wake     time.Time // the store delivers it from then on; zero if it is parked
 	Attempts int       // its failures, but at least 1 if it has to block its successors, since stores look only among such rows
 	Error    string    // a Failure; empty if Attempts only makes it block, and kept when an operator's retry resets Attempts
-	Queued   time.Time // its place in its method's queue, or zero
+	Queued   time.Time // its position in its method's queue, or zero
 	Crashes  int       // consecutive attempts that were counted in advance and have not ended
 }
 
 // Context is what a call's own rows don't show. The zero value means that nothing else is known.
 type Context struct {
-	Behind  bool // an earlier call blocks it
+	Blocked bool // an earlier call blocks it
 	Running bool // a member has an attempt in progress; most attempts write nothing until they end
 }
 
@@ -100,8 +100,8 @@ func Decode(r Row, known Context, now time.Time) Call {
 		c.Status = Parked
 	case known.Running:
 		c.Status = Running
-	case known.Behind:
-		c.Status = Behind
+	case known.Blocked:
+		c.Status = Blocked
 	case !r.Queued.IsZero():
 		c.Status = Queued
 	case r.Crashes > 0:
@@ -145,7 +145,7 @@ const PlaceholderPrefix = "unfinished "
 // IsPlaceholder reports whether r has replaced a call in that way.
 func (r Row) IsPlaceholder() bool { return strings.HasPrefix(r.Type, PlaceholderPrefix) }
 
-// PlaceholderSeparator follows the ID of the call in that of its placeholder.
+// PlaceholderSeparator follows the ID of the call in that of its positionholder.
 const PlaceholderSeparator = "."
 
 // OriginalID returns the ID with which a call was posted, given that of its row.
@@ -154,6 +154,6 @@ func OriginalID(id string) string {
 	return id
 }
 
-// MayHaveHold reports whether a store may have Queued and Crashes for the message that r was made from, which saves most
+// MayHaveQueueEntry reports whether a store may have Queued and Crashes for the message that r was made from, which saves most
 // calls a read. A queued call that v0.6.0 has stored is postponed by only an hour.
-func (r Row) MayHaveHold() bool { return r.Attempts > 0 || r.Wake.Sub(r.Due) >= time.Hour }
+func (r Row) MayHaveQueueEntry() bool { return r.Attempts > 0 || r.Wake.Sub(r.Due) >= time.Hour }

@@ -49,7 +49,7 @@ type Tally struct {
 
 // Waiting returns the number of calls that wait only for the limit: those that are queued, or behind a call that has not failed.
 func (w *MethodWork) Waiting() int {
-	return w.ByStatus[callstatus.Queued].Count + w.ByStatus[callstatus.Behind].Count - w.BehindFailures
+	return w.ByStatus[callstatus.Queued].Count + w.ByStatus[callstatus.Blocked].Count - w.BehindFailures
 }
 
 // ObserveWork records the census of the database with the given name, or nil if another member takes it.

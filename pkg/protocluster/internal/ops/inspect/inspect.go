@@ -41,9 +41,9 @@ type Node struct {
 	Attempts      Attempts            // at the calls of limited methods
 
 	// These are shared by the kinds with state.
-	Sealed     atomic.Pointer[Sealed] // nil unless the provider has called cluster.Keep
-	Crashes    poison.Watch
-	LostNudges Nudges // for a sweeper to repeat
+	Sealed            atomic.Pointer[Sealed] // nil unless the provider has called cluster.Keep
+	Crashes           poison.Watch
+	LostNotifications Notifications // for a sweeper to repeat
 
 	Gateways Gateways
 

@@ -41,7 +41,7 @@ type Projection struct {
 	Lag          time.Duration // its age
 	Replays      bool          // it was saved before the projection was first registered
 
-	// Overdue is the time at its Position, or its Lag if that is far too large. Only a census.Watch sets it.
+	// Overdue is the time at its Position, or its Lag if that is far too large. Only a queuestats.Watch sets it.
 	Overdue time.Duration
 }
 

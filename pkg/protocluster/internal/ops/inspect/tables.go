@@ -166,7 +166,7 @@ func (e *Entry) Decode(h Hold) {
 	if h.Wake.Equal(e.Wake) {
 		r.Queued, r.Crashes = h.Queued, h.Crashes
 	}
-	e.Call = callstatus.Decode(r, callstatus.Context{Behind: e.Behind != ""}, time.Now())
+	e.Call = callstatus.Decode(r, callstatus.Context{Blocked: e.Behind != ""}, time.Now())
 }
 
 // CursorOf returns the cursor after which the message follows that q selects after e.

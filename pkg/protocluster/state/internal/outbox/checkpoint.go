@@ -15,8 +15,8 @@ import (
 // This file stores the checkpoint of a limited or paused method: when its last call started, and when its last pause ended. The
 // leader needs both to keep a slow rate, and to discount a pause, after every member has restarted.
 
-// RecordKind is the kind under which each method's checkpoint and ledger are stored, as the state of identities such as "order/Charge" and
-// "order/Charge/permits". No member hosts it. Every store can hold such a state, so it needs no migration.
+// RecordKind is the kind under which each method's checkpoint and semaphore are stored, as the state of identities such as "order/Charge"
+// and "order/Charge/permits". No member hosts it. Every store can hold such a state, so it needs no migration.
 const RecordKind = "protocluster.queue"
 
 // minCheckpointInterval is the shortest interval between a method's starts for which the checkpoint has the last start. At a faster
@@ -27,7 +27,7 @@ const minCheckpointInterval = time.Second
 type checkpoint struct {
 	LastStart time.Time `json:"lastStart,omitzero"`
 	Paused    bool      `json:"paused,omitempty"`
-	Resumed   time.Time `json:"resumed,omitzero"` // when an inviter last saw a pause end
+	Resumed   time.Time `json:"resumed,omitzero"` // when a queue runner last saw a pause end
 
 	version uint64 // of the stored state
 }
@@ -55,7 +55,7 @@ func (m *method) loadCheckpoint(ctx context.Context) (r checkpoint) {
 }
 
 // updateCheckpoint stores r if lastStart or paused changes it. It returns false if another leader has changed the stored checkpoint.
-// It ignores other errors, because the inviter can work without a checkpoint.
+// It ignores other errors, because the queue runner can work without a checkpoint.
 func (m *method) updateCheckpoint(ctx context.Context, r *checkpoint, lastStart time.Time, paused bool) bool {
 	was := *r
 	isNewStart := lastStart.Sub(r.LastStart) >= minCheckpointInterval/2 // members report slightly different times for one start

@@ -13,14 +13,14 @@ import (
 )
 
 // This file gets a member's claims for permits decided. A permit is the right to run one call of a limited method, and a claim is granted
-// by a write of the stored ledger. The member sends all its pending claims in one update, through the leader if it can.
+// by a write of the stored semaphore. The member sends all its pending claims in one update, through the leader if it can.
 
-// A route is a way to get an update into the ledger.
+// A route is a way to get an update into the semaphore.
 type route uint8
 
 const (
 	viaPromptLeader route = iota // the member gives up as soon as the leader is slow
-	viaOwnWriter                 // the member writes the ledger itself
+	viaOwnWriter                 // the member writes the semaphore itself
 	viaSlowLeader                // it waits longer, because the leader writes so often that the member's own writes keep coming second
 )
 
@@ -74,7 +74,7 @@ func (mp *memberPermits) sendClaims(ctx context.Context, pending []*permit, via 
 	}
 
 	mp.mu.Lock()
-	n := mp.newNotice(mp.holder.Claim(claims), nil)
+	n := mp.newUpdate(mp.count.Claim(claims), nil)
 	leader := mp.remoteLeader()
 	var reply *actor.Future
 	viaLeader := via != viaOwnWriter && leader != nil
@@ -82,11 +82,11 @@ func (mp *memberPermits) sendClaims(ctx context.Context, pending []*permit, via 
 	case viaLeader && via == viaSlowLeader:
 		reply = mp.node.System().RequestFuture(leader, n.toProto(mp.name), slowLeaderTimeout)
 	case viaLeader:
-		timeout := leaderTimeout + max(mp.expectedStoreTime(), leaderWrites*mp.ledgerWriter.saveTime())
+		timeout := leaderTimeout + max(mp.expectedStoreTime(), leaderWrites*mp.semaphoreWriter.saveTime())
 		reply = mp.node.System().RequestFuture(leader, n.toProto(mp.name), timeout)
 	default:
 		reply = mp.node.System().NewFuture(0)
-		mp.ledgerWriter.submit(n, func(grants []semaphore.Grant, err error) {
+		mp.semaphoreWriter.submit(n, func(grants []semaphore.Grant, err error) {
 			if err != nil {
 				reply.Fail(err)
 			} else {
@@ -101,7 +101,7 @@ func (mp *memberPermits) sendClaims(ctx context.Context, pending []*permit, via 
 	if viaLeader && err != nil {
 		mp.link = slowLink
 	}
-	if !mp.holder.Settle(n.Serial, stillWanted(grants, pending)) {
+	if !mp.count.ApplyGrants(n.Serial, stillWanted(grants, pending)) {
 		return errors.Join(err, errNoResult)
 	}
 
@@ -119,7 +119,7 @@ func (mp *memberPermits) expectedStoreTime() time.Duration {
 	return min(leaderWrites*mp.backend.Latency(), slowLeaderTimeout)
 }
 
-// stillWanted returns grants without those of the claims that have been given up, so that the ledger can take back their start.
+// stillWanted returns grants without those of the claims that have been given up, so that the semaphore can take back their start.
 // The caller must hold memberPermits.mu.
 func stillWanted(grants []semaphore.Grant, pending []*permit) []semaphore.Grant {
 	wanted := slices.Clone(grants)
@@ -141,7 +141,7 @@ func (mp *memberPermits) applyGrants(pending []*permit, grants []semaphore.Grant
 			mp.held[pm] = true
 			mp.lastStart = timers.Later(mp.lastStart, mp.now().Add(grants[i].Wait))
 			started = append(started, pm.ID)
-			if !pm.Invited {
+			if !pm.Offered {
 				mp.unqueued++
 			}
 		}

@@ -15,8 +15,8 @@ import (
 )
 
 // This file is the receiver's side of a limit. A call of a limited method needs a permit to run. If the receiver's claim for one is
-// refused, it stores a hold, a row that puts the call in the method's queue. Later, the leader's dispatcher sends an invitation
-// for that call (a statepb.Look with TurnOf set). The receiver then claims again, and answers once the attempt has ended.
+// refused, it stores a queue entry, a row that puts the call in the method's queue. Later, the leader's dispatcher sends an offer
+// for that call (a statepb.Look with OfferedId set). The receiver then claims again, and answers once the attempt has ended.
 
 // claimWithoutQueueing reports whether p has got a permit without joining its method's queue. One that was read a while ago may have been
 // dropped since, so it joins the queue, where its row is read again before it runs.
@@ -27,7 +27,7 @@ func (in *Inbox) claimWithoutQueueing(ctx actor.Context, p *Attempt) bool {
 		return false
 	}
 
-	// If the method lets its receiver run several calls at a time, those that follow p can share its write of the ledger.
+	// If the method lets its receiver run several calls at a time, those that follow p can share its write of the semaphore.
 	m := in.kind.methodOn(in.client.Node(), p.Method)
 	if m != nil && m.permits.methodIsAsync.Load() && m.limit.PerSecond == 0 {
 		m.permits.claimAhead(p.To.Identity, newCalls, in.concurrentCalls(p)...)
@@ -68,7 +68,7 @@ func (in *Inbox) claimPermit(ctx actor.Context, p *Attempt) bool {
 
 	pm, err := m.permits.claim(p)
 	if err != nil {
-		p.invitationAnswer.NoRoom = true // even if the store has failed, that is no fault of the receiver
+		p.offerAnswer.NoRoom = true // even if the store has failed, that is no fault of the receiver
 		return false
 	}
 	if !pm.sleepUntilStart(ctx) { // the member may have lost its lease, and with it the permit
@@ -78,12 +78,12 @@ func (in *Inbox) claimPermit(ctx actor.Context, p *Attempt) bool {
 
 	if paused, err := in.Paused(in.actorCtx, p.Method); paused || err != nil { // the claim and its start may have taken a second
 		pm.free()
-		p.invitationAnswer.NoRoom = true
+		p.offerAnswer.NoRoom = true
 		return false
 	}
 
 	p.permit = pm
-	p.invitationAnswer.StillQueued = true
+	p.offerAnswer.StillQueued = true
 	in.heldPermits++
 	in.track(p)
 	return true
@@ -101,41 +101,43 @@ func (in *Inbox) freePermit(p *Attempt) {
 // queueCall puts p in its method's queue with the row r. The messages of one page share a write.
 func (in *Inbox) queueCall(p *Attempt, r callstatus.Row) {
 	r.Queued = p.call.Row().Queued // if this is zero, saveQueuedCalls sets the time, and so the position
-	mayHaveRunBeforeCrash := p.readAtActivation && p.call.Status == callstatus.Ready && in.isSuspect(p)
+	mayHaveRunBeforeCrash := p.readAtActivation && p.call.Status == callstatus.Ready && in.mayBePoison(p)
 	if mayHaveRunBeforeCrash && r.Queued.IsZero() {
 		r.Queued = timers.Later(p.Due, p.Wake) // it may have started without joining the queue, and a crash must not cost it its position
 	}
-	in.unsavedHolds = append(in.unsavedHolds, applyRow(p.Message, r))
-	if len(in.unsavedHolds) == 1 {
+	in.unsavedEntries = append(in.unsavedEntries, applyRow(p.Message, r))
+	if len(in.unsavedEntries) == 1 {
 		in.activation.Later(func() { in.saveQueuedCalls() })
 	}
 }
 
-// saveQueuedCalls stores the holds that queueCall has collected, and reports whether it could. If not, a sweeper nudges the actor again.
+// saveQueuedCalls stores the queue entries that queueCall has collected, and reports whether it could. If not, a sweeper notifies the actor
+// again.
 func (in *Inbox) saveQueuedCalls() bool {
-	holds := in.unsavedHolds
-	in.unsavedHolds = nil
-	if len(holds) == 0 {
+	entries := in.unsavedEntries
+	in.unsavedEntries = nil
+	if len(entries) == 0 {
 		return true
 	}
 
-	// handleInvitation runs a queued message without checking the store for earlier ones, so first save the steps that have handled them.
+	// handleOffer runs a queued message without checking the store for earlier ones, so first save the steps that have handled them.
 	if !in.activation.Flush() {
 		return false
 	}
 
-	for i := range holds {
-		if holds[i].Queued.IsZero() { // the dispatcher expects a hold to appear soon after this time
-			holds[i].Queued = in.client.Now().Truncate(time.Millisecond)
+	for i := range entries {
+		if entries[i].Queued.IsZero() { // the dispatcher expects a queue entry to appear soon after this time
+			entries[i].Queued = in.client.Now().Truncate(time.Millisecond)
 		}
 	}
-	err := in.saveHolds(holds...)
-	in.announceToLeader(holds, nil)
+	err := in.saveQueueEntries(entries...)
+	in.announceToLeader(entries, nil)
 	return err == nil
 }
 
-// announceToLeader tells the leader of the given holds, and of the limited attempts that have been interrupted. The leader also polls.
-func (in *Inbox) announceToLeader(holds []driver.Hold, interrupted []*Attempt) {
+// announceToLeader tells the leader of the given queue entries, and of the limited attempts that have been interrupted. The leader also
+// polls.
+func (in *Inbox) announceToLeader(entries []driver.Hold, interrupted []*Attempt) {
 	reports := make(map[string]*statepb.Queued)
 	reportFor := func(method string) *statepb.Queued {
 		if reports[method] == nil {
@@ -144,14 +146,14 @@ func (in *Inbox) announceToLeader(holds []driver.Hold, interrupted []*Attempt) {
 		return reports[method]
 	}
 
-	for i := range holds {
-		if h := &holds[i]; !h.Queued.IsZero() {
+	for i := range entries {
+		if h := &entries[i]; !h.Queued.IsZero() {
 			reportFor(h.Method).QueuedMs = slices.Compact(append(reportFor(h.Method).QueuedMs, h.Queued.UnixMilli()))
 		}
 	}
 
 	for _, p := range interrupted {
-		if p.invited || !p.startedUnqueuedAt.IsZero() {
+		if p.offered || !p.startedUnqueuedAt.IsZero() {
 			reportFor(p.Method).Interrupted = append(reportFor(p.Method).Interrupted, p.ID)
 		}
 	}
@@ -163,37 +165,37 @@ func (in *Inbox) announceToLeader(holds []driver.Hold, interrupted []*Attempt) {
 	}
 }
 
-// handleInvitation attempts the queued message that the dispatcher names, and answers the dispatcher once the attempt has ended.
-func (in *Inbox) handleInvitation(ctx actor.Context, invitation *statepb.Look) {
-	if p := in.tracked[invitation.GetTurnOf()]; p != nil {
-		in.handleRepeatedInvitation(ctx, p)
+// handleOffer attempts the queued message that the dispatcher names, and answers the dispatcher once the attempt has ended.
+func (in *Inbox) handleOffer(ctx actor.Context, offer *statepb.Look) {
+	if p := in.tracked[offer.GetOfferedId()]; p != nil {
+		in.handleRepeatedOffer(ctx, p)
 		return
 	}
 
 	if !in.activation.Flush() {
-		answerInvitation(ctx.System(), ctx.Sender(), planning.Answer{NotAttempted: true, StillQueued: true})
+		answerOffer(ctx.System(), ctx.Sender(), planning.Answer{NotAttempted: true, StillQueued: true})
 		return
 	}
 
-	m := in.claimAheadForInvitation(invitation)
-	h, err := in.findHold(invitation.GetTurnOf())
+	m := in.claimAheadForOffer(offer)
+	h, err := in.findQueueEntry(offer.GetOfferedId())
 	in.piggybackGuard.Distrust()
-	queuedAnew := h.Wake.UnixMilli() != invitation.GetWakeMs()
+	queuedAnew := h.Wake.UnixMilli() != offer.GetWakeMs()
 	leftQueue := h.Queued.IsZero() || queuedAnew || slices.Contains(in.activation.Consumed(), h.ID)
 	if leftQueue || in.unfinished[OriginalID(h.ID)] != nil {
 		if m != nil {
-			m.permits.cancelClaimAhead(invitation.GetTurnOf())
+			m.permits.cancelClaimAhead(offer.GetOfferedId())
 		}
-		answerInvitation(ctx.System(), ctx.Sender(), planning.Answer{NotAttempted: true, StillQueued: err != nil || !leftQueue})
+		answerOffer(ctx.System(), ctx.Sender(), planning.Answer{NotAttempted: true, StillQueued: err != nil || !leftQueue})
 		return
 	}
 
-	in.enqueueInvited(ctx, &h, time.UnixMilli(invitation.GetResumedMs()))
+	in.enqueueOffered(ctx, &h, time.UnixMilli(offer.GetResumedMs()))
 }
 
-// handleRepeatedInvitation handles an invitation for p, which is already in progress.
-func (in *Inbox) handleRepeatedInvitation(ctx actor.Context, p *Attempt) {
-	p.dispatcher = ctx.Sender() // the dispatcher waits only for its latest request
+// handleRepeatedOffer handles an offer for p, which is already in progress.
+func (in *Inbox) handleRepeatedOffer(ctx actor.Context, p *Attempt) {
+	p.replyTo = ctx.Sender() // the dispatcher waits only for its latest request
 	p.blocksSuccessor = p.blocksSuccessor || !p.Delayed
 	if p.Interrupted() {
 		in.giveUpIfStashed(p)
@@ -202,8 +204,8 @@ func (in *Inbox) handleRepeatedInvitation(ctx actor.Context, p *Attempt) {
 	}
 }
 
-// enqueueInvited puts an attempt at the queued call h at the front of the mailbox. The method's last pause has ended at pauseEnded.
-func (in *Inbox) enqueueInvited(ctx actor.Context, h *driver.Hold, pauseEnded time.Time) {
+// enqueueOffered puts an attempt at the queued call h at the front of the mailbox. The method's last pause has ended at pauseEnded.
+func (in *Inbox) enqueueOffered(ctx actor.Context, h *driver.Hold, pauseEnded time.Time) {
 	p, envelope := newAttempt(ctx, h.Message)
 	r := rowOf(&h.Message)
 	r.Queued = h.Queued
@@ -211,9 +213,9 @@ func (in *Inbox) enqueueInvited(ctx actor.Context, h *driver.Hold, pauseEnded ti
 	now := in.client.Now()
 	p.call = callOf(callOf(r, now).AfterPause(pauseEnded), now)
 
-	p.invited = true
-	p.dispatcher = ctx.Sender()
-	p.invitationAnswer = planning.Answer{NotAttempted: true, StillQueued: true}
+	p.offered = true
+	p.replyTo = ctx.Sender()
+	p.offerAnswer = planning.Answer{NotAttempted: true, StillQueued: true}
 	p.blocksSuccessor = !p.Delayed
 	in.track(p)
 
@@ -225,31 +227,31 @@ func (in *Inbox) enqueueInvited(ctx actor.Context, h *driver.Hold, pauseEnded ti
 	in.inMailbox = append([]*Attempt{p}, in.inMailbox...)
 }
 
-// claimAheadForInvitation begins the claims for an invitation and for those that follow it, and returns their method, or nil. It
-// doesn't for a single invitation under a rate, because a call that turns out to be gone would use up a start. Nor does it
-// while calls are held back, because the dispatcher would take each grant for a start, and invite the next call.
-func (in *Inbox) claimAheadForInvitation(invitation *statepb.Look) *method {
-	if invitation.GetMethod() == "" || in.hasHeldBackCall {
+// claimAheadForOffer begins the claims for an offer and for those that follow it, and returns their method, or nil. It
+// doesn't for a single offer under a rate, because a call that turns out to be gone would use up a start. Nor does it
+// while calls are deferred, because the dispatcher would take each grant for a start, and offer a permit to the next call.
+func (in *Inbox) claimAheadForOffer(offer *statepb.Look) *method {
+	if offer.GetMethod() == "" || in.hasDeferredCall {
 		return nil
 	}
-	m := in.kind.methodOn(in.client.Node(), invitation.GetMethod())
-	if m != nil && (m.limit.PerSecond == 0 || len(invitation.GetFollowedBy()) > 0) {
-		ids := append([]string{invitation.GetTurnOf()}, invitation.GetFollowedBy()...)
+	m := in.kind.methodOn(in.client.Node(), offer.GetMethod())
+	if m != nil && (m.limit.PerSecond == 0 || len(offer.GetFollowedBy()) > 0) {
+		ids := append([]string{offer.GetOfferedId()}, offer.GetFollowedBy()...)
 		notRunning := slices.DeleteFunc(ids, func(id string) bool { return in.tracked[id] != nil })
-		m.permits.claimAhead(in.client.ID().Identity, invitedCalls, notRunning...)
+		m.permits.claimAhead(in.client.ID().Identity, offeredCalls, notRunning...)
 	}
 	return m
 }
 
-func answerInvitation(system *actor.System, dispatcher *actor.PID, a planning.Answer) {
-	done := &statepb.Done{TurnUnused: a.NotAttempted, StaysQueued: a.StillQueued, NoRoom: a.NoRoom}
+func answerOffer(system *actor.System, dispatcher *actor.PID, a planning.Answer) {
+	done := &statepb.Done{OfferUnused: a.NotAttempted, StaysQueued: a.StillQueued, NoRoom: a.NoRoom}
 	_ = system.TrySend(dispatcher, done) // fails if the request has timed out
 }
 
 // giveUpIfStashed ends the attempt at p, which won't run again, if it may never leave the stash.
 func (in *Inbox) giveUpIfStashed(p *Attempt) {
-	if p.stashed.Load() && (p.invited || p.permit != nil) {
-		p.invitationAnswer = planning.Answer{}
+	if p.stashed.Load() && (p.offered || p.permit != nil) {
+		p.offerAnswer = planning.Answer{}
 		in.freePermit(p)
 		in.endAttempt(p)
 	}
@@ -270,26 +272,26 @@ func (in *Inbox) dequeueStashed(p *Attempt) {
 	}
 	now := in.client.Now()
 	p.call = callOf(p.call.Stash(now), now)
-	if in.saveHolds(applyRow(p.Message, p.call.Row())) == nil {
+	if in.saveQueueEntries(applyRow(p.Message, p.call.Row())) == nil {
 		p.countedAsCrash = false
 	}
 }
 
-// endAttempt stops watching p, frees its permit, and tells the dispatcher that the attempt is over, if that has invited it.
+// endAttempt stops watching p, frees its permit, and tells the dispatcher that the attempt is over, if that has offered it a permit.
 func (in *Inbox) endAttempt(p *Attempt) {
 	if in.tracked[p.ID] != p {
 		return
 	}
 	delete(in.tracked, p.ID)
 	if p.permit != nil { // only now, so that failing saves don't multiply the calls that must run again
-		interrupted := p.invitationAnswer.StillQueued // settling the attempt would have cleared it
+		interrupted := p.offerAnswer.StillQueued // settling the attempt would have cleared it
 		p.permit.end(interrupted)
 		p.permit = nil
 		in.heldPermits--
 	}
-	if p.dispatcher != nil {
-		answerInvitation(in.actorCtx.System(), p.dispatcher, p.invitationAnswer)
-		p.dispatcher = nil
+	if p.replyTo != nil {
+		answerOffer(in.actorCtx.System(), p.replyTo, p.offerAnswer)
+		p.replyTo = nil
 	}
 }
 

@@ -19,18 +19,18 @@ import (
 )
 
 // This file keeps count of the permits that this member holds in one method's limit, where a permit is the right to run one call. The
-// stored ledger has the counts of all members. Normally the kind's leader writes it, so the member reports each change to the
-// leader, and repeats its count regularly. If the leader is slow, the member writes the ledger itself.
+// stored semaphore has the counts of all members. Normally the kind's leader writes it, so the member reports each change to the
+// leader, and repeats its count regularly. If the leader is slow, the member writes the semaphore itself.
 
 const (
 	// leaderTimeout is how long the leader has to acknowledge an update. For a claim it also has the time of leaderWrites of the
-	// member's store calls. If it takes longer, because of its link or its access to the store, the member writes the ledger itself.
+	// member's store calls. If it takes longer, because of its link or its access to the store, the member writes the semaphore itself.
 	leaderTimeout = 250 * time.Millisecond
 	leaderWrites  = 4
 	// A member repeats its count every minReportEvery, which repairs any lost update. While it holds nothing, that interval doubles up
 	// to maxReportEvery.
 	minReportEvery, maxReportEvery = time.Second, 30 * time.Second
-	// slowLeaderTimeout is how long a member waits for a slow leader, once it has failed to write the ledger itself.
+	// slowLeaderTimeout is how long a member waits for a slow leader, once it has failed to write the semaphore itself.
 	slowLeaderTimeout = 3 * time.Second
 )
 
@@ -46,11 +46,11 @@ type memberPermits struct {
 	methodIsAsync   atomic.Bool // an attempt has let its receiver go on with other calls, as grain.Await does
 
 	mu            sync.Mutex // also held while sending an update, so that they arrive in order
-	holder        semaphore.Holder
-	held          map[*permit]bool   // invariant: holder counts exactly these
+	count         semaphore.MemberCount
+	held          map[*permit]bool   // invariant: count has exactly these
 	claims        []*permit          // for the next update
 	claimedAhead  map[string]*permit // the claims that no attempt has taken yet, by ID
-	unqueued      int                // the permits in held that were not invited
+	unqueued      int                // the permits in held that were not offered
 	link          leaderLink
 	refusedAt     time.Time     // when a claim was last refused
 	claimTimedOut bool          // a receiver has stopped waiting for the claims that are being decided
@@ -69,8 +69,8 @@ type callTiming struct {
 type leaderLink uint8
 
 const (
-	promptLink leaderLink = iota // it writes the ledger for this member
-	slowLink                     // it is too slow for that, but its inviter needs to hear of this member's permits
+	promptLink leaderLink = iota // it writes the semaphore for this member
+	slowLink                     // it is too slow for that, but its queue runner needs to hear of this member's permits
 )
 
 func newMemberPermits(m *method) *memberPermits {
@@ -78,7 +78,7 @@ func newMemberPermits(m *method) *memberPermits {
 		claimedAhead: make(map[string]*permit)}
 }
 
-// reportStillRunning tells the leader that a call which it has invited again already has a permit.
+// reportStillRunning tells the leader that a call which it has offered again already has a permit.
 func (mp *memberPermits) reportStillRunning(id string) {
 	mp.mu.Lock()
 	defer mp.mu.Unlock()
@@ -90,7 +90,7 @@ func (mp *memberPermits) announceQueued(queued *statepb.Queued) {
 	mp.mu.Lock()
 	defer mp.mu.Unlock()
 	if leader := mp.remoteLeader(); leader == nil {
-		mp.inviter.handleQueued(queued)
+		mp.queueRunner.handleQueued(queued)
 	} else {
 		_ = mp.node.System().TrySend(leader, &statepb.Census{Queued: queued})
 	}
@@ -124,8 +124,8 @@ func runningMean(mean, sample time.Duration) time.Duration {
 	return mean + (sample-mean)/8
 }
 
-// newNotice adds this member's ID, view and limit to u. The caller must hold mp.mu.
-func (mp *memberPermits) newNotice(u semaphore.Update, started []string) permitNotice {
+// newUpdate adds this member's ID, view and limit to u. The caller must hold mp.mu.
+func (mp *memberPermits) newUpdate(u semaphore.Update, started []string) permitUpdate {
 	view := mp.node.View() // read before the ID, so that a member which has just been renamed is not taken to have left
 	u.Member = mp.node.System().ID()
 	u.Limit = mp.limit
@@ -134,23 +134,23 @@ func (mp *memberPermits) newNotice(u semaphore.Update, started []string) permitN
 		u.Epoch = view.Epoch
 	}
 	if len(u.Claims) == 0 {
-		for _, c := range mp.holder.OpenClaims() {
+		for _, c := range mp.count.OpenClaims() {
 			started = append(started, c.ID)
 		}
 	}
-	return permitNotice{Update: u, startedIDs: started, isAsync: mp.methodIsAsync.Load()}
+	return permitUpdate{Update: u, startedIDs: started, isAsync: mp.methodIsAsync.Load()}
 }
 
 // report tells the leader what this member holds, including the calls with the given IDs. The caller must hold mp.mu.
 func (mp *memberPermits) report(started ...string) {
-	n := mp.newNotice(mp.holder.Report(), started)
+	n := mp.newUpdate(mp.count.Report(), started)
 	leader := mp.remoteLeader()
 	if leader != nil {
 		_ = mp.node.System().TrySend(leader, n.toProto(mp.name)) // the next repeatReport repairs a loss
 	}
 	if writesItself := leader == nil || mp.link != promptLink; writesItself {
 		n.saveNow = !mp.isLeader()
-		mp.ledgerWriter.submit(n, nil)
+		mp.semaphoreWriter.submit(n, nil)
 	}
 }
 
@@ -162,7 +162,7 @@ func (mp *memberPermits) remoteLeader() *actor.PID {
 	return nil
 }
 
-// run decides the claims, one update at a time, and keeps the ledger in step with the member, until ctx is done.
+// run decides the claims, one update at a time, and keeps the semaphore in step with the member, until ctx is done.
 func (mp *memberPermits) run(ctx context.Context) {
 	interval := minReportEvery
 	timer := time.NewTimer(interval)
@@ -194,11 +194,11 @@ func (mp *memberPermits) run(ctx context.Context) {
 // repeatReport has the member's count stored, and finds out whether the leader is prompt.
 func (mp *memberPermits) repeatReport() {
 	mp.mu.Lock()
-	n := mp.newNotice(mp.holder.Report(), nil)
+	n := mp.newUpdate(mp.count.Report(), nil)
 	leader := mp.remoteLeader()
 	n.saveNow = true
 	if writesItself := leader == nil || mp.link != promptLink; writesItself {
-		mp.ledgerWriter.submit(n, nil)
+		mp.semaphoreWriter.submit(n, nil)
 	}
 	if leader == nil {
 		mp.link = promptLink

@@ -11,7 +11,7 @@ import (
 )
 
 // This file follows one call's permit, the right to run under its method's limit, from the claim until it is freed. Each claim costs
-// a write of the stored ledger, so a receiver may claim ahead for the calls that are about to begin, and these then share a write.
+// a write of the stored semaphore, so a receiver may claim ahead for the calls that are about to begin, and these then share a write.
 
 const (
 	// An interrupted attempt keeps its permit until its canceled work has returned, but between minWindDown and maxWindDown.
@@ -50,18 +50,18 @@ type callOrigin uint8
 
 const (
 	newCalls     callOrigin = iota // they have not joined the queue
-	invitedCalls                   // they are in the queue, and the leader has invited them
+	offeredCalls                   // they are in the queue, and the leader has offered them a permit
 )
 
 // claimAhead claims permits for calls to a receiver that are about to begin, so that they share a write, and it overlaps other work.
 func (mp *memberPermits) claimAhead(receiver string, origin callOrigin, ids ...string) {
-	invited := origin == invitedCalls
+	offered := origin == offeredCalls
 	key := mp.groupKey(receiver)
 	mp.mu.Lock()
 	defer mp.mu.Unlock()
 	for _, id := range ids {
-		if mp.claimedAhead[id] == nil && (invited || !mp.mustQueue()) {
-			mp.claimedAhead[id] = mp.addClaim(semaphore.Claim{ID: id, GroupKey: key, Invited: invited})
+		if mp.claimedAhead[id] == nil && (offered || !mp.mustQueue()) {
+			mp.claimedAhead[id] = mp.addClaim(semaphore.Claim{ID: id, GroupKey: key, Offered: offered})
 		}
 	}
 }
@@ -91,11 +91,11 @@ func (mp *memberPermits) claim(p *Attempt) (*permit, error) {
 	key := mp.groupKey(p.To.Identity)
 	mp.mu.Lock()
 	pm := mp.claimedAhead[p.ID]
-	if pm != nil && (pm.Invited != p.invited || pm.isStale()) {
+	if pm != nil && (pm.Offered != p.offered || pm.isStale()) {
 		pm.freeLocked()
 	}
 	if pm == nil || pm.freed {
-		pm = mp.addClaim(semaphore.Claim{ID: p.ID, GroupKey: key, Invited: p.invited})
+		pm = mp.addClaim(semaphore.Claim{ID: p.ID, GroupKey: key, Offered: p.offered})
 	}
 
 	delete(mp.claimedAhead, p.ID)
@@ -119,12 +119,12 @@ func (mp *memberPermits) claim(p *Attempt) (*permit, error) {
 	return nil, errNoRoom
 }
 
-// mustQueue reports whether a call without an invitation joins the queue instead of claiming. The caller must hold mp.mu.
+// mustQueue reports whether a call without an offer joins the queue instead of claiming. The caller must hold mp.mu.
 func (mp *memberPermits) mustQueue() bool {
 	return mp.claimTimedOut || time.Since(mp.refusedAt) < queueAfterRefusalFor
 }
 
-// groupKey returns the key under which the ledger counts the calls to receiver, which is empty unless groups have a limit.
+// groupKey returns the key under which the semaphore counts the calls to receiver, which is empty unless groups have a limit.
 func (mp *memberPermits) groupKey(receiver string) string {
 	if mp.groupOf == nil {
 		return ""
@@ -136,7 +136,7 @@ func (mp *memberPermits) groupKey(receiver string) string {
 func (mp *memberPermits) addClaim(c semaphore.Claim) *permit {
 	timeout := claimTimeout + max(mp.expectedStoreTime(), 2*mp.lastGrantTime)
 	pm := &permit{Claim: c, owner: mp, deadline: time.Now().Add(timeout), decided: make(chan struct{})}
-	if !c.Invited && mp.mustQueue() {
+	if !c.Offered && mp.mustQueue() {
 		pm.err = errNoRoom
 		close(pm.decided)
 		return pm
@@ -181,8 +181,8 @@ func (pm *permit) freeLocked() {
 	}
 	if mp.held[pm] {
 		delete(mp.held, pm)
-		mp.holder.Free(pm.GroupKey)
-		if !pm.Invited {
+		mp.count.Free(pm.GroupKey)
+		if !pm.Offered {
 			mp.unqueued--
 		}
 		mp.report()

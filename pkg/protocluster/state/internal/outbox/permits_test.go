@@ -98,7 +98,7 @@ func TestWithLimit_HoldsWhateverTheNetworkDoes_Slow(t *testing.T) {
 	}
 }
 
-// Each member gets its share, although the leader and a distant member compete for the ledger.
+// Each member gets its share, although the leader and a distant member compete for the semaphore.
 func TestWithLimit_ADistantMemberStarvesNoOne(t *testing.T) {
 	j := &banktest.Jobs{Work: banktest.Taking(0)}
 	j.Run(t, 2, func() {
@@ -150,7 +150,7 @@ func TestWithLimit_CallsToOneGrainShareTheirClaims(t *testing.T) {
 	}, banktest.Limit(300, 0))
 }
 
-var chargeLedger = cluster.Identity{
+var chargeSemaphore = cluster.Identity{
 	Kind: outbox.RecordKind, Identity: bankpb.OrderGrainKind + "/" + bankpb.OrderGrainChargeMethod.Name() + "/places",
 }
 
@@ -159,14 +159,14 @@ func TestWithLimit_AMemberWithoutALeaseFreesNoPlacesOfANewerOne(t *testing.T) {
 	const stored = `{"members":{"newer":{"epoch":9000000000000,"serial":1,"limit":{"inProgress":1},"places":{"":1}}}}`
 	j := &banktest.Jobs{Work: banktest.Taking(0)}
 	j.Run(t, 1, func() {
-		change := &driver.Change{ID: chargeLedger, Writer: 1, Version: 1, State: driver.Value{Type: 1, JSON: []byte(stored)}}
+		change := &driver.Change{ID: chargeSemaphore, Writer: 1, Version: 1, State: driver.Value{Type: 1, JSON: []byte(stored)}}
 		require.NoError(j, j.Store.Save(j.Context(), change))
 		j.Order("1", "a")
 		testkit.Advance(time.Second)
 		sealed := &inspect.Of(j.Nodes.Node(0).Cluster).Sealed
 		withLease := sealed.Swap(&inspect.Sealed{Serves: func(string) bool { return false }})
 		testkit.Advance(40 * time.Second)
-		j.Order("2", "a") // its claim updates the ledger
+		j.Order("2", "a") // its claim updates the semaphore
 		testkit.Advance(time.Second)
 		sealed.Store(withLease)
 		testkit.Advance(20 * time.Second)
@@ -218,7 +218,7 @@ func (s ownKindsOnly) Save(ctx context.Context, c *driver.Change) error {
 	return s.Store.Save(ctx, c)
 }
 
-func TestWithLimit_HoldsWithAStoreThatRejectsTheLedger(t *testing.T) {
+func TestWithLimit_HoldsWithAStoreThatRejectsTheSemaphore(t *testing.T) {
 	j := &banktest.Jobs{Work: banktest.Taking(time.Second), Store: memory.New()}
 	j.RunKind(t, 3, func() {
 		j.OrderEach(60)

@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
 
-// This file narrows the reads of a long inbox. A nudge, which tells a receiver to read its inbox, names the senders that have new
+// This file narrows the reads of a long inbox. A notification, which tells a receiver to read its inbox, names the senders that have new
 // messages, and the store then looks only for theirs. It need not pass over the messages that are blocked by an earlier, failing
 // one.
 
@@ -22,7 +22,7 @@ const (
 )
 
 // A senderSet holds the senders that may have a deliverable message in an inbox, so that a read need not visit those that are
-// blocked. Nudges name them, and the sweeper names them again if a nudge is lost. Reads ask about them in rotation,
+// blocked. Notifications name them, and the sweeper names them again if a notification is lost. Reads ask about them in rotation,
 // so a busy sender cannot starve the others. The zero value is empty.
 type senderSet struct {
 	everyone    bool                      // any sender may have one; the other fields are then zero
@@ -85,21 +85,21 @@ func (s *senderSet) recordRead(search *driver.InboxSearch, page driver.InboxPage
 	return sendersLeft
 }
 
-// newNudge returns a nudge about the messages of the given senders. One that names none is about all senders.
-func newNudge(senders ...cluster.Identity) *statepb.Look {
-	look := new(statepb.Look)
+// newNotification returns a notification about the messages of the given senders. One that names none is about all senders.
+func newNotification(senders ...cluster.Identity) *statepb.Look {
+	notification := new(statepb.Look)
 	for _, id := range senders {
-		look.Senders = append(look.Senders, &statepb.Sender{Kind: id.Kind, Identity: id.Identity})
+		notification.Senders = append(notification.Senders, &statepb.Sender{Kind: id.Kind, Identity: id.Identity})
 	}
-	return look
+	return notification
 }
 
-// sendersOf returns the senders that a nudge names.
-func sendersOf(look *statepb.Look) (senders []cluster.Identity) {
-	if pb := look.GetPiggyback(); pb != nil {
+// sendersOf returns the senders that a notification names.
+func sendersOf(notification *statepb.Look) (senders []cluster.Identity) {
+	if pb := notification.GetPiggyback(); pb != nil {
 		return []cluster.Identity{{Kind: pb.GetFromKind(), Identity: pb.GetFromIdentity()}}
 	}
-	for _, pb := range look.GetSenders() {
+	for _, pb := range notification.GetSenders() {
 		senders = append(senders, cluster.Identity{Kind: pb.GetKind(), Identity: pb.GetIdentity()})
 	}
 	return senders

@@ -64,7 +64,7 @@ func (l *longInbox) message(from, text string) driver.Message {
 		Payload: driver.Payload{Type: name, Data: data}}
 }
 
-// save stores messages as if their nudges were lost.
+// save stores messages as if their notifications were lost.
 func (l *longInbox) save(messages ...driver.Message) {
 	l.saves++
 	for i := range messages {
@@ -98,7 +98,7 @@ func TestLongInbox_NeedsNoSweep(t *testing.T) {
 		l.postFrom("bob", slices.Repeat([]string{"page"}, 100)...)
 		l.wantHandled(200*time.Millisecond, "page", 100)
 		l.save(l.message("cy", "unnamed"))
-		outbox.Nudge(l.Node.Cluster, letterbox) // as from an earlier release
+		outbox.Notify(l.Node.Cluster, letterbox) // as from an earlier release
 		l.wantHandled(10*time.Millisecond, "unnamed", 1)
 	})
 }
@@ -119,7 +119,7 @@ func TestLongInbox_BusySenderStarvesNoOther(t *testing.T) {
 }
 
 // The stashed message is always deliverable and precedes the others by more than a page of the sweep. The timers
-// have the receiver nudged in every sweep.
+// have the receiver notified in every sweep.
 func TestLongInbox_SweepNamesEverySender(t *testing.T) {
 	runLongInbox(t, func(l *longInbox) {
 		l.postFrom("a", "stash")

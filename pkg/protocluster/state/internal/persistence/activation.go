@@ -326,7 +326,7 @@ func (a *activation) end(ctx actor.Context, next actor.ReceiveFunc) {
 		a.signalEnd()
 	}
 	if moveWasDelayed := a.moveDelayer().EndCalls(); moveWasDelayed {
-		defer a.inbox.HandOver()
+		defer a.inbox.HandOff()
 	}
 	defer a.inbox.CancelContexts()
 	defer a.unregister(a)

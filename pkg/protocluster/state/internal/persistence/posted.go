@@ -44,7 +44,7 @@ func (a *activation) handlePosted(ctx actor.Context, p *outbox.Attempt, r *reque
 		r = a.newRequest(ctx, commit.Posted)
 		r.posted = p
 		if !a.admitLongCall(r) {
-			a.inbox.HoldBack(p)
+			a.inbox.Defer(p)
 			return
 		}
 		if !a.inbox.Begin(ctx, p) {

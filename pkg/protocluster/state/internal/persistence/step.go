@@ -384,7 +384,7 @@ func (rn *runner) flush() bool {
 		failure = errReplaced
 		rn.replier.failAndStop(failure)
 	}
-	rn.inbox.Settle(handled, failure != nil)
+	rn.inbox.ApplyOutcomes(handled, failure != nil)
 	return failure == nil
 }
 

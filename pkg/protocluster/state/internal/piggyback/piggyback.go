@@ -1,10 +1,10 @@
-// Package piggyback decides when a nudge may carry a posted message, which spares its receiver a read of the inbox.
-// An inbox is the stored messages for one receiver, and a nudge is the network message that tells the receiver to read them.
+// Package piggyback decides when a notification may carry a posted message, which spares its receiver a read of the inbox.
+// An inbox is the stored messages for one receiver, and a notification is the network message that tells the receiver to read them.
 //
 // The message is stored as usual. Before the sender's transaction adds it, an inbox check ([Check]) finds that the
 // receiver's inbox is empty, so nothing precedes the message. The check also notes the receiver's latest change. The
 // receiver's [Guard] admits the message only if it has saved that change itself, and has seen no message since. In
-// every other case the nudge is an ordinary one.
+// every other case the notification is an ordinary one.
 //
 // A change is identified by its random Writer. Its version would not do, because versions start again after pruning.
 package piggyback
@@ -37,7 +37,7 @@ func (c *Check) For(store any) *Check {
 // Guard admits nothing.
 type Guard struct {
 	// writers identifies the last two changes that the activation has saved since it last saw a message. A message that was posted after
-	// either of them cannot have been handled yet. There are two, because a change is often saved while a nudge is on its way.
+	// either of them cannot have been handled yet. There are two, because a change is often saved while a notification is on its way.
 	writers [2]uint64
 }
 

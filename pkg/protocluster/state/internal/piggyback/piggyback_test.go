@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/piggyback"
 )
 
-// A world is one receiver, the messages that are posted to it, and their nudges. A nudge may arrive at any time after its
+// A world is one receiver, the messages that are posted to it, and their notifications. A notification may arrive at any time after its
 // message was saved, any number of times.
 type world struct {
 	writer   uint64 // of the receiver's latest change; a counter stands in for the random numbers
@@ -76,11 +76,11 @@ func (w world) next(b bug, visit func(world)) (violation string) {
 		}
 		visit(v)
 	}
-	return w.nudge(b, visit)
+	return w.notify(b, visit)
 }
 
-// nudge is like next for the arrival of a nudge that carries a message.
-func (w world) nudge(b bug, visit func(world)) (violation string) {
+// notification is like next for the arrival of a notification that carries a message.
+func (w world) notify(b bug, visit func(world)) (violation string) {
 	for i, m := range w.messages {
 		v := w
 		if m.stage < saved || !v.guard.Admit(m.checked) {

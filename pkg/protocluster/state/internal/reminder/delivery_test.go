@@ -127,7 +127,7 @@ func TestRemind_IgnoresKindsOfOtherServices(t *testing.T) {
 		storeReminders(t, store, "account", 1, at.Add(time.Second))
 		testkit.Advance(3 * time.Second)
 		assert.Len(t, d.take(), 1)
-		untouched, err := store.Due(t.Context(), slot, at, 5000)
+		untouched, err := store.Due(t.Context(), testPartition, at, 5000)
 		require.NoError(t, err)
 		assert.Len(t, untouched, 2500)
 	})
@@ -155,7 +155,7 @@ func TestRemind_BusyIdentityDoesNotDelayOthers(t *testing.T) {
 		at := time.Now().Add(3 * time.Second)
 		busy := &driver.Change{ID: statefixture.Ada(), Writer: 1, Version: 1, Keep: true}
 		for i := range backlog {
-			busy.Appointments = append(busy.Appointments, driver.Reminder{ID: statefixture.Ada(), Name: fmt.Sprint("hold/", i), Serial: uint64(i), Slot: slot, At: at, Wake: at})
+			busy.Appointments = append(busy.Appointments, driver.Reminder{ID: statefixture.Ada(), Name: fmt.Sprint("hold/", i), Serial: uint64(i), Slot: testPartition, At: at, Wake: at})
 		}
 		require.NoError(t, store.Save(t.Context(), busy))
 		storeReminders(t, store, "account", others, at.Add(time.Second))

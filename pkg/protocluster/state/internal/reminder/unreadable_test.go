@@ -20,17 +20,17 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
 
-// unreadableSlot is a store that can't read the reminders of slot 0.
-type unreadableSlot struct{ state.Store }
+// unreadablePartition is a store that can't read the reminders of partition 0.
+type unreadablePartition struct{ state.Store }
 
-func (s unreadableSlot) Due(ctx context.Context, slot int, until time.Time, limit int) ([]driver.Reminder, error) {
-	if slot == 0 {
+func (s unreadablePartition) Due(ctx context.Context, partition int, until time.Time, limit int) ([]driver.Reminder, error) {
+	if partition == 0 {
 		return nil, errors.New("bad row")
 	}
-	return s.Store.Due(ctx, slot, until, limit)
+	return s.Store.Due(ctx, partition, until, limit)
 }
 
-func TestRemind_AnUnreadableSlotStallsNoOtherAfterARestart(t *testing.T) {
+func TestRemind_AnUnreadablePartitionStallsNoOtherAfterARestart(t *testing.T) {
 	const grainCount = 100
 	var fired atomic.Int64
 	store := memory.New()
@@ -42,7 +42,7 @@ func TestRemind_AnUnreadableSlotStallsNoOtherAfterARestart(t *testing.T) {
 		case *state.Reminder:
 			fired.Add(1)
 		}
-	}), state.Durable(unreadableSlot{store}, state.Type[struct{ N int }]{}))
+	}), state.Durable(unreadablePartition{store}, state.Type[struct{ N int }]{}))
 
 	testkit.Run(t, 1, func(t *testing.T, c *testkit.Cluster) {
 		for i := range grainCount {

@@ -40,9 +40,9 @@ const (
 // A Filter drops the publications of the subscriptions that an erasure has ended. The zero Filter is ready to use, and only its
 // activation's actor may use it.
 type Filter struct {
-	erasedAt  uint64               // identifies the erasure that confirmed refers to
-	confirmed []subscriptions.Mark // the topics to which the grain has been found to subscribe since then
-	deferred  []actor.Envelope     // the publications that are set aside, oldest first
+	erasedAt  uint64                  // identifies the erasure that confirmed refers to
+	confirmed []subscriptions.TopicID // the topics to which the grain has been found to subscribe since then
+	deferred  []actor.Envelope        // the publications that are set aside, oldest first
 
 	retryPending bool // always set while deferred isn't empty
 }
@@ -65,7 +65,7 @@ func (f *Filter) Admits(ctx actor.Context, client *storeclient.Client, erasedAt 
 		f.erasedAt, f.confirmed = erasedAt, nil
 	}
 
-	topic := subscriptions.Mark(ctx.Header(grains.TopicHeader))
+	topic := subscriptions.TopicID(ctx.Header(grains.TopicHeader))
 	if topic == "" || ctx.Sender() != nil || slices.Contains(f.confirmed, topic) {
 		return true
 	}
@@ -108,7 +108,7 @@ func (f *Filter) Release(ctx actor.Context) {
 }
 
 // hasEnded reports whether the subscription of client's grain to topic has ended. It gives the store the time of one attempt.
-func hasEnded(ctx context.Context, client *storeclient.Client, topic subscriptions.Mark) (bool, error) {
+func hasEnded(ctx context.Context, client *storeclient.Client, topic subscriptions.TopicID) (bool, error) {
 	reading, cancel := context.WithTimeout(ctx, storeclient.AttemptTimeout)
 	defer cancel()
 

@@ -13,7 +13,7 @@ type Call struct {
 	Wake     time.Time // distinguishes the times that the call has joined the queue
 }
 
-// An Action is what a planner wants done next: a [Read], [Invite], [Probe], [Release], [Wait] or [Stop].
+// An Action is what a planner wants done next: a [Read], [Offer], [Probe], [Release], [Wait] or [Stop].
 type Action interface{ action() }
 
 // A Read asks for up to Limit calls of the queue, in order. It may omit those that were queued before From. The result goes
@@ -26,9 +26,9 @@ type Read struct {
 	group   *group // the one to read more calls of, if the purpose is readGroup
 }
 
-// An Invite asks one receiver to attempt each call, or to wait for the attempt that is running. The planner continues meanwhile, and
+// An Offer asks one receiver to attempt each call, or to wait for the attempt that is running. The planner continues meanwhile, and
 // each result goes to [Planner.OnAnswer].
-type Invite struct {
+type Offer struct {
 	Calls []Call
 	// ReportActivation asks for a call of [Planner.OnReceiverActive] once the receiver is known to have been activated.
 	ReportActivation bool
@@ -47,20 +47,20 @@ type Wait struct{ Until time.Time }
 type Stop struct{}
 
 func (Read) action()    {}
-func (Invite) action()  {}
+func (Offer) action()   {}
 func (Probe) action()   {}
 func (Release) action() {}
 func (Wait) action()    {}
 func (Stop) action()    {}
 
-// An Answer is the result of an invitation. The zero value stands for an attempt that has succeeded or failed.
+// An Answer is the result of an offer. The zero value stands for an attempt that has succeeded or failed.
 type Answer struct {
 	NotAttempted bool // it is certain that no attempt began
 	StillQueued  bool // the call may still be in the queue
 	NoRoom       bool // the limit was reached when the receiver tried to start the call
 }
 
-// A Survey is what the members are running.
-type Survey struct {
+// A RunningSet is what the members are running.
+type RunningSet struct {
 	Running map[string]bool // the IDs of the calls
 }

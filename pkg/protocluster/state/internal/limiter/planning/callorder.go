@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// A callOrder holds the queued calls of one group that wait for an invitation, in the order of the queue. The calls of a receiver that
+// A callOrder holds the queued calls of one group that wait for an offer, in the order of the queue. The calls of a receiver that
 // is unavailable can be set aside and restored, at a cost that doesn't depend on their number. The zero value is empty.
 type callOrder struct {
 	receivers   map[string]*receiverCalls // those with calls, by name

@@ -8,19 +8,19 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter/semaphore"
 )
 
-// This file estimates how many queued calls can be invited. A method's limit has one permit for each call that may be in progress,
-// and the stored ledger says how many are held. The planner also promises a permit to each invited call for a short time, so that it
-// doesn't invite more calls than can start.
+// This file estimates how many queued calls can be offered. A method's limit has one permit for each call that may be in progress,
+// and the stored semaphore says how many are held. The planner also promises a permit to each offered call for a short time, so that it
+// doesn't offer a permit to more calls than can start.
 
 const (
-	// A planner promises a permit to an invitation for minAnswerTimeout, plus the time of a few store calls. It does so for
+	// A planner promises a permit to an offer for minAnswerTimeout, plus the time of a few store calls. It does so for
 	// answerTimeoutAfterMove after an interruption or a change of members, because the grain may have to move first. See
-	// capacity.promisePermit.
+	// capacity.addPending.
 	minAnswerTimeout, answerTimeoutAfterMove = 500 * time.Millisecond, 3 * time.Second
-	// maxShortened limits the invitations to silent receivers that get less time than that. They may be slow to activate rather
+	// maxShortened limits the offers to silent receivers that get less time than that. They may be slow to activate rather
 	// than busy, and the planner must not activate the whole queue. Each that proves to be active allows one more, as does each start.
 	maxShortened = 50
-	// silentPerSpeedup is how many invitations in a row must expire for each further step by which their timeout is shortened.
+	// silentPerSpeedup is how many offers in a row must expire for each further step by which their timeout is shortened.
 	silentPerSpeedup = 3
 	// busyTimeoutDivisor shortens the timeout for a receiver that has answered too late before.
 	busyTimeoutDivisor = 16
@@ -28,18 +28,18 @@ const (
 	requeueTime = 2 * time.Second
 )
 
-// A capacity is a planner's estimate of the claims that could succeed: what the ledger has left, less what the planner has promised.
+// A capacity is a planner's estimate of the claims that could succeed: what the semaphore has left, less what the planner has promised.
 // Only its own methods change its fields.
 type capacity struct {
-	leaderLimit semaphore.Limit        // the leader's
-	limit       semaphore.Limit        // the strictest of the members
-	ledger      semaphore.Ledger       // the last one seen, with the updates since; its times are by the leader's clock
-	hasLedger   bool                   // a ledger has been seen
-	used        int                    // in ledger
-	byKey       semaphore.PermitCounts // likewise
+	leaderLimit  semaphore.Limit        // the leader's
+	limit        semaphore.Limit        // the strictest of the members
+	sem          semaphore.State        // the last one seen, with the updates since; its times are by the leader's clock
+	hasSemaphore bool                   // a semaphore has been seen
+	used         int                    // in semaphore
+	byKey        semaphore.PermitCounts // likewise
 
-	promised       map[*invitation]bool   // the invitations for which a permit is kept free
-	promisedByKey  semaphore.PermitCounts // by group
+	pending        map[*offer]bool        // the offers for which a permit is kept free
+	pendingByKey   semaphore.PermitCounts // by group
 	nextExpiry     time.Time              // none of them lapses before this
 	shortenedCount int                    // see maxShortened
 	reservations   reservationBudget
@@ -49,19 +49,19 @@ type capacity struct {
 	lostAt   time.Time
 	withheld int
 
-	nextInviteAt time.Time     // when the next invitation is due at a fast rate
-	lastPaced    *invitation   // the invitation that has last moved nextInviteAt
-	lastStart    time.Time     // see Planner.LastStart
-	startLag     time.Duration // from the last invitation to its start
+	nextOfferAt time.Time     // when the next offer is due at a fast rate
+	lastPaced   *offer        // the offer that has last moved nextOfferAt
+	lastStart   time.Time     // see Planner.LastStart
+	startLag    time.Duration // from the last offer to its start
 
 	membersChangedAt time.Time     // when the members last changed
 	readTook         time.Duration // the last read of the queue
-	writeTook        time.Duration // the last write of the ledger
+	writeTook        time.Duration // the last write of the semaphore
 }
 
 func newCapacity(limit semaphore.Limit, lastStart time.Time) capacity {
-	return capacity{leaderLimit: limit, limit: limit, promised: make(map[*invitation]bool),
-		promisedByKey: make(semaphore.PermitCounts), lastStart: lastStart}
+	return capacity{leaderLimit: limit, limit: limit, pending: make(map[*offer]bool),
+		pendingByKey: make(semaphore.PermitCounts), lastStart: lastStart}
 }
 
 func (c *capacity) noteMembersChanged(at time.Time) { c.membersChangedAt = at }
@@ -75,11 +75,11 @@ func (c *capacity) noteQueued(at time.Time) {
 	}
 }
 
-// setLedger replaces the ledger, but keeps what it knows from later updates.
-func (c *capacity) setLedger(l semaphore.Ledger) {
+// setSemaphore replaces the semaphore, but keeps what it knows from later updates.
+func (c *capacity) setSemaphore(l semaphore.State) {
 	l = l.Clone()
 	for member, h := range l.Members {
-		if heard := c.ledger.Members[member]; heard.Serial > h.Serial {
+		if heard := c.sem.Members[member]; heard.Serial > h.Serial {
 			l.Members[member] = heard
 		}
 	}
@@ -88,25 +88,25 @@ func (c *capacity) setLedger(l semaphore.Ledger) {
 		c.lostAt = l.LastLoss.At
 		c.nextExpiry = time.Time{}
 	}
-	c.ledger = l
-	c.hasLedger = true
+	c.sem = l
+	c.hasSemaphore = true
 	c.recount()
 }
 
 func (c *capacity) setHolding(member string, h semaphore.Holding) {
-	if c.ledger.Members == nil {
-		c.ledger.Members = make(map[string]semaphore.Holding)
+	if c.sem.Members == nil {
+		c.sem.Members = make(map[string]semaphore.Holding)
 	}
-	if h.Serial > c.ledger.Members[member].Serial {
-		c.ledger.Members[member] = h
+	if h.Serial > c.sem.Members[member].Serial {
+		c.sem.Members[member] = h
 		c.recount()
 	}
 }
 
 func (c *capacity) recount() {
-	c.used, c.byKey = c.ledger.Usage()
+	c.used, c.byKey = c.sem.Usage()
 	c.limit = c.leaderLimit
-	for h := range maps.Values(c.ledger.Members) {
+	for h := range maps.Values(c.sem.Members) {
 		c.limit = c.limit.Strictest(h.Limit)
 	}
 	if c.leaderLimit.PerGroup == 0 { // the leader may not even know the groups
@@ -117,38 +117,38 @@ func (c *capacity) recount() {
 // hasSlowRate reports whether a call could not wait for the start after the next. A planner then promises one permit at a time.
 func (c *capacity) hasSlowRate() bool { return c.limit.Interval() > semaphore.MaxWait }
 
-// nextOpening returns when the next call may be invited, and the number of permits that are neither held nor promised.
+// nextOpening returns when the next call may be offered, and the number of permits that are neither held nor promised.
 func (c *capacity) nextOpening() (at time.Time, free int) {
-	if !c.hasLedger {
+	if !c.hasSemaphore {
 		return at, 0
 	}
 	free = c.limit.Permits() - c.used - c.withheld
 	interval := c.limit.Interval()
 	if interval > 0 {
-		at = timers.Later(c.nextInviteAt, c.ledger.LastStart.Add(interval-c.startLag))
+		at = timers.Later(c.nextOfferAt, c.sem.LastStart.Add(interval-c.startLag))
 	}
 	if c.hasSlowRate() {
 		free = min(free, 1)
-		at = timers.Later(c.ledger.LastStart, c.lastStart).Add(interval - min(c.startLag, minAnswerTimeout))
+		at = timers.Later(c.sem.LastStart, c.lastStart).Add(interval - min(c.startLag, minAnswerTimeout))
 	}
-	return at, free - len(c.promised)
+	return at, free - len(c.pending)
 }
 
 // tryReserve makes inv a reservation if both its method and its group can afford one, and reports whether they can.
-func (c *capacity) tryReserve(inv *invitation, now time.Time) bool {
-	method, group := c.maxPromises()
-	if !c.reservations.allows(now, method) || !inv.group.reservations.allows(now, group) {
+func (c *capacity) tryReserve(o *offer, now time.Time) bool {
+	method, group := c.maxPending()
+	if !c.reservations.allows(now, method) || !o.group.reservations.allows(now, group) {
 		return false
 	}
 	c.reservations.inProgress++
-	inv.group.reservations.inProgress++
-	inv.promisedUntil = now.Add(maxReservation)
-	inv.reserved = true
+	o.group.reservations.inProgress++
+	o.expiresAt = now.Add(maxReservation)
+	o.reserved = true
 	return true
 }
 
-// maxPromises returns the number of invitations that can have room at a time, in all and for one group.
-func (c *capacity) maxPromises() (method, group int) {
+// maxPending returns the number of offers that can have room at a time, in all and for one group.
+func (c *capacity) maxPending() (method, group int) {
 	if c.hasSlowRate() {
 		return 1, 1
 	}
@@ -157,103 +157,103 @@ func (c *capacity) maxPromises() (method, group int) {
 
 // groupHasRoom reports whether a group is below its own limit.
 func (c *capacity) groupHasRoom(group string) bool {
-	return c.limit.PerGroup == 0 || c.byKey[group]+c.promisedByKey[group] < c.limit.PerGroup
+	return c.limit.PerGroup == 0 || c.byKey[group]+c.pendingByKey[group] < c.limit.PerGroup
 }
 
-// answerTimeout returns how long an idle receiver may take to answer an invitation by starting the call.
+// answerTimeout returns how long an idle receiver may take to answer an offer by starting the call.
 func (c *capacity) answerTimeout() time.Duration {
 	return minAnswerTimeout + 4*(c.readTook+c.writeTook)
 }
 
-// promisePermit decides how long the other calls wait for inv, and promises it a permit until then.
-func (c *capacity) promisePermit(inv *invitation, now time.Time) {
+// addPending decides how long the other calls wait for inv, and promises it a permit until then.
+func (c *capacity) addPending(o *offer, now time.Time) {
 	switch {
-	case inv.lateAnswers > 1 && c.tryReserve(inv, now): // it has been late twice, and now has a reservation
-	case inv.lateAnswers > 0: // it is probably still busy
-		inv.promisedUntil = now.Add(c.answerTimeout() / busyTimeoutDivisor)
-	case inv.wasInterrupted:
-		inv.promisedUntil = now.Add(max(c.answerTimeout(), answerTimeoutAfterMove))
+	case o.lateAnswers > 1 && c.tryReserve(o, now): // it has been late twice, and now has a reservation
+	case o.lateAnswers > 0: // it is probably still busy
+		o.expiresAt = now.Add(c.answerTimeout() / busyTimeoutDivisor)
+	case o.wasInterrupted:
+		o.expiresAt = now.Add(max(c.answerTimeout(), answerTimeoutAfterMove))
 	default:
 		wait := c.answerTimeout()
-		speedup := inv.group.expiredInvitations / silentPerSpeedup
+		speedup := o.group.expiredOffers / silentPerSpeedup
 		if speedup > 0 && c.shortenedCount < maxShortened { // pass over a series of silent receivers quickly
 			wait /= time.Duration(1 + speedup)
 			c.shortenedCount++
-			inv.shortened = true
+			o.shortened = true
 		}
-		inv.promisedUntil = timers.Later(now.Add(wait), c.membersChangedAt.Add(answerTimeoutAfterMove))
+		o.expiresAt = timers.Later(now.Add(wait), c.membersChangedAt.Add(answerTimeoutAfterMove))
 	}
 
-	c.promised[inv] = true
-	c.nextExpiry = earlier(c.nextExpiry, inv.promisedUntil)
-	c.promisedByKey.Add(inv.group.name, 1)
+	c.pending[o] = true
+	c.nextExpiry = earlier(c.nextExpiry, o.expiresAt)
+	c.pendingByKey.Add(o.group.name, 1)
 	if !c.hasSlowRate() {
-		if now.Sub(c.nextInviteAt) > semaphore.CatchUp { // a planner that has been held up must not make a burst
-			c.nextInviteAt = now
+		if now.Sub(c.nextOfferAt) > semaphore.CatchUp { // a planner that has been held up must not make a burst
+			c.nextOfferAt = now
 		}
-		c.nextInviteAt = c.nextInviteAt.Add(c.limit.Interval())
-		c.lastPaced = inv
+		c.nextOfferAt = c.nextOfferAt.Add(c.limit.Interval())
+		c.lastPaced = o
 	}
 }
 
-// noteStart records that the ledger counts the call of inv.
-func (c *capacity) noteStart(inv *invitation, now time.Time) {
-	c.endPromise(inv, now)
-	inv.group.expiredInvitations = 0
+// noteStart records that the semaphore counts the call of inv.
+func (c *capacity) noteStart(o *offer, now time.Time) {
+	c.endPending(o, now)
+	o.group.expiredOffers = 0
 	c.allowShortening()
-	c.startLag = now.Sub(inv.invitedAt)
+	c.startLag = now.Sub(o.offeredAt)
 }
 
 func (c *capacity) allowShortening() { c.shortenedCount = max(c.shortenedCount-1, 0) }
 
-// noteAnswer records the answer to the invitation inv.
-func (c *capacity) noteAnswer(inv *invitation, a Answer, now time.Time) {
+// noteAnswer records the answer to the offer inv.
+func (c *capacity) noteAnswer(o *offer, a Answer, now time.Time) {
 	if !a.NoRoom {
-		c.endPromise(inv, now)
+		c.endPending(o, now)
 		if a.NotAttempted {
-			c.refundStart(inv)
+			c.refundStart(o)
 		}
 		return
 	}
-	c.endReservation(inv, now)
-	inv.refused = true
-	inv.promisedUntil = inv.invitedAt.Add(c.answerTimeout())
-	if !now.After(inv.promisedUntil) {
-		inv.group.expiredInvitations = 0
+	c.endReservation(o, now)
+	o.refused = true
+	o.expiresAt = o.offeredAt.Add(c.answerTimeout())
+	if !now.After(o.expiresAt) {
+		o.group.expiredOffers = 0
 	}
 	c.nextExpiry = now
 }
 
-// endPromise stops keeping a permit free for inv, if it has been promised one.
-func (c *capacity) endPromise(inv *invitation, now time.Time) {
-	if !c.promised[inv] {
+// endPending stops keeping a permit free for inv, if it has been promised one.
+func (c *capacity) endPending(o *offer, now time.Time) {
+	if !c.pending[o] {
 		return
 	}
-	delete(c.promised, inv)
-	c.promisedByKey.Add(inv.group.name, -1)
-	c.endReservation(inv, now)
+	delete(c.pending, o)
+	c.pendingByKey.Add(o.group.name, -1)
+	c.endReservation(o, now)
 }
 
-func (c *capacity) endReservation(inv *invitation, now time.Time) {
-	if inv.reserved {
-		inv.reserved = false
-		method, group := c.maxPromises()
-		c.reservations.endReservation(now, now.Sub(inv.invitedAt), method)
-		inv.group.reservations.endReservation(now, now.Sub(inv.invitedAt), group)
+func (c *capacity) endReservation(o *offer, now time.Time) {
+	if o.reserved {
+		o.reserved = false
+		method, group := c.maxPending()
+		c.reservations.endReservation(now, now.Sub(o.offeredAt), method)
+		o.group.reservations.endReservation(now, now.Sub(o.offeredAt), group)
 	}
 }
 
-// refundStart gives back the start that inv has not used. That of an earlier invitation has passed, and making up for it would bunch
+// refundStart gives back the start that inv has not used. That of an earlier offer has passed, and making up for it would bunch
 // the calls.
-func (c *capacity) refundStart(inv *invitation) {
-	if inv == c.lastPaced {
-		c.nextInviteAt = c.nextInviteAt.Add(-c.limit.Interval())
+func (c *capacity) refundStart(o *offer) {
+	if o == c.lastPaced {
+		c.nextOfferAt = c.nextOfferAt.Add(-c.limit.Interval())
 		c.lastPaced = nil
 	}
 }
 
-// expirePromises drops the invitations whose promisedUntil has passed, and returns when the next one may be.
-func (c *capacity) expirePromises(now time.Time) time.Time {
+// expireOffers drops the offers whose expiresAt has passed, and returns when the next one may be.
+func (c *capacity) expireOffers(now time.Time) time.Time {
 	if now.Before(c.nextExpiry) {
 		return c.nextExpiry
 	}
@@ -265,16 +265,16 @@ func (c *capacity) expirePromises(now time.Time) time.Time {
 		c.withheld = 0
 	}
 
-	for inv := range c.promised {
+	for o := range c.pending {
 		switch {
-		case now.Before(inv.promisedUntil):
-			c.nextExpiry = earlier(c.nextExpiry, inv.promisedUntil)
-		case inv.refused: // its receiver has answered, so it doesn't count as silent
-			c.endPromise(inv, now)
+		case now.Before(o.expiresAt):
+			c.nextExpiry = earlier(c.nextExpiry, o.expiresAt)
+		case o.refused: // its receiver has answered, so it doesn't count as silent
+			c.endPending(o, now)
 		default:
-			c.endPromise(inv, now)
-			c.refundStart(inv)
-			inv.group.expiredInvitations++
+			c.endPending(o, now)
+			c.refundStart(o)
+			o.group.expiredOffers++
 		}
 	}
 	return c.nextExpiry

@@ -5,23 +5,24 @@
 // # Who goes next
 //
 // If there is room and no call is waiting, the claim of a call's receiver succeeds at once. Otherwise the call joins the method's
-// queue, and stays there until its attempt has ended. The leader runs a [Planner], which reads the queue and invites receivers to claim
-// as room appears. An invitation is only a hint, so a planner that is wrong, or a second one, affects order and speed but not the limit.
+// queue, and stays there until its attempt has ended. The leader runs a [Planner], which reads the queue and offers a permit to receivers
+// to claim as room appears. An offer is only a hint, so a planner that is wrong, or a second one, affects order and speed but not the
+// limit.
 //
-//   - Groups take turns, and the calls of a group are invited in the order of the queue. Without groups, there is one.
-//   - The planner promises a permit to an invitation for half a second, and then invites the next call as well. That time shrinks while a
-//     group's receivers stay silent, unless 50 of them are still being activated.
+//   - Groups take turns, and the calls of a group are offered in the order of the queue. Without groups, there is one.
+//   - The planner promises a permit to an offer for half a second, and then offers a permit to the next call as well. That time shrinks
+//     while a group's receivers stay silent, unless 50 of them are still being activated.
 //   - A receiver that comes too late for its permit is refused. Its call stays at the front, but the planner hardly waits for it.
 //   - After two late answers, the planner makes a reservation: it keeps a permit until the receiver answers. That is how a busy grain
 //     gets to run. Reservations leave at most a tenth of a limit unused, whether that is the method's or a group's.
 //   - A call that is interrupted keeps its position in the queue. So does one whose receiver fails, but that receiver is passed over
-//     until it answers a probe. After eight such setbacks in a row, the call is released, and joins the back.
+//     until it answers a probe. After eight such failures in a row, the call is released, and joins the back.
 //
 // # Files
 //
 //   - action.go has the actions that a planner asks for, and their results. Read it first.
-//   - planner.go chooses the next action, and follows each invitation until it is answered.
-//   - capacity.go estimates how many claims could succeed, and decides how long the other calls wait for an invited one.
+//   - planner.go chooses the next action, and follows each offer until it is answered.
+//   - capacity.go estimates how many claims could succeed, and decides how long the other calls wait for an offered one.
 //   - reserve.go limits the cost of reservations.
 //   - queue.go has the calls that the planner has read, and the order in which their groups take turns.
 //   - callorder.go orders the calls of one group, and passes over the receivers that are unavailable.

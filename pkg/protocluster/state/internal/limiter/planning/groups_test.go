@@ -129,7 +129,7 @@ func TestGroups_WaitingIsFree(t *testing.T) {
 // The leader has no groups yet, and a new member has a limit for each.
 func TestGroups_TheLimitOfANewMemberDoesNotApplyToAll(t *testing.T) {
 	w := newWorld(semaphore.Limit{InProgress: 20})
-	w.ledger.Apply(semaphore.Update{Member: "new", Serial: 1, Limit: semaphore.Limit{InProgress: 20, PerGroup: 1}}, w.now)
+	w.sem.Apply(semaphore.Update{Member: "new", Serial: 1, Limit: semaphore.Limit{InProgress: 20, PerGroup: 1}}, w.now)
 	w.lead()
 	w.postMany("", 40)
 	w.run(time.Second)

@@ -8,23 +8,23 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter/semaphore"
 )
 
-// This file chooses which queued call of a limited method is invited next. An invitation asks the call's receiver to claim a permit,
+// This file chooses which queued call of a limited method is offered next. An offer asks the call's receiver to claim a permit,
 // the right to run one call, and to run it. If the call is still queued afterward for any reason but a full limit, that is a
-// setback, and the planner backs off from the receiver. It probes a receiver that has failed before it invites it again.
+// failure, and the planner backs off from the receiver. It probes a receiver that has failed before it offers a permit to it again.
 
 const (
 	// An answer that comes too late for its permit counts twice if it has taken veryLateAnswer.
 	veryLateAnswer = 30 * time.Second
-	// maxCallsPerInvite limits the calls in one Invite.
-	maxCallsPerInvite = 32
-	// The backoff after a setback doubles from minBackoff to maxBackoff, and counts from the invitation.
+	// maxCallsPerOffer limits the calls in one Offer.
+	maxCallsPerOffer = 32
+	// The backoff after a failure doubles from minBackoff to maxBackoff, and counts from the offer.
 	minBackoff, maxBackoff = time.Second, 30 * time.Second
 	// backoffTick is the precision of backoffs. A probe is followed by one that long, so that receivers which recover together keep
 	// their order.
 	backoffTick = 100 * time.Millisecond
-	// maxSetbacks is the number of consecutive setbacks after which a call is released.
-	maxSetbacks = 8
-	// longRun is how long an attempt must have run for its interruption to end a series of setbacks.
+	// maxFailures is the number of consecutive failures after which a call is released.
+	maxFailures = 8
+	// longRun is how long an attempt must have run for its interruption to end a series of failures.
 	longRun = 10 * time.Second
 	// maxUnstarted limits the receivers that have neither started nor answered. So many mean an overload, which more would worsen.
 	maxUnstarted = 2000
@@ -32,41 +32,41 @@ const (
 	idleFor = time.Second
 )
 
-// A Planner invites the calls of one method. Call [Planner.Next] and carry out the action, again and again. Report the result of a
-// Read before any other call.
+// A Planner offers a permit to the calls of one method. Call [Planner.Next] and carry out the action, again and again. Report the result of
+// a Read before any other call.
 type Planner struct {
 	capacity capacity
 	queue    *queue
 
-	invitations      map[string]*invitation     // the invitations and probes that have no answer yet, by the ID of their call
-	invitationCounts map[string]int             // the number of invitations, by receiver
-	unstarted        map[string]int             // the number of invitations that are not known to have started, by receiver
+	offers           map[string]*offer          // the offers and probes that have no answer yet, by the ID of their call
+	offerCounts      map[string]int             // the number of offers, by receiver
+	unstarted        map[string]int             // the number of offers that are not known to have started, by receiver
 	backingOff       map[string]receiverBackoff // by receiver
-	runningElsewhere map[string]bool            // the IDs of the running calls that this planner has not invited; see Survey
-	endedSinceSurvey []string                   // those that have been interrupted since the last survey, which the next may still list
-	skipped          map[string]*entry          // the calls that were not invited because they are in runningElsewhere
+	runningElsewhere map[string]bool            // the IDs of the running calls that this planner has not offered; see RunningSet
+	endedSinceReport []string                   // those that have been interrupted since the last survey, which the next may still list
+	skipped          map[string]*entry          // the calls that were not offered because they are in runningElsewhere
 	toRelease        []*entry                   // calls to be taken out of the queue; see Release
 
 	isAsync        bool      // the method has been seen to await, so a receiver can run several calls at a time
 	nextBackoffEnd time.Time // no backoff ends before this
 	lastBusyAt     time.Time // when the planner last had a call
 
-	justRead  bool      // the last action was a read; a slow store must not keep the planner from getting to an invitation
+	justRead  bool      // the last action was a read; a slow store must not keep the planner from getting to an offer
 	readBegan time.Time // of the last read
 }
 
-// An invitation is a request to the receiver of a call that has not been answered yet. A probe counts as one too.
-type invitation struct {
+// An offer is a request to the receiver of a call that has not been answered yet. A probe counts as one too.
+type offer struct {
 	*entry
 
-	promisedUntil time.Time // until then, the planner keeps a permit free for it
-	started       bool      // the ledger counts its call
-	shortened     bool      // promisedUntil is earlier than usual, because the receivers before it were silent
-	reserved      bool      // promisedUntil is later than usual, at the others' expense
-	refused       bool      // it has been answered, but the permit that it found missing stays unused until promisedUntil
+	expiresAt time.Time // until then, the planner keeps a permit free for it
+	started   bool      // the semaphore counts its call
+	shortened bool      // expiresAt is earlier than usual, because the receivers before it were silent
+	reserved  bool      // expiresAt is later than usual, at the others' expense
+	refused   bool      // it has been answered, but the permit that it found missing stays unused until expiresAt
 }
 
-// A receiverBackoff is a time during which a receiver gets no invitations.
+// A receiverBackoff is a time during which a receiver gets no offers.
 type receiverBackoff struct {
 	until time.Time
 	group string
@@ -76,27 +76,27 @@ type receiverBackoff struct {
 // start was at the given time, which may be zero.
 func NewPlanner(limit semaphore.Limit, groupOf func(receiver string) string, lastStart, now time.Time) *Planner {
 	return &Planner{
-		capacity:         newCapacity(limit, lastStart),
-		queue:            newQueue(groupOf, now),
-		invitations:      make(map[string]*invitation),
-		invitationCounts: make(map[string]int),
-		unstarted:        make(map[string]int),
-		backingOff:       make(map[string]receiverBackoff),
-		skipped:          make(map[string]*entry),
-		lastBusyAt:       now,
+		capacity:    newCapacity(limit, lastStart),
+		queue:       newQueue(groupOf, now),
+		offers:      make(map[string]*offer),
+		offerCounts: make(map[string]int),
+		unstarted:   make(map[string]int),
+		backingOff:  make(map[string]receiverBackoff),
+		skipped:     make(map[string]*entry),
+		lastBusyAt:  now,
 	}
 }
 
-// LastStart returns when the last call that a planner has invited began.
+// LastStart returns when the last call that a planner has offered began.
 func (p *Planner) LastStart() time.Time { return p.capacity.lastStart }
 
 // HasWaitingCalls reports whether a call may be waiting for room, so that a new one must not go first.
 func (p *Planner) HasWaitingCalls() bool {
-	return len(p.capacity.promised) > 0 || p.queue.mayHaveMore()
+	return len(p.capacity.pending) > 0 || p.queue.mayHaveMore()
 }
 
-// NeedsSurvey reports whether the planner depends on a Survey that will go out of date.
-func (p *Planner) NeedsSurvey() bool { return len(p.runningElsewhere) > 0 }
+// NeedsRunningSet reports whether the planner depends on a RunningSet that will go out of date.
+func (p *Planner) NeedsRunningSet() bool { return len(p.runningElsewhere) > 0 }
 
 // Next returns the next action.
 func (p *Planner) Next(now time.Time, paused bool) Action {
@@ -116,33 +116,33 @@ func (p *Planner) chooseAction(now time.Time, paused bool) Action {
 		return Release{e.Call}
 	}
 
-	wakeAt := earlier(p.capacity.expirePromises(now), p.endBackoffs(now))
-	nextInviteAt, free := p.capacity.nextOpening()
-	canInvite := free > 0 && !paused && len(p.unstarted) < maxUnstarted
-	if canInvite && now.Before(nextInviteAt) {
-		canInvite = false
-		wakeAt = earlier(wakeAt, nextInviteAt)
+	wakeAt := earlier(p.capacity.expireOffers(now), p.endBackoffs(now))
+	nextOfferAt, free := p.capacity.nextOpening()
+	canOffer := free > 0 && !paused && len(p.unstarted) < maxUnstarted
+	if canOffer && now.Before(nextOfferAt) {
+		canOffer = false
+		wakeAt = earlier(wakeAt, nextOfferAt)
 	}
 
 	var next *group
-	if canInvite {
+	if canOffer {
 		next = p.nextGroup()
 	}
 
-	// A read that is due goes before an invitation, unless reads are taking too much of the time.
-	hasCallToInvite := next != nil && !next.waiting.empty()
+	// A read that is due goes before an offer, unless reads are taking too much of the time.
+	hasCallReady := next != nil && !next.waiting.empty()
 	readBudgetLeft := !now.Before(p.readBegan.Add(2 * p.capacity.readTook)) // reads take at most half of the time
 	readsFirst := !p.justRead && (readBudgetLeft || p.queue.hasMissed())
-	if !hasCallToInvite || readsFirst {
-		read, readAt := p.queue.planRead(now, canInvite, next)
+	if !hasCallReady || readsFirst {
+		read, readAt := p.queue.planRead(now, canOffer, next)
 		if !readAt.After(now) {
 			return read
 		}
 		wakeAt = earlier(wakeAt, readAt)
 	}
 
-	if hasCallToInvite {
-		return p.invite(now, next, min(free/2, maxCallsPerInvite))
+	if hasCallReady {
+		return p.sendOffer(now, next, min(free/2, maxCallsPerOffer))
 	}
 
 	if !p.queue.isEmpty() {
@@ -153,7 +153,7 @@ func (p *Planner) chooseAction(now time.Time, paused bool) Action {
 	return Wait{earlier(wakeAt, p.lastBusyAt.Add(idleFor))}
 }
 
-// nextGroup returns the group that may invite a call next, or nil. It sets aside the calls that are already running.
+// nextGroup returns the group that may offer a permit to a call next, or nil. It sets aside the calls that are already running.
 func (p *Planner) nextGroup() *group {
 	for {
 		g := p.queue.firstReadyGroup(p.capacity.groupHasRoom, p.isAvailable)
@@ -168,10 +168,10 @@ func (p *Planner) nextGroup() *group {
 	}
 }
 
-// invite invites the first call of g. If its receiver has failed, that is only a probe, which costs the others nothing.
-// If the next invitations would go to the same receiver, it gets them too, up to maxCount in all.
-func (p *Planner) invite(now time.Time, g *group, maxCount int) Action {
-	first := p.beginInvitation(now, g)
+// sendOffer offers a permit to the first call of g. If its receiver has failed, that is only a probe, which costs the others nothing.
+// If the next offers would go to the same receiver, it gets them too, up to maxCount in all.
+func (p *Planner) sendOffer(now time.Time, g *group, maxCount int) Action {
+	first := p.beginOffer(now, g)
 	if first.needsProbe {
 		p.unstarted[first.Receiver] = 1
 		return Probe{first.Call}
@@ -179,34 +179,34 @@ func (p *Planner) invite(now time.Time, g *group, maxCount int) Action {
 
 	calls := []Call{first.Call}
 	for p.isAsync && first.lateAnswers == 0 && len(calls) < maxCount {
-		nextInviteAt, _ := p.capacity.nextOpening()
+		nextOfferAt, _ := p.capacity.nextOpening()
 		g = p.nextGroup()
-		if now.Before(nextInviteAt) || g == nil || g.waiting.empty() {
+		if now.Before(nextOfferAt) || g == nil || g.waiting.empty() {
 			break
 		}
 		if next := g.waiting.first(); next.Receiver != first.Receiver || next.needsProbe {
 			break
 		}
-		calls = append(calls, p.beginInvitation(now, g).Call)
+		calls = append(calls, p.beginOffer(now, g).Call)
 	}
 	p.unstarted[first.Receiver] = len(calls)
-	return Invite{Calls: calls, ReportActivation: first.shortened}
+	return Offer{Calls: calls, ReportActivation: first.shortened}
 }
 
-// beginInvitation takes the first call of g.
-func (p *Planner) beginInvitation(now time.Time, g *group) *invitation {
-	inv := &invitation{entry: p.queue.take(g)}
-	inv.invitedAt = now
-	p.invitations[inv.ID] = inv
-	p.invitationCounts[inv.Receiver]++
-	if !inv.needsProbe {
-		p.capacity.promisePermit(inv, now)
+// beginOffer takes the first call of g.
+func (p *Planner) beginOffer(now time.Time, g *group) *offer {
+	o := &offer{entry: p.queue.take(g)}
+	o.offeredAt = now
+	p.offers[o.ID] = o
+	p.offerCounts[o.Receiver]++
+	if !o.needsProbe {
+		p.capacity.addPending(o, now)
 		p.queue.moveToBack(g)
 	}
-	return inv
+	return o
 }
 
-// decrementUnstarted records that one invitation of a receiver has started or ended.
+// decrementUnstarted records that one offer of a receiver has started or ended.
 func (p *Planner) decrementUnstarted(receiver string) {
 	p.unstarted[receiver]--
 	if p.unstarted[receiver] == 0 {
@@ -228,54 +228,54 @@ func (p *Planner) OnQueued(at time.Time) {
 	p.capacity.noteQueued(at)
 }
 
-// OnLedger reports a stored ledger, with its LastStart and LastLoss by the planner's own clock.
-func (p *Planner) OnLedger(stored semaphore.Ledger) { p.capacity.setLedger(stored) }
+// OnSemaphore reports a stored semaphore, with its LastStart and LastLoss by the planner's own clock.
+func (p *Planner) OnSemaphore(stored semaphore.State) { p.capacity.setSemaphore(stored) }
 
 // OnMembersChanged reports when the members have last changed.
 func (p *Planner) OnMembersChanged(at time.Time) { p.capacity.noteMembersChanged(at) }
 
-// OnLedgerWrite reports how long the last write of the ledger has taken.
-func (p *Planner) OnLedgerWrite(took time.Duration) { p.capacity.noteWrite(took) }
+// OnSemaphoreWrite reports how long the last write of the semaphore has taken.
+func (p *Planner) OnSemaphoreWrite(took time.Duration) { p.capacity.noteWrite(took) }
 
 // OnUpdate reports an update, which may not be stored yet.
 func (p *Planner) OnUpdate(u semaphore.Update) { p.capacity.setHolding(u.Member, u.Holding) }
 
-// OnStarted reports that the last ledger or update counts the call with the given ID.
+// OnStarted reports that the last semaphore or update counts the call with the given ID.
 func (p *Planner) OnStarted(now time.Time, id string) {
-	inv := p.invitations[id]
-	if inv == nil || inv.started {
+	o := p.offers[id]
+	if o == nil || o.started {
 		return
 	}
-	inv.started = true
-	p.capacity.noteStart(inv, now)
-	p.decrementUnstarted(inv.Receiver)
-	p.queue.restoreReceiver(inv.group.name, inv.Receiver)
+	o.started = true
+	p.capacity.noteStart(o, now)
+	p.decrementUnstarted(o.Receiver)
+	p.queue.restoreReceiver(o.group.name, o.Receiver)
 }
 
-// OnReceiverActive reports that the receiver of an invitation with ReportActivation is active, so its activation is not why it is silent.
+// OnReceiverActive reports that the receiver of an offer with ReportActivation is active, so its activation is not why it is silent.
 func (p *Planner) OnReceiverActive() { p.capacity.allowShortening() }
 
 // OnMethodAsync reports that an attempt has freed its receiver for other calls before ending.
 func (p *Planner) OnMethodAsync() {
 	if !p.isAsync {
 		p.isAsync = true
-		for _, inv := range p.invitations {
-			p.queue.restoreReceiver(inv.group.name, inv.Receiver)
+		for _, o := range p.offers {
+			p.queue.restoreReceiver(o.group.name, o.Receiver)
 		}
 	}
 }
 
-// OnSurvey reports what the members are running. The planner takes ownership of s.
-func (p *Planner) OnSurvey(now time.Time, s Survey) {
+// OnRunningSet reports what the members are running. The planner takes ownership of s.
+func (p *Planner) OnRunningSet(now time.Time, s RunningSet) {
 	p.runningElsewhere = s.Running
 	p.capacity.nextExpiry = now
-	for _, id := range p.endedSinceSurvey {
+	for _, id := range p.endedSinceReport {
 		delete(p.runningElsewhere, id)
 	}
 
-	p.endedSinceSurvey = nil
+	p.endedSinceReport = nil
 	for id := range p.runningElsewhere {
-		if p.invitations[id] != nil {
+		if p.offers[id] != nil {
 			delete(p.runningElsewhere, id)
 		}
 	}
@@ -290,7 +290,7 @@ func (p *Planner) OnSurvey(now time.Time, s Survey) {
 // OnInterrupted reports that an attempt at a call has ended, and that the call may still be queued.
 func (p *Planner) OnInterrupted(id string) {
 	if _, ran := p.runningElsewhere[id]; ran {
-		p.endedSinceSurvey = append(p.endedSinceSurvey, id)
+		p.endedSinceReport = append(p.endedSinceReport, id)
 		delete(p.runningElsewhere, id)
 	}
 	if e := p.skipped[id]; e != nil {
@@ -299,40 +299,40 @@ func (p *Planner) OnInterrupted(id string) {
 	}
 }
 
-// endInvitation ends the invitation of a call, and returns it.
-func (p *Planner) endInvitation(id string) *invitation {
-	inv := p.invitations[id]
-	delete(p.invitations, id)
-	if !inv.started {
-		p.decrementUnstarted(inv.Receiver)
+// endOffer ends the offer of a call, and returns it.
+func (p *Planner) endOffer(id string) *offer {
+	o := p.offers[id]
+	delete(p.offers, id)
+	if !o.started {
+		p.decrementUnstarted(o.Receiver)
 	}
-	p.invitationCounts[inv.Receiver]--
-	if p.invitationCounts[inv.Receiver] == 0 {
-		delete(p.invitationCounts, inv.Receiver)
+	p.offerCounts[o.Receiver]--
+	if p.offerCounts[o.Receiver] == 0 {
+		delete(p.offerCounts, o.Receiver)
 	}
-	p.queue.restoreReceiver(inv.group.name, inv.Receiver)
-	return inv
+	p.queue.restoreReceiver(o.group.name, o.Receiver)
+	return o
 }
 
 // OnProbeResult reports the result of the probe for a call.
 func (p *Planner) OnProbeResult(now time.Time, id string, answered bool) {
-	e := p.endInvitation(id).entry
+	e := p.endOffer(id).entry
 	e.needsProbe = !answered
 	if e.needsProbe {
-		p.recordSetback(e)
+		p.recordFailure(e)
 		return
 	}
 	p.backOff(e, now.Add(backoffTick))
 	p.queue.putBack(e)
 }
 
-// OnAnswer reports the result of the invitation for a call.
+// OnAnswer reports the result of the offer for a call.
 func (p *Planner) OnAnswer(now time.Time, id string, a Answer) {
-	inv := p.endInvitation(id)
-	e := inv.entry
-	took := now.Sub(inv.invitedAt)
-	isLate := !now.Before(inv.promisedUntil)
-	p.capacity.noteAnswer(inv, a, now)
+	o := p.endOffer(id)
+	e := o.entry
+	took := now.Sub(o.offeredAt)
+	isLate := !now.Before(o.expiresAt)
+	p.capacity.noteAnswer(o, a, now)
 	switch {
 	case !a.StillQueued:
 		p.queue.remove(e)
@@ -344,24 +344,24 @@ func (p *Planner) OnAnswer(now time.Time, id string, a Answer) {
 			}
 		}
 		p.queue.putBack(e)
-	case a.NotAttempted || !inv.started: // the receiver could not take the call
+	case a.NotAttempted || !o.started: // the receiver could not take the call
 		e.needsProbe = true
-		p.recordSetback(e)
+		p.recordFailure(e)
 	default: // the attempt was interrupted
 		e.lateAnswers = 0
 		e.wasInterrupted = true
 		if took >= longRun {
-			e.setbacks = 0
+			e.failures = 0
 		}
-		p.recordSetback(e)
+		p.recordFailure(e)
 	}
 }
 
-// recordSetback backs off from the receiver of a call that is still queued after its invitation, and puts the call back or releases it.
-func (p *Planner) recordSetback(e *entry) {
-	e.setbacks++
-	p.backOff(e, e.invitedAt.Add(backoff.Delay(e.setbacks, minBackoff, maxBackoff)))
-	if e.setbacks >= maxSetbacks {
+// recordFailure backs off from the receiver of a call that is still queued after its offer, and puts the call back or releases it.
+func (p *Planner) recordFailure(e *entry) {
+	e.failures++
+	p.backOff(e, e.offeredAt.Add(backoff.Delay(e.failures, minBackoff, maxBackoff)))
+	if e.failures >= maxFailures {
 		p.toRelease = append(p.toRelease, e)
 	} else {
 		p.queue.putBack(e)
@@ -391,10 +391,10 @@ func (p *Planner) endBackoffs(now time.Time) time.Time {
 	return p.nextBackoffEnd
 }
 
-// isAvailable reports whether a receiver may get another invitation now.
+// isAvailable reports whether a receiver may get another offer now.
 func (p *Planner) isAvailable(receiver string) bool {
 	_, backsOff := p.backingOff[receiver]
-	occupied := !p.isAsync && p.invitationCounts[receiver] > 0
+	occupied := !p.isAsync && p.offerCounts[receiver] > 0
 	return !backsOff && !occupied && p.unstarted[receiver] == 0
 }
 

@@ -270,7 +270,7 @@ func TestLane_BusyReceiversCostLittleAndGetTheirTurns(t *testing.T) {
 	}
 }
 
-func TestLane_InvitesSeveralCallsOfOneReceiverAtOnce(t *testing.T) {
+func TestLane_OffersSeveralCallsOfOneReceiverAtOnce(t *testing.T) {
 	w := newWorld(semaphore.Limit{InProgress: 100})
 	w.postMany("mailer", 50)
 	w.lane.OnMethodAsync()

@@ -6,7 +6,7 @@ import (
 )
 
 // This file holds the calls that a Planner has read from the stored queue of a limited method. Each receiver belongs to a group,
-// such as a tenant, and the groups are served in rotation. A call is taken from its group while it is invited, and is then either
+// such as a tenant, and the groups are served in rotation. A call is taken from its group while it is offered, and is then either
 // put back or removed.
 
 const (
@@ -40,21 +40,21 @@ type entry struct {
 	taken       bool // it is not among its group's waiting calls
 	seenInAudit int  // the number of the last audit during which it was read, or left the queue
 
-	invitedAt      time.Time // when it last had an invitation
-	setbacks       int       // consecutive invitations after which it was still queued, for another reason than a lack of room
-	needsProbe     bool      // its receiver did not take up the last invitation
+	offeredAt      time.Time // when it last had an offer
+	failures       int       // consecutive offers after which it was still queued, for another reason than a lack of room
+	needsProbe     bool      // its receiver did not take up the last offer
 	wasInterrupted bool      // its last attempt was interrupted
-	lateAnswers    int       // the invitations for which its receiver came too late; a very long one counts twice
+	lateAnswers    int       // the offers for which its receiver came too late; a very long one counts twice
 }
 
 // A group holds the entries of the receivers with the same group name.
 type group struct {
-	name               string
-	waiting            callOrder
-	size               int           // its entries, including the taken ones
-	rotationElement    *list.Element // in queue.rotation, or nil
-	expiredInvitations int           // how many have gone unanswered since one was last taken up
-	reservations       reservationBudget
+	name            string
+	waiting         callOrder
+	size            int           // its entries, including the taken ones
+	rotationElement *list.Element // in queue.rotation, or nil
+	expiredOffers   int           // how many have gone unanswered since one was last taken up
+	reservations    reservationBudget
 
 	knownUntil time.Time // if it is incomplete, its calls that were queued before this are known
 	refillPage int       // the page size of the next read for more of its calls
@@ -197,7 +197,7 @@ func (q *queue) prune(gone func(*entry) bool) {
 
 	for _, e := range q.entries {
 		switch {
-		case e.taken: // the answer to its invitation decides
+		case e.taken: // the answer to its offer decides
 		case gone(e):
 			q.forget(e)
 		default:

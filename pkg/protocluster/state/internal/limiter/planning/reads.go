@@ -17,13 +17,13 @@ const (
 	// One that looks for groups, or audits, has pages of scanPage.
 	minPage, maxPage, scanPage = 8, 256, 1024
 	// Members report the calls that they queue. In case a report is lost, a planner reads the end of the queue every idlePoll while it has
-	// room and nothing to invite, and otherwise every busyPoll if there are groups.
+	// room and nothing to offer, and otherwise every busyPoll if there are groups.
 	idlePoll, busyPoll = 250 * time.Millisecond, time.Second
 	// scanGap is the time between two reads of the end that only look for groups, so that each serves several calls.
 	scanGap = 20 * time.Millisecond
 	// visibleWithin is how long after its Queued time a call is expected to be visible. A later one is found by an audit.
 	visibleWithin = time.Second
-	// An audit reads the known part of the queue again, which reveals canceled calls and lets the store delete the holds that have
+	// An audit reads the known part of the queue again, which reveals canceled calls and lets the store delete the queue entries that have
 	// ended. It happens at most every auditEvery. It may read auditReadsPerDeparture calls for each that has left, or else one per
 	// auditPerCall.
 	auditEvery, auditPerCall, auditReadsPerDeparture = 2 * time.Second, 200 * time.Millisecond, 4
@@ -87,21 +87,21 @@ func (r *readState) rewindForPoll(now time.Time) {
 	}
 }
 
-// planRead returns the next read, and when it is due. The argument canInvite reports whether the limit has room now, and next is
+// planRead returns the next read, and when it is due. The argument canOffer reports whether the limit has room now, and next is
 // the group that would be served, if any.
-func (q *queue) planRead(now time.Time, canInvite bool, next *group) (_ Read, dueAt time.Time) {
+func (q *queue) planRead(now time.Time, canOffer bool, next *group) (_ Read, dueAt time.Time) {
 	read := func(p readPurpose, from time.Time, page int) Read { // a store may return only half
 		return Read{From: from, Limit: 2 * (q.rereadCalls + page), purpose: p, group: next}
 	}
 
 	switch {
-	case canInvite && q.hasMissed():
+	case canOffer && q.hasMissed():
 		return read(readMissed, q.missed[0], minPage), now
 	case next != nil && next.waiting.empty():
 		return read(readGroup, next.knownUntil, max(next.refillPage, q.maxInMemory())), now
 	}
 
-	idle := canInvite && next == nil
+	idle := canOffer && next == nil
 	dueAt = q.readNewDueAt(now, idle)
 	if !dueAt.After(now) {
 		q.rewindForPoll(now)
@@ -115,7 +115,7 @@ func (q *queue) planRead(now time.Time, canInvite bool, next *group) (_ Read, du
 		return read(readNew, q.newFrom, min(max(page, minPage), maxPage)), now
 	}
 
-	if !canInvite {
+	if !canOffer {
 		return Read{}, dueAt
 	}
 	if due := q.auditDueAt(); !q.auditing && now.Before(due) {
@@ -151,7 +151,7 @@ func (q *queue) auditDueAt() time.Time {
 	return q.auditBeganAt.Add(max(auditEvery, time.Duration(length)*auditPerCall))
 }
 
-// readNewDueAt returns when the next readNew is due. The argument idle reports whether there is room and nothing to invite.
+// readNewDueAt returns when the next readNew is due. The argument idle reports whether there is room and nothing to offer.
 func (q *queue) readNewDueAt(now time.Time, idle bool) time.Time {
 	switch {
 	case q.isFull(), !idle && q.groupOf == nil:

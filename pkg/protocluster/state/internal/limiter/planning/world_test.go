@@ -10,7 +10,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter/semaphore"
 )
 
-// A world is a store, one member and its receivers around a real planner, ledger and holder. Messages take no time.
+// A world is a store, one member and its receivers around a real planner, semaphore and holder. Messages take no time.
 type world struct {
 	limit   semaphore.Limit
 	groupOf func(receiver string) string
@@ -18,8 +18,8 @@ type world struct {
 
 	now      time.Time
 	lane     *planning.Planner
-	ledger   semaphore.Ledger
-	holder   semaphore.Holder
+	sem      semaphore.State
+	count    semaphore.MemberCount
 	blocking bool          // an attempt blocks its receiver
 	latency  time.Duration // before each action
 
@@ -42,7 +42,7 @@ type receiver struct {
 	mailbox    []letter
 }
 
-// A letter is an invitation or a probe, and the planner that waits for its answer.
+// A letter is an offer or a probe, and the planner that waits for its answer.
 type letter struct {
 	planning.Call
 
@@ -73,12 +73,12 @@ func tenantOf(receiver string) string {
 // lead replaces the planner with that of another leader.
 func (w *world) lead() {
 	w.lane, w.events = planning.NewPlanner(w.limit, w.groupOf, time.Time{}, w.now), nil
-	w.lane.OnLedger(w.ledger)
-	s := planning.Survey{Running: make(map[string]bool)}
+	w.lane.OnSemaphore(w.sem)
+	s := planning.RunningSet{Running: make(map[string]bool)}
 	for _, a := range w.running {
 		s.Running[a.ID] = false
 	}
-	w.lane.OnSurvey(w.now, s)
+	w.lane.OnRunningSet(w.now, s)
 }
 
 func (w *world) receiver(name string) *receiver {
@@ -116,8 +116,8 @@ func (w *world) key(receiver string) string {
 
 func (w *world) write(u semaphore.Update) []semaphore.Grant {
 	u.Member, u.Limit = "member", w.limit
-	grants, _ := w.ledger.Apply(u, w.now)
-	w.lane.OnLedger(w.ledger)
+	grants, _ := w.sem.Apply(u, w.now)
+	w.lane.OnSemaphore(w.sem)
 	return grants
 }
 
@@ -136,8 +136,8 @@ func (w *world) end(i int, interrupted bool) {
 	} else {
 		w.left[a.ID] = true
 	}
-	w.holder.Free(w.key(a.Receiver))
-	w.write(w.holder.Report())
+	w.count.Free(w.key(a.Receiver))
+	w.write(w.count.Report())
 	w.answer(a.letter, planning.Answer{StillQueued: interrupted})
 	w.handle(a.Receiver)
 }
@@ -158,9 +158,9 @@ func (w *world) handle(name string) {
 }
 
 func (w *world) claim(l letter) {
-	u := w.holder.Claim([]semaphore.Claim{{ID: l.ID, GroupKey: w.key(l.Receiver), Invited: true}})
+	u := w.count.Claim([]semaphore.Claim{{ID: l.ID, GroupKey: w.key(l.Receiver), Offered: true}})
 	grants := w.write(u)
-	if w.holder.Settle(u.Serial, grants); !grants[0].OK {
+	if w.count.ApplyGrants(u.Serial, grants); !grants[0].OK {
 		w.refusals++
 		w.answer(l, planning.Answer{NotAttempted: true, StillQueued: true, NoRoom: true})
 		return
@@ -212,7 +212,7 @@ func (w *world) act(action planning.Action) (until time.Time) {
 	switch a := action.(type) {
 	case planning.Read:
 		w.lane.OnRead(w.now, a, w.read(a))
-	case planning.Invite:
+	case planning.Offer:
 		if r := w.receiver(a.Calls[0].Receiver); a.ReportActivation && !r.starting && !r.down {
 			w.lane.OnReceiverActive()
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/protocluster/workshop/internal/soak"
 )
 
-// This file enumerates the short histories of two members and one stored ledger. A message stays in the network forever, so it may
+// This file enumerates the short histories of two members and one stored semaphore. A message stays in the network forever, so it may
 // arrive late, repeatedly or never. A write whose outcome is unknown is one whose reply never arrives.
 //
 // View 1 has member a, view 2 adds b, and view 3 lacks a, which has crashed. A write may use any view that has existed.
@@ -41,7 +41,7 @@ type rules struct {
 }
 
 type member struct {
-	holder  Holder
+	count   MemberCount
 	running PermitCounts
 }
 
@@ -52,13 +52,13 @@ type reply struct {
 }
 
 type history struct {
-	ledger, previous Ledger // previous is kept only for writesBlindly
-	members          [2]member
-	updates          []Update
-	replies          []reply
-	epoch            uint64
-	starts           int
-	steps            []string
+	sem, previous State // previous is kept only for writesBlindly
+	members       [2]member
+	updates       []Update
+	replies       []reply
+	epoch         uint64
+	starts        int
+	steps         []string
 }
 
 func nameOf(member int) string { return string(rune('a' + member)) }
@@ -68,15 +68,15 @@ func inView(epoch uint64) func(string) bool {
 }
 
 func (h *history) key() string {
-	return fmt.Sprint(h.ledger, h.previous, h.members, h.updates, h.replies, h.epoch, h.starts)
+	return fmt.Sprint(h.sem, h.previous, h.members, h.updates, h.replies, h.epoch, h.starts)
 }
 
 // then returns a copy of h after a step.
 func (h *history) then(step string, change func(h *history)) *history {
 	next := *h
-	next.ledger, next.updates, next.replies = h.ledger.Clone(), slices.Clone(h.updates), slices.Clone(h.replies)
+	next.sem, next.updates, next.replies = h.sem.Clone(), slices.Clone(h.updates), slices.Clone(h.replies)
 	for i, m := range h.members {
-		next.members[i].holder.held, next.members[i].running = maps.Clone(m.holder.held), maps.Clone(m.running)
+		next.members[i].count.held, next.members[i].running = maps.Clone(m.count.held), maps.Clone(m.running)
 	}
 	next.steps = append(slices.Clip(h.steps), step)
 	change(&next)
@@ -86,7 +86,7 @@ func (h *history) then(step string, change func(h *history)) *history {
 func (r rules) complete(h *history, i int, u Update) Update {
 	u.Member, u.Epoch, u.Limit = nameOf(i), h.epoch, r.limit
 	if r.bug == omitsClaims {
-		u.Permits = maps.Clone(h.members[i].holder.held)
+		u.Permits = maps.Clone(h.members[i].count.held)
 	}
 	if r.bug == refundsUsedStart {
 		u.LastUsedSerial = 0
@@ -102,7 +102,7 @@ func (r rules) send(h *history, i int, u Update) {
 
 func (r rules) settle(h *history, i int, serial uint64, grants []Grant) {
 	m := &h.members[i]
-	if claims := m.holder.OpenClaims(); m.holder.Settle(serial, grants) && grants[0].OK {
+	if claims := m.count.OpenClaims(); m.count.ApplyGrants(serial, grants) && grants[0].OK {
 		m.running.Add(claims[0].GroupKey, 1)
 		h.starts++
 	}
@@ -113,27 +113,27 @@ func (r rules) memberSteps(h *history, i int) (next []*history) {
 	m, add := h.members[i], func(step string, change func(*history)) { next = append(next, h.then(nameOf(i)+" "+step, change)) }
 	if len(h.updates) < r.updates {
 		for _, key := range r.keys {
-			add("claims "+key, func(h *history) { r.send(h, i, h.members[i].holder.Claim([]Claim{{GroupKey: key, Invited: true}})) })
+			add("claims "+key, func(h *history) { r.send(h, i, h.members[i].count.Claim([]Claim{{GroupKey: key, Offered: true}})) })
 		}
-		add("reports", func(h *history) { r.send(h, i, h.members[i].holder.Report()) })
+		add("reports", func(h *history) { r.send(h, i, h.members[i].count.Report()) })
 	}
 	for key := range m.running {
 		add("ends "+key, func(h *history) {
 			h.members[i].running.Add(key, -1)
-			h.members[i].holder.Free(key)
+			h.members[i].count.Free(key)
 		})
 	}
-	if m.holder.openSerial == 0 {
+	if m.count.openSerial == 0 {
 		return next
 	}
 	var unknown []Grant
 	if r.bug == runsWhenUnsure {
 		unknown = []Grant{{OK: true}}
 	}
-	add("gives up", func(h *history) { r.settle(h, i, m.holder.openSerial, unknown) })
+	add("gives up", func(h *history) { r.settle(h, i, m.count.openSerial, unknown) })
 	for _, got := range h.replies {
 		if r.bug == usesOldGrants {
-			got.serial = m.holder.openSerial
+			got.serial = m.count.openSerial
 		}
 		if got.member == i {
 			add(fmt.Sprint("receives ", got), func(h *history) { r.settle(h, i, got.serial, []Grant{{OK: got.ok}}) })
@@ -142,12 +142,12 @@ func (r rules) memberSteps(h *history, i int) (next []*history) {
 	return next
 }
 
-// write applies u as a ledger writer with the given view does. Unless always is set, it stores only a ledger that needs it.
+// write applies u as a semaphore writer with the given view does. Unless always is set, it stores only a semaphore that needs it.
 func (r rules) write(h *history, u Update, epoch uint64, always bool) {
-	next, sent := h.ledger.Clone(), u.Serial
+	next, sent := h.sem.Clone(), u.Serial
 	switch r.bug { //nolint:exhaustive // the others are the members'
 	case writesBlindly:
-		next, h.previous = h.previous.Clone(), h.ledger
+		next, h.previous = h.previous.Clone(), h.sem
 	case ignoresSerials:
 		u.Serial = max(u.Serial, min(next.Members[u.Member].Serial+1, uint64(r.updates)))
 	case ignoresEpochs:
@@ -158,7 +158,7 @@ func (r rules) write(h *history, u Update, epoch uint64, always bool) {
 	departed := next.FreeDeparted(epoch, inView(epoch))
 	grants, changed := next.Apply(u, time.Unix(1e9, 0))
 	if changed || departed || always {
-		h.ledger = next
+		h.sem = next
 	}
 	if len(grants) == 0 {
 		return
@@ -211,13 +211,13 @@ func (r rules) violation(h *history) string {
 	}
 	settled := h.then("", func(h *history) {
 		for i := range h.members {
-			if holder := &h.members[i].holder; inView(h.epoch)(nameOf(i)) {
-				holder.Settle(holder.openSerial, nil)
-				rules{limit: r.limit}.write(h, r.complete(h, i, holder.Report()), h.epoch, false)
+			if count := &h.members[i].count; inView(h.epoch)(nameOf(i)) {
+				count.ApplyGrants(count.openSerial, nil)
+				rules{limit: r.limit}.write(h, r.complete(h, i, count.Report()), h.epoch, false)
 			}
 		}
 	})
-	if held, _ := settled.ledger.Usage(); r.bug == "" && held != running {
+	if held, _ := settled.sem.Usage(); r.bug == "" && held != running {
 		return "one report of each member leaves the ledger wrong"
 	}
 	return ""
@@ -241,7 +241,7 @@ func (r rules) explore() (states int, broken []string) {
 	return len(seen), nil
 }
 
-func TestLedger_EveryShortHistoryKeepsTheLimit_Soak(t *testing.T) {
+func TestSemaphore_EveryShortHistoryKeepsTheLimit_Soak(t *testing.T) {
 	updates := 4
 	if !soak.Long() {
 		updates = 3
@@ -259,7 +259,7 @@ func TestLedger_EveryShortHistoryKeepsTheLimit_Soak(t *testing.T) {
 	}
 }
 
-func TestLedger_TheHistoriesRevealPlantedBugs(t *testing.T) {
+func TestSemaphore_TheHistoriesRevealPlantedBugs(t *testing.T) {
 	if !soak.Long() {
 		t.Skip("repeats the search for each bug")
 	}

@@ -93,7 +93,7 @@ func checkSubscriptions(t *testing.T, open opener) {
 		assert.Equal(t, []int{1}, r.ask("unsubscribed", "get"))
 
 		// Only an erased grain drops a publication that is still on its way.
-		marked := cluster.WithHeader(grains.TopicHeader, string(subscriptions.MarkOf(topic)))
+		marked := cluster.WithHeader(grains.TopicHeader, string(subscriptions.TopicIDOf(topic)))
 		for _, name := range []string{"unsubscribed", "erased"} {
 			require.NoError(t, cluster.Send(t.Context(), r.node, r.kind.ID(name), 3, marked))
 		}

@@ -93,7 +93,7 @@ const (
 	doubled   arrival = "doubled"   // like keyed, and also repeated at once
 	hasty     arrival = "hasty"     // like keyed, with a short deadline
 	posted    arrival = "posted"    // by another grain
-	overtaken arrival = "overtaken" // like posted, but the grain reads it before the nudge that may carry it arrives
+	overtaken arrival = "overtaken" // like posted, but the grain reads it before the notification that may carry it arrives
 	self      arrival = "self"      // posted by the grain itself
 	delayed   arrival = "delayed"   // posted by another grain, with a delay
 	scheduled arrival = "scheduled" // once

@@ -106,7 +106,7 @@ func (s store) saveOther(ctx context.Context, t *trial, c *driver.Change) error 
 	if len(c.Posted) == 0 || t.calls[callNumber(decode(c.Posted[0].Payload.Data))].arrival != overtaken {
 		return err
 	}
-	outbox.Nudge(s.lab.client.Cluster, t.id)
+	outbox.Notify(s.lab.client.Cluster, t.id)
 	<-time.After(3 * latency)
 	if s.lab.bug.checksLate {
 		c.InboxCheck.Writer.Store(must(s.Load(ctx, t.id, actor.Token{})).Writer)

@@ -13,25 +13,25 @@ import (
 // maxChanges is the most changes in one batch.
 const maxChanges = 256
 
-// An enrollment is the part of a hub that passes the subscriptions of virtual actors to one topic's registry. It has one batch
-// in flight at a time, which keeps the node's changes in order, and lets the registry save many at once. A change is sent
+// A changeBatcher is the part of a subscription manager that passes the subscriptions of virtual actors to one topic's registry. It has one
+// batch in flight at a time, which keeps the node's changes in order, and lets the registry save many at once. A change is sent
 // only while its caller waits, because it could otherwise undo a later one from another node.
-type enrollment struct {
+type changeBatcher struct {
 	topic   string
-	pending map[subscriber]*wish
+	pending map[subscriber]*pendingChange
 	sending bool
-	// unstored has this node's subscriptions that no store has. The hub renews them, in case the registry has crashed.
+	// unstored has this node's subscriptions that no store has. The subscription manager renews them, in case the registry has crashed.
 	unstored *groups
 }
 
-// A wish is the latest change that this node wants for a subscriber.
-type wish struct {
+// A pendingChange is the latest change that this node wants for a subscriber.
+type pendingChange struct {
 	on      bool
 	callers []*actor.PID
 	done    []<-chan struct{} // for each caller that wants this outcome, closed once it no longer waits
 }
 
-func (w *wish) isAbandoned() bool {
+func (w *pendingChange) isAbandoned() bool {
 	return !slices.ContainsFunc(w.done, func(done <-chan struct{}) bool {
 		select {
 		case <-done:
@@ -42,23 +42,23 @@ func (w *wish) isAbandoned() bool {
 	})
 }
 
-func (w *wish) answer(ctx actor.Context, reply any) {
+func (w *pendingChange) answer(ctx actor.Context, reply any) {
 	for _, caller := range w.callers {
 		ctx.Send(caller, reply)
 	}
 	w.callers = nil
 }
 
-// enroll subscribes or unsubscribes a virtual actor, and responds once that has taken effect.
-func (h *hub) enroll(ctx actor.Context, m *subscription) {
-	e := h.enrollments[m.topic]
+// changeIdentity subscribes or unsubscribes a virtual actor, and responds once that has taken effect.
+func (h *subscriptionManager) changeIdentity(ctx actor.Context, m *subscription) {
+	e := h.batchers[m.topic]
 	if e == nil {
-		e = &enrollment{topic: m.topic, pending: make(map[subscriber]*wish), unstored: newGroups(h.id, &h.versions)}
-		h.enrollments[m.topic] = e
+		e = &changeBatcher{topic: m.topic, pending: make(map[subscriber]*pendingChange), unstored: newGroups(h.id, &h.versions)}
+		h.batchers[m.topic] = e
 	}
 	w := e.pending[m.to]
 	if w == nil {
-		w = new(wish)
+		w = new(pendingChange)
 		e.pending[m.to] = w
 	}
 	if w.on != m.on {
@@ -69,11 +69,11 @@ func (h *hub) enroll(ctx actor.Context, m *subscription) {
 }
 
 // submit sends a batch of pending changes, unless one is in flight. If its receiver fails, it retries until the given time.
-func (h *hub) submit(ctx actor.Context, e *enrollment, until time.Time) {
+func (h *subscriptionManager) submit(ctx actor.Context, e *changeBatcher, until time.Time) {
 	if e.sending {
 		return
 	}
-	maps.DeleteFunc(e.pending, func(_ subscriber, w *wish) bool { return w.isAbandoned() })
+	maps.DeleteFunc(e.pending, func(_ subscriber, w *pendingChange) bool { return w.isAbandoned() })
 	if len(e.pending) == 0 {
 		return
 	}
@@ -101,8 +101,8 @@ func (h *hub) submit(ctx actor.Context, e *enrollment, until time.Time) {
 }
 
 // sendBatch removes some pending changes and sends them.
-func (h *hub) sendBatch(e *enrollment) (batch map[subscriber]*wish, reply *actor.Future) {
-	batch, m := make(map[subscriber]*wish), new(clusterpb.IdentityChange)
+func (h *subscriptionManager) sendBatch(e *changeBatcher) (batch map[subscriber]*pendingChange, reply *actor.Future) {
+	batch, m := make(map[subscriber]*pendingChange), new(clusterpb.IdentityChange)
 	size := 0
 	for to, w := range e.pending {
 		batch[to] = w
@@ -112,10 +112,10 @@ func (h *hub) sendBatch(e *enrollment) (batch map[subscriber]*wish, reply *actor
 			break
 		}
 	}
-	return batch, h.c.RequestFuture(registryID(e.topic), carrying(m), renewalInterval)
+	return batch, h.c.RequestFuture(registryIdentity(e.topic), wrapChange(m), renewalInterval)
 }
 
-func (e *enrollment) confirm(ctx actor.Context, batch map[subscriber]*wish, stored bool) {
+func (e *changeBatcher) confirm(ctx actor.Context, batch map[subscriber]*pendingChange, stored bool) {
 	for to, w := range batch {
 		e.unstored.set(to, w.on && !stored)
 		w.answer(ctx, true)
@@ -123,7 +123,7 @@ func (e *enrollment) confirm(ctx actor.Context, batch map[subscriber]*wish, stor
 }
 
 // putBack makes the changes of a batch that has failed pending again, unless later ones have replaced them.
-func (e *enrollment) putBack(batch map[subscriber]*wish) {
+func (e *changeBatcher) putBack(batch map[subscriber]*pendingChange) {
 	for to, w := range batch {
 		if later := e.pending[to]; later != nil {
 			later.callers = append(later.callers, w.callers...)
@@ -133,11 +133,11 @@ func (e *enrollment) putBack(batch map[subscriber]*wish) {
 	}
 }
 
-// renewEnrollments renews the subscriptions that are not stored.
-func (h *hub) renewEnrollments(ctx actor.Context) {
-	for topic, e := range h.enrollments {
+// renewUnstored renews the subscriptions that are not stored.
+func (h *subscriptionManager) renewUnstored(ctx actor.Context) {
+	for topic, e := range h.batchers {
 		if e.unstored.trim(); e.unstored.empty() && !e.sending {
-			delete(h.enrollments, topic)
+			delete(h.batchers, topic)
 		}
 		for _, g := range e.unstored.all {
 			if len(g.all) > 0 {
@@ -148,9 +148,9 @@ func (h *hub) renewEnrollments(ctx actor.Context) {
 }
 
 // restore offers the subscribers of g to the registry, and forgets those that it has stored or unsubscribed.
-func (h *hub) restore(ctx actor.Context, e *enrollment, g *group) {
+func (h *subscriptionManager) restore(ctx actor.Context, e *changeBatcher, g *group) {
 	m, version := &clusterpb.IdentityChange{Added: g.encode().GetSubscribers(), Restores: true}, g.version
-	ctx.ReenterAfter(h.c.RequestFuture(registryID(e.topic), carrying(m), renewalInterval), func(reply any, _ error) {
+	ctx.ReenterAfter(h.c.RequestFuture(registryIdentity(e.topic), wrapChange(m), renewalInterval), func(reply any, _ error) {
 		if g.version != version { // the reply may be out of date, so leave it to the next renewal
 			return
 		}

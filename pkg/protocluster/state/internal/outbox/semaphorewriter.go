@@ -23,12 +23,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
 
-// This file stores the ledger of a limited method: the record of how many permits each member holds, where a permit is the right to
+// This file stores the semaphore of a limited method: the record of how many permits each member holds, where a permit is the right to
 // run one call. Members send updates with their counts and their claims for more permits. The writer applies them by the rules of
 // package semaphore, saves the result with a compare-and-swap, and then answers the claims.
 
 const (
-	// cacheTTL is how long a writer with nothing to save relies on its copy of the ledger. A save checks the version anyway.
+	// cacheTTL is how long a writer with nothing to save relies on its copy of the semaphore. A save checks the version anyway.
 	cacheTTL = 1500 * time.Millisecond
 	// refusalCacheTTL is how old that copy may be if it is the reason to refuse a claim.
 	refusalCacheTTL = 250 * time.Millisecond
@@ -45,42 +45,42 @@ var (
 	errLeaveToLeader = errors.New("state: only the leader can write the limit's ledger at present")
 )
 
-// A ledgerWriter applies updates to the stored ledger of a method. It makes one write at a time, each for all that have arrived meanwhile.
-// Any number of writers may write one ledger.
-type ledgerWriter struct {
+// A semaphoreWriter applies updates to the stored semaphore of a method. It makes one write at a time, each for all that have arrived
+// meanwhile. Any number of writers may write one semaphore.
+type semaphoreWriter struct {
 	*method
 
 	wake         chan struct{}
 	lastSaveTime atomic.Int64 // see saveTime
 
 	mu           sync.Mutex
-	changes      []ledgerChange // for the next write, in the order of their arrival
-	callsWaiting bool           // whether the inviter has last said that calls are waiting
+	changes      []semaphoreChange // for the next write, in the order of their arrival
+	callsWaiting bool              // whether the queue runner has last said that calls are waiting
 
 	// Only run uses these.
-	ledger         semaphore.Ledger
+	sem            semaphore.State
 	version        uint64
-	verifiedAt     time.Time                // when ledger was last known to be stored; zero if it may be out of date
+	verifiedAt     time.Time                // when semaphore was last known to be stored; zero if it may be out of date
 	clock          semaphore.Clock          // corrects this member's time for the skew of the others
-	unknownMembers semaphore.UnknownMembers // those in the ledger that this member's view lacks
-	everStored     bool                     // the store has had the ledger
+	unknownMembers semaphore.UnknownMembers // those in the semaphore that this member's view lacks
+	everStored     bool                     // the store has had the semaphore
 	rejections     int                      // see maxRejections
-	inMemoryUntil  time.Time                // until then, the ledger is only in memory
+	inMemoryUntil  time.Time                // until then, the semaphore is only in memory
 }
 
-// A ledgerChange is either a member's update, or a new value for Ledger.Waiting.
-type ledgerChange struct {
+// A semaphoreChange is either a member's update, or a new value for State.Waiting.
+type semaphoreChange struct {
 	update  semaphore.Update
 	reply   func([]semaphore.Grant, error) // nil unless the update has claims
 	waiting *bool
 }
 
-func newLedgerWriter(m *method) *ledgerWriter {
-	return &ledgerWriter{method: m, wake: make(chan struct{}, 1)}
+func newSemaphoreWriter(m *method) *semaphoreWriter {
+	return &semaphoreWriter{method: m, wake: make(chan struct{}, 1)}
 }
 
 // receive handles another member's update. It answers one without claims at once, which shows that the link works.
-func (w *ledgerWriter) receive(ctx actor.Context, m *statepb.Places) {
+func (w *semaphoreWriter) receive(ctx actor.Context, m *statepb.Places) {
 	var reply func([]semaphore.Grant, error)
 	if len(m.GetClaims()) > 0 {
 		reply = func(grants []semaphore.Grant, err error) {
@@ -93,22 +93,22 @@ func (w *ledgerWriter) receive(ctx actor.Context, m *statepb.Places) {
 	} else if ctx.Sender() != nil {
 		ctx.Respond(new(statepb.Grants))
 	}
-	w.submit(noticeFromProto(m), reply)
+	w.submit(updateFromProto(m), reply)
 }
 
-// submit passes n to the inviter, and adds its update to the next write. An update with claims, or with n.saveNow set, starts that
+// submit passes n to the queue runner, and adds its update to the next write. An update with claims, or with n.saveNow set, starts that
 // write. Any other waits for one.
-func (w *ledgerWriter) submit(n permitNotice, reply func([]semaphore.Grant, error)) {
+func (w *semaphoreWriter) submit(n permitUpdate, reply func([]semaphore.Grant, error)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.changes = append(w.changes, ledgerChange{update: n.Update, reply: reply})
+	w.changes = append(w.changes, semaphoreChange{update: n.Update, reply: reply})
 	if reply != nil || n.saveNow {
 		signal(w.wake)
 	}
 	if n.isAsync {
-		w.inviter.noteAsync()
+		w.queueRunner.noteAsync()
 	}
-	w.inviter.sendEvent(func(planner *planning.Planner, now time.Time) {
+	w.queueRunner.sendEvent(func(planner *planning.Planner, now time.Time) {
 		planner.OnUpdate(n.Update)
 		for _, id := range n.startedIDs {
 			planner.OnStarted(now, id)
@@ -116,24 +116,24 @@ func (w *ledgerWriter) submit(n permitNotice, reply func([]semaphore.Grant, erro
 	})
 }
 
-// setWaiting records whether the inviter has calls that wait for room.
-func (w *ledgerWriter) setWaiting(waiting bool) {
+// setWaiting records whether the queue runner has calls that wait for room.
+func (w *semaphoreWriter) setWaiting(waiting bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if waiting != w.callsWaiting {
 		w.callsWaiting = waiting
-		w.changes = append(w.changes, ledgerChange{waiting: &waiting})
+		w.changes = append(w.changes, semaphoreChange{waiting: &waiting})
 	}
 }
 
 // saveTime returns how long the store took to accept the last write or to report its conflict.
-func (w *ledgerWriter) saveTime() time.Duration { return time.Duration(w.lastSaveTime.Load()) }
+func (w *semaphoreWriter) saveTime() time.Duration { return time.Duration(w.lastSaveTime.Load()) }
 
-// refresh has the ledger brought up to date and passed to the inviter.
-func (w *ledgerWriter) refresh() { signal(w.wake) }
+// refresh has the semaphore brought up to date and passed to the queue runner.
+func (w *semaphoreWriter) refresh() { signal(w.wake) }
 
 // run writes the changes that have been submitted, and answers their claims, until ctx is done.
-func (w *ledgerWriter) run(ctx context.Context) {
+func (w *semaphoreWriter) run(ctx context.Context) {
 	for {
 		select {
 		case <-w.wake:
@@ -147,7 +147,7 @@ func (w *ledgerWriter) run(ctx context.Context) {
 		version := w.version
 		grants, err := w.write(ctx, changes)
 		if err == nil {
-			w.informInviter(changes, grants)
+			w.informQueueRunner(changes, grants)
 		}
 		for i, c := range changes {
 			switch {
@@ -166,9 +166,9 @@ func (w *ledgerWriter) run(ctx context.Context) {
 	}
 }
 
-// informInviter tells the inviter of the ledger and of the calls that have got a permit.
-func (w *ledgerWriter) informInviter(changes []ledgerChange, grants [][]semaphore.Grant) {
-	l := w.ledger
+// informQueueRunner tells the queue runner of the semaphore and of the calls that have got a permit.
+func (w *semaphoreWriter) informQueueRunner(changes []semaphoreChange, grants [][]semaphore.Grant) {
+	l := w.sem
 	took := w.saveTime()
 
 	// The planner uses this member's clock.
@@ -178,9 +178,9 @@ func (w *ledgerWriter) informInviter(changes []ledgerChange, grants [][]semaphor
 	}
 
 	w.permits.noteStart(l.LastStart)
-	w.inviter.sendEvent(func(planner *planning.Planner, now time.Time) {
-		planner.OnLedger(l)
-		planner.OnLedgerWrite(took)
+	w.queueRunner.sendEvent(func(planner *planning.Planner, now time.Time) {
+		planner.OnSemaphore(l)
+		planner.OnSemaphoreWrite(took)
 		for i := range changes {
 			for j, g := range grants[i] {
 				if g.OK {
@@ -191,12 +191,12 @@ func (w *ledgerWriter) informInviter(changes []ledgerChange, grants [][]semaphor
 	})
 }
 
-// write applies changes to the stored ledger, and returns the grants for each. It starts over if another writer has come first.
-func (w *ledgerWriter) write(ctx context.Context, changes []ledgerChange) (grants [][]semaphore.Grant, err error) {
+// write applies changes to the stored semaphore, and returns the grants for each. It starts over if another writer has come first.
+func (w *semaphoreWriter) write(ctx context.Context, changes []semaphoreChange) (grants [][]semaphore.Grant, err error) {
 	deadline := time.Now().Add(storeclient.Timeout)
 	for conflicts := 0; ; {
 		began := time.Now()
-		// A ledger in memory knows of the other members only if it is the leader's.
+		// A semaphore in memory knows of the other members only if it is the leader's.
 		needsLeader := conflicts >= maxConflicts || began.Before(w.inMemoryUntil)
 		if needsLeader && !w.isLeader() {
 			return nil, errLeaveToLeader
@@ -219,8 +219,8 @@ func (w *ledgerWriter) write(ctx context.Context, changes []ledgerChange) (grant
 	}
 }
 
-// writeOnce applies changes to the writer's copy of the ledger, which it first loads if necessary, and saves the result if it differs.
-func (w *ledgerWriter) writeOnce(ctx context.Context, changes []ledgerChange) ([][]semaphore.Grant, error) {
+// writeOnce applies changes to the writer's copy of the semaphore, which it first loads if necessary, and saves the result if it differs.
+func (w *semaphoreWriter) writeOnce(ctx context.Context, changes []semaphoreChange) ([][]semaphore.Grant, error) {
 	inMemory := time.Now().Before(w.inMemoryUntil)
 	if w.verifiedAt.IsZero() && !inMemory {
 		if err := w.load(ctx); err != nil {
@@ -230,7 +230,7 @@ func (w *ledgerWriter) writeOnce(ctx context.Context, changes []ledgerChange) ([
 
 	next, grants, changed := w.apply(changes, inMemory)
 	age := time.Since(w.verifiedAt)
-	hasClaims := slices.ContainsFunc(changes, func(c ledgerChange) bool { return c.reply != nil })
+	hasClaims := slices.ContainsFunc(changes, func(c semaphoreChange) bool { return c.reply != nil })
 	switch {
 	case inMemory: // the store would reject it
 	case changed:
@@ -242,18 +242,18 @@ func (w *ledgerWriter) writeOnce(ctx context.Context, changes []ledgerChange) ([
 		w.verifiedAt = time.Time{}
 		return w.writeOnce(ctx, changes)
 	}
-	w.ledger = next
+	w.sem = next
 	return grants, nil
 }
 
-// apply returns the ledger that results from changes and the view.
-func (w *ledgerWriter) apply(changes []ledgerChange, inMemory bool) (next semaphore.Ledger, grants [][]semaphore.Grant, changed bool) {
-	next = w.ledger.Clone()
+// apply returns the semaphore that results from changes and the view.
+func (w *semaphoreWriter) apply(changes []semaphoreChange, inMemory bool) (next semaphore.State, grants [][]semaphore.Grant, changed bool) {
+	next = w.sem.Clone()
 	grants = make([][]semaphore.Grant, len(changes))
 	now := w.clock.Stamp(&next, w.now().Round(0))
 	changed = w.freeDeparted(&next)
 	if inMemory && !w.isLeader() {
-		// This copy lacks the other members' permits, so it may grant only the claims that the leader has invited.
+		// This copy lacks the other members' permits, so it may grant only the claims that the leader has offered.
 		next.Waiting = true
 	}
 
@@ -266,11 +266,11 @@ func (w *ledgerWriter) apply(changes []ledgerChange, inMemory bool) (next semaph
 		grants[i], differs = next.Apply(c.update, now)
 		changed = changed || differs
 	}
-	return next, grants, changed || next.Waiting != w.ledger.Waiting
+	return next, grants, changed || next.Waiting != w.sem.Waiting
 }
 
 // freeDeparted deletes the members of l that have left the cluster, and reports whether there were any.
-func (w *ledgerWriter) freeDeparted(l *semaphore.Ledger) bool {
+func (w *semaphoreWriter) freeDeparted(l *semaphore.State) bool {
 	now := time.Now()
 	hasLease := w.mayServe() // read before the view, which the lease vouches for
 	view := w.node.View()
@@ -291,27 +291,27 @@ func (w *ledgerWriter) freeDeparted(l *semaphore.Ledger) bool {
 	return w.unknownMembers.FreeExpired(l, inView, now) || changed
 }
 
-func (w *ledgerWriter) ledgerID() cluster.Identity {
+func (w *semaphoreWriter) semaphoreID() cluster.Identity {
 	id := w.checkpointID()
 	id.Identity += "/places"
 	return id
 }
 
-// load reads the ledger. The first time, it also takes over the last start that release v0.7.0 has stored.
-func (w *ledgerWriter) load(ctx context.Context) error {
+// load reads the semaphore. The first time, it also takes over the last start that release v0.7.0 has stored.
+func (w *semaphoreWriter) load(ctx context.Context) error {
 	var stored driver.Record
 	if err := w.callStore(ctx, func(ctx context.Context) (err error) {
-		stored, err = w.backend.Store.Load(ctx, w.ledgerID(), actor.Token{})
+		stored, err = w.backend.Store.Load(ctx, w.semaphoreID(), actor.Token{})
 		return err
 	}); err != nil {
 		return err
 	}
 
-	var l semaphore.Ledger
+	var l semaphore.State
 	if stored.Version == 0 {
-		l = w.ledger // it has only been in memory, if at all
+		l = w.sem // it has only been in memory, if at all
 	} else if err := json.Unmarshal(stored.State.JSON, &l); err != nil {
-		l = semaphore.Ledger{} // it has been edited or erased, and the members will restore their permits
+		l = semaphore.State{} // it has been edited or erased, and the members will restore their permits
 	}
 
 	if !w.everStored && w.limit.Interval() >= minCheckpointInterval {
@@ -320,14 +320,14 @@ func (w *ledgerWriter) load(ctx context.Context) error {
 		}
 	}
 
-	w.ledger = l
+	w.sem = l
 	w.version = stored.Version
 	w.verifiedAt = time.Now()
 	w.everStored = w.everStored || stored.Version > 0
 	return nil
 }
 
-func (w *ledgerWriter) save(ctx context.Context, next semaphore.Ledger) error {
+func (w *semaphoreWriter) save(ctx context.Context, next semaphore.State) error {
 	data, err := json.Marshal(next)
 	if err != nil {
 		return fmt.Errorf("state: encode the limit's ledger: %w", err)
@@ -335,7 +335,7 @@ func (w *ledgerWriter) save(ctx context.Context, next semaphore.Ledger) error {
 
 	began := time.Now()
 	err = w.callStore(ctx, func(ctx context.Context) error {
-		return w.backend.Store.Save(ctx, &driver.Change{ID: w.ledgerID(), Writer: randomWriter(),
+		return w.backend.Store.Save(ctx, &driver.Change{ID: w.semaphoreID(), Writer: randomWriter(),
 			From: w.version, Version: w.version + 1, State: driver.Value{Type: 1, JSON: data}})
 	})
 	if err == nil || errors.Is(err, driver.ErrStale) {
@@ -352,9 +352,9 @@ func (w *ledgerWriter) save(ctx context.Context, next semaphore.Ledger) error {
 }
 
 // recordRejection counts err as a rejection, and returns true, if it may be from a wrapped store that knows only the program's own
-// kinds: the store has never had the ledger, and it can read the method's own kind. After maxRejections, the ledger stays in
+// kinds: the store has never had the semaphore, and it can read the method's own kind. After maxRejections, the semaphore stays in
 // memory for a while.
-func (w *ledgerWriter) recordRejection(ctx context.Context, err error) bool {
+func (w *semaphoreWriter) recordRejection(ctx context.Context, err error) bool {
 	loadOwnKind := func(ctx context.Context) error {
 		_, err := w.backend.Store.Load(ctx, cluster.Identity{Kind: w.kind, Identity: RecordKind}, actor.Token{})
 		return err

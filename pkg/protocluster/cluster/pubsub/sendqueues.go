@@ -24,20 +24,20 @@ const (
 	flushPoll = 2 * time.Millisecond
 )
 
-// An outbox sends publications to virtual actors and relays, and never blocks. A publication that can't leave at once
+// A sendQueues sends publications to virtual actors and relays, and never blocks. A publication that can't leave at once
 // waits in its receiver's queue, even after the topic has stopped. It is safe for concurrent use.
-type outbox struct {
-	local  *local
+type sendQueues struct {
+	ext    *extension
 	misses *misses
 	term   uint64 // in which its topic has started; zero if its receivers are topics
 	member string // the ID of its member in that term
 
-	mu      sync.Mutex
-	queues  map[subscriber]*queue  // none is empty; a relay's has a goroutine, and the others share the pump
-	streams map[subscriber]*stream // for each relay
-	earlier []*backlog             // of the topic's previous activations; a receiver gets their messages first
-	pumping bool                   // the pump is running
-	due     bool                   // it has to begin another round
+	mu           sync.Mutex
+	queues       map[subscriber]*queue  // none is empty; a relay's has a goroutine, and the others share the pump
+	streams      map[subscriber]*stream // for each relay
+	predecessors []*predecessorQueue    // of the topic's previous activations; a receiver gets their messages first
+	pumping      bool                   // the pump is running
+	due          bool                   // it has to begin another round
 }
 
 type queue struct {
@@ -49,8 +49,8 @@ type queue struct {
 	dismissed atomic.Bool     // its subscription has ended, and its receiver is gone
 }
 
-func newOutbox(l *local, topic string) *outbox {
-	o := &outbox{local: l, misses: &misses{node: l.node, topic: topic},
+func newSendQueues(l *extension, topic string) *sendQueues {
+	o := &sendQueues{ext: l, misses: &misses{node: l.node, topic: topic},
 		queues: make(map[subscriber]*queue), streams: make(map[subscriber]*stream)}
 	if topic != "" {
 		self, _ := l.node.Self()
@@ -60,15 +60,15 @@ func newOutbox(l *local, topic string) *outbox {
 }
 
 // isRevoked reports whether the member has lost the topic by its removal. The topic may since have published newer messages elsewhere.
-func (o *outbox) isRevoked() bool {
-	return o.term != 0 && o.local.node.Internal(hooks.Key{}).Term() > o.term
+func (o *sendQueues) isRevoked() bool {
+	return o.term != 0 && o.ext.node.Internal(hooks.Key{}).Term() > o.term
 }
 
 // send sends or queues p for a virtual actor or a relay. It drops p if the queue is full.
-func (o *outbox) send(to subscriber, p *publication) {
+func (o *sendQueues) send(to subscriber, p *publication) {
 	if o.isFull(to) {
 		why := actor.ErrMailboxFull
-		if !to.relay && !isHosted(o.local.node, to.kind) {
+		if !to.relay && !isHosted(o.ext.node, to.kind) {
 			why = errUnhosted
 		}
 		o.drop(to, 1, why)
@@ -78,13 +78,13 @@ func (o *outbox) send(to subscriber, p *publication) {
 }
 
 // sendReserved is like send, but ignores the queue's limits.
-func (o *outbox) sendReserved(to subscriber, p *publication) {
+func (o *sendQueues) sendReserved(to subscriber, p *publication) {
 	if to.relay || o.isBehind(to) || o.isRevoked() {
 		o.enqueue(to, p)
 		return
 	}
 	const wait = false
-	switch err := p.sendTo(p.from, o.local.node, to.identity(), wait); {
+	switch err := p.sendTo(p.from, o.ext.node, to.identity(), wait); {
 	case err == nil:
 	case mayPass(err):
 		o.enqueue(to, p)
@@ -93,7 +93,7 @@ func (o *outbox) sendReserved(to subscriber, p *publication) {
 	}
 }
 
-func (o *outbox) isFull(to subscriber) bool {
+func (o *sendQueues) isFull(to subscriber) bool {
 	limit := maxQueued
 	if to.relay {
 		limit = maxRelayed
@@ -105,25 +105,25 @@ func (o *outbox) isFull(to subscriber) bool {
 }
 
 // isBehind reports whether a new message for a receiver has to wait for others.
-func (o *outbox) isBehind(to subscriber) bool {
+func (o *sendQueues) isBehind(to subscriber) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.queues[to] != nil || o.follows(to)
 }
 
 // follows reports whether an earlier activation has messages for a receiver. The caller must hold o.mu.
-func (o *outbox) follows(to subscriber) bool {
-	return slices.ContainsFunc(o.earlier, func(b *backlog) bool { return b.has(to) })
+func (o *sendQueues) follows(to subscriber) bool {
+	return slices.ContainsFunc(o.predecessors, func(b *predecessorQueue) bool { return b.has(to) })
 }
 
 // isFollowing is like follows, but takes o.mu.
-func (o *outbox) isFollowing(to subscriber) bool {
+func (o *sendQueues) isFollowing(to subscriber) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.follows(to)
 }
 
-func (o *outbox) enqueue(to subscriber, p *publication) {
+func (o *sendQueues) enqueue(to subscriber, p *publication) {
 	o.mu.Lock()
 	q, known := o.queues[to]
 	if !known {
@@ -140,14 +140,14 @@ func (o *outbox) enqueue(to subscriber, p *publication) {
 	switch {
 	case known:
 	case to.relay:
-		o.local.run("relay", func(ctx context.Context) { o.drain(ctx, q) })
+		o.ext.run("relay", func(ctx context.Context) { o.drain(ctx, q) })
 	default:
 		o.wake()
 	}
 }
 
 // advance removes the first n messages of q, and returns the others. It removes q if there are none.
-func (o *outbox) advance(q *queue, n int) []*publication {
+func (o *sendQueues) advance(q *queue, n int) []*publication {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, p := range q.messages[:n] {
@@ -165,15 +165,15 @@ func (o *outbox) advance(q *queue, n int) []*publication {
 }
 
 // drop reports that a receiver misses n publications.
-func (o *outbox) drop(to subscriber, n int, why error) {
+func (o *sendQueues) drop(to subscriber, n int, why error) {
 	o.misses.note(to.String(), n, why)
 	if !to.relay && errors.Is(why, errLeft) {
-		o.local.lost.Add(int64(n))
+		o.ext.lost.Add(int64(n))
 	}
 }
 
-// dismiss makes the outbox give up on a virtual actor, or on a relay at its next failure.
-func (o *outbox) dismiss(to subscriber) {
+// dismiss makes the send queues give up on a virtual actor, or on a relay at its next failure.
+func (o *sendQueues) dismiss(to subscriber) {
 	o.mu.Lock()
 	q := o.queues[to]
 	o.mu.Unlock()
@@ -188,24 +188,24 @@ func (o *outbox) dismiss(to subscriber) {
 }
 
 // await waits until the host of a virtual actor has confirmed its messages, or until ctx is done. They are kept either way.
-func (o *outbox) await(ctx context.Context, to subscriber) {
+func (o *sendQueues) await(ctx context.Context, to subscriber) {
 	for o.queued(to) > 0 {
 		if !background.Sleep(ctx, flushPoll) {
 			return
 		}
 	}
-	_ = o.local.node.Internal(hooks.Key{}).AwaitSends(ctx, to.identity())
+	_ = o.ext.node.Internal(hooks.Key{}).AwaitSends(ctx, to.identity())
 }
 
 // flush waits until the hosts of the given virtual actors and all relays have confirmed their messages, or until ctx is done.
 // Afterward, a receiver has a queue for as long as any of its messages is unconfirmed.
-func (o *outbox) flush(ctx context.Context, virtual []subscriber) {
+func (o *sendQueues) flush(ctx context.Context, virtual []subscriber) {
 	for !o.empty() {
 		if !background.Sleep(ctx, flushPoll) {
 			break
 		}
 	}
-	node := o.local.node.Internal(hooks.Key{})
+	node := o.ext.node.Internal(hooks.Key{})
 	for _, to := range virtual {
 		if o.queued(to) > 0 || node.AwaitSends(ctx, to.identity()) != nil {
 			o.enqueue(to, new(publication))
@@ -214,7 +214,7 @@ func (o *outbox) flush(ctx context.Context, virtual []subscriber) {
 }
 
 // queued returns the length of a receiver's queue.
-func (o *outbox) queued(to subscriber) int {
+func (o *sendQueues) queued(to subscriber) int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if q := o.queues[to]; q != nil {
@@ -223,30 +223,30 @@ func (o *outbox) queued(to subscriber) int {
 	return 0
 }
 
-func (o *outbox) empty() bool {
+func (o *sendQueues) empty() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return len(o.queues) == 0
 }
 
 // receivers returns the receivers that have a queue.
-func (o *outbox) receivers() []subscriber {
+func (o *sendQueues) receivers() []subscriber {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return slices.Collect(maps.Keys(o.queues))
 }
 
 // follow makes the receivers of b wait for it.
-func (o *outbox) follow(b *backlog) {
+func (o *sendQueues) follow(b *predecessorQueue) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.earlier = append(o.earlier, b)
+	o.predecessors = append(o.predecessors, b)
 }
 
-// backlogs returns those that are not known to be delivered, and asks about them.
-func (o *outbox) backlogs() []*backlog {
+// predecessorQueues returns those that are not known to be delivered, and asks about them.
+func (o *sendQueues) predecessorQueues() []*predecessorQueue {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.earlier = slices.DeleteFunc(o.earlier, (*backlog).poll)
-	return slices.Clone(o.earlier)
+	o.predecessors = slices.DeleteFunc(o.predecessors, (*predecessorQueue).poll)
+	return slices.Clone(o.predecessors)
 }

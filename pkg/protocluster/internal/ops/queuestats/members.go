@@ -1,4 +1,4 @@
-package census
+package queuestats
 
 import (
 	"context"
@@ -78,9 +78,9 @@ func Ask(ctx context.Context, node *cluster.Cluster, kinds ...string) map[string
 func (r Report) assess(w *inspect.MethodWork) {
 	for _, p := range r.paces[w.Method] {
 		w.Usual = max(w.Usual, time.Duration(p.GetUsual()))
-		for _, turn := range p.GetTurns() {
-			if _, runs := r.Running[callstatus.OriginalID(turn.GetId())]; !runs && time.Duration(turn.GetAge()) > w.Ignored {
-				w.Ignored, w.IgnoredBy = time.Duration(turn.GetAge()), turn.GetReceiver()
+		for _, offer := range p.GetOffers() {
+			if _, runs := r.Running[callstatus.OriginalID(offer.GetId())]; !runs && time.Duration(offer.GetAge()) > w.Ignored {
+				w.Ignored, w.IgnoredBy = time.Duration(offer.GetAge()), offer.GetReceiver()
 			}
 		}
 	}
@@ -95,7 +95,7 @@ func (r Report) forecast(w *inspect.MethodWork) {
 	var interval, takes time.Duration
 	idle, places := time.Duration(-1), int64(1)
 	for _, p := range paces {
-		interval, places = max(interval, time.Duration(p.GetInterval())), max(places, p.GetPlaces())
+		interval, places = max(interval, time.Duration(p.GetInterval())), max(places, p.GetPermits())
 		takes = max(takes, time.Duration(p.GetTakes()))
 		if since := time.Duration(p.GetSinceStart()); p.SinceStart != nil && (idle < 0 || since < idle) {
 			idle = since
@@ -107,7 +107,7 @@ func (r Report) forecast(w *inspect.MethodWork) {
 	const maxRemaining = 100 * 365 * 24 * time.Hour
 	gap := max(interval, max(takes, min(idle, queued.Oldest))/time.Duration(places)) // the running calls have already taken that long
 	remaining := float64(w.Waiting()) * float64(gap)
-	if groupPlaces := paces[0].GetGroupPlaces(); groupPlaces > 0 && len(w.Groups) > 0 { // the largest group may need longer
+	if groupPlaces := paces[0].GetGroupPermits(); groupPlaces > 0 && len(w.Groups) > 0 { // the largest group may need longer
 		remaining = max(remaining, float64(w.Groups[0].Waiting)*float64(takes)/float64(groupPlaces))
 	}
 	w.Remaining = time.Duration(min(remaining, float64(maxRemaining)))

@@ -12,13 +12,13 @@ import (
 //
 // The sweeper measures how late messages are. A message that has waited for a limit or a pause, or was blocked by one
 // that has, is old but not late. The outbox doesn't show which messages those are, so the sweeper estimates it from
-// when their kind last had a queue or a pause, and from whether their receiver ignores its nudges.
+// when their kind last had a queue or a pause, and from whether their receiver ignores its notifications.
 
 const (
 	// queueCheckEvery is how often the sweeper asks whether a kind has a queue, while it finds messages that are this old.
 	queueCheckEvery = 10 * time.Second
-	// ignoredNudges is the number of nudges after which a message that is still there counts as stuck.
-	ignoredNudges = 3
+	// ignoredNotifications is the number of notifications after which a message that is still there counts as stuck.
+	ignoredNotifications = 3
 )
 
 // A queueSighting holds what the sweeper has seen of the queues and pauses of one kind.
@@ -59,8 +59,8 @@ func (s *sweeper) ageWithoutQueueing(ctx context.Context, h scan.Head, age time.
 	return min(age, s.now().Sub(q.seenAt))
 }
 
-// isStuck reports whether the receiver of h has been nudged about it several times since it became deliverable.
+// isStuck reports whether the receiver of h has been notified about it several times since it became deliverable.
 func (s *sweeper) isStuck(h scan.Head) bool {
 	r := s.receivers[h.To]
-	return r != nil && r.messageID == h.ID && r.nudgedAt.After(h.Wake) && r.fruitlessNudges >= ignoredNudges
+	return r != nil && r.messageID == h.ID && r.notifiedAt.After(h.Wake) && r.sentWithoutProgress >= ignoredNotifications
 }

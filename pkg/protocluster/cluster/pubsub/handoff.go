@@ -21,9 +21,9 @@ import (
 // maxFlush is how long a stopping topic waits for its messages to arrive, which usually leaves no backlog.
 const maxFlush = time.Second
 
-// handOver tells the topic's next activation what this one leaves unfinished.
-func (t *topic) handOver(ctx actor.Context) {
-	node := t.local.node
+// handOff tells the topic's next activation what this one leaves unfinished.
+func (t *topic) handOff(ctx actor.Context) {
+	node := t.ext.node
 	if t.hasPublished {
 		t.flush(ctx)
 	}
@@ -33,24 +33,24 @@ func (t *topic) handOver(ctx actor.Context) {
 		t.nodes.expire()
 		m.Nodes = t.nodes.relays()
 	}
-	for _, b := range t.outbox.backlogs() {
+	for _, b := range t.out.predecessorQueues() {
 		m.Backlogs = append(m.Backlogs, b.encode())
 	}
-	if !t.outbox.empty() {
-		if pid, err := node.System().SpawnNamed(actor.PropsFromFunc(t.outbox.reportBacklog), hubName+"-"+rand.Text()); err == nil {
-			m.Backlogs = append(m.Backlogs, t.outbox.describe(node.System().Address(), pid.ID))
+	if !t.out.empty() {
+		if pid, err := node.System().SpawnNamed(actor.PropsFromFunc(t.out.reportBacklog), managerName+"-"+rand.Text()); err == nil {
+			m.Backlogs = append(m.Backlogs, t.out.describe(node.System().Address(), pid.ID))
 		}
 	}
 
-	hasNews, early := len(m.Nodes)+len(m.Backlogs) > 0, t.list.early
-	if !hasNews && len(early) == 0 {
+	hasNews, buffered := len(m.Nodes)+len(m.Backlogs) > 0, t.list.buffered
+	if !hasNews && len(buffered) == 0 {
 		return
 	}
-	t.local.handOver(topicID(t.name), func(ctx context.Context) {
+	t.ext.handOff(topicIdentity(t.name), func(ctx context.Context) {
 		if hasNews {
-			t.local.deliver(ctx, topicID(t.name), &clusterpb.Subscriptions{Control: &clusterpb.Subscriptions_Handover{Handover: m}})
+			t.ext.deliver(ctx, topicIdentity(t.name), &clusterpb.Subscriptions{Control: &clusterpb.Subscriptions_Handover{Handover: m}})
 		}
-		t.bequeath(ctx, early)
+		t.forward(ctx, buffered)
 	})
 }
 
@@ -64,22 +64,22 @@ func isMoving(ctx actor.Context) bool {
 func (t *topic) flush(ctx actor.Context) {
 	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), maxFlush)
 	defer cancel()
-	t.outbox.flush(limited, slices.Collect(maps.Keys(t.list.all)))
+	t.out.flush(limited, slices.Collect(maps.Keys(t.list.all)))
 }
 
 // takeOver continues the work of the topic's previous activation.
 func (t *topic) takeOver(m *clusterpb.TopicHandover) {
 	for _, relay := range m.GetNodes() {
-		t.nodes.note(relay, t.local.node.View())
+		t.nodes.note(relay, t.ext.node.View())
 	}
-	for _, earlier := range m.GetBacklogs() {
-		reporter := actor.NewPID(earlier.GetAddress(), earlier.GetId())
-		t.outbox.follow(&backlog{node: t.local.node, reporter: reporter, hashes: hashesIn(earlier)})
+	for _, predecessors := range m.GetBacklogs() {
+		reporter := actor.NewPID(predecessors.GetAddress(), predecessors.GetId())
+		t.out.follow(&predecessorQueue{node: t.ext.node, reporter: reporter, hashes: hashesIn(predecessors)})
 	}
 }
 
-// reportBacklog is the handler of the actor that stands for the outbox of a stopped topic, until that is empty.
-func (o *outbox) reportBacklog(ctx actor.Context) {
+// reportBacklog is the handler of the actor that stands for the send queues of a stopped topic, until that is empty.
+func (o *sendQueues) reportBacklog(ctx actor.Context) {
 	switch ctx.Message().(type) {
 	case *actor.Started, *actor.ReceiveTimeout:
 		if ctx.SetReceiveTimeout(subscriptionTTL); o.empty() {
@@ -91,7 +91,7 @@ func (o *outbox) reportBacklog(ctx actor.Context) {
 }
 
 // describe returns the backlog of o, whose reporter has the given address and ID.
-func (o *outbox) describe(address, id string) *clusterpb.TopicBacklog {
+func (o *sendQueues) describe(address, id string) *clusterpb.TopicBacklog {
 	m := &clusterpb.TopicBacklog{Address: address, Id: id}
 	for _, to := range o.receivers() {
 		m.Subscribers = append(m.Subscribers, uint32(to.hash()))
@@ -99,9 +99,9 @@ func (o *outbox) describe(address, id string) *clusterpb.TopicBacklog {
 	return m
 }
 
-// A backlog is the set of subscribers for which a stopped activation of a topic had messages when it was last asked.
+// A predecessorQueue is the set of subscribers for which a stopped activation of a topic had messages when it was last asked.
 // It is safe for concurrent use.
-type backlog struct {
+type predecessorQueue struct {
 	node     *cluster.Cluster
 	reporter *actor.PID
 
@@ -111,20 +111,20 @@ type backlog struct {
 	asked  time.Time
 }
 
-func (b *backlog) has(to subscriber) bool {
+func (b *predecessorQueue) has(to subscriber) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return len(b.hashes) > 0 && b.hashes[uint32(to.hash())]
 }
 
-func (b *backlog) encode() *clusterpb.TopicBacklog {
+func (b *predecessorQueue) encode() *clusterpb.TopicBacklog {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return &clusterpb.TopicBacklog{Address: b.reporter.Address, Id: b.reporter.ID, Subscribers: slices.Collect(maps.Keys(b.hashes))}
 }
 
 // poll applies the reporter's latest answer, and asks it again. It reports whether the backlog is delivered, or its member is gone.
-func (b *backlog) poll() (isOver bool) {
+func (b *predecessorQueue) poll() (isOver bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.answer != nil && b.answer.Completed() {

@@ -1,4 +1,4 @@
-// Package census counts the posted and scheduled calls of each method by their status, for the metrics and the dashboard.
+// Package queuestats counts the posted and scheduled calls of each method by their status, for the metrics and the dashboard.
 //
 // Its cost doesn't depend on the backlog. It reads up to a page of each kind's calls, which is usually all of them. If a kind
 // has more, it estimates their numbers from a sample, and reads the ends of the indexes for the calls that are rare but matter:
@@ -6,7 +6,7 @@
 //
 // It also measures the projections and indexes (derived.go), and compares successive censuses to see what stands still
 // (watch.go).
-package census
+package queuestats
 
 import (
 	"cmp"
@@ -77,7 +77,7 @@ func Take(ctx context.Context, node *cluster.Cluster, db inspect.Database) ([]in
 	var all []inspect.MethodWork
 	for k, w := range c.work {
 		w.Estimated, w.Paused, w.Hosted = c.large[k.kind], pauses.Include(k.kind, k.method), IsHosted(node, k.kind)
-		w.BehindFailures = min(c.behindFailures(k), w.ByStatus[callstatus.Behind].Count)
+		w.BehindFailures = min(c.behindFailures(k), w.ByStatus[callstatus.Blocked].Count)
 		reports[k.kind].assess(w)
 		w.Groups = reports[k.kind].largestGroups(ctx, node, w, c.waiters[k])
 		reports[k.kind].forecast(w)
@@ -150,7 +150,7 @@ func (c *count) read(ctx context.Context, db inspect.Database, q inspect.Query) 
 	for i := range found {
 		e := &found[i]
 		if e.Call.Status == callstatus.Ready && !e.Delayed && c.blocked[route{e.From.String(), e.To}] {
-			e.Call.Status = callstatus.Behind // the store doesn't know what is running
+			e.Call.Status = callstatus.Blocked // the store doesn't know what is running
 		}
 		c.add(e)
 	}

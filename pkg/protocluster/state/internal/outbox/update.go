@@ -12,8 +12,8 @@ import (
 // it holds and claims, as a statepb.Places, and the leader answers with a grant for each claim. A permit is the right to run one
 // call.
 
-// A permitNotice is a member's update for the ledger, with what else the member tells the leader.
-type permitNotice struct {
+// A permitUpdate is a member's update for the semaphore, with what else the member tells the leader.
+type permitUpdate struct {
 	semaphore.Update
 
 	startedIDs []string // the IDs of the calls that the update newly counts, so that the leader stops keeping room for them
@@ -25,7 +25,7 @@ type permitNotice struct {
 const refusedClaim = -1
 
 // toProto returns n inside a Census, the envelope of every message to a dispatcher.
-func (n permitNotice) toProto(method string) *statepb.Census {
+func (n permitUpdate) toProto(method string) *statepb.Census {
 	m := &statepb.Places{
 		Method: method, Member: n.Member, Epoch: n.Epoch, Serial: n.Serial, Used: n.LastUsedSerial,
 		Held: make(map[string]int64), Unqueued: int64(n.StartedUnqueued),
@@ -36,13 +36,13 @@ func (n permitNotice) toProto(method string) *statepb.Census {
 		m.Held[group] = int64(count)
 	}
 	for _, c := range n.Claims {
-		m.Claims = append(m.Claims, &statepb.Places_Claim{Id: c.ID, Key: c.GroupKey, Invited: c.Invited})
+		m.Claims = append(m.Claims, &statepb.Places_Claim{Id: c.ID, Key: c.GroupKey, Offered: c.Offered})
 	}
 	return &statepb.Census{Places: m}
 }
 
-func noticeFromProto(m *statepb.Places) permitNotice {
-	n := permitNotice{
+func updateFromProto(m *statepb.Places) permitUpdate {
+	n := permitUpdate{
 		Member: m.GetMember(), Epoch: m.GetEpoch(), Serial: m.GetSerial(), LastUsedSerial: m.GetUsed(),
 		Permits: make(semaphore.PermitCounts), StartedUnqueued: int(m.GetUnqueued()),
 		Limit:      semaphore.Limit{InProgress: int(m.GetInProgress()), PerSecond: m.GetPerSecond(), PerGroup: int(m.GetPerGroup())},
@@ -52,7 +52,7 @@ func noticeFromProto(m *statepb.Places) permitNotice {
 		n.Permits[group] = int(count)
 	}
 	for _, c := range m.GetClaims() {
-		n.Claims = append(n.Claims, semaphore.Claim{ID: c.GetId(), GroupKey: c.GetKey(), Invited: c.GetInvited()})
+		n.Claims = append(n.Claims, semaphore.Claim{ID: c.GetId(), GroupKey: c.GetKey(), Offered: c.GetOffered()})
 	}
 	return n
 }

@@ -23,12 +23,12 @@ const (
 
 var errNoList = fmt.Errorf("%w: the topic can't load its subscriptions, and is full; check the store", actor.ErrOverloaded)
 
-// listCopy is a topic's copy of the identities in its registry. The registry sends each change, and waits for the topic's answer.
+// subscriberCache is a topic's copy of the identities in its registry. The registry sends each change, and waits for the topic's answer.
 // The topic never blocks for the registry.
-type listCopy struct {
+type subscriberCache struct {
 	identities
 
-	mark subscriptions.Mark // of the topic
+	topic subscriptions.TopicID // of the topic
 
 	next     *identities // the list that is arriving, or nil
 	complete bool        // the registry has confirmed the list at least once
@@ -38,16 +38,16 @@ type listCopy struct {
 	failures int       // of the latest checks
 	due      time.Time // of the next one
 
-	// early holds the publications that only plain actors have been sent, because the list was not complete.
-	early      []*publication
-	earlyBytes int
+	// buffered holds the publications that only plain actors have been sent, because the list was not complete.
+	buffered      []*publication
+	bufferedBytes int
 }
 
 // checkAgain tells a topic to ask for its list again.
 type checkAgain struct{ grains.Private }
 
 // apply applies a change from the registry.
-func (l *listCopy) apply(m *clusterpb.IdentityChange) {
+func (l *subscriberCache) apply(m *clusterpb.IdentityChange) {
 	switch {
 	case m.GetPart() == clusterpb.IdentityChange_NONE:
 		l.next = nil // a registry sends nothing between the parts of a list, unless it has given up
@@ -78,7 +78,7 @@ func (t *topic) check(ctx actor.Context) {
 
 	m := &clusterpb.Subscriptions{Control: &clusterpb.Subscriptions_Digest{Digest: l.digest}}
 	timeout := maxListWait << min(l.failures, 2) // short at first, because a move waits for it too
-	ctx.ReenterAfter(t.local.node.RequestFuture(registryID(t.name), m, timeout), func(reply any, err error) {
+	ctx.ReenterAfter(t.ext.node.RequestFuture(registryIdentity(t.name), m, timeout), func(reply any, err error) {
 		awaited := l.awaited
 		l.checking, l.awaited = false, false
 		if awaited {
@@ -94,60 +94,62 @@ func (t *topic) check(ctx actor.Context) {
 			return
 		}
 
-		early := l.early
-		l.complete, l.failures, l.due, l.early, l.earlyBytes = true, 0, time.Now().Add(checkEvery), nil, 0
-		for _, p := range early {
-			l.fanOut(t.local.node, p, t.outbox.sendReserved)
+		buffered := l.buffered
+		l.complete, l.failures, l.due, l.buffered, l.bufferedBytes = true, 0, time.Now().Add(checkEvery), nil, 0
+		for _, p := range buffered {
+			l.fanOut(t.ext.node, p, t.out.sendReserved)
 		}
-		for _, to := range t.outbox.receivers() {
-			if !to.relay && !l.all[to] && t.local.isRetired(to.kind) {
-				t.outbox.dismiss(to)
+		for _, to := range t.out.receivers() {
+			if !to.relay && !l.all[to] && t.ext.isRetired(to.kind) {
+				t.out.dismiss(to)
 			}
 		}
 	})
 }
 
 // fanOut calls send once for each of the listed virtual actors.
-func (l *listCopy) fanOut(node *cluster.Cluster, p *publication, send func(subscriber, *publication)) {
+func (l *subscriberCache) fanOut(node *cluster.Cluster, p *publication, send func(subscriber, *publication)) {
 	if len(l.all) == 0 {
 		return
 	}
-	marked := p.sentAs(node, p.raw(), cluster.WithHeader(grains.TopicHeader, string(l.mark)))
+	marked := p.sentAs(node, p.raw(), cluster.WithHeader(grains.TopicHeader, string(l.topic)))
 	for to := range l.all {
 		send(to, marked)
 	}
 }
 
 // isFull reports whether the topic has to refuse publications until it has the list.
-func (l *listCopy) isFull() bool { return len(l.early) >= maxQueued || l.earlyBytes >= maxQueuedBytes }
+func (l *subscriberCache) isFull() bool {
+	return len(l.buffered) >= maxQueued || l.bufferedBytes >= maxQueuedBytes
+}
 
 // sendToIdentities sends p to the listed virtual actors, or keeps it until the list is complete.
 // A one-way publication can't be refused, so it has more room than isFull allows.
 func (t *topic) sendToIdentities(p *publication) {
 	switch l := &t.list; {
 	case l.complete:
-		l.fanOut(t.local.node, p, t.outbox.send)
-	case len(l.early) >= maxRelayed || l.earlyBytes >= 2*maxQueuedBytes:
-		t.outbox.misses.note(unlisted, 1, errNoList)
+		l.fanOut(t.ext.node, p, t.out.send)
+	case len(l.buffered) >= maxRelayed || l.bufferedBytes >= 2*maxQueuedBytes:
+		t.out.misses.note(unlisted, 1, errNoList)
 	default:
-		l.early = append(l.early, p)
-		l.earlyBytes += p.size()
+		l.buffered = append(l.buffered, p)
+		l.bufferedBytes += p.size()
 	}
 }
 
-// bequeath sends the publications that were waiting for the list to the topic's next activation. Each goes by itself, so that
+// forward sends the publications that were waiting for the list to the topic's next activation. Each goes by itself, so that
 // it keeps its headers. Its field To marks it with an empty name.
-func (t *topic) bequeath(ctx context.Context, early []*publication) {
-	self := toIdentity(topicID(t.name))
-	for _, p := range early {
+func (t *topic) forward(ctx context.Context, buffered []*publication) {
+	self := toIdentity(topicIdentity(t.name))
+	for _, p := range buffered {
 		m := &clusterpb.Publication{Type: p.encoded.GetType(), Payload: p.encoded.GetPayload(), To: [][]byte{{}}}
-		bequest := &publication{from: grains.Unguarded(p.from), encoded: m}
-		t.outbox.sendReserved(self, bequest.sentAs(t.local.node, m))
+		forwarded := &publication{from: grains.Unguarded(p.from), encoded: m}
+		t.out.sendReserved(self, forwarded.sentAs(t.ext.node, m))
 	}
-	if len(early) > 0 {
-		t.outbox.await(ctx, self)
+	if len(buffered) > 0 {
+		t.out.await(ctx, self)
 	}
 }
 
-// isBequeathed reports whether m comes from an earlier activation of the topic, which has sent it to the plain actors.
-func isBequeathed(m *clusterpb.Publication) bool { return len(m.GetTo()) > 0 }
+// isForwarded reports whether m comes from an earlier activation of the topic, which has sent it to the plain actors.
+func isForwarded(m *clusterpb.Publication) bool { return len(m.GetTo()) > 0 }

@@ -8,8 +8,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/census"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/queuestats"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter/planning"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
@@ -24,12 +24,12 @@ const (
 	maxReported = 20_000
 )
 
-// TakeCensus records the census of db in the measurements of node, while that is the first host of the delivery kind.
-func TakeCensus(ctx context.Context, node *cluster.Cluster, kind string, db inspect.Database) {
+// RecordStats records the census of db in the measurements of node, while that is the first host of the delivery kind.
+func RecordStats(ctx context.Context, node *cluster.Cluster, kind string, db inspect.Database) {
 	metrics := inspect.Of(node)
-	var watch census.Watch
+	var watch queuestats.Watch
 	clearMetrics := func() {
-		watch = census.Watch{}
+		watch = queuestats.Watch{}
 		metrics.ObserveWork(kind, nil)
 		metrics.ObserveDerived(kind, inspect.Derived{})
 	}
@@ -41,7 +41,7 @@ func TakeCensus(ctx context.Context, node *cluster.Cluster, kind string, db insp
 		}
 		// After an error, the last result stays. The sweeper reports a store that is failing.
 		_ = storeclient.Once(ctx, censusEvery/2, func(ctx context.Context) error {
-			found, err := census.Take(ctx, node, db)
+			found, err := queuestats.Take(ctx, node, db)
 			if err != nil {
 				return err
 			}
@@ -53,7 +53,7 @@ func TakeCensus(ctx context.Context, node *cluster.Cluster, kind string, db insp
 			return nil
 		})
 		_ = storeclient.Once(ctx, censusEvery/2, func(ctx context.Context) error {
-			found, err := census.TakeDerived(ctx, node, db)
+			found, err := queuestats.TakeDerived(ctx, node, db)
 			if err == nil {
 				watch.Derived(found)
 				metrics.ObserveDerived(kind, found)
@@ -79,9 +79,9 @@ func (d *dispatcher) reportAttempts() *statepb.Attempts {
 
 	for _, m := range d.allMethods() {
 		timing := m.permits.timing()
-		pace := &statepb.Attempts_Pace{Method: m.name, Places: int64(m.limit.Permits()), Interval: int64(m.limit.Interval()),
-			Takes: int64(timing.meanDuration), Grouped: m.groupOf != nil, GroupPlaces: int64(m.limit.PerGroup),
-			Usual: int64(timing.meanSuccess), Turns: m.inviter.overdueInvitations()}
+		pace := &statepb.Attempts_Pace{Method: m.name, Permits: int64(m.limit.Permits()), Interval: int64(m.limit.Interval()),
+			Takes: int64(timing.meanDuration), Grouped: m.groupOf != nil, GroupPermits: int64(m.limit.PerGroup),
+			Usual: int64(timing.meanSuccess), Offers: m.queueRunner.overdueOffers()}
 		if !timing.lastStart.IsZero() {
 			pace.SinceStart = new(int64(max(d.now().Sub(timing.lastStart), 0)))
 		}
@@ -90,9 +90,9 @@ func (d *dispatcher) reportAttempts() *statepb.Attempts {
 	return reply
 }
 
-// overdueInvitations returns the invitations to queued calls that their receivers have not answered within overdueAfter.
-func (iv *inviter) overdueInvitations() (slow []*statepb.Attempts_Running) {
-	iv.openInvitations.Range(func(call, at any) bool {
+// overdueOffers returns the offers to queued calls that their receivers have not answered within overdueAfter.
+func (qr *queueRunner) overdueOffers() (slow []*statepb.Attempts_Running) {
+	qr.openOffers.Range(func(call, at any) bool {
 		if c, age := call.(*planning.Call), time.Since(at.(time.Time)); age >= overdueAfter {
 			slow = append(slow, &statepb.Attempts_Running{Id: c.ID, Receiver: c.Receiver, Age: int64(age)})
 		}

@@ -29,54 +29,54 @@ var (
 	errUnhosted = errors.New("pubsub: no member hosts the subscriber's kind; if you have removed it, run the admin command drop -kind")
 )
 
-// local is this package's part of one node. It owns the work that outlives an activation, and is safe for concurrent use.
-type local struct {
+// An extension is this package's part of one node. It owns the work that outlives an activation, and is safe for concurrent use.
+type extension struct {
 	node    *cluster.Cluster
 	tasks   *background.Tasks // a leaving node waits for them
 	ended   context.Context   //nolint:containedctx // like those of tasks, but canceled
 	leaving atomic.Bool
 	lost    atomic.Int64 // the messages for virtual actors that were given up since then
 
-	published  *outbox // has the handlers' publications, once their changes are saved
-	holders    holders
-	pumps      sync.Map // its keys are each *outbox that has queues for virtual actors
-	lastHosted sync.Map // for each kind, the time.Time at which the last view that had it was replaced
+	published    *sendQueues // has the handlers' publications, once their changes are saved
+	activeCounts activeCounts
+	pumps        sync.Map // its keys are each *sendQueues that has queues for virtual actors
+	lastHosted   sync.Map // for each kind, the time.Time at which the last view that had it was replaced
 
 	loadFailure  atomic.Pointer[loadFailure] // the latest of any registry, unless one has succeeded since
 	warnedOfKind sync.Map                    // a *logs.Throttle for each kind that has had no host
 
-	spawn  sync.Once
-	hubPID atomic.Pointer[actor.PID] // nil until the node subscribes
+	spawn      sync.Once
+	managerPID atomic.Pointer[actor.PID] // nil until the node subscribes
 }
 
-type localKey struct{}
+type extensionKey struct{}
 
-// localOf returns the local part of c, or an error if c is not running.
-func localOf(c *cluster.Cluster) (*local, error) {
-	l, err := c.Internal(hooks.Key{}).Attach(localKey{}, func(node context.Context) grains.Attachment {
+// extensionOf returns the extension of c, or an error if c is not running.
+func extensionOf(c *cluster.Cluster) (*extension, error) {
+	l, err := c.Internal(hooks.Key{}).Attach(extensionKey{}, func(node context.Context) grains.Attachment {
 		ended, cancel := context.WithCancel(node)
 		cancel()
-		l := &local{node: c, tasks: background.NewTasks(node), ended: ended, holders: holders{of: make(map[cluster.Identity]int)}}
-		l.published = newOutbox(l, "")
+		l := &extension{node: c, tasks: background.NewTasks(node), ended: ended, activeCounts: activeCounts{of: make(map[cluster.Identity]int)}}
+		l.published = newSendQueues(l, "")
 		return l
 	})
 	if err != nil {
 		return nil, err
 	}
-	return l.(*local), nil
+	return l.(*extension), nil
 }
 
-// hub returns the PID of the node's hub, which it starts on first use.
-func (l *local) hub() *actor.PID {
-	l.spawn.Do(func() { l.hubPID.Store(spawnHub(l.node)) })
-	return l.hubPID.Load()
+// manager returns the PID of the node's subscription manager, which it starts on first use.
+func (l *extension) manager() *actor.PID {
+	l.spawn.Do(func() { l.managerPID.Store(spawnManager(l.node)) })
+	return l.managerPID.Load()
 }
 
 // isStranded reports whether this node is leaving, and no member is left to host kind.
-func (l *local) isStranded(kind string) bool { return l.leaving.Load() && !isHosted(l.node, kind) }
+func (l *extension) isStranded(kind string) bool { return l.leaving.Load() && !isHosted(l.node, kind) }
 
 // isRetired reports whether kind seems to be removed from the program, rather than stopped along with this member.
-func (l *local) isRetired(kind string) bool {
+func (l *extension) isRetired(kind string) bool {
 	if kind == kindName || kindsIn(l.node.View())[kind] {
 		return false
 	}
@@ -85,30 +85,30 @@ func (l *local) isRetired(kind string) bool {
 }
 
 // warnOfUnhosted warns that the publications of a topic wait for a kind that has no host.
-func (l *local) warnOfUnhosted(kind, topic string) {
+func (l *extension) warnOfUnhosted(kind, topic string) {
 	if warned, _ := l.warnedOfKind.LoadOrStore(kind, new(logs.Throttle)); warned.(*logs.Throttle).Allow(warnEvery) {
 		l.node.System().Logger().Warn("pubsub: publications are waiting for subscribers",
 			"kind", kind, "topic", topic, "error", errUnhosted)
 	}
 }
 
-// wakePumps makes the outboxes look at the queues that wait for a host.
-func (l *local) wakePumps() {
+// wakePumps makes the send queues look at the queues that wait for a host.
+func (l *extension) wakePumps() {
 	for o := range l.pumps.Range {
-		o.(*outbox).wake()
+		o.(*sendQueues).wake()
 	}
 }
 
 // run runs f in the background. If this node no longer starts work, it calls f at once, with a context that is done.
-func (l *local) run(what string, f func(ctx context.Context)) {
+func (l *extension) run(what string, f func(ctx context.Context)) {
 	if l.tasks.Go(what, f) == nil {
 		f(l.ended)
 	}
 }
 
-// handOver is like run, but makes the next activation of id wait for f.
-func (l *local) handOver(id cluster.Identity, f func(ctx context.Context)) {
-	release := l.holders.add(id)
+// handOff is like run, but makes the next activation of id wait for f.
+func (l *extension) handOff(id cluster.Identity, f func(ctx context.Context)) {
+	release := l.activeCounts.add(id)
 	l.run("handover", func(ctx context.Context) {
 		defer release()
 		f(ctx)
@@ -116,7 +116,7 @@ func (l *local) handOver(id cluster.Identity, f func(ctx context.Context)) {
 }
 
 // deliver sends a control message to id, and repeats it until it is answered or can't be.
-func (l *local) deliver(ctx context.Context, id cluster.Identity, message any) {
+func (l *extension) deliver(ctx context.Context, id cluster.Identity, message any) {
 	for ctx.Err() == nil && isHosted(l.node, id.Kind) {
 		_, err := cluster.Request[any](ctx, l.node, id, message, cluster.Idempotent())
 		if err == nil || isFinal(err) {
@@ -127,7 +127,7 @@ func (l *local) deliver(ctx context.Context, id cluster.Identity, message any) {
 }
 
 // Finish implements grains.Attachment. It uses at most half of the time that is left.
-func (l *local) Finish(ctx context.Context) {
+func (l *extension) Finish(ctx context.Context) {
 	left := grains.LeaveTimeout
 	if deadline, ok := ctx.Deadline(); ok {
 		left = time.Until(deadline)
@@ -139,13 +139,13 @@ func (l *local) Finish(ctx context.Context) {
 	l.wakePumps()
 	_ = l.tasks.Finish(limited) // Stop reports what is lost
 	_ = l.tasks.Stop(ctx)
-	if hub := l.hubPID.Load(); hub != nil {
-		_, _ = l.node.System().Ask(ctx, hub, withdraw{}) // otherwise the subscriptions expire
+	if manager := l.managerPID.Load(); manager != nil {
+		_, _ = l.node.System().Ask(ctx, manager, withdraw{}) // otherwise the subscriptions expire
 	}
 }
 
 // Stop implements grains.Attachment.
-func (l *local) Stop(ctx context.Context) error {
+func (l *extension) Stop(ctx context.Context) error {
 	l.leaving.Store(true)
 	l.wakePumps()
 	err := l.tasks.Stop(ctx)

@@ -25,17 +25,17 @@ type Result struct {
 	Panicked bool
 }
 
-// Settle acts on the outcomes of attempts, for example by postponing the messages that have failed. If a failure ends the
-// activation, as a panic does, Settle nudges the identity, so that the next activation handles the rest of the inbox.
-func (in *Inbox) Settle(handled []Result, activationEnds bool) {
+// ApplyOutcomes acts on the outcomes of attempts, for example by postponing the messages that have failed. If a failure ends the
+// activation, as a panic does, Settle notifies the identity, so that the next activation handles the rest of the inbox.
+func (in *Inbox) ApplyOutcomes(handled []Result, activationEnds bool) {
 	var interrupted []*Attempt
 	storeOK := true
 	for _, r := range handled {
 		if r.Outcome == commit.RetryUncounted {
 			interrupted = append(interrupted, r.Attempt)
 		} else if storeOK { // once a write has failed, the other rows stay as they are, and their messages are delivered again
-			storeOK = in.settleOne(r)
-			r.Attempt.invitationAnswer.StillQueued = !storeOK
+			storeOK = in.applyOutcome(r)
+			r.Attempt.offerAnswer.StillQueued = !storeOK
 		}
 	}
 	in.endedAttempts += len(handled)
@@ -44,7 +44,7 @@ func (in *Inbox) Settle(handled []Result, activationEnds bool) {
 		in.endAttempt(r.Attempt)
 	}
 	if !storeOK {
-		return // the sweep will nudge the actor again
+		return // the sweep will notify the actor again
 	}
 
 	endsActivation := func(r Result) bool {
@@ -52,13 +52,13 @@ func (in *Inbox) Settle(handled []Result, activationEnds bool) {
 		return failed && (activationEnds || r.Panicked)
 	}
 	if slices.ContainsFunc(handled, endsActivation) {
-		aboutAllSenders := newNudge()
-		nudgeAndRepeatIfLost(in.client.Node(), in.client.ID(), aboutAllSenders)
+		aboutAllSenders := newNotification()
+		notifyAndRepeatIfLost(in.client.Node(), in.client.ID(), aboutAllSenders)
 	}
 }
 
-// settleOne acts on the outcome of one attempt. It returns false if the store has failed to record that the message must wait.
-func (in *Inbox) settleOne(r Result) bool {
+// applyOutcome acts on the outcome of one attempt. It returns false if the store has failed to record that the message must wait.
+func (in *Inbox) applyOutcome(r Result) bool {
 	ctx, p := in.actorCtx, r.Attempt
 	switch {
 	case r.Outcome == commit.Done:

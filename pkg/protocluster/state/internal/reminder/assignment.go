@@ -15,7 +15,7 @@ import (
 )
 
 // This file decides which schedulers deliver which reminders. A delivery kind is an internal kind whose identities are the
-// schedulers of one store, and its share is the set of the application's kinds whose reminders it delivers.
+// schedulers of one store, and its assignment is the set of the application's kinds whose reminders it delivers.
 //
 // Join adds a delivery kind for each store that a member's kinds use. Members that host the same kind
 // must agree on its database, but cannot compare their stores. A delivery kind is therefore named after
@@ -51,7 +51,7 @@ func DeliveryKinds(hosted []cluster.Kind) []cluster.Kind {
 
 // newDeliveryKind returns the delivery kind for kinds, which use one store.
 func newDeliveryKind(kinds []cluster.Kind) cluster.Kind {
-	s := new(share)
+	s := new(assignment)
 	for _, k := range kinds {
 		s.kinds = append(s.kinds, k.Name)
 	}
@@ -75,14 +75,14 @@ func newDeliveryKind(kinds []cluster.Kind) cluster.Kind {
 
 func isEventual(k cluster.Kind) bool { return k.Internal(hooks.Key{}).IsEventual() }
 
-// A share is the part of a store's reminders that one delivery kind delivers.
-type share struct {
+// An assignment is the part of a store's reminders that one delivery kind delivers.
+type assignment struct {
 	name  string   // of the delivery kind
 	kinds []string // this member's kinds that use the store
 }
 
 // includes reports whether the reminders of kind belong to s.
-func (s *share) includes(node *cluster.Cluster, kind string) bool {
+func (s *assignment) includes(node *cluster.Cluster, kind string) bool {
 	if self, _ := node.Self(); self.Hosts(kind) && !slices.Contains(s.kinds, kind) {
 		return false // on this member, kind uses another Store value, and so has another delivery kind
 	}
@@ -90,12 +90,13 @@ func (s *share) includes(node *cluster.Cluster, kind string) bool {
 }
 
 // pollInterval returns the time between the polls of a scheduler that has nothing to send. Zero means no extra wait.
-// KeepActive nudges a scheduler regularly while its slot has any reminder, so an old time of the last nudge means an empty slot.
-func (s *share) pollInterval(node *cluster.Cluster, nudged time.Time) time.Duration {
+// KeepActive notifies a scheduler regularly while its partition has any reminder, so an old time of the last notification means an empty
+// partition.
+func (s *assignment) pollInterval(node *cluster.Cluster, notified time.Time) time.Duration {
 	switch {
-	case time.Since(nudged) > 3*activateEvery: // the slot is empty
+	case time.Since(notified) > 3*activateEvery: // the partition is empty
 		return standbyEvery
-	case !slices.ContainsFunc(s.kinds, func(kind string) bool { return s.includes(node, kind) }): // the share is empty
+	case !slices.ContainsFunc(s.kinds, func(kind string) bool { return s.includes(node, kind) }): // the assignment is empty
 		return activateEvery
 	}
 	return 0
@@ -122,10 +123,10 @@ func deliveryKindsOf(view *cluster.View, kind string) (found []string) {
 func isExplicitDeliveryKind(kind string) bool { return strings.HasPrefix(kind+"-", KindName+"-") }
 
 // standbyEvery is how often an unused scheduler polls, and how long a scheduler waits before it takes over an overdue
-// reminder outside its share.
+// reminder outside its assignment.
 const standbyEvery = 20 * time.Second
 
-// A standby watches the reminders that are outside a scheduler's share. Shares are empty while any member hosts a kind
+// A standby watches the reminders that are outside a scheduler's assignment. Assignments are empty while any member hosts a kind
 // named "reminders", but that kind may serve another database, or be an unrelated kind of the application. The
 // scheduler therefore takes over the reminders that stay overdue.
 type standby map[overdueReminder]time.Time // when each was first seen
@@ -136,20 +137,20 @@ type overdueReminder struct {
 	wakeMs int64
 }
 
-// filterAndTrack returns the reminders in due that the scheduler should deliver: those in its share, and those that it takes over. It
+// filterAndTrack returns the reminders in due that the scheduler should deliver: those in its assignment, and those that it takes over. It
 // updates w with the others that are overdue.
 func (w standby) filterAndTrack(due []driver.Reminder, now time.Time, includes func(kind string) bool, onTakeover func(kind string),
 ) []driver.Reminder {
 	previous := maps.Clone(w)
-	inShareByKind := map[string]bool{}
+	assignedByKind := map[string]bool{}
 	clear(w)
 	return slices.DeleteFunc(due, func(r driver.Reminder) bool {
-		inShare, known := inShareByKind[r.ID.Kind]
+		assigned, known := assignedByKind[r.ID.Kind]
 		if !known {
-			inShare = includes(r.ID.Kind)
-			inShareByKind[r.ID.Kind] = inShare
+			assigned = includes(r.ID.Kind)
+			assignedByKind[r.ID.Kind] = assigned
 		}
-		if inShare {
+		if assigned {
 			return false
 		}
 		if r.Wake.After(now) {

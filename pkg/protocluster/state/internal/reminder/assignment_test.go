@@ -180,9 +180,9 @@ type pollCounter struct {
 	polls atomic.Int64
 }
 
-func (s *pollCounter) Due(ctx context.Context, slot int, until time.Time, limit int) ([]driver.Reminder, error) {
+func (s *pollCounter) Due(ctx context.Context, partition int, until time.Time, limit int) ([]driver.Reminder, error) {
 	s.polls.Add(1)
-	return s.Store.Due(ctx, slot, until, limit)
+	return s.Store.Due(ctx, partition, until, limit)
 }
 
 // Schedulers rest once their reminders are gone, and are on time again for the next ones.
@@ -214,11 +214,11 @@ type pollTimes struct {
 	polls map[time.Time]int
 }
 
-func (s *pollTimes) Due(ctx context.Context, slot int, until time.Time, limit int) ([]driver.Reminder, error) {
+func (s *pollTimes) Due(ctx context.Context, partition int, until time.Time, limit int) ([]driver.Reminder, error) {
 	s.mu.Lock()
 	s.polls[time.Now()]++
 	s.mu.Unlock()
-	return s.Store.Due(ctx, slot, until, limit)
+	return s.Store.Due(ctx, partition, until, limit)
 }
 
 func (s *pollTimes) take() map[time.Time]int {

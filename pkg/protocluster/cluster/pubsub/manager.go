@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	hubName = "pubsub"
+	managerName = "pubsub"
 	// renewalInterval is how often a node renews its subscriptions, in addition to after each
 	// membership change.
 	renewalInterval = 5 * time.Second
@@ -23,27 +23,28 @@ const (
 	maxWithdrawal = time.Second
 )
 
-// hub is the actor that owns the subscriptions of plain actors that were made on one node. Topics keep
-// those only for a limited time, so the hub renews them. It passes the subscriptions of virtual actors on; see enrollment.
-type hub struct {
-	c           *cluster.Cluster
-	id          string // identifies this node to topics; fixed for the hub's lifetime
-	topics      map[string]*subscribers
-	follows     map[subscriber]map[string]*subscription // subscriptions of each watched actor, by topic
-	enrollments map[string]*enrollment                  // by topic
-	versions    versions                                // for all topics
-	unwatch     func()                                  // stops the goroutine started by watch
+// A subscriptionManager is the actor that owns the subscriptions of plain actors that were made on one node. Topics keep
+// those only for a limited time, so the subscription manager renews them. It passes the subscriptions of virtual actors on; see
+// changeBatcher.
+type subscriptionManager struct {
+	c        *cluster.Cluster
+	id       string // identifies this node to topics; fixed for the subscription manager's lifetime
+	topics   map[string]*subscribers
+	follows  map[subscriber]map[string]*subscription // subscriptions of each watched actor, by topic
+	batchers map[string]*changeBatcher               // by topic
+	versions versions                                // for all topics
+	unwatch  func()                                  // stops the goroutine started by watch
 }
 
 // subscribers holds this node's subscriptions to one topic.
 type subscribers struct {
-	own    *audience // actors on this node; the topic sees only their relay
-	others *groups   // actors on other nodes; the first group also includes the relay
+	own    *localSubscribers // actors on this node; the topic sees only their relay
+	others *groups           // actors on other nodes; the first group also includes the relay
 
 	confirmed time.Time // when the topic last answered; zero if it never has
 }
 
-// subscription asks the hub to add or remove a subscriber.
+// subscription asks the subscription manager to add or remove a subscriber.
 type subscription struct {
 	topic string
 	to    subscriber
@@ -53,29 +54,29 @@ type subscription struct {
 	lost  error           // why the watched actor became unreachable
 }
 
-// renew asks the hub to renew all subscriptions.
+// renew asks the subscription manager to renew all subscriptions.
 type renew struct{}
 
-// withdraw asks the hub to end the subscriptions of the node's own actors, because it is leaving.
+// withdraw asks the subscription manager to end the subscriptions of the node's own actors, because it is leaving.
 type withdraw struct{}
 
 var errCutOff = errors.New("pubsub: this node could not reach the topic for so long that its subscription lapsed")
 
-// spawnHub starts the hub of a node.
-func spawnHub(c *cluster.Cluster) *actor.PID {
+// spawnManager starts the subscription manager of a node.
+func spawnManager(c *cluster.Cluster) *actor.PID {
 	id := c.System().ID() // captured once, because the ID changes if the member is removed and rejoins
 	props := actor.PropsFromProducer(func() actor.Actor {
-		return &hub{c: c, id: id, topics: make(map[string]*subscribers), follows: make(map[subscriber]map[string]*subscription),
-			enrollments: make(map[string]*enrollment)}
+		return &subscriptionManager{c: c, id: id, topics: make(map[string]*subscribers), follows: make(map[subscriber]map[string]*subscription),
+			batchers: make(map[string]*changeBatcher)}
 	})
-	if pid, err := c.System().SpawnNamed(props, hubName); err == nil {
+	if pid, err := c.System().SpawnNamed(props, managerName); err == nil {
 		return pid
 	}
-	return actor.NewPID("", hubName) // the hub remains from a failed Join, or else Ask will report that the system has stopped
+	return actor.NewPID("", managerName) // the subscription manager remains from a failed Join, or else Ask will report that the system has stopped
 }
 
 // Receive implements actor.Actor.
-func (h *hub) Receive(ctx actor.Context) {
+func (h *subscriptionManager) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
 		h.watch(ctx)
@@ -84,7 +85,7 @@ func (h *hub) Receive(ctx actor.Context) {
 		h.unwatch()
 	case *subscription:
 		if m.to.kind != "" {
-			h.enroll(ctx, m)
+			h.changeIdentity(ctx, m)
 		} else {
 			h.change(ctx, m)
 		}
@@ -100,14 +101,14 @@ func (h *hub) Receive(ctx actor.Context) {
 		}
 	case renew:
 		h.renew(ctx)
-		h.renewEnrollments(ctx)
+		h.renewUnstored(ctx)
 	case withdraw:
 		h.withdraw()
 		ctx.Respond(true)
 	}
 }
 
-func (h *hub) renew(ctx actor.Context) {
+func (h *subscriptionManager) renew(ctx actor.Context) {
 	for topic, s := range h.topics {
 		for _, g := range s.others.all {
 			h.confirm(ctx, &subscription{topic: topic}, s, g, time.Time{})
@@ -120,19 +121,19 @@ func (h *hub) renew(ctx actor.Context) {
 }
 
 // withdraw tells the topics not to keep messages for this node. The node waits for those requests when it leaves.
-func (h *hub) withdraw() {
+func (h *subscriptionManager) withdraw() {
 	if isHosted(h.c, kindName) {
 		for topic, s := range h.topics {
-			h.c.RequestFuture(topicID(topic), &clusterpb.Subscriptions{Node: s.others.name, Version: h.versions.next()}, maxWithdrawal)
+			h.c.RequestFuture(topicIdentity(topic), &clusterpb.Subscriptions{Node: s.others.name, Version: h.versions.next()}, maxWithdrawal)
 		}
 	}
 	clear(h.topics)
-	clear(h.enrollments)
+	clear(h.batchers)
 }
 
 // watch renews the subscriptions on every view change, since topics may have moved. Even
 // a member that starts to leave moves its topics.
-func (h *hub) watch(ctx actor.Context) {
+func (h *subscriptionManager) watch(ctx actor.Context) {
 	watching, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var ended sync.WaitGroup
 	ended.Go(func() {
@@ -147,10 +148,10 @@ func (h *hub) watch(ctx actor.Context) {
 }
 
 // change applies a subscription change and responds once the topic has acknowledged it.
-func (h *hub) change(ctx actor.Context, m *subscription) {
+func (h *subscriptionManager) change(ctx actor.Context, m *subscription) {
 	s := h.topics[m.topic]
 	if s == nil {
-		s = &subscribers{own: newAudience(ctx, h.c, m.topic), others: newGroups(h.id, &h.versions)}
+		s = &subscribers{own: newLocalSubscribers(ctx, h.c, m.topic), others: newGroups(h.id, &h.versions)}
 		h.topics[m.topic] = s
 	}
 	known := !s.own.empty()
@@ -171,7 +172,7 @@ func (h *hub) change(ctx actor.Context, m *subscription) {
 
 // confirm sends a group to the topic and responds to the caller that requested the change
 // m. If the topic's host fails, it retries until the given time.
-func (h *hub) confirm(ctx actor.Context, m *subscription, s *subscribers, g *group, until time.Time) {
+func (h *subscriptionManager) confirm(ctx actor.Context, m *subscription, s *subscribers, g *group, until time.Time) {
 	ctx.ReenterAfter(h.sendGroup(m.topic, s, g), func(_ any, err error) {
 		if err == nil {
 			s.noteConfirmation()
@@ -194,13 +195,13 @@ func (h *hub) confirm(ctx actor.Context, m *subscription, s *subscribers, g *gro
 // what that misses, the gap counts as one miss.
 func (s *subscribers) noteConfirmation() {
 	if lapsed := !s.confirmed.IsZero() && time.Since(s.confirmed) > relayTTL; lapsed && !s.own.empty() {
-		s.own.misses.note(localSubscribers, 1, errCutOff)
+		s.own.misses.note(actorsOnThisNode, 1, errCutOff)
 	}
 	s.confirmed = time.Now()
 }
 
 // follow watches a subscribing actor and records its topics.
-func (h *hub) follow(ctx actor.Context, m *subscription) {
+func (h *subscriptionManager) follow(ctx actor.Context, m *subscription) {
 	topics := h.follows[m.to]
 	switch {
 	case m.watch != nil:
@@ -229,10 +230,10 @@ func respond(ctx actor.Context, err error) {
 }
 
 // sendGroup sends a topic the subscribers of one group.
-func (h *hub) sendGroup(topic string, s *subscribers, g *group) *actor.Future {
+func (h *subscriptionManager) sendGroup(topic string, s *subscribers, g *group) *actor.Future {
 	m := g.encode()
 	if g == s.others.all[0] {
 		m.Subscribers = append(m.Subscribers, s.own.subscribers()...)
 	}
-	return h.c.RequestFuture(topicID(topic), m, renewalInterval) // a renewal has no principal
+	return h.c.RequestFuture(topicIdentity(topic), m, renewalInterval) // a renewal has no principal
 }

@@ -15,33 +15,33 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/subscriptions"
 )
 
-// settling is the least time that a topic or a registry waits after a possible move, so that nodes can renew their subscriptions.
-const settling = 250 * time.Millisecond
+// minWarmUp is the least time that a topic or a registry waits after a possible move, so that nodes can renew their subscriptions.
+const minWarmUp = 250 * time.Millisecond
 
-// clerkName is the name of the clerk on each host of topics. It is part of the wire protocol.
-const clerkName = "pubsub-clerk"
+// queryActorName is the name of the query actor on each host of topics. It is part of the wire protocol.
+const queryActorName = "pubsub-clerk"
 
-// A clerk is the actor that tells other members what its own member holds.
-type clerk struct{ local *local }
+// A queryActor is the actor that tells other members what its own member holds.
+type queryActor struct{ ext *extension }
 
 // Receive implements actor.Actor.
-func (c clerk) Receive(ctx actor.Context) {
+func (c queryActor) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *clusterpb.Subscriber: // a topic or a registry that has started
-		ctx.Respond(c.local.holders.count(decodeSubscriber(m).identity()) > 0)
+		ctx.Respond(c.ext.activeCounts.count(decodeSubscriber(m).identity()) > 0)
 	case *clusterpb.IdentityChange: // an erasure on a member of v0.17.0, which asks for the subscriptions that its own store lacks
 		ctx.Respond(new(clusterpb.Subscriptions))
 	}
 }
 
-// holders counts a member's activations and unfinished handovers, for each topic and registry. It is safe for concurrent use.
-type holders struct {
+// activeCounts counts a member's activations and unfinished handoffs, for each topic and registry. It is safe for concurrent use.
+type activeCounts struct {
 	mu sync.Mutex
 	of map[cluster.Identity]int
 }
 
 // add adds a holder of id, until release is called.
-func (h *holders) add(id cluster.Identity) (release func()) {
+func (h *activeCounts) add(id cluster.Identity) (release func()) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.of[id]++
@@ -55,20 +55,20 @@ func (h *holders) add(id cluster.Identity) (release func()) {
 	})
 }
 
-func (h *holders) count(id cluster.Identity) int {
+func (h *activeCounts) count(id cluster.Identity) int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.of[id]
 }
 
-// settled tells a topic or a registry that its previous activation has handed over, or has had its time.
-type settled struct{ grains.Private }
+// warmedUp tells a topic or a registry that its previous activation has handed over, or has had its time.
+type warmedUp struct{ grains.Private }
 
-// hold registers the activation of ctx until release is called. If it may have moved, it is sent settled once no earlier
+// warmUp registers the activation of ctx until release is called. If it may have moved, it is sent warmedUp once no earlier
 // activation has anything left for it, or after limit.
-func (l *local) hold(ctx actor.Context, mayHaveMoved bool, limit time.Duration) (release func()) {
+func (l *extension) warmUp(ctx actor.Context, mayHaveMoved bool, limit time.Duration) (release func()) {
 	id, _ := cluster.IdentityOf(ctx)
-	self, remove := ctx.Self(), l.holders.add(id)
+	self, remove := ctx.Self(), l.activeCounts.add(id)
 	if !mayHaveMoved {
 		return remove
 	}
@@ -78,8 +78,8 @@ func (l *local) hold(ctx actor.Context, mayHaveMoved bool, limit time.Duration) 
 		defer cancel()
 		began := time.Now()
 		l.awaitPredecessors(limited, id)
-		if background.Sleep(ctx, settling-time.Since(began)) && ctx.Err() == nil {
-			l.node.System().Send(self, settled{})
+		if background.Sleep(ctx, minWarmUp-time.Since(began)) && ctx.Err() == nil {
+			l.node.System().Send(self, warmedUp{})
 		}
 	})
 	return func() {
@@ -91,8 +91,8 @@ func (l *local) hold(ctx actor.Context, mayHaveMoved bool, limit time.Duration) 
 }
 
 // awaitPredecessors waits until the caller is the only holder of id in the cluster, or until ctx is done. It gives up after
-// maxSettling on a member that has never answered, which usually has nothing.
-func (l *local) awaitPredecessors(ctx context.Context, id cluster.Identity) {
+// maxWarmUp on a member that has never answered, which usually has nothing.
+func (l *extension) awaitPredecessors(ctx context.Context, id cluster.Identity) {
 	system, began, answered := l.node.System(), time.Now(), make(map[string]bool)
 	others := slices.DeleteFunc(slices.Clone(l.node.View().Members), func(m cluster.Member) bool {
 		return !m.Hosts(subscriptions.RegistryKind) || m.Address == system.Address()
@@ -100,16 +100,16 @@ func (l *local) awaitPredecessors(ctx context.Context, id cluster.Identity) {
 	for {
 		answers := make(map[string]*actor.Future, len(others))
 		for _, m := range others {
-			answers[m.ID] = system.RequestFuture(actor.NewPID(m.Address, clerkName), toIdentity(id).encode(), maxListWait)
+			answers[m.ID] = system.RequestFuture(actor.NewPID(m.Address, queryActorName), toIdentity(id).encode(), maxListWait)
 		}
 		others = slices.DeleteFunc(others, func(m cluster.Member) bool {
 			holds, err := answers[m.ID].Wait(ctx)
 			_, isMember := l.node.View().Member(m.ID)
 			answered[m.ID] = answered[m.ID] || err == nil
-			isSilent := !answered[m.ID] && time.Since(began) >= maxSettling
+			isSilent := !answered[m.ID] && time.Since(began) >= maxWarmUp
 			return holds == false || errors.Is(err, actor.ErrNoActor) || !isMember || isSilent
 		})
-		if len(others) == 0 && l.holders.count(id) <= 1 || !background.Sleep(ctx, retryDelay) {
+		if len(others) == 0 && l.activeCounts.count(id) <= 1 || !background.Sleep(ctx, retryDelay) {
 			return
 		}
 	}

@@ -14,18 +14,18 @@ import (
 // pruneEvery is how often the records of ended subscriptions are deleted. The first time is after pruneAfter.
 const pruneAfter, pruneEvery = 10 * time.Minute, 6 * time.Hour
 
-// upkeep is the background work of a member that hosts registries.
-type upkeep struct{ stores *subscriptions.Stores }
+// maintenance is the background work of a member that hosts registries.
+type maintenance struct{ stores *subscriptions.Stores }
 
-// startClerk starts the member's clerk, which runs until the system stops.
-func startClerk(_ context.Context, c *cluster.Cluster) {
-	if l, err := localOf(c); err == nil {
-		props := actor.PropsFromFunc(clerk{l}.Receive)
-		_, _ = c.System().SpawnNamed(props, clerkName) // it fails only if the system is stopping
+// startQueryActor starts the member's query actor, which runs until the system stops.
+func startQueryActor(_ context.Context, c *cluster.Cluster) {
+	if l, err := extensionOf(c); err == nil {
+		props := actor.PropsFromFunc(queryActor{l}.Receive)
+		_, _ = c.System().SpawnNamed(props, queryActorName) // it fails only if the system is stopping
 	}
 }
 
-func (u upkeep) prune(ctx context.Context, c *cluster.Cluster) {
+func (u maintenance) prune(ctx context.Context, c *cluster.Cluster) {
 	for wait := pruneAfter; background.Sleep(ctx, wait); wait = pruneEvery {
 		if !c.Internal(hooks.Key{}).Leads(subscriptions.RegistryKind) {
 			continue

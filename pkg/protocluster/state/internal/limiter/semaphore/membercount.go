@@ -2,14 +2,14 @@ package semaphore
 
 import "maps"
 
-// This file is a member's side of the ledger. A permit is the right to run one call of a limited method. A member claims permits,
+// This file is a member's side of the semaphore. A permit is the right to run one call of a limited method. A member claims permits,
 // counts those that it is granted, and reports its whole count in each update.
 
-// A Holder is one member's own account of its permits. It creates the member's updates, apart from their Member, Epoch and Limit,
+// A MemberCount is one member's own account of its permits. It creates the member's updates, apart from their Member, Epoch and Limit,
 // and numbers them with rising serials. The zero value holds nothing.
 //
-// To get permits, a member sends the update that Claim returns, and passes the answer to Settle. In between, its claims are open.
-type Holder struct {
+// To get permits, a member sends the update that Claim returns, and passes the answer to ApplyGrants. In between, its claims are open.
+type MemberCount struct {
 	held       PermitCounts // the permits of the attempts that have a grant and have not ended
 	lastSerial uint64       // of the last update
 
@@ -17,13 +17,13 @@ type Holder struct {
 	openClaims []Claim
 	openSerial uint64
 
-	// lastUsedSerial is that of the last update whose grants have led to an attempt. The ledger may take back the start
+	// lastUsedSerial is that of the last update whose grants have led to an attempt. The semaphore may take back the start
 	// that it has granted to a later one; see [StartRefund].
 	lastUsedSerial uint64
 }
 
 // Claim returns an update with the given claims. Any claims that were still open can no longer be used.
-func (h *Holder) Claim(claims []Claim) Update {
+func (h *MemberCount) Claim(claims []Claim) Update {
 	h.closeClaims()
 	u := h.Report()
 
@@ -34,7 +34,7 @@ func (h *Holder) Claim(claims []Claim) Update {
 }
 
 // Report returns an update without claims. It counts the open ones as held, because they may have been granted.
-func (h *Holder) Report() Update {
+func (h *MemberCount) Report() Update {
 	h.lastSerial++
 	permits := make(PermitCounts, len(h.held))
 	maps.Copy(permits, h.held)
@@ -46,11 +46,11 @@ func (h *Holder) Report() Update {
 }
 
 // OpenClaims returns the claims that are open.
-func (h *Holder) OpenClaims() []Claim { return h.openClaims }
+func (h *MemberCount) OpenClaims() []Claim { return h.openClaims }
 
-// Settle records the grants for the update with the given serial, or that its outcome is unknown if they are nil. It reports whether the
-// grants may be used. Call Free for each one that is OK, once its attempt has ended.
-func (h *Holder) Settle(serial uint64, grants []Grant) bool {
+// ApplyGrants records the grants for the update with the given serial, or that its outcome is unknown if they are nil. It reports whether
+// the grants may be used. Call Free for each one that is OK, once its attempt has ended.
+func (h *MemberCount) ApplyGrants(serial uint64, grants []Grant) bool {
 	if serial != h.openSerial {
 		return false
 	}
@@ -72,10 +72,10 @@ func (h *Holder) Settle(serial uint64, grants []Grant) bool {
 	return true
 }
 
-func (h *Holder) closeClaims() {
+func (h *MemberCount) closeClaims() {
 	h.openClaims = nil
 	h.openSerial = 0
 }
 
 // Free gives up a permit.
-func (h *Holder) Free(key string) { h.held.Add(key, -1) }
+func (h *MemberCount) Free(key string) { h.held.Add(key, -1) }

@@ -1,4 +1,4 @@
-package census
+package queuestats
 
 import (
 	"cmp"
@@ -30,9 +30,9 @@ type waiter struct {
 
 // noteWaiter lets e stand for the given number of calls, if it is waiting.
 func (c *count) noteWaiter(e *inspect.Entry, weight float64) {
-	if waits := e.Call.Status == callstatus.Queued || e.Call.Status == callstatus.Behind; waits && !c.running[callstatus.OriginalID(e.ID)] {
+	if waits := e.Call.Status == callstatus.Queued || e.Call.Status == callstatus.Blocked; waits && !c.running[callstatus.OriginalID(e.ID)] {
 		k := key{e.To.Kind, e.Method}
-		c.waiters[k] = append(c.waiters[k], waiter{route{e.From.String(), e.To}, e.Call.Status == callstatus.Behind, weight})
+		c.waiters[k] = append(c.waiters[k], waiter{route{e.From.String(), e.To}, e.Call.Status == callstatus.Blocked, weight})
 	}
 }
 

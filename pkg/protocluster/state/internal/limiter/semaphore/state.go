@@ -9,18 +9,18 @@ import (
 // a start is the time at which a call may begin under the method's rate. doc.go explains why the limit holds.
 
 const (
-	// MaxWait is how far ahead an invited call may claim its start, which spreads out the receivers that claim at the same moment.
+	// MaxWait is how far ahead an offered call may claim its start, which spreads out the receivers that claim at the same moment.
 	MaxWait = time.Second
 	// CatchUp is how far the starts may fall behind their rate, because of a late timer or a slow write, and still make up for it.
 	CatchUp = 50 * time.Millisecond
-	// maxSkew is how far ahead of a member's clock a ledger's may be. Beyond that, one of them is wrong.
+	// maxSkew is how far ahead of a member's clock a semaphore's may be. Beyond that, one of them is wrong.
 	maxSkew = time.Minute
 )
 
-// A Ledger is the stored record of one method's permits. The zero value is empty. Its JSON is a stored format.
-type Ledger struct {
+// A State is the stored record of one method's permits. The zero value is empty. Its JSON is a stored format.
+type State struct {
 	Members map[string]Holding `json:"members,omitempty"` // by member ID
-	Waiting bool               `json:"waiting,omitempty"` // calls are queued, so only invited ones may claim
+	Waiting bool               `json:"waiting,omitempty"` // calls are queued, so only offered ones may claim
 
 	LastStart   time.Time   `json:"lastStart,omitzero"` // of the last call that was granted a permit
 	StartRefund StartRefund `json:"refund,omitzero"`    // how to undo LastStart
@@ -61,7 +61,7 @@ func (s PermitCounts) Add(key string, n int) {
 type StartRefund struct {
 	Member string    `json:"member"`
 	Serial uint64    `json:"serial"`
-	Before time.Time `json:"before,omitzero"` // the previous Ledger.LastStart
+	Before time.Time `json:"before,omitzero"` // the previous State.LastStart
 }
 
 // An Update reports what a member holds, and may claim more.
@@ -77,7 +77,7 @@ type Update struct {
 type Claim struct {
 	ID       string // of the call
 	GroupKey string // its group, as [Limit.GroupKey] returns it
-	Invited  bool   // the call is in the queue, and the leader has asked its receiver to run it
+	Offered  bool   // the call is in the queue, and the leader has asked its receiver to run it
 }
 
 // A Grant is the result of a Claim.
@@ -86,93 +86,93 @@ type Grant struct {
 	Wait time.Duration // until the call may start
 }
 
-// Clone returns a copy of l that later changes don't affect.
-func (l Ledger) Clone() Ledger {
-	l.Members = maps.Clone(l.Members)
-	return l
+// Clone returns a copy of s that later changes don't affect.
+func (s State) Clone() State {
+	s.Members = maps.Clone(s.Members)
+	return s
 }
 
-// Apply applies u, and decides its claims. The grants count only once l is stored, and are nil if u is out of date. Apply also reports
-// whether l needs to be stored. If not, it is enough to store l with a later change.
-func (l *Ledger) Apply(u Update, now time.Time) (grants []Grant, changed bool) {
-	previous := l.Members[u.Member]
+// Apply applies u, and decides its claims. The grants count only once s is stored, and are nil if u is out of date. Apply also reports
+// whether s needs to be stored. If not, it is enough to store s with a later change.
+func (s *State) Apply(u Update, now time.Time) (grants []Grant, changed bool) {
+	previous := s.Members[u.Member]
 	if u.Serial <= previous.Serial {
 		return nil, false
 	}
 
-	startUnused := l.StartRefund.Member == u.Member && u.LastUsedSerial < l.StartRefund.Serial
-	followsGrant := l.StartRefund.Serial <= previous.Serial // if the member has been deleted, its serial is zero, and u may be older
+	startUnused := s.StartRefund.Member == u.Member && u.LastUsedSerial < s.StartRefund.Serial
+	followsGrant := s.StartRefund.Serial <= previous.Serial // if the member has been deleted, its serial is zero, and u may be older
 	if startUnused && followsGrant {
-		l.LastStart = l.StartRefund.Before
-		l.StartRefund = StartRefund{}
+		s.LastStart = s.StartRefund.Before
+		s.StartRefund = StartRefund{}
 		changed = true
 	}
-	if l.Members == nil {
-		l.Members = make(map[string]Holding)
+	if s.Members == nil {
+		s.Members = make(map[string]Holding)
 	}
-	l.Members[u.Member] = u.Holding
+	s.Members[u.Member] = u.Holding
 	changed = changed || u.Limit != previous.Limit || !maps.Equal(u.Permits, previous.Permits)
 	if len(u.Claims) == 0 {
 		return nil, changed
 	}
-	waiting := l.Waiting
-	grants, granted := l.decide(u, now)
-	return grants, changed || granted > 0 || l.Waiting != waiting
+	waiting := s.Waiting
+	grants, granted := s.decide(u, now)
+	return grants, changed || granted > 0 || s.Waiting != waiting
 }
 
 // decide grants as many of the claims of u as its limit allows.
-func (l *Ledger) decide(u Update, now time.Time) (grants []Grant, granted int) {
-	used, byKey := l.Usage()
+func (s *State) decide(u Update, now time.Time) (grants []Grant, granted int) {
+	used, byKey := s.Usage()
 	own := make(PermitCounts)
-	previousStart := l.LastStart
+	previousStart := s.LastStart
 	maps.Copy(own, u.Permits)
 	for _, c := range u.Claims {
-		start, rateAllows := l.nextStart(u.Limit, c.Invited, now)
+		start, rateAllows := s.nextStart(u.Limit, c.Offered, now)
 		hasRoom := used < u.Limit.Permits() && (u.Limit.PerGroup == 0 || byKey[c.GroupKey] < u.Limit.PerGroup)
-		if overtakes := l.Waiting && !c.Invited; overtakes || !hasRoom || !rateAllows {
-			l.Waiting = true
+		if overtakes := s.Waiting && !c.Offered; overtakes || !hasRoom || !rateAllows {
+			s.Waiting = true
 			grants = append(grants, Grant{})
 			continue
 		}
 		used++
 		granted++
-		l.LastStart = start
+		s.LastStart = start
 		byKey.Add(c.GroupKey, 1)
 		own.Add(c.GroupKey, 1)
-		if !c.Invited {
+		if !c.Offered {
 			u.StartedUnqueued++
 		}
 		grants = append(grants, Grant{OK: true, Wait: max(start.Sub(now), 0)})
 	}
 
 	u.Permits = own
-	l.Members[u.Member] = u.Holding
+	s.Members[u.Member] = u.Holding
 	if granted > 0 {
-		l.StartRefund = StartRefund{}
+		s.StartRefund = StartRefund{}
 	}
 	if granted == 1 && u.Limit.Interval() > 0 {
-		l.StartRefund = StartRefund{Member: u.Member, Serial: u.Serial, Before: previousStart}
+		s.StartRefund = StartRefund{Member: u.Member, Serial: u.Serial, Before: previousStart}
 	}
 	return grants, granted
 }
 
 // nextStart returns the time that the next start counts for, and whether a call may claim it now.
-func (l *Ledger) nextStart(limit Limit, invited bool, now time.Time) (_ time.Time, ok bool) {
-	next := l.LastStart.Add(limit.Interval())
+func (s *State) nextStart(limit Limit, offered bool, now time.Time) (_ time.Time, ok bool) {
+	next := s.LastStart.Add(limit.Interval())
 	wait := next.Sub(now)
 	hasRate := limit.Interval() != 0
 	tooLateToCatchUp := wait < -CatchUp
-	isDueWithoutQueue := wait <= 0 && !invited // only queued calls make up for lost time
+	isDueWithoutQueue := wait <= 0 && !offered // only queued calls make up for lost time
 	if !hasRate || tooLateToCatchUp || isDueWithoutQueue {
 		return now, true
 	}
-	return next, invited && wait <= MaxWait
+	return next, offered && wait <= MaxWait
 }
 
 // Usage returns the number of permits that are held, in all and by key.
-func (l *Ledger) Usage() (used int, byKey PermitCounts) {
+func (s *State) Usage() (used int, byKey PermitCounts) {
 	byKey = make(PermitCounts)
-	for _, h := range l.Members {
+	for _, h := range s.Members {
 		for key, n := range h.Permits {
 			used += n
 			byKey[key] += n
@@ -183,35 +183,35 @@ func (l *Ledger) Usage() (used int, byKey PermitCounts) {
 
 // FreeDeparted deletes the members that a view with the given epoch lacks. It reports whether there were any.
 // It spares one that has reported from a later view, which may only just have joined.
-func (l *Ledger) FreeDeparted(epoch uint64, inView func(member string) bool) (changed bool) {
+func (s *State) FreeDeparted(epoch uint64, inView func(member string) bool) (changed bool) {
 	unqueued := 0
-	for member, h := range l.Members {
+	for member, h := range s.Members {
 		if h.Epoch < epoch && !inView(member) {
-			delete(l.Members, member)
+			delete(s.Members, member)
 			unqueued += h.StartedUnqueued
 			changed = true
 		}
 	}
 	if unqueued > 0 {
-		l.LastLoss = Loss{Calls: unqueued, At: l.Clock}
+		s.LastLoss = Loss{Calls: unqueued, At: s.Clock}
 	}
 	return changed
 }
 
-// A Clock is the time that one member uses for a ledger. If the ledger was written by a clock that is ahead, it moves forward by the
+// A Clock is the time that one member uses for a semaphore. If the semaphore was written by a clock that is ahead, it moves forward by the
 // difference. The members thus agree on the fastest clock, and skew can advance the starts only once, and only by its own size.
 type Clock struct{ Ahead time.Duration }
 
-// Stamp returns the time for a change of l, given the member's own, and records it in l.
-func (c *Clock) Stamp(l *Ledger, local time.Time) time.Time {
-	if ahead := l.Clock.Sub(local); ahead > maxSkew {
-		l.LastStart = time.Time{}
-		l.StartRefund = StartRefund{}
-		l.LastLoss = Loss{}
+// Stamp returns the time for a change of s, given the member's own, and records it in s.
+func (c *Clock) Stamp(s *State, local time.Time) time.Time {
+	if ahead := s.Clock.Sub(local); ahead > maxSkew {
+		s.LastStart = time.Time{}
+		s.StartRefund = StartRefund{}
+		s.LastLoss = Loss{}
 		c.Ahead = 0
 	} else {
 		c.Ahead = max(c.Ahead, ahead)
 	}
-	l.Clock = local.Add(c.Ahead)
-	return l.Clock
+	s.Clock = local.Add(c.Ahead)
+	return s.Clock
 }

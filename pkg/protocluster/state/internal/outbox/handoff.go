@@ -9,19 +9,20 @@ import (
 )
 
 // This file handles the inbox of an activation that has to move to another member, but must first wait for the posted calls that
-// are in grain.Await. Further calls of such methods would prolong that wait, so they are held back: they don't run, and they
+// are in grain.Await. Further calls of such methods would prolong that wait, so they are deferred: they don't run, and they
 // remain in the store for the next activation.
 
-// HoldBack is called instead of Begin for a call that must wait for the move.
-func (in *Inbox) HoldBack(p *Attempt) {
+// Defer is called instead of Begin for a call that must wait for the move.
+func (in *Inbox) Defer(p *Attempt) {
 	if !in.takeIfNext(p) {
 		in.endAttempt(p)
 		return
 	}
 
-	// The leader has invited p from its method's queue. It gets its answer when the activation ends, and invites other calls meanwhile.
-	if p.invited {
-		in.hasHeldBackCall = true
+	// The leader has offered p a permit from its method's queue. It gets its answer when the activation ends, and offers a permit to other
+	// calls meanwhile.
+	if p.offered {
+		in.hasDeferredCall = true
 		if m := in.kind.methodOn(in.client.Node(), p.Method); m != nil {
 			m.permits.cancelClaimAhead(p.ID)
 		}
@@ -47,9 +48,9 @@ func (in *Inbox) HoldBack(p *Attempt) {
 	in.Advance(p, commit.Wait, stashed)
 }
 
-// HandOver tells the next activation about the messages that this one has read and not finished. After other moves, the sweeper
+// HandOff tells the next activation about the messages that this one has read and not finished. After other moves, the sweeper
 // does that when it sees the new view, but a delayed move happens long after that.
-func (in *Inbox) HandOver() {
+func (in *Inbox) HandOff() {
 	unhandled := slices.Clone(in.inMailbox)
 	for _, p := range in.unfinished {
 		unhandled = append(unhandled, p)
@@ -65,10 +66,10 @@ func (in *Inbox) HandOver() {
 	switch self, _ := node.Self(); {
 	case len(unhandled) == 0, len(node.View().Hosts(id.Kind)) == 0: // there is nothing to tell, or nobody
 	case self.Status == cluster.Leaving:
-		// Waiting for the answer of a busy grain could make this member miss its deadline. This nudge is forwarded with the
+		// Waiting for the answer of a busy grain could make this member miss its deadline. This notification is forwarded with the
 		// rest of the mailbox, and if it is lost, the member's exit causes a sweep.
-		in.actorCtx.System().Send(in.actorCtx.Self(), newNudge(senders.order...))
+		in.actorCtx.System().Send(in.actorCtx.Self(), newNotification(senders.order...))
 	default:
-		nudgeAndRepeatIfLost(node, id, newNudge(senders.order...))
+		notifyAndRepeatIfLost(node, id, newNotification(senders.order...))
 	}
 }
