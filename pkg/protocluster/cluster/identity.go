@@ -29,7 +29,7 @@ func (id Identity) String() string { return id.Kind + "/" + id.Identity }
 
 // Validate returns an error that matches [ErrInvalidIdentity] if id is malformed.
 func (id Identity) Validate() error {
-	kind := validateKind(id.Kind)
+	kind := validateKindName(id.Kind)
 	if id.Identity != "" {
 		return invalidIdentity(kind)
 	}

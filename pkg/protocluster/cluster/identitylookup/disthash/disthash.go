@@ -6,7 +6,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/internal/placement"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/internal/rendezvous"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
@@ -20,14 +20,14 @@ func New() *Lookup { return &Lookup{} }
 // Bind implements [cluster.IdentityLookup].
 func (*Lookup) Bind(host cluster.Host) (cluster.Locator, error) {
 	l := &locator{host: host}
-	l.placement.Store(placement.Of(host.View()))
+	l.placement.Store(rendezvous.Of(host.View()))
 	return l, nil
 }
 
 // locator is the lookup's state on one node.
 type locator struct {
 	host      cluster.Host
-	placement atomic.Pointer[placement.Placement]
+	placement atomic.Pointer[rendezvous.Placement]
 }
 
 // Route implements cluster.Router.
@@ -58,7 +58,7 @@ func (l *locator) Serve(ctx context.Context, id cluster.Identity) (*actor.PID, e
 
 // Update implements cluster.Locator.
 func (l *locator) Update(view *cluster.View) {
-	l.placement.Store(placement.Of(view))
+	l.placement.Store(rendezvous.Of(view))
 	l.host.Retain(l.owns)
 }
 

@@ -3,7 +3,7 @@ package partition
 import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/disthash"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/internal/placement"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/identitylookup/internal/rendezvous"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/memo"
 )
 
@@ -18,7 +18,7 @@ func New() *Lookup { return &Lookup{} }
 func (*Lookup) Bind(host cluster.Host) (cluster.Locator, error) {
 	finds, err := disthash.New().Bind(host)
 	router, _ := finds.(cluster.Router)
-	return &locator{Locator: finds, Router: router, placements: memo.New(maxPlacements, same, placement.Of)}, err
+	return &locator{Locator: finds, Router: router, placements: memo.New(maxPlacements, same, rendezvous.Of)}, err
 }
 
 // locator is the lookup's state on one node. It locates identities as disthash does.
@@ -27,7 +27,7 @@ type locator struct {
 	cluster.Locator
 	cluster.Router
 
-	placements *memo.Memo[*cluster.View, *cluster.View, *placement.Placement]
+	placements *memo.Memo[*cluster.View, *cluster.View, *rendezvous.Placement]
 }
 
 var _ cluster.Placer = (*locator)(nil)

@@ -172,7 +172,7 @@ func (fd *failureDetector) askStore() {
 // Otherwise it would merely make the target's lease more fragile.
 func (fd *failureDetector) excludeMyself(r *removal) {
 	a := Excluded{View: fd.view.Stamp, Target: r.target, Remaining: fd.voter.Remaining(fd.now, r.target)}
-	if fd.lease.isVoter && len(r.times())+1 >= Quorum(len(r.voters)) {
+	if fd.lease.isVoter && len(r.expiries())+1 >= Quorum(len(r.voters)) {
 		fd.voter.Exclude(fd.view.Stamp, r.target)
 	}
 	a.Excluded = fd.voter.Excludes(r.target)

@@ -5,7 +5,7 @@
 // A [Node] is one member's state machine. It has no I/O, clocks or goroutines. Its driver
 // passes each event to [Node.Step] with a monotonic clock reading, and performs the
 // returned effects. The driver calls [Node.Serves] before each message and
-// [Node.PendingReleases] before each activation. [Node.MayActivate] is true when nothing is owed.
+// [Node.PendingReleases] before each activation. [Node.MayActivate] is true when no release is pending.
 //
 // # Guarantees
 //
@@ -41,8 +41,8 @@
 //
 // # Reading order
 //
-// Start with the types in view.go, event.go and message.go. The core rules are small
-// state machines in lease.go, voter.go, removal.go and handoff.go.
+// Start with the types in view.go, event.go and message.go. The core rules are in lease.go and failover.go, and
+// the other side of them in voter.go and removal.go.
 //
 // A Node consists of parts that share only the environment in env.go. Each part depends
 // only on earlier ones:

@@ -173,3 +173,36 @@ func (h *leaseHolder) quorumSatisfies(fit func(*peer) bool) bool {
 	}
 	return heard >= Quorum(len(h.voters))
 }
+
+// Confirmation records that the store held the view at the given time.
+func (l *Lease) Confirmation(at time.Duration) { l.confirmed = max(l.confirmed, at) }
+
+// Renounce invalidates view confirmations older than before. A member that has lacked a
+// lease for a while may have been paused while the store lost the view and a new cluster
+// started without it.
+func (l *Lease) Renounce(before time.Duration) { l.floor = max(l.floor, before) }
+
+// Vouch records that another member had a lease in this view when it answered a request
+// sent at the given time. No other cluster can have started before then, so that member's
+// view confirmation is valid here too. This lets a member recover from a pause during a
+// store outage.
+func (l *Lease) Vouch(at time.Duration) { l.vouched = max(l.vouched, at) }
+
+// Seal records that the view is sealed.
+func (l *Lease) Seal(now time.Duration) { l.sealed = min(l.sealed, now) }
+
+// Sealed reports whether the view is known to be sealed.
+func (l *Lease) Sealed() bool { return l.sealed != maxTime }
+
+// Doubt records that a read sent at the given time did not return the view. If the store
+// has lost the view, another cluster may start serving after Params.Settle. Only reading
+// the view again or restoring it clears the doubt.
+func (l *Lease) Doubt(sent time.Duration) { l.doubt = min(l.doubt, sent) }
+
+// granted returns when the request that voter last granted was sent.
+func (l *Lease) granted(voter string) time.Duration {
+	if i := slices.Index(l.voters, voter); i >= 0 {
+		return l.sent[i]
+	}
+	return never
+}

@@ -72,22 +72,6 @@ func (n *Node) Past() Past {
 	return Past{n.self, n.view.Stamp, n.voted}
 }
 
-// Serves reports whether the node's activations may handle messages at now.
-func (n *Node) Serves(now time.Duration) bool { return now < n.Until() }
-
-// Until returns when Serves will become false unless the lease is renewed. A lease from an earlier
-// view lasts to its end, as it would if the node had not heard of the installed view.
-func (n *Node) Until() time.Duration {
-	if n.retired() {
-		return never
-	}
-	return max(n.lease.expiry(), n.lease.carried())
-}
-
-// Leased reports whether the node has a lease in the installed view at now. A new activation needs
-// one, and each view begins without it.
-func (n *Node) Leased(now time.Duration) bool { return now < n.LeasedUntil() }
-
 // LeasedUntil returns when Leased will become false unless the lease is renewed.
 func (n *Node) LeasedUntil() time.Duration {
 	if n.retired() {
@@ -99,35 +83,13 @@ func (n *Node) LeasedUntil() time.Duration {
 // retired reports whether the node will never host an activation again.
 func (n *Node) retired() bool { return n.evicted || n.proposer.leave == drained }
 
-// MayActivate reports whether an identity may be activated here at now. owner returns the
-// member to which a view assigns the identity. The result is valid only until the next
-// Step.
+// MayActivate reports whether [Node.PendingReleases] would allow an activation without any wait.
 func (n *Node) MayActivate(now time.Duration, owner func(*View) string) bool {
 	return n.Leased(now) && n.barriers.handoffs.Open(owner)
 }
 
-// PendingReleases reports what an activation is waiting for. mine is true if the node is Leased
-// at now and the installed view assigns the identity to it. members lists the missing
-// barriers. MayActivate is equivalent to mine && len(members) == 0.
-//
-// Instead of waiting for barriers, the host may ask these members about the one identity.
-// A member's answer substitutes for its barrier if it states that the member has
-// installed exactly this view, does not hold the identity, and will not activate it under
-// an older view. The answer is valid while that view remains installed here. With answers
-// from all of them, the host must call Owing again. If it returns mine for the same view
-// and no additional members, the host may activate the identity before the next Step.
-func (n *Node) PendingReleases(now time.Duration, owner func(*View) string) (members []string, mine bool) {
-	if !n.Leased(now) {
-		return nil, false
-	}
-	return n.barriers.handoffs.PendingReleases(owner)
-}
-
-// Expects is like Owing, but ignores the lease. It permits no activation, and only shows where one is likely to be.
-func (n *Node) Expects(owner func(*View) string) (members []string, mine bool) {
-	if n.view == nil {
-		return nil, false
-	}
+// Expects is like [Node.PendingReleases], but ignores the lease. It permits no activation, and only shows where one is likely to be.
+func (n *Node) Expects(owner func(*View) string) (members []string, assigned bool) {
 	return n.barriers.handoffs.PendingReleases(owner)
 }
 

@@ -71,7 +71,7 @@ func (n *Node) hear(p *peer, m Message) bool {
 			p.fit = n.now
 		}
 		n.renewer.syncView(p, m.View)
-		n.renewer.granted(p.ID, m)
+		n.renewer.onGrant(p.ID, m)
 	case Exclude:
 		n.renewer.syncView(p, m.View)
 		n.do(Send{p.Member, n.detector.exclude(m)})

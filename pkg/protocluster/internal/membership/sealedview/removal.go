@@ -42,9 +42,9 @@ func (r *removal) stored(p *Params, since time.Duration, excluded bool) {
 	r.answer(p, since, StoreVoter, Excluded{View: r.view, Excluded: true, Remaining: p.Lease})
 }
 
-// times returns the grant expiry times of the voters that exclude the target, in
+// expiries returns the grant expiry times of the voters that exclude the target, in
 // increasing order.
-func (r *removal) times() []time.Duration {
+func (r *removal) expiries() []time.Duration {
 	times := make([]time.Duration, 0, len(r.voters))
 	for _, v := range r.voters {
 		if t, ok := r.over[v]; ok {
@@ -57,24 +57,4 @@ func (r *removal) times() []time.Duration {
 
 // complete reports whether a majority of the voters excludes the target, which then cannot
 // renew its lease in this view.
-func (r *removal) complete() bool { return len(r.times()) >= Quorum(len(r.voters)) }
-
-// due returns when the target may be removed, assuming that the exclusions stand, or
-// maxTime if that is not known yet. The target's lease in this view has expired once the
-// grants of a majority have (R1). Its leases in earlier views have expired once this view
-// has been sealed for one lease duration (R2 and R3).
-func (r *removal) due(p *Params, sealed time.Duration) time.Duration {
-	times := r.times()
-	q := Quorum(len(r.voters))
-	if len(times) < q || sealed == maxTime {
-		return maxTime
-	}
-	due := sealed
-	if p.enforces(oldLeases) {
-		due += p.Outlast(p.Lease)
-	}
-	if p.enforces(leaseWait) {
-		due = max(due, times[q-1])
-	}
-	return due
-}
+func (r *removal) complete() bool { return len(r.expiries()) >= Quorum(len(r.voters)) }

@@ -20,17 +20,11 @@ type renewer struct {
 	steady  bool          // the last renewal was in the steady state
 }
 
-// renewal records a sent Renew.
-type renewal struct {
-	seq uint64
-	at  time.Duration
-}
-
 // restart forgets the renewals in flight and makes a new round due immediately.
 func (rn *renewer) restart() { rn.sent, rn.renewAt = [8]renewal{}, rn.now }
 
 // ask replaces renew until the node is a member. In each round, it reads the store and
-// pings on the monitors.
+// pings the monitors.
 func (rn *renewer) ask() {
 	if rn.now < rn.renewAt {
 		return
@@ -52,8 +46,7 @@ func (rn *renewer) renew() {
 	}
 	rn.renewAt = rn.now + rn.p.Renew
 	rn.steady = rn.isSteady()
-	rn.seq++
-	rn.sent[rn.seq%uint64(len(rn.sent))] = renewal{rn.seq, rn.now}
+	rn.recordRenewal()
 	rn.sendRenewals()
 	if rn.lease.isVoter && rn.mayGrantItself() && rn.voter.Grant(rn.p, rn.now, rn.view.Stamp, rn.self) {
 		rn.lease.Grant(rn.self, rn.now)
@@ -102,22 +95,12 @@ func (rn *renewer) grant(member string, r Renew) Grant {
 	return g
 }
 
-// granted handles a Grant. The grant is measured from when the request was sent.
-func (rn *renewer) granted(from string, g Grant) {
-	r := rn.sent[g.Seq%uint64(len(rn.sent))]
-	if r.seq != g.Seq || g.Seq == 0 || g.View != rn.view.Stamp && rn.p.enforces(sameView) {
-		return
-	}
-	if !rn.p.enforces(fromSending) {
-		r.at = rn.now
-	}
-	if g.Granted {
-		rn.lease.Grant(from, r.at)
-	}
+// learnFrom records what a voter's reply says about the view, apart from the grant itself. The renewal was sent at the given time.
+func (rn *renewer) learnFrom(g Grant, sent time.Duration) {
 	if g.StoreAge >= 0 && !rn.store.rolledBack {
-		rn.lease.Confirmation(r.at - g.StoreAge)
+		rn.lease.Confirmation(sent - g.StoreAge)
 		if g.Leased {
-			rn.lease.Vouch(r.at)
+			rn.lease.Vouch(sent)
 		}
 	}
 	if g.Sealed {

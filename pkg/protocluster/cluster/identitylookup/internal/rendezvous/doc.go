@@ -1,4 +1,5 @@
-// Package rendezvous assigns keys to members using rendezvous hashing.
+// Package rendezvous computes which member of a view owns an identity, using rendezvous hashing. The disthash and
+// partition lookups share it.
 //
 // Every process computes the same owner from the same member names, regardless of their
 // order and in every release. When a member joins, keys move only to it. When a member
@@ -9,6 +10,6 @@
 // The package starts no goroutines, never blocks and returns no errors. A [Table] is
 // immutable and safe for concurrent use, and lookups do not allocate.
 //
-// Read table.go, then hash.go, then weighted.go. The package example shows which keys
+// Read placement.go, and then weighted.go. The package example shows which keys
 // move when a member leaves.
 package rendezvous
