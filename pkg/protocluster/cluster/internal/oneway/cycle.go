@@ -10,6 +10,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/peermsg"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/window"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
@@ -141,7 +142,7 @@ func (s *Sender) askWaitOf(ctx context.Context, grain string) *clusterpb.Wait {
 		return s.WaitOf(grain)
 	}
 
-	request := &clusterpb.ContractRequest{WaitOf: grain}
+	request := peermsg.GetWait(grain)
 	answer, _ := s.System.RequestFuture(roster.Endpoint(address), request, queryTimeout).Wait(ctx)
 	reply, _ := answer.(*clusterpb.ContractReply)
 	return reply.GetWait()

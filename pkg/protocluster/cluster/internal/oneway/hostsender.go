@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/peermsg"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/window"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
@@ -81,7 +82,7 @@ func (c *hostSender) open(ctx context.Context) bool {
 	member, isMember := view.At(c.address)
 	for failures := 1; ; failures++ {
 		if isMember {
-			request := &clusterpb.ContractRequest{OpenSession: true}
+			request := peermsg.OpenSession()
 			answer, _ := c.System.RequestFuture(roster.Endpoint(c.address), request, answerTimeout).Wait(ctx)
 			if reply, ok := answer.(*clusterpb.ContractReply); ok {
 				c.member, c.session, c.limit = member.ID, reply.GetSession(), int(reply.GetMaxMessageBytes())

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/peermsg"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/window"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
@@ -104,7 +105,7 @@ func (c *hostSender) findReceipt(ctx context.Context) (receipt *clusterpb.Receip
 
 	ctx, cancel := context.WithTimeout(ctx, maxSearch)
 	defer cancel()
-	request := &clusterpb.ContractRequest{ReceiptFor: c.session}
+	request := peermsg.GetFinalAcks(c.session)
 	for failures := 0; pause(ctx, failures, maxPause); failures++ {
 		view, replies := c.Roster.View(), 0
 		found := anyReply(ctx, c.System, view.Members, request, func(reply *clusterpb.ContractReply) bool {

@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/peermsg"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
@@ -16,11 +17,11 @@ import (
 // newDeferredList returns the deferred list of a member that has installed view. All other activations that view assigns
 // elsewhere must have stopped.
 func newDeferredList(view sealedview.Stamp, staying []identity) *clusterpb.ReleaseRequest {
-	list := &clusterpb.ReleaseRequest{Epoch: view.Epoch, Seal: view.Seal}
+	var grains []string
 	for _, id := range staying {
-		list.Staying = append(list.Staying, id.Grain())
+		grains = append(grains, id.Grain())
 	}
-	return list
+	return peermsg.DeferredList(view, grains)
 }
 
 func stampOf(m *clusterpb.ReleaseRequest) sealedview.Stamp {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/peermsg"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
@@ -225,7 +226,7 @@ func (s *strict) requestRelease(ctx context.Context, id identity, wanted members
 		return releaseResult{}, nil
 	}
 	to := m
-	request := &clusterpb.ReleaseRequest{Grain: id.Grain(), Epoch: wanted.View.Epoch, Seal: wanted.View.Seal}
+	request := peermsg.ReleaseStrict(id.Grain(), wanted.View)
 	if indirect {
 		self := s.Roster.Self().ID
 		relays := slices.DeleteFunc(slices.Clone(installed.Members), func(o roster.Member) bool { return o.ID == m.ID || o.ID == self })
@@ -233,7 +234,7 @@ func (s *strict) requestRelease(ctx context.Context, id identity, wanted members
 			return releaseResult{}, nil
 		}
 		to = relays[rand.IntN(len(relays))]
-		request.Others = []*clusterpb.Neighbour{{Id: m.ID, Address: m.Address}}
+		request = peermsg.RelayStrict(id.Grain(), wanted.View, &clusterpb.Neighbour{Id: m.ID, Address: m.Address})
 	}
 	reply, err := s.send(ctx, to, request)
 	if indirect && !slices.Contains(reply.GetAlso(), m.ID) { // the reply is the relay's own, so it proves nothing about m

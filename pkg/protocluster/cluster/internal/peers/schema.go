@@ -13,6 +13,7 @@ import (
 
 	"github.com/protocluster/workshop/internal/grainoptions"
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/peermsg"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 )
@@ -61,11 +62,11 @@ func (c *SchemaCheck) Compare(ctx context.Context) {
 			continue
 		}
 		within, cancel := context.WithTimeout(ctx, schemaTimeout)
-		to, request := roster.Endpoint(m.Address), &clusterpb.ContractRequest{Kinds: common}
+		to, request := roster.Endpoint(m.Address), peermsg.GetSchemas(common)
 		reply, err := actor.Ask[*clusterpb.ContractReply](within, c.System, to, request)
 		cancel()
 		if err != nil {
-			continue // the member may be too old to support schemas
+			continue
 		}
 		for _, kind := range common {
 			asked[kind]++

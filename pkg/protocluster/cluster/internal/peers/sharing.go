@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/peermsg"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
@@ -142,7 +143,7 @@ func (s *Sharing) compare(ctx context.Context, own grains.StoreIDs) error {
 		return m.Address == self.Address || !sharesKind
 	})
 
-	for i, theirs := range s.ask(ctx, hosts, &clusterpb.ContractRequest{StoreIds: true}) {
+	for i, theirs := range s.ask(ctx, hosts, peermsg.GetStoreIDs(s.asker())) {
 		for _, kind := range slices.Sorted(maps.Keys(theirs)) {
 			if _, hosted := own[kind]; !hosted || own.Describe(kind) == theirs.Describe(kind) {
 				continue
@@ -193,13 +194,18 @@ func update(ctx context.Context, row grains.StoreRow, change func(*grains.StoreR
 	return row.Update(ctx, change)
 }
 
+// asker returns this node's member ID, or "" on a client.
+func (s *Sharing) asker() string {
+	if s.Roster.Client {
+		return ""
+	}
+	return s.Roster.Self().ID
+}
+
 // ask returns the stores of each of members, which it asks concurrently.
-func (s *Sharing) ask(ctx context.Context, members []roster.Member, request *clusterpb.ContractRequest) []grains.StoreIDs {
+func (s *Sharing) ask(ctx context.Context, members []roster.Member, request *peermsg.Query) []grains.StoreIDs {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	if !s.Roster.Client {
-		request.Asker = s.Roster.Self().ID
-	}
 
 	answers := make([]grains.StoreIDs, len(members))
 	var asked sync.WaitGroup
@@ -214,7 +220,7 @@ func (s *Sharing) ask(ctx context.Context, members []roster.Member, request *clu
 }
 
 // answer returns the reply to ask. A joining member can't be dialed until it is in this member's view too.
-func (s *Sharing) answer(ctx context.Context, m *clusterpb.ContractRequest) *clusterpb.ContractReply {
+func (s *Sharing) answer(ctx context.Context, m *peermsg.Query) *clusterpb.ContractReply {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	s.Roster.Await(ctx, func(v *roster.View) bool { return m.GetAsker() == "" || v.Has(m.GetAsker()) })
@@ -246,7 +252,7 @@ func (s *Sharing) Survey(ctx context.Context) grains.StoreIDs {
 
 	ids := make(grains.StoreIDs)
 	if hosts := s.hostsOfOtherKinds(); len(hosts) > 0 || len(s.stores) > 1 {
-		for _, theirs := range s.ask(ctx, hosts, &clusterpb.ContractRequest{StoreIds: true, IfAccepted: true}) {
+		for _, theirs := range s.ask(ctx, hosts, peermsg.GetCheckedStoreIDs(s.asker())) {
 			maps.Copy(ids, theirs)
 		}
 		for _, kind := range s.Roster.Self().Kinds {

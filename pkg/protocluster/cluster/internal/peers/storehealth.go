@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/peermsg"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/watchable"
@@ -53,7 +54,14 @@ type StoreHealth struct {
 // NewStoreHealth returns an Access for the member's kinds with state, by name. The function failed counts the failed calls to their stores.
 func NewStoreHealth(c Config, sealed LeasedMembership, kinds map[string]grains.Persistence, failed func() uint64) *StoreHealth {
 	stores := storesOf(kinds)
-	return &StoreHealth{Config: c, Clock: newClock(c, stores), sealed: sealed, stores: stores, failed: failed, lost: watchable.New[error](nil)}
+	return &StoreHealth{
+		Config: c,
+		Clock:  newClock(c, stores),
+		sealed: sealed,
+		stores: stores,
+		failed: failed,
+		lost:   watchable.New[error](nil),
+	}
 }
 
 // Lost returns why this member has to step aside, or nil. That includes a wrong clock.
@@ -178,7 +186,7 @@ func (a *StoreHealth) working(ctx context.Context, members []roster.Member) (wor
 func (a *StoreHealth) works(ctx context.Context, m roster.Member) bool {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	request := &clusterpb.ContractRequest{CheckStores: true}
+	request := peermsg.GetServableKinds()
 	reply, _ := actor.Ask[*clusterpb.ContractReply](ctx, a.System, roster.Endpoint(m.Address), request)
 	servable := reply.GetServable()
 	return len(servable) > 0 && !slices.ContainsFunc(m.Kinds, func(kind string) bool { return !slices.Contains(servable, kind) })
