@@ -135,7 +135,7 @@ package cluster
 //
 //   - Basic types: identity.go, kind.go, view.go, hosting.go.
 //   - The path of a call: request.go, call.go, filter.go, delivery.go, attempts.go.
-//   - The lifecycle of a node: cluster.go, node.go, wiring.go, ready.go.
+//   - The lifecycle of a node: cluster.go, node.go, wiring.go, ready.go, shutdown.go.
 //   - Extension points: provider.go, lookup.go, viewstore.go.
 //
 // The parts of a node are in the internal directory. Read them in the order roster,

@@ -47,6 +47,9 @@ func (c *Config) process() string {
 
 // hasExited reports whether another member's process has provably exited.
 func (c *Config) hasExited(other *sealedview.Member) bool {
-	local, witnessed, _ := strings.Cut(other.Process, " ")
-	return c.storeProcesses != nil && c.storeProcesses.Ended(witnessed) || sameHost(other.Address, c.Self.Address) && c.Processes.Ended(local)
+	localName, storeName, _ := strings.Cut(other.Process, " ")
+	if c.storeProcesses != nil && c.storeProcesses.Ended(storeName) {
+		return true
+	}
+	return sameHost(other.Address, c.Self.Address) && c.Processes.Ended(localName)
 }

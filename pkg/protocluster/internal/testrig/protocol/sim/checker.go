@@ -82,11 +82,11 @@ func (c *checker) stepped(p *process, local time.Duration) {
 	}
 	c.trackLease(p, p.node.Leased(local))
 	p.until = until
-	if had || !has || p.host.held == 0 {
+	if had || !has || p.host.active == 0 {
 		return
 	}
 	for k := range c.tokens {
-		if p.host.held&(1<<k) != 0 {
+		if p.host.active.has(k) {
 			c.activated(p, k)
 		}
 	}
@@ -96,7 +96,7 @@ func (c *checker) stepped(p *process, local time.Duration) {
 // dispatch to it, even if that process is paused.
 func (c *checker) activated(p *process, k int) {
 	for _, q := range c.procs.running {
-		if q != nil && q != p && q.host.held&(1<<k) != 0 && q.serves(c.now) {
+		if q != nil && q != p && q.host.active.has(k) && q.serves(c.now) {
 			c.fail("identity %d has two activations: on %s in %s and on %s in %s", k,
 				p.self.ID, stampText(p.host.view.Stamp), q.self.ID, stampText(q.host.view.Stamp))
 		}
@@ -176,8 +176,8 @@ func (c *checker) changes(stored, v *sealedview.View) {
 				c.fail("an override removed %s after only %v", m.ID, c.now-c.override)
 			}
 		case m.State == sealedview.Leaving && p.host.drained:
-			if p.host.held != 0 {
-				c.fail("%s left while holding identities %b", m.ID, p.host.held)
+			if p.host.active != 0 {
+				c.fail("%s left while holding identities %b", m.ID, p.host.active)
 			}
 		default:
 			c.removes(stored, p)

@@ -45,7 +45,7 @@ func (c *cluster) spawn(machine int, was sealedview.Past) {
 	if c.plan.proofs {
 		p.self.Process = p.self.ID
 	}
-	p.host.answers, p.host.told = make(map[string]identities), make(map[string]bool)
+	p.host.answers, p.host.barrierSent = make(map[string]identities), make(map[string]bool)
 	params := c.plan.params
 	params.RemovalDelay = c.plan.delays[machine]
 	p.node = sealedview.NewNode(sealedview.Config{
@@ -104,7 +104,7 @@ func (c *cluster) executeOn(p *process, e event) {
 		}
 	case e.kind == releaseIdentity:
 		if v := e.payload.(*sealedview.View); p.host.view == v {
-			c.released(p, int(e.from))
+			c.release(p, int(e.from))
 		}
 	case e.kind == announce:
 		c.store.announce(p)
@@ -172,7 +172,7 @@ func (c *cluster) step(p *process, e sealedview.Event) {
 	}
 	c.checker.stepped(p, local)
 	if installed != nil {
-		c.place(p, installed)
+		c.applyView(p, installed)
 	}
 	c.activate(p, local)
 	if at := max(c.now+1, p.clock.real(p.node.Next())); p.tickAt < 0 || at < p.tickAt {

@@ -1,120 +1,134 @@
 package sim
 
 import (
-	"math/bits"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
 )
 
-// identities is a bit set of identities, which are small integers.
-type identities uint32
-
-const maxIdentities = 32
-
-// host holds the activations of a process.
+// host is the simulated application of one process. It does for the process's sealedview.Node what package cluster does for a real one:
+// it activates the identities that a view assigns to it, releases those that move away, and reports when it has.
 type host struct {
-	held    identities // currently active
-	own     identities // assigned to this member by the installed view
-	view    *sealedview.View
-	owners  []string
-	counter uint64                // fencing token counter
-	epochs  [maxIdentities]uint64 // fencing token epochs: the last view that assigned each identity here
-	answers map[string]identities // per member, the identities for which it has answered a pull in this view
-	pulls   identities            // identities with at least one such answer
-	told    map[string]bool       // recipients of barriers in this view; "" means all
-	leaving bool                  // the view marks this member as leaving
-	drained bool                  // Drained has been reported
+	view     *sealedview.View // the installed view
+	owners   []string         // by identity, the member to which the view assigns it
+	assigned identities       // those that it assigns to this member
+	active   identities       // those that are running here
+
+	// A fencing token consists of an identity's epoch and the counter.
+	epochs  [maxIdentities]uint64 // by identity, the last view that assigned it here
+	counter uint64
+
+	// These start anew in each view. A pull asks a previous owner to release one identity; see pull.go.
+	barrierSent map[string]bool       // by recipient, or allMembers
+	answers     map[string]identities // by member, the identities for which it has answered a pull
+	answered    identities            // those with at least one answer
+
+	leaving bool // the view marks this member as leaving
+	drained bool // the host has reported that it is leaving and has no activations
 }
 
-func (h *host) drop() { h.held, h.own = 0, 0 }
+// allMembers is the recipient of a barrier that covers every member.
+const allMembers = ""
 
-// place applies a new view's placement. Each identity that moves away is released after a
-// random delay.
-func (c *cluster) place(p *process, v *sealedview.View) {
+// unreleased returns the identities that are still running here, although they have moved away.
+func (h *host) unreleased() identities { return h.active.minus(h.assigned) }
+
+// wanted returns the identities that belong here, but are not running yet.
+func (h *host) wanted() identities { return h.assigned.minus(h.active) }
+
+// drop discards all activations, as after a crash or an eviction.
+func (h *host) drop() { h.active, h.assigned = 0, 0 }
+
+// applyView applies a new view's placement. Each identity that moves away is released after a random delay.
+func (c *cluster) applyView(p *process, v *sealedview.View) {
 	h := &p.host
-	h.view, h.owners, h.own = v, c.placement.owners(v), 0
+	h.view = v
+	h.owners = c.placement.owners(v)
+	h.assigned = 0
 	for k, owner := range h.owners {
 		if owner == p.self.ID {
-			h.own |= 1 << k
+			h.assigned = h.assigned.with(k)
 			h.epochs[k] = v.Epoch
 		}
 	}
 	self, _ := v.Member(p.self.ID)
 	h.leaving = self.State == sealedview.Leaving
-	h.pulls = 0
+	clear(h.barrierSent)
 	clear(h.answers)
-	clear(h.told)
-	for k := range c.plan.identities {
-		if h.held&^h.own&(1<<k) != 0 {
-			c.push(event{at: c.now + c.within(c.plan.drain), kind: releaseIdentity, proc: p.id, from: int32(k), payload: v})
-		}
+	h.answered = 0
+
+	for k := range h.unreleased().all() {
+		at := c.now + c.within(c.plan.drain)
+		c.push(event{at: at, kind: releaseIdentity, proc: p.id, from: int32(k), payload: v})
 	}
-	c.barriers(p)
+	c.reportReleases(p)
 }
 
-// released releases an identity, unless a later view has assigned it back.
-func (c *cluster) released(p *process, k int) {
+// release releases identity k, unless a later view has assigned it back.
+func (c *cluster) release(p *process, k int) {
 	h := &p.host
-	if bit := identities(1) << k; h.held&bit != 0 && h.own&bit == 0 {
-		h.held &^= bit
+	if h.unreleased().has(k) {
+		h.active = h.active.without(k)
 		c.trace.add(note{what: noteRelease, proc: p.id, number: uint64(k)})
 	}
-	c.barriers(p)
+	c.reportReleases(p)
 }
 
-// barriers reports Released to the node for each member whose identities the host no
-// longer holds.
-func (c *cluster) barriers(p *process) {
+// reportReleases tells the node which barriers it may send, and whether a leaving host has no activations left.
+func (c *cluster) reportReleases(p *process) {
 	h := &p.host
-	owed := h.held &^ h.own
-	if c.plan.lie == HeldBarriers {
-		owed = 0
+	unreleased := h.unreleased()
+	if c.plan.lie == HeldBarriers { // a deliberate bug, which the checker must find
+		unreleased = 0
 	}
-	view := h.view
-	for i := range view.Members {
-		id := view.Members[i].ID
-		if owed == 0 || h.view != view || p.dead {
-			break
+
+	if unreleased.empty() {
+		c.sendBarrier(p, h.view, allMembers)
+	} else {
+		view := h.view
+		for i := range view.Members {
+			if id := view.Members[i].ID; id != p.self.ID && !h.assignsAny(unreleased, id) {
+				c.sendBarrier(p, view, id)
+			}
 		}
-		if !h.told[id] && id != p.self.ID && !h.owes(owed, id) {
-			h.told[id] = true
-			c.step(p, sealedview.Released{View: view.Stamp, To: id})
-		}
 	}
-	if owed == 0 && !h.told[""] && h.view == view && !p.dead {
-		h.told[""] = true
-		c.step(p, sealedview.Released{View: view.Stamp})
-	}
-	if h.leaving && !h.drained && h.held == 0 && !p.dead {
+
+	if h.leaving && h.active.empty() && !h.drained && !p.dead {
 		h.drained = true
 		c.trace.add(note{what: noteDrained, proc: p.id})
 		c.step(p, sealedview.Drained{})
 	}
 }
 
-// owes reports whether any identity in owed belongs to member.
-func (h *host) owes(owed identities, member string) bool {
-	for ; owed != 0; owed &= owed - 1 {
-		if h.owners[bits.TrailingZeros32(uint32(owed))] == member {
+// sendBarrier lets the node send a member its barrier for view, at most once. An earlier step may have replaced that view.
+func (c *cluster) sendBarrier(p *process, view *sealedview.View, to string) {
+	h := &p.host
+	if p.dead || h.view != view || h.barrierSent[to] {
+		return
+	}
+	h.barrierSent[to] = true
+	c.step(p, sealedview.Released{View: view.Stamp, To: to})
+}
+
+// assignsAny reports whether the installed view assigns any identity in the set to member.
+func (h *host) assignsAny(set identities, member string) bool {
+	for k := range set.all() {
+		if h.owners[k] == member {
 			return true
 		}
 	}
 	return false
 }
 
-// activate activates every identity that the node allows, as if requests were always
-// waiting.
+// activate activates every identity that the node allows, as if requests were always waiting. The argument local is p's own time.
 func (c *cluster) activate(p *process, local time.Duration) {
 	h := &p.host
-	wanted := h.own &^ h.held
-	if wanted == 0 || p.dead || !p.node.Leased(local) {
+	if h.wanted().empty() || p.dead || !p.node.Leased(local) {
 		return
 	}
-	for ; wanted != 0; wanted &= wanted - 1 {
-		k := bits.TrailingZeros32(uint32(wanted))
+	for k := range h.wanted().all() {
 		if c.mayActivate(p, k) {
-			h.held |= 1 << k
+			h.active = h.active.with(k)
 			c.trace.add(note{what: noteActivate, proc: p.id, number: uint64(k)})
 			c.checker.activated(p, k)
 			c.dispatch(p, k)
@@ -122,25 +136,25 @@ func (c *cluster) activate(p *process, local time.Duration) {
 	}
 }
 
-// dispatch handles a request for an identity that p holds.
+// dispatch handles a request for an identity that is active on p.
 func (c *cluster) dispatch(p *process, k int) {
 	p.host.counter++
 	c.checker.dispatched(p, k, token{p.host.epochs[k], p.host.counter})
 }
 
-// requested sends a request to every process that believes it owns identity k. If the
+// request sends a request to every process that believes it owns identity k. If the
 // plan enables pulls, an owner that is waiting for barriers asks the previous owners
 // directly.
-func (c *cluster) requested(k int) {
+func (c *cluster) request(k int) {
 	defer c.checker.checkAvailability()
 	for _, p := range c.procs.running {
-		if p == nil || p.paused > c.now {
+		if p == nil || p.paused > c.now { // the machine is down, or the process is paused
 			continue
 		}
-		switch h := &p.host; {
-		case h.held&(1<<k) != 0 && p.serves(c.now):
+		switch {
+		case p.host.active.has(k) && p.serves(c.now):
 			c.dispatch(p, k)
-		case h.own&^h.held&(1<<k) != 0 && c.plan.pulls:
+		case p.host.wanted().has(k) && c.plan.pulls:
 			c.askFor(p, k)
 		}
 	}

@@ -112,7 +112,7 @@ func (ps *processes) serving(at time.Duration) identities {
 	var all identities
 	for _, p := range ps.running {
 		if p != nil && p.serves(at) {
-			all |= p.host.held
+			all |= p.host.active
 		}
 	}
 	return all

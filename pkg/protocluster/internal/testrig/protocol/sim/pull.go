@@ -16,12 +16,12 @@ type pull struct {
 
 // askFor sends a pull for identity k to each member whose barrier is missing.
 func (c *cluster) askFor(p *process, k int) {
-	owing, mine := p.node.PendingReleases(p.clock.local(c.now), c.placement.ownerOf(k))
-	if !mine {
+	pending, assigned := p.node.PendingReleases(p.clock.local(c.now), c.placement.ownerOf(k))
+	if !assigned {
 		return
 	}
-	for _, id := range owing {
-		if p.host.answers[id]&(1<<k) == 0 {
+	for _, id := range pending {
+		if !p.host.answers[id].has(k) {
 			c.net.carry(p, c.procs.byID[id], pull{view: p.host.view.Stamp, identity: k})
 		}
 	}
@@ -29,21 +29,21 @@ func (c *cluster) askFor(p *process, k int) {
 
 // pulled handles a pull or its answer. Both are ignored unless the views match.
 func (c *cluster) pulled(p, from *process, m pull) {
-	h, bit := &p.host, identities(1)<<m.identity
+	h := &p.host
 	if h.view == nil || h.view.Stamp != m.view {
 		return
 	}
 	if m.answer {
 		c.trace.add(note{what: notePulled, proc: p.id, from: from.id, number: uint64(m.identity)})
-		h.answers[from.self.ID] |= bit
-		h.pulls |= bit
+		h.answers[from.self.ID] = h.answers[from.self.ID].with(m.identity)
+		h.answered = h.answered.with(m.identity)
 		c.activate(p, p.clock.local(c.now))
 		return
 	}
 	if c.plan.lie != HeldPulls {
-		c.released(p, m.identity)
+		c.release(p, m.identity)
 	}
-	if !p.dead && h.view.Stamp == m.view && (h.held&bit == 0 || c.plan.lie == HeldPulls) {
+	if !p.dead && h.view.Stamp == m.view && (!h.active.has(m.identity) || c.plan.lie == HeldPulls) {
 		m.answer = true
 		c.net.carry(p, from, m)
 	}
@@ -53,9 +53,9 @@ func (c *cluster) pulled(p, from *process, m pull) {
 // answer.
 func (c *cluster) mayActivate(p *process, k int) bool {
 	local, h := p.clock.local(c.now), &p.host
-	if h.pulls&(1<<k) == 0 {
+	if !h.answered.has(k) {
 		return p.node.MayActivate(local, c.placement.ownerOf(k))
 	}
-	owing, mine := p.node.PendingReleases(local, c.placement.ownerOf(k))
-	return mine && !slices.ContainsFunc(owing, func(id string) bool { return h.answers[id]&(1<<k) == 0 })
+	pending, assigned := p.node.PendingReleases(local, c.placement.ownerOf(k))
+	return assigned && !slices.ContainsFunc(pending, func(id string) bool { return !h.answers[id].has(k) })
 }

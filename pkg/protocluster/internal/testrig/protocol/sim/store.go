@@ -177,7 +177,8 @@ func (s *store) notify() {
 
 // notification returns what p's watch reports now. ok is false if the notification is lost.
 func (s *store) notification(p *process) (seen sealedview.StoreChanged, ok bool) {
-	return sealedview.StoreChanged{View: s.view, Joiners: slices.Clone(s.joiners)}, s.net.cuts[p.machine][toStore] == 0 && s.stalled <= s.now
+	reachable := s.net.cuts[p.machine][toStore] == 0 && s.stalled <= s.now
+	return sealedview.StoreChanged{View: s.view, Joiners: slices.Clone(s.joiners)}, reachable
 }
 
 // announce publishes p's join request every second until p is a member.

@@ -157,7 +157,7 @@ func (w *world) execute(e event) {
 		}
 	case request:
 		w.push(event{at: w.now + 10*time.Millisecond, kind: request})
-		w.cluster.requested(w.rng.IntN(w.plan.identities))
+		w.cluster.request(w.rng.IntN(w.plan.identities))
 	case fault:
 		w.nemesis.injectFault()
 	case repair:
