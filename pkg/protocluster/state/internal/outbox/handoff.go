@@ -23,8 +23,8 @@ func (in *Inbox) Defer(p *Attempt) {
 	// calls meanwhile.
 	if p.offered {
 		in.hasDeferredCall = true
-		if m := in.kind.methodOn(in.client.Node(), p.Method); m != nil {
-			m.permits.cancelClaimAhead(p.ID)
+		if permits := in.permitsOf(p.Method); permits != nil {
+			permits.CancelClaimAhead(p.ID)
 		}
 		return
 	}

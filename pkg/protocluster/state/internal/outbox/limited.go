@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -11,11 +12,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/callstatus"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter/planning"
 )
 
 // This file is the receiver's side of a limit. A call of a limited method needs a permit to run. If the receiver's claim for one is
-// refused, it stores a queue entry, a row that puts the call in the method's queue. Later, the leader's dispatcher sends an offer
+// refused, it stores a queue entry, a row that puts the call in the method's queue. Later, the leader sends an offer
 // for that call (a statepb.Look with OfferedId set). The receiver then claims again, and answers once the attempt has ended.
 
 // claimWithoutQueueing reports whether p has got a permit without joining its method's queue. One that was read a while ago may have been
@@ -28,14 +30,14 @@ func (in *Inbox) claimWithoutQueueing(ctx actor.Context, p *Attempt) bool {
 	}
 
 	// If the method lets its receiver run several calls at a time, those that follow p can share its write of the semaphore.
-	m := in.kind.methodOn(in.client.Node(), p.Method)
-	if m != nil && m.permits.methodIsAsync.Load() && m.limit.PerSecond == 0 {
-		m.permits.claimAhead(p.To.Identity, newCalls, in.concurrentCalls(p)...)
+	permits := in.permitsOf(p.Method)
+	if permits != nil && permits.IsAsync() && !permits.HasRate() {
+		permits.ClaimAhead(p.To.Identity, limiter.NewCalls, in.concurrentCalls(p)...)
 	}
 	if !in.claimPermit(ctx, p) {
 		return false
 	}
-	p.startedUnqueuedAt = inspect.Of(in.client.Node()).Adjust(p.permit.startAt)
+	p.startedUnqueuedAt = inspect.Of(in.client.Node()).Adjust(p.permit.StartAt())
 	return true
 }
 
@@ -59,25 +61,25 @@ func (in *Inbox) concurrentCalls(p *Attempt) []string {
 
 // claimPermit reports whether p has got a permit in its method's limit. If so, it keeps it until endAttempt.
 func (in *Inbox) claimPermit(ctx actor.Context, p *Attempt) bool {
-	m := in.kind.methodOn(in.client.Node(), p.Method)
-	if m == nil {
+	permits := in.permitsOf(p.Method)
+	if permits == nil {
 		return false
 	}
 	resume := ctx.System().Internal(hooks.Key{}).Yield(ctx) // other actors may use this worker while the claim blocks
 	defer resume()
 
-	pm, err := m.permits.claim(p)
+	pm, err := permits.Claim(&limiter.Attempt{ID: p.ID, To: p.To, Offered: p.offered, IsAbandoned: p.isDroppedInStash})
 	if err != nil {
 		p.offerAnswer.NoRoom = true // even if the store has failed, that is no fault of the receiver
 		return false
 	}
-	if !pm.sleepUntilStart(ctx) { // the member may have lost its lease, and with it the permit
-		pm.free()
+	if !pm.SleepUntilStart(ctx) { // the member may have lost its lease, and with it the permit
+		pm.Free()
 		return false
 	}
 
 	if paused, err := in.Paused(in.actorCtx, p.Method); paused || err != nil { // the claim and its start may have taken a second
-		pm.free()
+		pm.Free()
 		p.offerAnswer.NoRoom = true
 		return false
 	}
@@ -89,10 +91,26 @@ func (in *Inbox) claimPermit(ctx actor.Context, p *Attempt) bool {
 	return true
 }
 
+// permitsOf returns this member's permits of a method, or nil if the member is starting or stopping.
+func (in *Inbox) permitsOf(method string) *limiter.Permits {
+	return in.kind.Limiter.PermitsOn(in.client.Node(), method)
+}
+
+// isDroppedInStash reports whether an operator has dropped p while it is stashed. Any goroutine may call it.
+func (p *Attempt) isDroppedInStash() bool { return p.Interrupted() && p.stashed.Load() }
+
+// WorkCounter returns the function that counts the goroutines which grain.Await runs for p, or nil if p is nil or has no permit.
+func (p *Attempt) WorkCounter() func(delta int) {
+	if p == nil || p.permit == nil {
+		return nil
+	}
+	return p.permit.AddWork
+}
+
 // freePermit gives up the permit of p at once, if it has one.
 func (in *Inbox) freePermit(p *Attempt) {
 	if p.permit != nil {
-		p.permit.free()
+		p.permit.Free()
 		p.permit = nil
 		in.heldPermits--
 	}
@@ -126,7 +144,7 @@ func (in *Inbox) saveQueuedCalls() bool {
 	}
 
 	for i := range entries {
-		if entries[i].Queued.IsZero() { // the dispatcher expects a queue entry to appear soon after this time
+		if entries[i].Queued.IsZero() { // the leader expects a queue entry to appear soon after this time
 			entries[i].Queued = in.client.Now().Truncate(time.Millisecond)
 		}
 	}
@@ -159,13 +177,13 @@ func (in *Inbox) announceToLeader(entries []driver.Hold, interrupted []*Attempt)
 	}
 
 	for method, queued := range reports {
-		if m := in.kind.methodOn(in.client.Node(), method); m != nil {
-			m.permits.announceQueued(queued)
+		if permits := in.permitsOf(method); permits != nil {
+			permits.AnnounceQueued(queued)
 		}
 	}
 }
 
-// handleOffer attempts the queued message that the dispatcher names, and answers the dispatcher once the attempt has ended.
+// handleOffer attempts the queued message that the leader names, and answers the leader once the attempt has ended.
 func (in *Inbox) handleOffer(ctx actor.Context, offer *statepb.Look) {
 	if p := in.tracked[offer.GetOfferedId()]; p != nil {
 		in.handleRepeatedOffer(ctx, p)
@@ -177,14 +195,14 @@ func (in *Inbox) handleOffer(ctx actor.Context, offer *statepb.Look) {
 		return
 	}
 
-	m := in.claimAheadForOffer(offer)
+	permits := in.claimAheadForOffer(offer)
 	h, err := in.findQueueEntry(offer.GetOfferedId())
 	in.piggybackGuard.Distrust()
 	queuedAnew := h.Wake.UnixMilli() != offer.GetWakeMs()
 	leftQueue := h.Queued.IsZero() || queuedAnew || slices.Contains(in.activation.Consumed(), h.ID)
 	if leftQueue || in.unfinished[OriginalID(h.ID)] != nil {
-		if m != nil {
-			m.permits.cancelClaimAhead(offer.GetOfferedId())
+		if permits != nil {
+			permits.CancelClaimAhead(offer.GetOfferedId())
 		}
 		answerOffer(ctx.System(), ctx.Sender(), planning.Answer{NotAttempted: true, StillQueued: err != nil || !leftQueue})
 		return
@@ -195,12 +213,12 @@ func (in *Inbox) handleOffer(ctx actor.Context, offer *statepb.Look) {
 
 // handleRepeatedOffer handles an offer for p, which is already in progress.
 func (in *Inbox) handleRepeatedOffer(ctx actor.Context, p *Attempt) {
-	p.replyTo = ctx.Sender() // the dispatcher waits only for its latest request
+	p.replyTo = ctx.Sender() // the leader waits only for its latest request
 	p.blocksSuccessor = p.blocksSuccessor || !p.Delayed
 	if p.Interrupted() {
 		in.giveUpIfStashed(p)
-	} else if m := in.kind.methodOn(in.client.Node(), p.Method); m != nil && in.unfinished[OriginalID(p.ID)] == p {
-		m.permits.reportStillRunning(p.ID)
+	} else if permits := in.permitsOf(p.Method); permits != nil && in.unfinished[OriginalID(p.ID)] == p {
+		permits.ReportStillRunning(p.ID)
 	}
 }
 
@@ -227,25 +245,25 @@ func (in *Inbox) enqueueOffered(ctx actor.Context, h *driver.Hold, pauseEnded ti
 	in.inMailbox = append([]*Attempt{p}, in.inMailbox...)
 }
 
-// claimAheadForOffer begins the claims for an offer and for those that follow it, and returns their method, or nil. It
+// claimAheadForOffer begins the claims for an offer and for those that follow it, and returns their method's permits, or nil. It
 // doesn't for a single offer under a rate, because a call that turns out to be gone would use up a start. Nor does it
-// while calls are deferred, because the dispatcher would take each grant for a start, and offer a permit to the next call.
-func (in *Inbox) claimAheadForOffer(offer *statepb.Look) *method {
+// while calls are deferred, because the leader would take each grant for a start, and offer a permit to the next call.
+func (in *Inbox) claimAheadForOffer(offer *statepb.Look) *limiter.Permits {
 	if offer.GetMethod() == "" || in.hasDeferredCall {
 		return nil
 	}
-	m := in.kind.methodOn(in.client.Node(), offer.GetMethod())
-	if m != nil && (m.limit.PerSecond == 0 || len(offer.GetFollowedBy()) > 0) {
+	permits := in.permitsOf(offer.GetMethod())
+	if permits != nil && (!permits.HasRate() || len(offer.GetFollowedBy()) > 0) {
 		ids := append([]string{offer.GetOfferedId()}, offer.GetFollowedBy()...)
 		notRunning := slices.DeleteFunc(ids, func(id string) bool { return in.tracked[id] != nil })
-		m.permits.claimAhead(in.client.ID().Identity, offeredCalls, notRunning...)
+		permits.ClaimAhead(in.client.ID().Identity, limiter.OfferedCalls, notRunning...)
 	}
-	return m
+	return permits
 }
 
-func answerOffer(system *actor.System, dispatcher *actor.PID, a planning.Answer) {
+func answerOffer(system *actor.System, leader *actor.PID, a planning.Answer) {
 	done := &statepb.Done{OfferUnused: a.NotAttempted, StaysQueued: a.StillQueued, NoRoom: a.NoRoom}
-	_ = system.TrySend(dispatcher, done) // fails if the request has timed out
+	_ = system.TrySend(leader, done) // fails if the request has timed out
 }
 
 // giveUpIfStashed ends the attempt at p, which won't run again, if it may never leave the stash.
@@ -277,7 +295,7 @@ func (in *Inbox) dequeueStashed(p *Attempt) {
 	}
 }
 
-// endAttempt stops watching p, frees its permit, and tells the dispatcher that the attempt is over, if that has offered it a permit.
+// endAttempt stops watching p, frees its permit, and tells the leader that the attempt is over, if that has offered it a permit.
 func (in *Inbox) endAttempt(p *Attempt) {
 	if in.tracked[p.ID] != p {
 		return
@@ -285,7 +303,7 @@ func (in *Inbox) endAttempt(p *Attempt) {
 	delete(in.tracked, p.ID)
 	if p.permit != nil { // only now, so that failing saves don't multiply the calls that must run again
 		interrupted := p.offerAnswer.StillQueued // settling the attempt would have cleared it
-		p.permit.end(interrupted)
+		p.permit.End(interrupted)
 		p.permit = nil
 		in.heldPermits--
 	}
@@ -306,4 +324,15 @@ func (in *Inbox) Abandon() {
 	for _, p := range interrupted {
 		in.endAttempt(p)
 	}
+}
+
+// Paused reports whether an operator has paused a method of the identity's kind.
+func (in *Inbox) Paused(ctx context.Context, method string) (bool, error) {
+	return in.kind.Limiter.IsPaused(ctx, in.client.ID().Kind, method, func(ctx context.Context) (found []driver.Pause, err error) {
+		err = in.client.Read(ctx, func(ctx context.Context) (err error) {
+			found, err = in.client.Store.Pauses(ctx)
+			return err
+		})
+		return found, err
+	})
 }

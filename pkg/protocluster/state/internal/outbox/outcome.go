@@ -64,7 +64,7 @@ func (in *Inbox) applyOutcome(r Result) bool {
 	case r.Outcome == commit.Done:
 		in.observeOutcome(p, inspect.Outcomes{Succeeded: 1})
 		if p.permit != nil {
-			p.permit.owner.noteSuccess(p.permit)
+			p.permit.NoteSuccess()
 		}
 		in.kind.retries.budget(p.Method).recordSuccess(p.failingFor > 0)
 	case r.Outcome == commit.Drop, p.erased:

@@ -22,7 +22,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/testrig/banktest/gen/bankpb"
 	"github.com/protocluster/workshop/pkg/protocluster/state"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter"
 	"github.com/protocluster/workshop/pkg/protocluster/state/memory"
 	"github.com/protocluster/workshop/pkg/protocluster/testkit"
 )
@@ -151,7 +151,7 @@ func TestWithLimit_CallsToOneGrainShareTheirClaims(t *testing.T) {
 }
 
 var chargeSemaphore = cluster.Identity{
-	Kind: outbox.RecordKind, Identity: bankpb.OrderGrainKind + "/" + bankpb.OrderGrainChargeMethod.Name() + "/places",
+	Kind: limiter.RecordKind, Identity: bankpb.OrderGrainKind + "/" + bankpb.OrderGrainChargeMethod.Name() + "/places",
 }
 
 // Without a lease, a member's view may be too old to have a member that has joined since.

@@ -9,7 +9,9 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
 
@@ -48,15 +50,22 @@ func (r *runningAttempts) remove(p *Attempt) {
 	delete(r.attempts, p)
 }
 
-// each calls f for each attempt on node, while holding the lock.
-func (r *runningAttempts) each(node *cluster.Cluster, f func(p *Attempt, began time.Time)) {
+// report describes the attempts on node, for an operator or for the leader of a limit.
+func (r *runningAttempts) report(node *cluster.Cluster) (all []*statepb.Attempts_Running) {
+	now := time.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for p, info := range r.attempts {
-		if info.node == node {
-			f(p, info.began)
+		if info.node != node || len(all) >= limiter.MaxReported {
+			continue
 		}
+		a := &statepb.Attempts_Running{Id: OriginalID(p.ID), Method: p.Method, Receiver: p.To.Identity, Age: int64(now.Sub(info.began))}
+		if blocksSender := !p.Delayed && !p.stashed.Load() && p.placeholderID() == ""; blocksSender {
+			a.Blocks = p.From.Kind + "/" + p.From.Identity
+		}
+		all = append(all, a)
 	}
+	return all
 }
 
 // nextToCheck returns the slow attempts on node that have gone unchecked for the longest time, and records that they are checked.

@@ -94,7 +94,7 @@ func Install(kind *cluster.Kind, store driver.Store, f format.Format, manual boo
 	k.outbox = outbox.NewKind(k.backend)
 	cluster.WithBackground(outbox.WatchCrashes)(kind)
 	cluster.WithBackground(func(ctx context.Context, node *cluster.Cluster) {
-		k.outbox.Dispatch(ctx, node, grains.NameOfKind(ctx))
+		k.outbox.Limiter.Run(ctx, node, grains.NameOfKind(ctx))
 	})(kind)
 	cluster.WithBackground(func(ctx context.Context, node *cluster.Cluster) {
 		k.outbox.WatchDrops(ctx, node, storeadmin.New(store))

@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/storerow"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/subscriptions"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/journal"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/reminder"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
@@ -114,7 +114,7 @@ func (d Database) RemindersOf(ctx context.Context, id inspect.Identity, limit in
 // Kinds implements inspect.Tables.
 func (d Database) Kinds(ctx context.Context, table inspect.Table) ([]string, error) {
 	kinds, err := d.Tables.Kinds(ctx, table)
-	libraryKinds := []string{outbox.RecordKind, journal.RegisterKind, storeclient.IndexRecordKind, subscriptions.RecordKind, storerow.Kind}
+	libraryKinds := []string{limiter.RecordKind, journal.RegisterKind, storeclient.IndexRecordKind, subscriptions.RecordKind, storerow.Kind}
 	return slices.DeleteFunc(kinds, func(kind string) bool { return slices.Contains(libraryKinds, kind) }), err
 }
 

@@ -1,4 +1,4 @@
-// Package planning decides which call of a limited method goes next. It has no I/O, clocks or goroutines; package outbox
+// Package planning decides which call of a limited method goes next. It has no I/O, clocks or goroutines; package limiter
 // carries out its decisions. Package callstatus decides when a call joins the queue, and what becomes of it afterward.
 // Package semaphore enforces the limit: a call needs a permit to run, which its receiver claims there.
 //

@@ -1,5 +1,5 @@
 // Package semaphore keeps the calls of a method within its limit, in the whole cluster. It has no I/O, clocks or goroutines; package
-// outbox stores the semaphore and carries its updates. The limit doesn't depend on package planning, which decides which call goes next.
+// limiter stores the semaphore and carries its updates. The limit doesn't depend on package planning, which decides which call goes next.
 //
 // # Why the limit holds
 //

@@ -1,4 +1,4 @@
-package outbox
+package limiter
 
 import (
 	"context"
@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter/semaphore"
 )
@@ -28,34 +29,45 @@ const (
 
 var errNoRoom = errors.New("state: the limit has no room")
 
-// A permit is a claim to run one call of a limited method, and once that is granted, the right to run it.
-type permit struct {
+// A Permit is a claim to run one call of a limited method, and once that is granted, the right to run it.
+type Permit struct {
 	semaphore.Claim
 
-	owner    *memberPermits
+	owner    *Permits
 	deadline time.Time     // see claimTimeout
 	decided  chan struct{} // closed once the next two fields are set
 	startAt  time.Time     // when the method's rate allows the call to begin
 	err      error         // nil if the claim was granted
 
-	// These are guarded by memberPermits.mu.
-	attempt     *Attempt // nil until it has taken the claim
+	// These are guarded by Permits.mu.
+	attempt     *Attempt // nil until one has taken the claim
 	runningWork int      // the goroutines of grain.Await that are running for it
 	windingDown bool     // its attempt was interrupted, and it is freed once runningWork is zero
 	freed       bool     // a grant that arrives afterward is given up at once
 }
 
-// A callOrigin says how calls have come to claim permits.
-type callOrigin uint8
+// An Attempt is an attempt at a call that needs a permit.
+type Attempt struct {
+	ID      string
+	To      cluster.Identity
+	Offered bool // the call is in the queue, and the leader has offered it a permit
+	// IsAbandoned reports whether the attempt won't run again and yet may never end, so that its permit must be taken back. It must be
+	// safe for concurrent use.
+	IsAbandoned func() bool
+}
 
+// An Origin says how calls have come to claim permits.
+type Origin uint8
+
+// The origins of calls.
 const (
-	newCalls     callOrigin = iota // they have not joined the queue
-	offeredCalls                   // they are in the queue, and the leader has offered them a permit
+	NewCalls     Origin = iota // they have not joined the queue
+	OfferedCalls               // they are in the queue, and the leader has offered them a permit
 )
 
-// claimAhead claims permits for calls to a receiver that are about to begin, so that they share a write, and it overlaps other work.
-func (mp *memberPermits) claimAhead(receiver string, origin callOrigin, ids ...string) {
-	offered := origin == offeredCalls
+// ClaimAhead claims permits for calls to a receiver that are about to begin, so that they share a write, and it overlaps other work.
+func (mp *Permits) ClaimAhead(receiver string, origin Origin, ids ...string) {
+	offered := origin == OfferedCalls
 	key := mp.groupKey(receiver)
 	mp.mu.Lock()
 	defer mp.mu.Unlock()
@@ -66,8 +78,8 @@ func (mp *memberPermits) claimAhead(receiver string, origin callOrigin, ids ...s
 	}
 }
 
-// cancelClaimAhead gives up any claim that has been made ahead for a call.
-func (mp *memberPermits) cancelClaimAhead(id string) {
+// CancelClaimAhead gives up any claim that has been made ahead for a call.
+func (mp *Permits) CancelClaimAhead(id string) {
 	mp.mu.Lock()
 	defer mp.mu.Unlock()
 	if pm := mp.claimedAhead[id]; pm != nil {
@@ -76,7 +88,7 @@ func (mp *memberPermits) cancelClaimAhead(id string) {
 }
 
 // freeUntaken gives up those of the decided claims that no attempt has taken.
-func (mp *memberPermits) freeUntaken(decided []*permit) {
+func (mp *Permits) freeUntaken(decided []*Permit) {
 	mp.mu.Lock()
 	defer mp.mu.Unlock()
 	for _, pm := range decided {
@@ -86,16 +98,16 @@ func (mp *memberPermits) freeUntaken(decided []*permit) {
 	}
 }
 
-// claim returns a permit for p. The error is errNoRoom if p has to wait in the queue.
-func (mp *memberPermits) claim(p *Attempt) (*permit, error) {
+// Claim returns a permit for p. The error is errNoRoom if p has to wait in the queue.
+func (mp *Permits) Claim(p *Attempt) (*Permit, error) {
 	key := mp.groupKey(p.To.Identity)
 	mp.mu.Lock()
 	pm := mp.claimedAhead[p.ID]
-	if pm != nil && (pm.Offered != p.offered || pm.isStale()) {
+	if pm != nil && (pm.Offered != p.Offered || pm.isStale()) {
 		pm.freeLocked()
 	}
 	if pm == nil || pm.freed {
-		pm = mp.addClaim(semaphore.Claim{ID: p.ID, GroupKey: key, Offered: p.offered})
+		pm = mp.addClaim(semaphore.Claim{ID: p.ID, GroupKey: key, Offered: p.Offered})
 	}
 
 	delete(mp.claimedAhead, p.ID)
@@ -120,12 +132,12 @@ func (mp *memberPermits) claim(p *Attempt) (*permit, error) {
 }
 
 // mustQueue reports whether a call without an offer joins the queue instead of claiming. The caller must hold mp.mu.
-func (mp *memberPermits) mustQueue() bool {
+func (mp *Permits) mustQueue() bool {
 	return mp.claimTimedOut || time.Since(mp.refusedAt) < queueAfterRefusalFor
 }
 
 // groupKey returns the key under which the semaphore counts the calls to receiver, which is empty unless groups have a limit.
-func (mp *memberPermits) groupKey(receiver string) string {
+func (mp *Permits) groupKey(receiver string) string {
 	if mp.groupOf == nil {
 		return ""
 	}
@@ -133,9 +145,9 @@ func (mp *memberPermits) groupKey(receiver string) string {
 }
 
 // addClaim adds a claim to the next update. The caller must hold mp.mu.
-func (mp *memberPermits) addClaim(c semaphore.Claim) *permit {
+func (mp *Permits) addClaim(c semaphore.Claim) *Permit {
 	timeout := claimTimeout + max(mp.expectedStoreTime(), 2*mp.lastGrantTime)
-	pm := &permit{Claim: c, owner: mp, deadline: time.Now().Add(timeout), decided: make(chan struct{})}
+	pm := &Permit{Claim: c, owner: mp, deadline: time.Now().Add(timeout), decided: make(chan struct{})}
 	if !c.Offered && mp.mustQueue() {
 		pm.err = errNoRoom
 		close(pm.decided)
@@ -146,10 +158,10 @@ func (mp *memberPermits) addClaim(c semaphore.Claim) *permit {
 	return pm
 }
 
-// isStale reports whether pl should have expired. If the process has been frozen, the view may have dropped its member meanwhile.
-func (pm *permit) isStale() bool { return pm.isDecided() && time.Since(pm.startAt) > unusedClaimTTL }
+// isStale reports whether pm should have expired. If the process has been frozen, the view may have dropped its member meanwhile.
+func (pm *Permit) isStale() bool { return pm.isDecided() && time.Since(pm.startAt) > unusedClaimTTL }
 
-func (pm *permit) isDecided() bool {
+func (pm *Permit) isDecided() bool {
 	select {
 	case <-pm.decided:
 		return true
@@ -158,22 +170,22 @@ func (pm *permit) isDecided() bool {
 	}
 }
 
-// sleepUntilStart waits until the call may start. It returns false if ctx is done by then.
-func (pm *permit) sleepUntilStart(ctx context.Context) bool {
+// SleepUntilStart waits until the call may start. It returns false if ctx is done by then.
+func (pm *Permit) SleepUntilStart(ctx context.Context) bool {
 	if wait := time.Until(pm.startAt); wait > 0 {
 		background.Sleep(ctx, wait)
 	}
 	return ctx.Err() == nil
 }
 
-// free gives up the permit or the claim, unless that has been done. Any goroutine may call it.
-func (pm *permit) free() {
+// Free gives up the permit or the claim, unless that has been done. Any goroutine may call it.
+func (pm *Permit) Free() {
 	pm.owner.mu.Lock()
 	defer pm.owner.mu.Unlock()
 	pm.freeLocked()
 }
 
-func (pm *permit) freeLocked() {
+func (pm *Permit) freeLocked() {
 	mp := pm.owner
 	pm.freed = true
 	if mp.claimedAhead[pm.ID] == pm {
@@ -189,11 +201,11 @@ func (pm *permit) freeLocked() {
 	}
 }
 
-// end gives up the permit of an attempt that has ended.
-func (pm *permit) end(interrupted bool) {
+// End gives up the permit of an attempt that has ended.
+func (pm *Permit) End(interrupted bool) {
 	if interrupted {
 		time.AfterFunc(minWindDown, func() { pm.updateAndFreeIfDone(func() { pm.windingDown = true }) })
-		time.AfterFunc(maxWindDown, pm.free)
+		time.AfterFunc(maxWindDown, pm.Free)
 		return
 	}
 	mp := pm.owner
@@ -204,8 +216,8 @@ func (pm *permit) end(interrupted bool) {
 	pm.freeLocked()
 }
 
-// updateAndFreeIfDone calls change, and then frees pl if it has wound down.
-func (pm *permit) updateAndFreeIfDone(change func()) {
+// updateAndFreeIfDone calls change, and then frees pm if it has wound down.
+func (pm *Permit) updateAndFreeIfDone(change func()) {
 	pm.owner.mu.Lock()
 	defer pm.owner.mu.Unlock()
 	change()
@@ -214,22 +226,29 @@ func (pm *permit) updateAndFreeIfDone(change func()) {
 	}
 }
 
-// WorkCounter returns the function that counts the goroutines which grain.Await runs for p, so that an interrupted attempt keeps
-// its permit until they have returned. It returns nil if p is nil or has no permit.
-func (p *Attempt) WorkCounter() func(delta int) {
-	if p == nil || p.permit == nil {
-		return nil
-	}
-	pm := p.permit
-	return func(delta int) { pm.updateAndFreeIfDone(func() { pm.runningWork += delta }) }
-}
-
-// noteAsync tells the leader, the first time, that a call of this method can let its receiver go on with other calls.
-func (pm *permit) noteAsync() {
+// NoteAsync tells the leader, the first time, that a call of this method can let its receiver go on with other calls.
+func (pm *Permit) NoteAsync() {
 	mp := pm.owner
 	mp.mu.Lock()
 	defer mp.mu.Unlock()
 	if !mp.methodIsAsync.Swap(true) {
 		mp.report()
 	}
+}
+
+// StartAt returns when the method's rate allows the call to begin.
+func (pm *Permit) StartAt() time.Time { return pm.startAt }
+
+// AddWork counts the goroutines that grain.Await starts and ends for the attempt. An interrupted attempt keeps its permit until they
+// have returned.
+func (pm *Permit) AddWork(delta int) {
+	pm.updateAndFreeIfDone(func() { pm.runningWork += delta })
+}
+
+// NoteSuccess records that the attempt has succeeded.
+func (pm *Permit) NoteSuccess() {
+	mp := pm.owner
+	mp.mu.Lock()
+	defer mp.mu.Unlock()
+	mp.meanSuccess = runningMean(mp.meanSuccess, time.Since(pm.startAt))
 }

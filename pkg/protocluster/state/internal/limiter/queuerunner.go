@@ -1,4 +1,4 @@
-package outbox
+package limiter
 
 import (
 	"context"
@@ -34,7 +34,7 @@ const (
 	askRunningEvery = time.Second
 )
 
-// A queue runner carries out the actions of a method's planning.Planner. It runs while this member leads and the method has a queue.
+// A queueRunner carries out the actions of a method's planning.Planner. It runs while this member leads and the method has a queue.
 type queueRunner struct {
 	*method
 
@@ -170,7 +170,7 @@ func (qr *queueRunner) run(ctx context.Context) {
 	qr.askedEpoch = 0
 }
 
-// markStopped records that run has returned. If a call has been queued meanwhile, the dispatcher's next poll finds it.
+// markStopped records that run has returned. If a call has been queued meanwhile, the host's next poll finds it.
 func (qr *queueRunner) markStopped() {
 	qr.mu.Lock()
 	defer qr.mu.Unlock()
@@ -228,7 +228,7 @@ func (qr *queueRunner) collectRunningSet(ctx context.Context, replies map[string
 }
 
 func (qr *queueRunner) isPaused(ctx context.Context) (bool, error) {
-	return qr.pauses.isPaused(ctx, qr.kind, qr.name, func(ctx context.Context) (found []driver.Pause, err error) {
+	return qr.limiter.IsPaused(ctx, qr.kind, qr.name, func(ctx context.Context) (found []driver.Pause, err error) {
 		err = qr.callStore(ctx, func(ctx context.Context) (err error) {
 			found, err = qr.backend.Store.Pauses(ctx)
 			return err
@@ -335,7 +335,7 @@ func (qr *queueRunner) awaitActive(ctx context.Context, c planning.Call) {
 
 // probe notifies the receiver of a call, and reports whether it has answered.
 func (qr *queueRunner) probe(ctx context.Context, c planning.Call) {
-	_, err := qr.request(ctx, c, newNotification(qr.receiverOf(c)), offerTimeout)
+	_, err := qr.request(ctx, c, &statepb.Look{Senders: []*statepb.Sender{{Kind: qr.kind, Identity: c.Receiver}}}, offerTimeout)
 	qr.warnIfSilent(ctx, c, err)
 	qr.sendEvent(func(planner *planning.Planner, now time.Time) { planner.OnProbeResult(now, c.ID, err == nil) })
 }

@@ -1,4 +1,4 @@
-package outbox
+package limiter
 
 import (
 	"slices"
@@ -24,7 +24,7 @@ type permitUpdate struct {
 // refusedClaim stands for a refusal in statepb.Grants, which otherwise has the nanoseconds until each call may start.
 const refusedClaim = -1
 
-// toProto returns n inside a Census, the envelope of every message to a dispatcher.
+// toProto returns n inside a Census, the envelope of every message to a host.
 func (n permitUpdate) toProto(method string) *statepb.Census {
 	m := &statepb.Places{
 		Method: method, Member: n.Member, Epoch: n.Epoch, Serial: n.Serial, Used: n.LastUsedSerial,

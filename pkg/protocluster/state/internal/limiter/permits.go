@@ -1,4 +1,4 @@
-package outbox
+package limiter
 
 import (
 	"context"
@@ -36,8 +36,8 @@ const (
 
 var errNoResult = errors.New("state: the claim for a place has no result")
 
-// memberPermits holds the permits of one method on one member. It is safe for concurrent use.
-type memberPermits struct {
+// Permits holds the permits of one method on one member. The inboxes of that member claim them. It is safe for concurrent use.
+type Permits struct {
 	*method
 
 	wake            chan struct{} // signals that there are claims to send
@@ -47,9 +47,9 @@ type memberPermits struct {
 
 	mu            sync.Mutex // also held while sending an update, so that they arrive in order
 	count         semaphore.MemberCount
-	held          map[*permit]bool   // invariant: count has exactly these
-	claims        []*permit          // for the next update
-	claimedAhead  map[string]*permit // the claims that no attempt has taken yet, by ID
+	held          map[*Permit]bool   // invariant: count has exactly these
+	claims        []*Permit          // for the next update
+	claimedAhead  map[string]*Permit // the claims that no attempt has taken yet, by ID
 	unqueued      int                // the permits in held that were not offered
 	link          leaderLink
 	refusedAt     time.Time     // when a claim was last refused
@@ -73,20 +73,26 @@ const (
 	slowLink                     // it is too slow for that, but its queue runner needs to hear of this member's permits
 )
 
-func newMemberPermits(m *method) *memberPermits {
-	return &memberPermits{method: m, wake: make(chan struct{}, 1), viewChanged: make(chan struct{}, 1), held: make(map[*permit]bool),
-		claimedAhead: make(map[string]*permit)}
+func newPermits(m *method) *Permits {
+	return &Permits{method: m, wake: make(chan struct{}, 1), viewChanged: make(chan struct{}, 1), held: make(map[*Permit]bool),
+		claimedAhead: make(map[string]*Permit)}
 }
 
-// reportStillRunning tells the leader that a call which it has offered again already has a permit.
-func (mp *memberPermits) reportStillRunning(id string) {
+// IsAsync reports whether an attempt at the method has let its receiver go on with other calls, as grain.Await does.
+func (mp *Permits) IsAsync() bool { return mp.methodIsAsync.Load() }
+
+// HasRate reports whether the method's limit has a number of starts per second.
+func (mp *Permits) HasRate() bool { return mp.limit.PerSecond != 0 }
+
+// ReportStillRunning tells the leader that a call which it has offered again already has a permit.
+func (mp *Permits) ReportStillRunning(id string) {
 	mp.mu.Lock()
 	defer mp.mu.Unlock()
 	mp.report(id)
 }
 
-// announceQueued tells the leader of calls in the queue.
-func (mp *memberPermits) announceQueued(queued *statepb.Queued) {
+// AnnounceQueued tells the leader of calls in the queue.
+func (mp *Permits) AnnounceQueued(queued *statepb.Queued) {
 	mp.mu.Lock()
 	defer mp.mu.Unlock()
 	if leader := mp.remoteLeader(); leader == nil {
@@ -96,24 +102,17 @@ func (mp *memberPermits) announceQueued(queued *statepb.Queued) {
 	}
 }
 
-func (mp *memberPermits) noteStart(at time.Time) {
+func (mp *Permits) noteStart(at time.Time) {
 	mp.mu.Lock()
 	defer mp.mu.Unlock()
 	mp.lastStart = timers.Later(mp.lastStart, at)
 }
 
 // timing returns what this member knows of the method's recent calls.
-func (mp *memberPermits) timing() callTiming {
+func (mp *Permits) timing() callTiming {
 	mp.mu.Lock()
 	defer mp.mu.Unlock()
 	return mp.callTiming
-}
-
-// noteSuccess records that the attempt in pl has succeeded.
-func (mp *memberPermits) noteSuccess(pm *permit) {
-	mp.mu.Lock()
-	defer mp.mu.Unlock()
-	mp.meanSuccess = runningMean(mp.meanSuccess, time.Since(pm.startAt))
 }
 
 // runningMean adds a sample to a mean of about the last eight, which is zero if there has been none.
@@ -125,7 +124,7 @@ func runningMean(mean, sample time.Duration) time.Duration {
 }
 
 // newUpdate adds this member's ID, view and limit to u. The caller must hold mp.mu.
-func (mp *memberPermits) newUpdate(u semaphore.Update, started []string) permitUpdate {
+func (mp *Permits) newUpdate(u semaphore.Update, started []string) permitUpdate {
 	view := mp.node.View() // read before the ID, so that a member which has just been renamed is not taken to have left
 	u.Member = mp.node.System().ID()
 	u.Limit = mp.limit
@@ -142,7 +141,7 @@ func (mp *memberPermits) newUpdate(u semaphore.Update, started []string) permitU
 }
 
 // report tells the leader what this member holds, including the calls with the given IDs. The caller must hold mp.mu.
-func (mp *memberPermits) report(started ...string) {
+func (mp *Permits) report(started ...string) {
 	n := mp.newUpdate(mp.count.Report(), started)
 	leader := mp.remoteLeader()
 	if leader != nil {
@@ -154,8 +153,8 @@ func (mp *memberPermits) report(started ...string) {
 	}
 }
 
-// remoteLeader returns the PID of the leader's dispatcher if that is another member's, and otherwise nil.
-func (mp *memberPermits) remoteLeader() *actor.PID {
+// remoteLeader returns the PID of the leader's limiter if that is another member's, and otherwise nil.
+func (mp *Permits) remoteLeader() *actor.PID {
 	if leader := mp.leader(); leader != nil && leader.Address != mp.node.System().Address() {
 		return leader
 	}
@@ -163,7 +162,7 @@ func (mp *memberPermits) remoteLeader() *actor.PID {
 }
 
 // run decides the claims, one update at a time, and keeps the semaphore in step with the member, until ctx is done.
-func (mp *memberPermits) run(ctx context.Context) {
+func (mp *Permits) run(ctx context.Context) {
 	interval := minReportEvery
 	timer := time.NewTimer(interval)
 	defer timer.Stop()
@@ -192,7 +191,7 @@ func (mp *memberPermits) run(ctx context.Context) {
 }
 
 // repeatReport has the member's count stored, and finds out whether the leader is prompt.
-func (mp *memberPermits) repeatReport() {
+func (mp *Permits) repeatReport() {
 	mp.mu.Lock()
 	n := mp.newUpdate(mp.count.Report(), nil)
 	leader := mp.remoteLeader()
@@ -211,7 +210,7 @@ func (mp *memberPermits) repeatReport() {
 }
 
 // noteReply records how the leader has answered. The reply is nil if it has not.
-func (mp *memberPermits) noteReply(reply any) {
+func (mp *Permits) noteReply(reply any) {
 	mp.mu.Lock()
 	defer mp.mu.Unlock()
 	mp.link = slowLink
@@ -222,15 +221,15 @@ func (mp *memberPermits) noteReply(reply any) {
 
 // checkHeld warns of an attempt that takes long, and frees the permits of dropped calls that may never leave the stash. It reports whether
 // any permit was held.
-func (mp *memberPermits) checkHeld() bool {
+func (mp *Permits) checkHeld() bool {
 	mp.mu.Lock()
-	held := slices.DeleteFunc(slices.Collect(maps.Keys(mp.held)), func(pm *permit) bool { return pm.attempt == nil })
+	held := slices.DeleteFunc(slices.Collect(maps.Keys(mp.held)), func(pm *Permit) bool { return pm.attempt == nil })
 	mp.mu.Unlock()
 	for _, pm := range held {
 		p := pm.attempt
 		ran := time.Since(pm.startAt)
-		if droppedInStash := p.Interrupted() && p.stashed.Load(); droppedInStash {
-			pm.free()
+		if p.IsAbandoned() {
+			pm.Free()
 		} else if ran > inspect.StuckAfter && mp.overdueWarnings.Allow(overdueAfter) {
 			mp.node.System().Logger().Warn("state: a posted message is overdue; "+
 				"it takes up a place in its method's limit until its handler has finished",

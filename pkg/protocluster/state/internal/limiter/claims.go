@@ -1,4 +1,4 @@
-package outbox
+package limiter
 
 import (
 	"context"
@@ -25,9 +25,9 @@ const (
 )
 
 // decideClaims decides the claims that have been made. It tries the routes in order.
-func (mp *memberPermits) decideClaims(ctx context.Context) {
+func (mp *Permits) decideClaims(ctx context.Context) {
 	mp.mu.Lock()
-	pending := slices.DeleteFunc(mp.claims, func(pm *permit) bool { return pm.freed })
+	pending := slices.DeleteFunc(mp.claims, func(pm *Permit) bool { return pm.freed })
 	first := viaOwnWriter
 	mp.claims = nil
 	mp.claimTimedOut = false
@@ -67,7 +67,7 @@ func (mp *memberPermits) decideClaims(ctx context.Context) {
 }
 
 // sendClaims sends one update with the given claims. Unless it fails, it sets the result of each.
-func (mp *memberPermits) sendClaims(ctx context.Context, pending []*permit, via route) error {
+func (mp *Permits) sendClaims(ctx context.Context, pending []*Permit, via route) error {
 	claims := make([]semaphore.Claim, len(pending))
 	for i, pm := range pending {
 		claims[i] = pm.Claim
@@ -115,13 +115,13 @@ func (mp *memberPermits) sendClaims(ctx context.Context, pending []*permit, via 
 }
 
 // expectedStoreTime returns how long a healthy leader may need the store for a claim, judging by the calls of this member's activations.
-func (mp *memberPermits) expectedStoreTime() time.Duration {
+func (mp *Permits) expectedStoreTime() time.Duration {
 	return min(leaderWrites*mp.backend.Latency(), slowLeaderTimeout)
 }
 
 // stillWanted returns grants without those of the claims that have been given up, so that the semaphore can take back their start.
-// The caller must hold memberPermits.mu.
-func stillWanted(grants []semaphore.Grant, pending []*permit) []semaphore.Grant {
+// The caller must hold Permits.mu.
+func stillWanted(grants []semaphore.Grant, pending []*Permit) []semaphore.Grant {
 	wanted := slices.Clone(grants)
 	for i := range min(len(wanted), len(pending)) {
 		wanted[i].OK = wanted[i].OK && !pending[i].freed
@@ -130,7 +130,7 @@ func stillWanted(grants []semaphore.Grant, pending []*permit) []semaphore.Grant 
 }
 
 // applyGrants sets the result of each claim, and returns the IDs of the calls that now hold a permit. The caller must hold mp.mu.
-func (mp *memberPermits) applyGrants(pending []*permit, grants []semaphore.Grant) (started []string) {
+func (mp *Permits) applyGrants(pending []*Permit, grants []semaphore.Grant) (started []string) {
 	for i, pm := range pending {
 		pm.startAt = time.Now().Add(grants[i].Wait)
 		switch {
@@ -150,7 +150,7 @@ func (mp *memberPermits) applyGrants(pending []*permit, grants []semaphore.Grant
 }
 
 // awaitGrants waits for the reply to an update.
-func (mp *memberPermits) awaitGrants(ctx context.Context, reply *actor.Future) ([]semaphore.Grant, error) {
+func (mp *Permits) awaitGrants(ctx context.Context, reply *actor.Future) ([]semaphore.Grant, error) {
 	result, err := reply.Wait(ctx)
 	m, _ := result.(*statepb.Grants)
 	return grantsFromProto(m), err
