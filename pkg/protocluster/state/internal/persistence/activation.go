@@ -20,9 +20,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/subscriber"
 )
 
-// This file creates the parts of an activation, and passes each message to the right one. A step is one run of a handler, or of a
-// continuation: a callback that the actor runs later for the same message. A posted message is one that another handler has sent with
-// state.Post, through the store's outbox table.
+// This file creates the parts of an activation, and passes each message to the right one.
 
 // An activation runs the handlers of one actor instance, from its start until it stops or restarts. It only
 // dispatches messages, and its parts do the rest. Package commit decides what becomes of each message.

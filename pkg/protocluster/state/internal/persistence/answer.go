@@ -15,8 +15,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox"
 )
 
-// This file has what a handler sends that could reveal unsaved state, and that is therefore held until the save: replies, forwarded
-// requests, and publications to topics. A step is one run of a handler or continuation.
+// This file has what a handler sends that could reveal unsaved state, and that therefore waits for the save: replies, forwarded
+// requests, and publications to topics.
 
 // A pendingAnswer is a reply or a forwarded request that may reveal the state, and so waits until the state is saved.
 type pendingAnswer struct {

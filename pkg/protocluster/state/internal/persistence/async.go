@@ -14,7 +14,7 @@ import (
 )
 
 // This file handles async answers: those that come from a goroutine, from another message's handler, or from the actor to which a
-// request was forwarded, rather than from the request's own step (a run of its handler or continuation). An async answer may have to
+// request was forwarded, rather than from the request's own step. An async answer may have to
 // be stored under the request's idempotency key, so it is usually queued for the actor, which saves it in a step of its own.
 
 // AnswerLater implements grains.Persistence.

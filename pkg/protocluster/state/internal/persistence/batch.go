@@ -16,8 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
 
-// This file groups finished steps into transactions. A step is one run of a handler or continuation, and its pendingCommit holds the
-// changes to save and the replies to send afterward.
+// This file groups finished steps into transactions. batch.commit, which saves them, is in exactlyonce.go.
 
 // A batch is committed once it has maxBatch steps, or its first step ended maxBatchAge ago. If the
 // actor is too busy to notice, a timer commits the batch after overdueAfter.

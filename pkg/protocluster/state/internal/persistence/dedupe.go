@@ -11,8 +11,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/dedupe"
 )
 
-// This file keeps a request from running twice. A repeat is a request whose idempotency key has been seen before. It receives the
-// reply of the first request, which is either still in progress or stored.
+// This file keeps a request from running twice. A repeat receives the reply of the first request, which is either still in progress or
+// stored. It begins with deduplicator.admit, which is in exactlyonce.go.
 
 // A deduplicator answers the repeats among an activation's requests. Only the actor uses it.
 //

@@ -11,10 +11,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/dedupe"
 )
 
-// This file finishes a step, which is one run of a handler or continuation. It gathers the facts about the step, asks package commit
-// for a plan, and carries that out: it keeps or undoes the step's changes, and puts them and its answers (replies and forwarded
-// requests) into a pending commit for the batch. The pending changes holds the changes other than to the state itself. A posted message
-// comes from the outbox, and a Manual kind saves only when a handler calls state.Save.
+// This file finishes a step. It gathers the facts about the step, asks package commit for a plan, and carries that out: it keeps or
+// undoes the step's changes, and puts them and its answers into a pendingCommit for the batch.
 
 // A stepFinisher turns one step into a pending commit.
 type stepFinisher struct {
@@ -34,7 +32,7 @@ type stepFinisher struct {
 	uniqueCheckErr error              // the store's error from checking the unique keys in indexKeys; the save then fails with it
 }
 
-// finishStep ends s and returns its entry, which the caller must pass to addToBatch. If s is calling Save and its
+// finishStep ends s and returns its pending commit, which the caller must pass to addToBatch. If s is calling Save and its
 // changes cannot be stored, or it has been interrupted, finishStep only sets s.invalidErr and returns nil.
 func (rn *runner) finishStep(s *step, end commit.End) *pendingCommit {
 	if p := s.posted; p != nil {
@@ -173,7 +171,7 @@ func (sf *stepFinisher) applyPlan(e *pendingCommit, plan commit.Plan) error {
 	switch {
 	case !plan.KeepChanges:
 		sf.undoChanges(e)
-	case !s.savesOnReturn: // a Manual kind: the changes stay in the pending changes until Save, and there are no idempotency keys
+	case !s.savesOnReturn: // a Manual kind: the changes stay pending until Save, and there are no idempotency keys
 		s.posted.SetPlaceholder(w.pending.recordPosted(s.posted, plan.Store, sf.client.Now))
 		return nil
 	case sf.unstorableErr != nil:
@@ -188,7 +186,7 @@ func (sf *stepFinisher) applyPlan(e *pendingCommit, plan commit.Plan) error {
 			return err
 		}
 	}
-	e.replies = replies // this overwrites nothing, because the pending changes never contains replies
+	e.replies = replies // this overwrites nothing, because the pending changes never contain replies
 	posted := sf.attempt(plan)
 	placeholder := e.recordPosted(posted, plan.Store, sf.client.Now)
 	sf.schedules.finishCall(s, plan, &e.changes)

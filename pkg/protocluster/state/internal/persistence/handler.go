@@ -16,7 +16,7 @@ import (
 )
 
 // This file implements the functions of package state that a handler calls with its context; that package documents them. Most
-// add to the pending changes, which holds the changes, other than to the state itself, that are saved when the handler returns.
+// add to the pending changes.
 
 // State implements state.Of. It returns nil if the actor has no state.
 func State(ctx context.Context) any {

@@ -13,7 +13,7 @@ import (
 //
 // The decision rests on what this process has seen of each method:
 //
-//   - A method that has called grain.Await is slow.
+//   - A method that has called grain.Await is long-running.
 //   - One that has only succeeded without it is quick, and always runs.
 //   - Any other is untried. It runs while a move is being delayed, because it may cancel the long-running call. It is held back only if
 //     the move could no longer wait for it.
@@ -33,7 +33,7 @@ func (r *request) method() methodKey {
 	return key
 }
 
-// mayRunLong reports whether m is slow, or is untried and could call grain.Await.
+// mayRunLong reports whether m is long-running, or is untried and could call grain.Await.
 func (k *Kind) mayRunLong(m methodKey) bool {
 	if slow, known := k.longMethods.Load(m); known {
 		return slow.(bool)
@@ -41,7 +41,7 @@ func (k *Kind) mayRunLong(m methodKey) bool {
 	return k.hasService && !k.savesManually
 }
 
-// admitLongCall reports whether the method of a posted or scheduled call may run on this activation. If it is slow, a move waits
+// admitLongCall reports whether the method of a posted or scheduled call may run on this activation. If it may run long, a move waits
 // for it until endLongCall.
 func (i *activationInfo) admitLongCall(r *request) bool {
 	if !i.mayRunLong(r.method()) || i.beginLongCall(r) {

@@ -12,8 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/reminder"
 )
 
-// This file has the data that a finished step leaves for the batch: the changes to save, and the results to report once they are
-// saved. A step is one run of a handler or continuation.
+// This file has the data that a finished step leaves for the batch: the changes to save, and the results to report once they are saved.
 
 // A pendingCommit is a step that has ended. It shares no memory with the state, so it can be saved
 // whatever later steps do.
@@ -34,7 +33,7 @@ type pendingCommit struct {
 	savesAgain bool // its handler has saved before; set only if the dashboard measures the node
 }
 
-// newPendingCommit returns an empty entry, which recycle takes back once its results are reported.
+// newPendingCommit returns an empty pendingCommit, which recycle takes back once its results are reported.
 func (k *Kind) newPendingCommit(ctx actor.Context) *pendingCommit {
 	e, _ := k.commitPool.Get().(*pendingCommit)
 	if e == nil {
@@ -88,7 +87,7 @@ func (r *result) replyToSender() any {
 //
 // A new kind of change is a field here, which the method countHandlerChanges must count, and the method add must merge. A handler
 // appends it to workingCopy.pending, as Post does, and saver.prepare passes it to the store. It needs no code to be undone, because a
-// savepoint restores the whole pending changes. Erase drops it from the pending changes, unless workingCopy.eraseAll keeps it.
+// savepoint restores the whole struct. Erase drops it from the pending changes, unless workingCopy.eraseAll keeps it.
 type changes struct {
 	state       driver.Value // the state or snapshot after the changes, if hasState is set
 	hasState    bool

@@ -10,8 +10,7 @@ import (
 )
 
 // This file has the methods through which the runner tells the replier how far each message has come. They exist because the
-// replier's lock guards that progress. A step is one run of a handler or continuation, and its answers are the replies and forwarded
-// requests that wait for its save. A stashed message is one that the handler has set aside to handle again later.
+// replier's lock guards that progress.
 
 // resumedBy returns the stashed or forwarded request that has returned from sender, if any. It also returns rp.fatalErr.
 func (rp *replier) resumedBy(sender *actor.PID) (resumed *request, failure error) {

@@ -18,7 +18,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
 
-// This file checks that read-only handlers leave the state alone. A read is a step (one run of a handler or continuation) that is
+// This file checks that read-only handlers leave the state alone. A read is a step that is
 // declared not to change the state. An audit encodes the state after a read anyway, and fails the read if the state has changed. Only a
 // large state is spared some of the audits. The same goes for every handler of a journal, whose state only events may change, and for
 // the values of a state.Map that earlier calls have used.

@@ -20,8 +20,8 @@ import (
 )
 
 // This file sets, cancels and handles reminders, which are timers in the store. The scheduler (package reminder) sends one to its
-// grain when it is due, and repeats it until the grain replies. The pending changes holds the changes that are saved when the handler
-// returns. A scheduled call (schedule.go) is stored as a reminder with a reserved name.
+// grain when it is due, and repeats it until the grain replies. A scheduled call (schedule.go) is stored as a reminder with a reserved
+// name.
 //
 // The first save of a reminder's changes completes the reminder, so that nothing repeats them. If it has further steps, it continues as
 // a posted message (posted.go): that save stores a placeholder, which is parked unless the last step deletes it.

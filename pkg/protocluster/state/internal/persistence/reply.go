@@ -16,9 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/reminder"
 )
 
-// This file holds a handler's answers back until its changes are saved, and then sends them. An answer is a reply, an error, or the
-// forwarding of the request to another actor. A step is one run of a handler or continuation, and a repeat is a later request with the
-// same idempotency key.
+// This file keeps a handler's answers until its changes are saved, and then sends them.
 
 // A replier keeps each answer until the changes that it might reveal are saved, and then reports the outcome of its
 // message. progress.go records how far each message has come, request.go finds the requests that await an answer, and

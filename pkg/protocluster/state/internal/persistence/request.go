@@ -16,9 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
 
-// This file tracks each message from its arrival until its outcome has been reported. A step is one run of its handler or of a
-// continuation. A repeat is a later request with the same idempotency key. A proxy sender replaces a request's sender, so that the
-// answer passes through the activation, whoever sends it.
+// This file tracks each message from its arrival until its outcome has been reported.
 
 // A request is a message of any kind, from its first step until its outcome has been reported.
 type request struct {

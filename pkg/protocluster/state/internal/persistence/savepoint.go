@@ -8,9 +8,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/undo"
 )
 
-// This file rolls back the changes of a failed handler. They are of two sorts: changes to the state's memory, which an undo.Log
-// restores, and additions to the pending changes, which holds everything else to save. A journal is a kind that stores events. It keeps a
-// replica, a second copy of the state that only events change, to detect direct changes.
+// This file rolls back the changes of a failed handler. An undo.Log restores the state's memory, and a copy restores the pending changes.
 
 // A savepoint is a moment to which a working copy can be rolled back: the beginning of a step, or of one run of a
 // handler under incoming filters.
@@ -73,7 +71,7 @@ func (w *workingCopy) copyBeforeEvent() {
 	}
 }
 
-// changedSince reports whether the state, whose encoding is e, or the pending changes has changed since p.
+// changedSince reports whether the state, whose encoding is e, or the pending changes differ from those at p.
 func (w *workingCopy) changedSince(p *savepoint, e encoding) bool {
 	return e.hash != p.hash || w.draftChangedSince(p)
 }

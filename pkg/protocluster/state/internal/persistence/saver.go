@@ -21,8 +21,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/subscriber"
 )
 
-// This file writes to the store. Each save names the version of the record that it builds on, so the store rejects one from an
-// outdated activation. A journal is a kind that stores events, and from time to time a snapshot of its state.
+// This file writes to the store. saver.newChange, which says what a save contains, is in exactlyonce.go.
 
 // largeSize is the size above which a state gets a warning.
 const largeSize = 1 << 20

@@ -17,8 +17,8 @@ import (
 )
 
 // This file lets a grain schedule calls of its own methods. Each schedule is stored as a reminder, a timer in the store, whose name
-// holds the call to make. When it is due, schedule_posted.go posts the call through the outbox. A Manual kind, which saves only when
-// a handler calls state.Save, cannot save such a post, so its reminders call the method directly.
+// holds the call to make. When it is due, schedule_posted.go posts the call through the outbox. A Manual kind cannot save such a post, so
+// its reminders call the method directly.
 
 // callDirectly returns the handler for the reminder of a Manual kind's schedule. The actor's own handler is next.
 func (a *activation) callDirectly(call grains.ScheduledCall, at time.Time, next actor.ReceiveFunc) actor.ReceiveFunc {

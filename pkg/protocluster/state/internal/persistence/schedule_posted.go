@@ -18,7 +18,7 @@ import (
 
 // This file turns a schedule's due times into calls that the grain posts to itself. A schedule is stored in two rows
 // (schedule_rows.go): a reminder for its next time, and a record of its latest call. A call is withdrawn if its schedule is canceled
-// while it runs. The pending changes holds the changes that are saved when the handler returns.
+// while it runs.
 
 // schedules runs the schedules of one activation. Each method loads a schedule, lets package schedule decide, and adds the result
 // to a step's changes.
@@ -28,7 +28,7 @@ type schedules struct {
 	stepBegan time.Time // in whole milliseconds
 }
 
-// set adds to the pending changes the changes that give the schedule with the given name a new rule.
+// set makes the changes that give the schedule with the given name a new rule.
 func (sc *schedules) set(ctx context.Context, name string, rule schedule.Rule) error {
 	pending := &sc.workingCopy.pending
 	s := sc.runner.currentStep()
@@ -88,7 +88,7 @@ func (sc *schedules) setOnStart(ctx context.Context, before schedule.State, rule
 	return before.SetOnStart(rule, before.Remaining.First)
 }
 
-// cancel adds to the pending changes the changes that end a schedule, and deletes its unfinished call.
+// cancel makes the changes that end a schedule, and deletes its unfinished call.
 func (sc *schedules) cancel(ctx context.Context, name string) error {
 	pending := &sc.workingCopy.pending
 	rows, err := sc.loadScheduleWith(sc.runner.currentStep().readContext(ctx), pending, name)

@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
-// This file holds the one-way messages of a step until it is saved. A step is one run of a handler or continuation.
+// This file keeps the one-way messages of a step until it is saved.
 
 // A step may send maxSentBytes bytes, of which each message takes at least minSendBytes.
 const maxSentBytes, minSendBytes = 64 << 20, 256

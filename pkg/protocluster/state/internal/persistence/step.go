@@ -16,8 +16,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/undo"
 )
 
-// This file runs steps. A step is one run of a handler, or of a continuation: a callback that the actor runs later for the same
-// message. A Manual kind is one that saves only when a handler calls state.Save.
+// This file begins steps, and passes them to the batch. runner.run, which has the outline of a step, is in exactlyonce.go.
 
 // A step is a handler or continuation that is running. If it calls Save, the value is reused for the
 // next step.

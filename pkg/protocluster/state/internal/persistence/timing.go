@@ -14,8 +14,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
 
-// This file measures, for the dashboard, how long an activation takes to load, encode and save its state. A step is one run of a
-// handler or continuation.
+// This file measures, for the dashboard, how long an activation takes to load, encode and save its state.
 
 // A timing reports to the dashboard's reporter how long an activation spends on its state. It is nil on a node without
 // a reporter, and its methods other than reportRead then do nothing.

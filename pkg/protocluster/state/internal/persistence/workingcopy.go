@@ -19,7 +19,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/reminder"
 )
 
-// This file keeps the state in memory, and finds out what a step (one run of a handler or continuation) has changed. An ordinary state
+// This file keeps the state in memory, and finds out what a step has changed. An ordinary state
 // is encoded and compared with its baseline by hash, except that package mapfield tracks the entries of a state.Map. A journal stores
 // events instead, and from time to time a snapshot. Its replica is a second copy of the state that only events change, which reveals a
 // handler's direct changes.
@@ -239,7 +239,7 @@ func (w *workingCopy) hash(data []byte) [32]byte {
 	return sha256.Sum256(w.codec.Merge(w.value, data, w.unknownFields()))
 }
 
-// unknownFields returns the stored fields that T lacks, unless the pending changes erases them.
+// unknownFields returns the stored fields that T lacks, unless the pending changes erase them.
 func (w *workingCopy) unknownFields() codec.Unknown {
 	if w.pending.erase {
 		return nil
@@ -369,7 +369,7 @@ func (w *workingCopy) versionAfter(c *changes) uint64 {
 }
 
 // accept records that a pending commit has c, the result of changesToSave, so that those changes can no longer be rolled back. The argument
-// version is the entry's versionAfter.
+// version is the result of versionAfter for c.
 func (w *workingCopy) accept(e encoding, c *changes, version uint64) {
 	if c.hasState {
 		w.hasStoredState = c.state.JSON != nil
