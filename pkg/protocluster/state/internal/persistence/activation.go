@@ -255,38 +255,29 @@ func (a *activation) runStarted(ctx actor.Context, next actor.ReceiveFunc) {
 	}
 }
 
-// load reads the identity's state from the store and registers the activation.
+// load connects the activation's parts to the store, loads the state, and registers the activation.
 func (a *activation) load(ctx actor.Context) error {
 	var onRead func(began time.Time)
 	a.timing = newTiming(ctx)
 	if a.timing != nil {
 		onRead = a.timing.reportRead
 	}
-	var err error
-	if a.client, err = a.backend.ForActor(ctx, onRead); err != nil {
+	client, err := a.backend.ForActor(ctx, onRead)
+	if err != nil {
 		return err
 	}
+	a.client = client
 
-	hint := &prefetch.Hint{Events: a.Journal() != nil, Keys: a.replyRetention > 0, Now: a.client.Now(), Patient: true}
-	loading := prefetch.With(ctx, hint)
-	record, err := a.saver.read(loading, ctx.Fence())
-	if err == nil {
-		a.resolveDoubt(record)
-		err = a.workingCopy.load(loading, record)
-	}
-	if err == nil {
-		err = a.saver.finishErasure(ctx, record)
-	}
-	if err != nil {
+	hint := &prefetch.Hint{Events: a.Journal() != nil, Keys: a.deduplicates(), Now: a.client.Now(), Patient: true}
+	if err := a.loadState(ctx, hint); err != nil {
 		return fmt.Errorf("state: load %s: %w", a.client.ID(), err)
 	}
-	a.saver.resumeFrom(record, a.workingCopy.history, a.workingCopy.index)
 
 	a.actorCtx = ctx
 	a.inbox = a.outbox.NewInbox(ctx, &a.client, inboxOwner{a})
 	a.deduplicator.storedReplies = dedupe.NewTable(&a.client, a.saver.version == 0, a.warnIfNotServed)
 	if hint.Keys && hint.Found.Load() != nil {
-		a.deduplicator.storedReplies.Preload(loading)
+		a.deduplicator.storedReplies.Preload(prefetch.With(ctx, hint))
 	}
 
 	a.safeToRepeat = ctx.Value(safeToRepeatKey{}) != nil
@@ -295,7 +286,7 @@ func (a *activation) load(ctx actor.Context) error {
 	}
 	a.outputGate, _ = ctx.Actor().(outputGate)
 	a.timing.reportLoad(ctx)
-	a.timing.reportVersion(record.Version)
+	a.timing.reportVersion(a.saver.version)
 	a.register(a)
 	return nil
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
-	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/reminder"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
@@ -119,18 +118,14 @@ func (b *batch) commitWaiting() (unusable bool) {
 	return unusable
 }
 
-// commit saves steps in one transaction, and reports their outcomes.
-func (b *batch) commit(steps []*pendingCommit) {
-	if len(steps) == 0 {
-		return
-	}
+// followsFailure reports whether steps must not be saved, because the activation has already failed.
+func (b *batch) followsFailure(steps []*pendingCommit) bool {
+	return b.replier.fatalError() != nil && !steps[len(steps)-1].savedEarly
+}
 
+// save writes the changes of steps, if there are any, in one transaction.
+func (b *batch) save(steps []*pendingCommit) error {
 	last := steps[len(steps)-1]
-	if b.replier.fatalError() != nil && !last.savedEarly {
-		b.replier.reportNotSaved(steps, errEarlierSave)
-		return
-	}
-
 	merged := &last.changes
 	if len(steps) > 1 {
 		merged = new(changes)
@@ -140,33 +135,37 @@ func (b *batch) commit(steps []*pendingCommit) {
 	}
 
 	err := last.saveErr
-	if !merged.empty() {
-		if !last.savedEarly {
-			err = b.saveAndTime(last.ctx, merged, pacingOf(steps))
-		}
-		if !errors.Is(err, wire.ErrRowLocked) { // a lock makes its own requests late, however short the store's queue is
-			b.reportMissedDeadlines(steps)
-		}
-		b.reportSaveTime(steps, merged, err)
+	if merged.empty() {
+		return err
+	}
+	if !last.savedEarly {
+		err = b.saveAndTime(last.ctx, merged, pacingOf(steps))
 	}
 
+	if !errors.Is(err, wire.ErrRowLocked) { // a lock makes its own requests late, however short the store's queue is
+		b.reportMissedDeadlines(steps)
+	}
+	b.reportSaveTime(steps, merged, err)
+	return err
+}
+
+// handleFailedSave stops the activation, and reports that the save of steps has failed with err. If the store has refused several
+// steps, it commits each separately instead, to find the one that is at fault.
+func (b *batch) handleFailedSave(steps []*pendingCommit, err error) {
+	failure := failureOf(err)
 	switch {
-	case err == nil:
-		b.replier.reportSaved(steps)
-	case errors.Is(err, driver.ErrRefused) && len(steps) > 1: // find the step that is at fault
+	case failure == commit.Refused && len(steps) > 1:
 		for i := range steps {
 			b.commit(steps[i : i+1])
 		}
-	default:
-		if errors.Is(err, driver.ErrRefused) {
-			b.stopBatching()
-		}
-		if failureOf(err) == commit.MaybeWritten {
-			b.keepInDoubt(steps, err)
-		}
-		b.replier.failAndStop(err)
-		b.replier.reportNotSaved(steps, err)
+		return
+	case failure == commit.Refused:
+		b.stopBatching()
+	case failure == commit.MaybeWritten:
+		b.keepInDoubt(steps, err)
 	}
+	b.replier.failAndStop(err)
+	b.replier.reportNotSaved(steps, err)
 }
 
 // hasPending reports whether any steps are waiting for a commit.

@@ -57,26 +57,6 @@ func (d *deduplicator) upcomingKeys() (keys []string) {
 	return keys
 }
 
-// admit returns the request of ctx, which has a key, and the context for its handler. It returns nil if it has
-// dealt with the request itself, as it does with a repeat.
-func (d *deduplicator) admit(ctx actor.Context) (*request, actor.Context) {
-	keyed, arrival := dedupe.NewKeyedRequest(ctx, &d.client, d.replyRetention)
-	if d.joinInProgress(ctx, keyed, arrival) {
-		return nil, ctx
-	}
-	if isRetry := arrival == commit.RetriedKey; !isRetry && d.throttle.delayOrReject(ctx) { // a retry's caller needs the earlier outcome
-		return nil, ctx
-	}
-	if d.answerFromStore(ctx, keyed, arrival) {
-		return nil, ctx
-	}
-
-	r := d.newRequest(ctx, arrival)
-	r.keyed = keyed
-	key, _ := keyed.Keys()
-	return r, keyed.HandlerContext(d.replier.register(r, key))
-}
-
 // joinInProgress reports whether a request with the key of keyed is in progress. If so, the caller of ctx will get its outcome, or an
 // error if it has reused the key for another request.
 func (d *deduplicator) joinInProgress(ctx actor.Context, keyed *dedupe.KeyedRequest, arrival commit.Arrival) bool {
@@ -97,18 +77,10 @@ func (d *deduplicator) joinInProgress(ctx actor.Context, keyed *dedupe.KeyedRequ
 	return true
 }
 
-// answerFromStore answers the caller of ctx if the key of keyed is stored, or can't be looked up. It reports whether it has.
-func (d *deduplicator) answerFromStore(ctx actor.Context, keyed *dedupe.KeyedRequest, arrival commit.Arrival) bool {
-	reply, isRepeat, err := d.storedReplies.FindReply(ctx, keyed, d.upcomingKeys)
-	if err != nil {
-		why := fmt.Errorf("%w: look up the idempotency key: %w", actor.ErrNotDelivered, &saveError{err})
-		ctx.System().Send(ctx.Sender(), &actor.RejectedError{Reason: why})
-		return true
-	}
-	if isRepeat {
-		d.answerRepeat(ctx, arrival, reply)
-	}
-	return isRepeat
+// rejectAfterFailedLookup tells the caller of ctx that its request has not run, because the lookup of its key has failed with err.
+func rejectAfterFailedLookup(ctx actor.Context, err error) {
+	why := fmt.Errorf("%w: look up the idempotency key: %w", actor.ErrNotDelivered, &saveError{err})
+	ctx.System().Send(ctx.Sender(), &actor.RejectedError{Reason: why})
 }
 
 // answerRepeat responds to a repeat. The reply reveals no unsaved state, so it need not wait.

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -129,27 +127,7 @@ func (sv *saver) trySnapshot(ctx context.Context, snapshot driver.Value) {
 
 // prepare returns the transaction that applies c to the stored version.
 func (sv *saver) prepare(c *changes) transaction {
-	change := &driver.Change{
-		ID:       sv.client.ID(),
-		Token:    sv.token,
-		Writer:   rand.Uint64N(1 << 63),
-		From:     sv.version,
-		Version:  sv.version + max(1, uint64(len(c.events))),
-		Claimed:  sv.allowsPruning && sv.token != actor.Token{},
-		Keep:     !c.hasState,
-		State:    c.state,
-		Events:   c.events,
-		Posted:   c.posts,
-		Consumed: c.consumedPosts,
-		Replies:  slices.Clip(lastOfEach(c.replies, replyKey)),
-		Indexes:  sv.index.ForSave(c.indexKeys),
-
-		ClearedMaps: c.mapRows.Cleared,
-		MapEntries:  lastOfEach(c.mapRows.Entries, mapEntryName),
-		ExtraTime:   c.mapRows.ExtraTime(),
-	}
-	sv.addReminders(change, lastOfEach(c.reminders.All, reminderName))
-
+	change := sv.newChange(c)
 	tx := transaction{change: change, erase: c.erase, keptTopics: c.resubscribed}
 	if sv.history != nil {
 		tx.tally = sv.history.Prepare(change, c.erase, c.snapshotErr)
@@ -160,6 +138,22 @@ func (sv *saver) prepare(c *changes) transaction {
 	return tx
 }
 
+// addOtherChanges adds to change what c saves besides the state and the replies.
+func (sv *saver) addOtherChanges(change *driver.Change, c *changes) {
+	change.Keep = !c.hasState
+	change.Claimed = sv.allowsPruning && sv.token != actor.Token{}
+	change.Events = c.events
+	change.Posted = c.posts
+	change.Consumed = c.consumedPosts
+	change.Indexes = sv.index.ForSave(c.indexKeys)
+
+	change.ClearedMaps = c.mapRows.Cleared
+	change.MapEntries = lastOfEach(c.mapRows.Entries, mapEntryName)
+	change.ExtraTime = c.mapRows.ExtraTime()
+
+	sv.addReminders(change, lastOfEach(c.reminders.All, reminderName))
+}
+
 // write sends tx, with retries, and records its success.
 func (sv *saver) write(ctx context.Context, tx transaction, pacing storeclient.Pacing) error {
 	c := tx.change
@@ -167,18 +161,7 @@ func (sv *saver) write(ctx context.Context, tx transaction, pacing storeclient.P
 	sv.warnIfLarge(c)
 	outbox.BeforeSave(sv.client.Store, c)
 
-	attempt := func(ctx context.Context) error {
-		if c.ExtraTime > 0 { // no attempt would succeed within the usual timeout
-			var cancel context.CancelFunc
-			ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), storeclient.Timeout+c.ExtraTime)
-			defer cancel()
-		}
-		write := func() error { return sv.writeOrRestorePruned(ctx, c, tx.erase) }
-		if tx.erase {
-			return subscriptions.Erase(ctx, sv.client.Node(), sv.client.Store, c, tx.keptTopics, write)
-		}
-		return write()
-	}
+	attempt := func(ctx context.Context) error { return sv.attempt(ctx, tx) }
 	began := time.Now()
 	var err error
 	switch {
@@ -195,7 +178,29 @@ func (sv *saver) write(ctx context.Context, tx transaction, pacing storeclient.P
 	if err != nil {
 		return fmt.Errorf("state: save %s: %w", sv.client.ID(), err)
 	}
+	sv.recordSaved(tx)
+	return nil
+}
 
+// attempt sends tx once.
+func (sv *saver) attempt(ctx context.Context, tx transaction) error {
+	c := tx.change
+	if c.ExtraTime > 0 { // no attempt would succeed within the usual timeout
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), storeclient.Timeout+c.ExtraTime)
+		defer cancel()
+	}
+
+	write := func() error { return sv.writeOrRestorePruned(ctx, c, tx.erase) }
+	if tx.erase {
+		return subscriptions.Erase(ctx, sv.client.Node(), sv.client.Store, c, tx.keptTopics, write)
+	}
+	return write()
+}
+
+// recordSaved makes the next save build on tx, which the store has applied.
+func (sv *saver) recordSaved(tx transaction) {
+	c := tx.change
 	sv.inbox.AfterSave(c)
 	sv.index.Saved(c.Indexes)
 	sv.record.update(c, tx.erase)
@@ -208,7 +213,6 @@ func (sv *saver) write(ctx context.Context, tx transaction, pacing storeclient.P
 	if sv.history != nil {
 		sv.history.Saved(tx.tally)
 	}
-	return nil
 }
 
 func (sv *saver) warnIfLarge(c *driver.Change) {

@@ -165,40 +165,34 @@ func (rn *runner) wrapContinuation(ctx actor.Context, then grains.Continuation) 
 	}
 }
 
-// run calls next, ends the step, and commits it unless more steps may join its batch.
-func (rn *runner) run(s *step, next actor.ReceiveFunc) {
+// bufferOutput makes the actor's other output, such as that of its streams, wait for the next flush.
+func (rn *runner) bufferOutput() {
 	if rn.outputGate != nil && !rn.buffering {
 		rn.outputGate.BufferOutput()
 	}
-
 	rn.buffering = true
-	rn.schedules.beginStep()
-	finished := false
-	defer func() {
-		if !finished { // package actor reports the panic to the caller, and restarts the actor
-			rn.needsReload = false // the restart replaces the activation anyway
-			rn.commitNow(rn.finishStep(s, commit.Panicked))
-			rn.replier.setFatalError(errPanicked)
-		}
-	}()
+}
 
-	rn.declareReadOnly(s)
-	rn.begin(s)
-	rn.callHandler(s, next)
-	rn.awaitAnswer(s)
-	end := commit.Returned
+// endOnReturn returns how s has ended, once its handler has returned.
+func (s *step) endOnReturn() commit.End {
 	if s.calledStash {
-		end = commit.Stashed
+		return commit.Stashed
 	}
+	return commit.Returned
+}
 
-	e := rn.finishStep(s, end)
-	mayWait := rn.mayWaitForBatch(e)
-	rn.normalizeAfter(s)
+// finishAfterPanic ends s without its changes. Package actor then reports the panic to the caller, and restarts the actor.
+func (rn *runner) finishAfterPanic(s *step) {
+	rn.needsReload = false // the restart replaces the activation anyway
+	rn.commitNow(rn.finishStep(s, commit.Panicked))
+	rn.replier.setFatalError(errPanicked)
+}
 
-	finished = true
-	rn.workingCopy.stepStart, rn.workingCopy.runStart = nil, nil
+// release forgets the savepoints of s, which has finished, and recycles it.
+func (rn *runner) release(s *step) {
+	rn.workingCopy.stepStart = nil
+	rn.workingCopy.runStart = nil
 	rn.recycleStep(s)
-	rn.addToBatch(e, mayWait)
 }
 
 // callHandler calls next. It recovers from the panic with which a state.Map reports an unreadable entry, because a restart would also
