@@ -30,10 +30,10 @@ type stall struct {
 	calls int          // the save of an overdue batch can overlap a read by the running handler
 }
 
-// Hold implements grains.Activation.
-func (a *Activation) Hold() time.Duration {
+// RetryBudget implements grains.Activation.
+func (a *Activation) RetryBudget() time.Duration {
 	t := a.table
-	if steppedAside := t.Roster.Self().Status == roster.Joining; steppedAside || t.System.Internal(hooks.Key{}).ShuttingDown() {
+	if t.mustGiveUpSaves() {
 		return 0
 	}
 
@@ -42,10 +42,28 @@ func (a *Activation) Hold() time.Duration {
 	if a.life.mode == stopWithoutSaving {
 		return 0
 	}
-	if !a.life.stopping && !t.closed {
+	return max(t.stalledSaves.timeLeft(a), 0)
+}
+
+// CancelEviction implements grains.Activation.
+func (a *Activation) CancelEviction() {
+	t := a.table
+	if t.mustGiveUpSaves() {
+		return
+	}
+
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	mustStop := a.life.mode == stopWithoutSaving || a.life.stopping || t.closed
+	if !mustStop {
 		a.life.cancelEviction()
 	}
-	return max(t.stalledSaves.timeLeft(a), 0)
+}
+
+// mustGiveUpSaves reports whether this member has stepped aside or is shutting down, so that it can't wait for any save.
+func (t *Table) mustGiveUpSaves() bool {
+	steppedAside := t.Roster.Self().Status == roster.Joining
+	return steppedAside || t.System.Internal(hooks.Key{}).ShuttingDown()
 }
 
 // timeLeft returns how long this member can still wait for a save of a.

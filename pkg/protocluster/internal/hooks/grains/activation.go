@@ -27,9 +27,11 @@ type Activation interface {
 	// CountLimitedWork is like Awaiting.Working, for work that holds a place in a limit.
 	CountLimitedWork(delta int)
 
-	// Hold takes back any eviction, because a store call has failed. It returns how much longer the call may be retried, or zero if
-	// it must give up. The result can shrink at any time. Any goroutine may call this method and the next two.
-	Hold() time.Duration
+	// RetryBudget returns how much longer a failed store call may be retried, or zero if it must give up. The result can shrink at
+	// any time. Any goroutine may call this method and the next three.
+	RetryBudget() time.Duration
+	// CancelEviction keeps the activation, if it is being evicted, because it is retrying a store call.
+	CancelEviction()
 	// Stall shows operators that the activation is waiting for a call, until end is called. The function cause returns its last error.
 	Stall(cause func() error) (end func())
 	// NoteLoss counts a message whose changes could not be saved, although the store has not refused them.

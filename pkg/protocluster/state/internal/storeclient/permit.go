@@ -8,14 +8,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 )
 
-// This file makes saves queue while the store is overloaded, if they can't be rejected because no caller would retry them. The
-// member's limiter (admission.ConcurrencyLimiter) has a limited number of permits for such saves, and a ticket is a save's position in the
-// wait queue for one.
+// This file makes the saves that no caller would retry wait while the store is overloaded, because they can't be rejected. The
+// member's admission.ConcurrencyLimiter has a few permits for such saves, and a wait queue for the rest.
 
 // giveUpCheckEvery is how often a call that is in the wait queue checks whether it should give up.
 const giveUpCheckEvery = time.Second
 
-// A Ticket is one message's position in the wait queue for a permit in the member's limiter.
+// A Ticket is one message's request for a permit.
 type Ticket = admission.Ticket
 
 // A Pacing describes a save with changes that no caller waits for. Any other save has the zero value.
@@ -37,10 +36,16 @@ func (c *Client) WriteUntilAnswered(ctx context.Context, p Pacing, f func(ctx co
 	mayWait := func() bool { return limiter.Overloaded() && !system.Stopped(ctx) }
 
 	first := withRetries()
-	if limiter.Full() && (p.urgent() || c.awaitPermit(ctx, p, mayWait)) {
+	if limiter.Full() {
+		stillOverloaded := true
+		if !p.urgent() {
+			stillOverloaded = c.awaitPermit(ctx, p, mayWait)
+		}
 		// Many members can keep the store's queue longer than AttemptTimeout. One that made short attempts would then get no save
 		// through, and take the overload for an outage.
-		first = withLongAttempts()
+		if stillOverloaded {
+			first = withLongAttempts()
+		}
 	}
 	return c.newUnboundedRetry(ctx, p, f).run(ctx, first)
 }

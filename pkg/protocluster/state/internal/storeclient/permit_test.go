@@ -75,7 +75,9 @@ type host struct {
 	until time.Time
 }
 
-func (h host) Hold() time.Duration { return max(time.Until(h.until), 0) }
+func (h host) RetryBudget() time.Duration { return max(time.Until(h.until), 0) }
+
+func (host) CancelEviction() {}
 
 func (host) Stall(func() error) (end func()) { return func() {} }
 

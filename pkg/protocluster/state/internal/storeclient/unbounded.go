@@ -15,9 +15,12 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// This file retries a store call until the store answers. That is for messages without a caller, such as a timer's tick, whose changes
-// would otherwise be lost. The activation's Hold method says how much longer it may keep trying. The member's limiter limits how many
-// such saves run at once, and its probe lets one call test a store that is down while the others wait.
+// This file retries a store call until the store answers. That is for messages without a caller, such as a timer's tick: nobody would
+// repeat them, so their changes would otherwise be lost. Before the next attempt, a call waits in a way that depends on its failure:
+//
+//   - If its row is locked, it pauses.
+//   - If the store is down, it waits at the member's circuit breaker, which pings the store on behalf of all such calls.
+//   - If the store is overloaded, a save waits for a permit (permit.go).
 
 // maxLockPause is the longest pause between two attempts on a locked row. They fail at once, so only this keeps them from loading the
 // store.
@@ -30,8 +33,8 @@ func UntilAnswered(ctx context.Context) context.Context {
 	return context.WithValue(ctx, untilAnsweredKey{}, true)
 }
 
-// A unboundedRetry is a call that is retried until the store answers it, because no caller would repeat its message. Its first round of
-// attempts is like that of any other call. If that fails, it reports its activation as stalled, and it makes single attempts.
+// An unboundedRetry is one call that is retried until the store answers, or its activation's retry budget has run out. A rejection is
+// an answer too. [Client.WriteUntilAnswered] makes one for a save, and [Client.Read] for a context from [UntilAnswered].
 type unboundedRetry struct {
 	*Client
 
@@ -40,83 +43,158 @@ type unboundedRetry struct {
 	attemptOnce func(ctx context.Context) error
 
 	lastErr     atomic.Pointer[error] // of the latest attempt that has failed; operators read it
-	timeInStore time.Duration         // in the store during the latest round, as opposed to between its attempts
+	timeInStore time.Duration         // the total duration of the attempts in the latest call of try
 }
 
 func (c *Client) newUnboundedRetry(ctx context.Context, p Pacing, f func(ctx context.Context) error) *unboundedRetry {
 	return &unboundedRetry{Client: c, activation: grains.ActivationOf(ctx), pacing: p, attemptOnce: f}
 }
 
-// run makes a first round of attempts, and then retries until the store has answered or the activation gives up.
+// run begins like any other call, with the attempts of the policy first. If the store answers none, run reports the activation as
+// stalled, and goes on with one attempt at a time.
 func (r *unboundedRetry) run(ctx context.Context, first retryPolicy) error {
 	if r.queues.Breaker.Down() {
 		first = singleAttempt()
 	}
-	answered, failure := r.tryRound(ctx, first)
+	answered, result := r.try(ctx, first)
 	if answered {
-		return failure
+		return result
 	}
 
-	system := r.node.System().Internal(hooks.Key{})
-	defer system.Stall(ctx, r.pacing.Bytes)()
-	defer r.activation.Stall(r.lastError)()
-	for r.waitForNextAttempt(ctx) {
-		answered, err := r.tryRound(ctx, retryPolicy{timeout: min(Timeout, r.activation.Hold())})
-		if err == nil || errors.Is(failure, actor.ErrNotDelivered) { // an unknown outcome stays unknown
-			failure = err
+	endActorStall := r.node.System().Internal(hooks.Key{}).Stall(ctx, r.pacing.Bytes)
+	defer endActorStall()
+	endActivationStall := r.activation.Stall(r.lastError)
+	defer endActivationStall()
+
+	for {
+		r.waitForNextAttempt(ctx)
+		if !r.keepTrying() {
+			return result
+		}
+
+		answered, err := r.try(ctx, retryPolicy{timeout: min(Timeout, r.activation.RetryBudget())})
+		mayHaveTakenEffect := !errors.Is(result, actor.ErrNotDelivered)
+		if err == nil || !mayHaveTakenEffect { // only a success resolves an unknown outcome
+			result = err
 		}
 		if answered {
 			r.queues.Breaker.Answered()
-			break
+			return result
 		}
 	}
-	return failure
 }
 
-// tryRound makes the attempts of p, and reports whether the store has answered. A save takes a permit in the member's limiter, except
-// while its row is locked.
-func (r *unboundedRetry) tryRound(ctx context.Context, p retryPolicy) (answered bool, err error) {
+// try makes the attempts of p, and reports whether the store has answered one.
+func (r *unboundedRetry) try(ctx context.Context, p retryPolicy) (answered bool, err error) {
 	queue := &r.queues.Reads
 	if r.isSave() {
 		queue = &r.queues.Writes
 	}
-
-	limiter := &r.queues.SaveLimiter
-	var permit admission.Save
-	hasSlot := r.isSave() && !r.rowIsLocked()
-	if hasSlot {
-		permit = limiter.Begin(r.pacing.Ticket)
-	}
-	releaseSlot := func() {
-		if hasSlot {
-			hasSlot = false
-			limiter.End(permit, r.timeInStore)
-		}
-	}
-	defer releaseSlot()
+	permit := r.usePermit()
+	defer r.release(&permit)
 
 	r.timeInStore = 0
 	err = r.call(ctx, queue, p, func(ctx context.Context) error {
 		began := time.Now()
 		err := r.attemptOnce(ctx)
 		r.timeInStore += time.Since(began)
-		answered = storeResponded(err)
-		if answered { // the error of call may hide the answer behind an earlier unknown outcome
+		answered = storeResponded(err) // the error of call may hide the answer behind an earlier unknown outcome
+		if answered {
 			return err
 		}
 
 		r.lastErr.Store(new(err))
-		r.activation.Hold() // cancels any eviction at once, because lookups would otherwise wait for it, and so for the store
+		r.activation.CancelEviction() // lookups would otherwise wait for the eviction, and so for the store
 		if r.rowIsLocked() {
-			releaseSlot()
+			r.release(&permit)
 		}
 		return err
 	})
 	if answered || storeResponded(err) {
 		return true, err
 	}
-	r.lastErr.CompareAndSwap(nil, new(err)) // no attempt has returned, as when the member has yet to compare its clock
+
+	r.lastErr.CompareAndSwap(nil, new(err)) // no attempt may have returned, as when the member has yet to compare its clock
 	return false, err
+}
+
+// A usedPermit is the permit of a save in progress. The zero value is no permit.
+type usedPermit struct {
+	save  admission.Save
+	inUse bool
+}
+
+// usePermit counts the call in the member's limit on saves. A read needs no permit, and neither does a save whose row is locked.
+func (r *unboundedRetry) usePermit() usedPermit {
+	if !r.isSave() || r.rowIsLocked() {
+		return usedPermit{}
+	}
+	return usedPermit{save: r.queues.SaveLimiter.Begin(r.pacing.Ticket), inUse: true}
+}
+
+// release frees p, if it is still in use.
+func (r *unboundedRetry) release(p *usedPermit) {
+	if p.inUse {
+		p.inUse = false
+		r.queues.SaveLimiter.End(p.save, r.timeInStore)
+	}
+}
+
+// waitForNextAttempt waits until the next attempt is due or the retry budget has run out, while another worker runs the other actors.
+// Neither a caller's deadline nor a lapse of the lease ends the wait, although ctx is then done. If another member takes over, the
+// store rejects the save.
+func (r *unboundedRetry) waitForNextAttempt(ctx context.Context) {
+	ctx = context.WithoutCancel(ctx)
+	if r.rowIsLocked() {
+		r.pause(ctx)
+		return
+	}
+
+	limiter := &r.queues.SaveLimiter
+	storeIsOnlyBusy := r.isSave() && r.timeInStore >= AttemptTimeout && limiter.Overloaded()
+	if !storeIsOnlyBusy {
+		r.awaitRecovery(ctx)
+	}
+	if r.isSave() {
+		r.awaitPermit(ctx, r.pacing, func() bool { return limiter.Overloaded() && r.keepTrying() })
+	}
+}
+
+// pause gives the transaction that has locked the row some time to end.
+func (r *unboundedRetry) pause(ctx context.Context) {
+	defer r.node.System().Internal(hooks.Key{}).Yield(ctx)()
+	background.Sleep(ctx, min(backoff.Half(maxLockPause), r.activation.RetryBudget()))
+}
+
+// awaitRecovery waits until the circuit breaker lets the call try again.
+func (r *unboundedRetry) awaitRecovery(ctx context.Context) {
+	defer r.node.System().Internal(hooks.Key{}).Yield(ctx)()
+	ping := func() bool { return r.ping(ctx) }
+	untilNextCheck := func() time.Duration {
+		r.activation.CancelEviction()
+		return min(giveUpCheckEvery, r.activation.RetryBudget())
+	}
+	r.queues.Breaker.Await(ping, untilNextCheck)
+}
+
+// ping reports whether the store answers a read. Only a failure is recorded, because a store that can't save is still failing.
+func (r *unboundedRetry) ping(ctx context.Context) bool {
+	r.activation.CancelEviction()
+	ctx, cancel := context.WithTimeout(ctx, min(pingTimeout, r.activation.RetryBudget()))
+	defer cancel()
+
+	err := r.Ping(ctx, r.id.Kind)
+	if storeResponded(err) || errors.Is(err, wire.ErrRowLocked) {
+		return true
+	}
+	r.observe(err)
+	return false
+}
+
+// keepTrying cancels any eviction that has begun during a wait, and reports whether some of the retry budget is left.
+func (r *unboundedRetry) keepTrying() bool {
+	r.activation.CancelEviction()
+	return r.activation.RetryBudget() > 0
 }
 
 // lastError returns the error of the latest attempt that has failed, or nil.
@@ -130,41 +208,3 @@ func (r *unboundedRetry) lastError() error {
 func (r *unboundedRetry) isSave() bool { return r.pacing.Ticket != nil }
 
 func (r *unboundedRetry) rowIsLocked() bool { return errors.Is(r.lastError(), wire.ErrRowLocked) }
-
-// waitForNextAttempt waits until the next attempt is due, while another worker runs the other actors. It returns false if the
-// activation gives up. Neither a caller's deadline nor a lapse of the lease ends the wait, although ctx is then done. If another
-// member takes over, the store rejects the save.
-func (r *unboundedRetry) waitForNextAttempt(ctx context.Context) bool {
-	ctx = context.WithoutCancel(ctx)
-	storeIsOnlyBusy := r.isSave() && r.timeInStore >= AttemptTimeout && r.queues.SaveLimiter.Overloaded()
-	switch {
-	case r.rowIsLocked(): // that concerns only this row, so the probe has nothing to find out
-		r.yieldWhile(ctx, func() { background.Sleep(ctx, min(backoff.Half(maxLockPause), r.activation.Hold())) })
-		return r.activation.Hold() > 0
-	case !storeIsOnlyBusy:
-		pollInterval := func() time.Duration { return min(giveUpCheckEvery, r.activation.Hold()) }
-		r.yieldWhile(ctx, func() { r.queues.Breaker.Await(func() bool { return r.ping(ctx) }, pollInterval) })
-	}
-
-	if r.isSave() {
-		r.awaitPermit(ctx, r.pacing, func() bool { return r.queues.SaveLimiter.Overloaded() && r.activation.Hold() > 0 })
-	}
-	return r.activation.Hold() > 0
-}
-
-func (r *unboundedRetry) yieldWhile(ctx context.Context, wait func()) {
-	defer r.node.System().Internal(hooks.Key{}).Yield(ctx)()
-	wait()
-}
-
-// ping reports whether the store answers a read. Only a failure is recorded, because a store that can't save is still failing.
-func (r *unboundedRetry) ping(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, min(pingTimeout, r.activation.Hold()))
-	defer cancel()
-	err := r.Ping(ctx, r.id.Kind)
-	if storeResponded(err) || errors.Is(err, wire.ErrRowLocked) {
-		return true
-	}
-	r.observe(err)
-	return false
-}
