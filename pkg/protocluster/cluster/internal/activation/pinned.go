@@ -63,7 +63,7 @@ func (a *Activation) Disconnect() {
 	a.allowEviction()
 }
 
-// isExempt reports whether a must decline an eviction, because it is pinned or Hold has taken the eviction back.
+// isExempt reports whether a must decline an eviction, because it is pinned or CancelEviction has taken the eviction back.
 func (a *Activation) isExempt() bool {
 	a.table.mu.Lock()
 	defer a.table.mu.Unlock()

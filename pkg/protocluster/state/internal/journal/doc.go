@@ -12,12 +12,12 @@
 // indexes, or once the member has found a direct change.
 //
 // Each event takes one version of the identity, but so does a save that has no events. A missing version is therefore not always a
-// lost event. Saves carry a stamp that says how many versions have no event (gaps); package stamp has the format and its limits.
+// lost event. Saves carry a gap count, which says how many versions have no event (gaps); package gapcount has the format and its limits.
 //
 // Invariants:
 //
 //   - A snapshot is only a cache. It is never newer than the events, and holds nothing but their result.
-//   - An activation never starts from events that a stamp shows to be incomplete.
+//   - An activation never starts from events that a gap count shows to be incomplete.
 //
 // journal.go also pages through the events of one identity. follow.go reads those of a whole kind in order, for state.Follow
 // and the projections.

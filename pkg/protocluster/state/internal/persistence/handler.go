@@ -11,7 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/subscriptions"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/journal/stamp"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/journal/gapcount"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/subscriber"
 )
 
@@ -79,7 +79,7 @@ func EraseStored(ctx context.Context, store driver.Store, id cluster.Identity) e
 	for {
 		r, err := store.Load(ctx, id, actor.Token{})
 		if err == nil {
-			writer := stamp.Stamp{}.Writer(r.Version + 1)
+			writer := gapcount.Count{}.Writer(r.Version + 1)
 			c := &driver.Change{ID: id, Writer: writer, From: r.Version, Version: r.Version + 1,
 				State: driver.Value{Type: subscriber.ErasedType}}
 			err = subscriptions.Erase(ctx, nil, store, c, nil, func() error { return store.Erase(ctx, c) })
