@@ -1,9 +1,17 @@
 package commit
 
-// This file has the vocabulary of the state machine in message.go: a Step is its input, and a Plan is its output. A key is a request's
-// idempotency key, and a repeat is a later request with the same key.
+// This file has the inputs and outputs of the state machine in message.go. For example, a deposit with an idempotency key changes the
+// balance and replies, which is the step
+//
+//	Step{End: Returned, Answer: Reply, Changed: true}
+//
+// The machine plans to save the changes together with the key and the reply, and then to send the reply:
+//
+//	Plan{KeepChanges: true, Store: KeyAndAnswer, Outcome: Send}
+//
+// If that save fails, the machine is given the Failure, and returns another Outcome.
 
-// A Step describes one run of a handler or continuation, up to its end or a call to Save.
+// A Step is what package persistence has observed of a step, up to its end or a call to Save.
 type Step struct {
 	End              End
 	Answer           Answer // the message's answer, if the step gave one
@@ -71,31 +79,40 @@ const (
 	Consumed               // the deletion of the posted message, or of the placeholder if there is one
 )
 
-// An Outcome is what the sender of a message observes.
+// An Outcome is what becomes of a message once its step is saved, or has failed to be. Which ones are possible depends on who waits
+// for the message.
 type Outcome uint8
 
 // The outcomes.
 const (
-	Wait Outcome = iota // nothing yet, or nothing more
+	Wait Outcome = iota // nothing happens yet, or nothing more
 
-	// For requests.
-	Send                     // the caller receives the answer as it was given
-	SendAsError              // the caller receives the rejection as an ordinary error
-	CallerRetriesTransient   // the caller is told to retry instead of receiving a MaskedTransient error, which is not stored
-	SendForward              // the request is forwarded, and its answer must be passed to MessageState.Answer
-	ReportUnstorable         // the caller learns that the changes cannot be stored
-	NotDelivered             // the caller learns that the request had no effect
-	Uncertain                // the caller learns that the outcome is unknown
-	LogLoss                  // changes were lost, and no caller is waiting
-	RequeueOneWay            // the one-way message runs again in the next activation
-	CallerRetriesInterrupted // the request was interrupted, and the caller is told to retry it
+	// A request's caller receives the handler's answer:
 
-	// For posted messages and reminders.
-	Done
-	Drop              // done, although it failed
-	RetryAfterFailure // the attempt failed
-	Park              // the attempt failed after it had saved changes, so only an operator may retry it
-	RetryUncounted    // the attempt was interrupted through no fault of the message
+	Send        // as it was given
+	SendAsError // as an ordinary error, because it is a rejection, and the request has had an effect after all
+	SendForward // from the actor to which the request is now forwarded; pass that answer to MessageState.Answer
+
+	// Or the caller receives an error of the library's:
+
+	ReportUnstorable         // the changes cannot be stored, so a retry would fail too
+	NotDelivered             // the request had no effect
+	Uncertain                // the outcome is unknown
+	CallerRetriesInterrupted // the library has interrupted the handler, so the caller must retry
+	CallerRetriesTransient   // the handler's error was MaskedTransient and is not stored, so the caller must retry
+
+	// Nobody waits for a one-way message, or for a request that has been answered. If its changes are not saved:
+
+	LogLoss       // they are lost
+	RequeueOneWay // the one-way message returns to the mailbox, and runs again in the next activation
+
+	// A posted message or a reminder stays in the store, and its attempt ends in one of these ways:
+
+	Done              // it has succeeded
+	Drop              // it has failed with a Final error, and is not retried
+	RetryAfterFailure // it has failed, and is retried after a delay
+	RetryUncounted    // it was interrupted through no fault of the message, so it is retried without counting as a failure
+	Park              // it has failed after saving changes, so only an operator may retry it
 )
 
 // A Failure is the reason that a save failed.

@@ -1,9 +1,3 @@
-// Package groupcommit implements group commit. Calls that arrive while a batch is in flight
-// form the next batch, so one transaction serves many callers.
-//
-// group.go has the generic types. batcher.go queues the calls, and sizes and runs the batches. Two optional features have files of their
-// own. gather.go lets a small batch wait for more calls. isolate.go finds the calls that are slow by themselves: when all regular batches
-// are stuck, it runs an extra, hedged batch, and if that overtakes them, their keys become suspects and run apart from the others.
 package groupcommit
 
 import (
@@ -19,9 +13,11 @@ import (
 // ErrClosed is returned by calls made after Close.
 var ErrClosed = fmt.Errorf("%w: the store is closed", actor.ErrNotDelivered)
 
-// A Group runs calls in batches. Set its exported fields before first use. Its methods
-// are safe for concurrent use. It runs a goroutine for each batch that may be in flight, and they
-// exit when the queue is empty.
+// A Group runs calls in batches. A store has one for each kind of operation, such as loading or saving. The store's method calls Do for
+// one identity, and the group calls Run with the calls of many.
+//
+// K is the key of a call, such as its identity. In and Out are its argument and its result. Set the exported fields before first use.
+// The methods are safe for concurrent use.
 type Group[K comparable, In, Out any] struct {
 	Settings
 
@@ -35,38 +31,12 @@ type Group[K comparable, In, Out any] struct {
 
 	once    sync.Once
 	seed    maphash.Seed
-	batcher batcher
+	batcher batcher // does the work, without the type parameters
 }
 
-// Settings are the fields of a [Group] that don't depend on its types.
-type Settings struct {
-	// ShouldBisect reports whether a batch's error could have been caused by a single call. If
-	// so, each half of the batch is retried on its own. If Split is nil, nothing is retried.
-	ShouldBisect func(error) bool
-	// MaxBatch is the maximum number of calls in a batch.
-	MaxBatch int
-	// Parallel is the maximum number of batches in flight, not counting the hedged one of Isolates.
-	Parallel int
-	// MinOverlapDelay is how long a batch must have been in flight before another may start. Fewer batches cost less, but a stuck
-	// batch must not block later calls. If the store is distant, a second batch starts immediately.
-	MinOverlapDelay time.Duration
-	// Timeout is the timeout for one batch.
-	Timeout time.Duration
-	// Gap is the shortest pause between back-to-back batches. It gives other processes a chance to
-	// acquire the resource that the batches use. Zero means that there is no pause; see also gapDivisor.
-	Gap time.Duration
-	// Linger is how long a call that finds the group idle waits for others. It suits calls that come in bursts, and are in no hurry.
-	Linger time.Duration
-	// WaitsForMore lets more calls join a small batch before it starts; see gather.go.
-	WaitsForMore bool
-	// IsolatesSlowKeys keeps slow calls from holding up the others; see isolate.go. It may run a call again, which must do no harm.
-	// Parallel must be at least 2.
-	IsolatesSlowKeys bool
-}
-
-// A Call holds the input and result of one call in a batch.
+// A Call is one call in a batch. Run reads Key and In, and sets Out, or Err if only this call has failed.
 type Call[K comparable, In, Out any] struct {
-	call
+	call // has Err
 
 	Key K
 	In  In
@@ -74,26 +44,33 @@ type Call[K comparable, In, Out any] struct {
 }
 
 // Do queues a call and waits for its result. If ctx is done before the call has started,
-// the call is dropped and the error wraps [actor.ErrNotDelivered].
+// the call is dropped and the error wraps [actor.ErrNotDelivered]. If ctx is done later, the outcome is unknown.
 func (g *Group[K, In, Out]) Do(ctx context.Context, key K, in In) (out Out, err error) {
 	g.once.Do(g.setUp)
+	c := g.newCall(key, in)
+
+	answered, err := g.batcher.do(ctx, &c.call)
+	if answered {
+		return c.Out, err
+	}
+	if c.withdrawn {
+		var none In
+		c.In = none // frees its memory, because c stays in the queue until the next batch
+	}
+	return out, err // a batch may still be writing to c.Out
+}
+
+func (g *Group[K, In, Out]) newCall(key K, in In) *Call[K, In, Out] {
 	c := &Call[K, In, Out]{Key: key, In: in}
-	c.call = call{outer: c, key: keyHash(maphash.Comparable(g.seed, key))}
+	c.outer = c
+	c.key = keyHash(maphash.Comparable(g.seed, key))
 	if g.Size != nil {
 		c.size = g.Size(in)
 	}
 	if g.ExtraTime != nil {
 		c.extraTime = g.ExtraTime(in)
 	}
-
-	answered, err := g.batcher.do(ctx, &c.call)
-	switch {
-	case answered:
-		out = c.Out
-	case c.withdrawn:
-		c.In = *new(In) // the call stays in the queue until the next batch
-	}
-	return out, err
+	return c
 }
 
 func (g *Group[K, In, Out]) setUp() {
@@ -104,10 +81,11 @@ func (g *Group[K, In, Out]) setUp() {
 
 // execute passes the calls of a batch to Run, without the results of an earlier attempt.
 func (g *Group[K, In, Out]) execute(ctx context.Context, calls []*call) error {
+	var noResult Out
 	batch := make([]*Call[K, In, Out], len(calls))
 	for i, c := range calls {
 		batch[i] = c.outer.(*Call[K, In, Out])
-		batch[i].Out = *new(Out)
+		batch[i].Out = noResult
 		batch[i].Err = nil
 	}
 	return g.Run(ctx, batch)
