@@ -116,7 +116,8 @@ func (s *Store) readAndPruneHolds(ctx context.Context, statement, kind string, m
 		var receiver *string
 		err = row.Scan(&h.ID, &h.Wake, &queued, &receiver)
 		if receiver != nil {
-			h.To.Kind, h.To.Identity = kind, *receiver
+			h.To.Kind = kind
+			h.To.Identity = *receiver
 		}
 		h.Queued = zeroIfNull(queued)
 		return h, err

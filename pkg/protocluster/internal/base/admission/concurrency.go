@@ -6,11 +6,12 @@ import (
 	"time"
 )
 
-// A ConcurrencyLimiter limits how many saves without a caller a member has in progress. They cannot be rejected, so the others wait in the
-// wait queue. It keeps the wait queue and counts the permits, and an estimate of the store decides how many permits there are.
+// A ConcurrencyLimiter limits how many saves without a caller a member has in progress, such as those of ticks. They cannot be rejected,
+// so package storeclient makes each of them wait for a permit. An estimate of the store decides how many permits there are.
 //
-// Requests accept a longer wait than targetLatency, so a flood of them would shrink the limiter to nothing. While it is full, they
-// therefore get only as many permits as it has. Each side can then count on half of the member's saves, and use what the other leaves.
+// Requests accept a longer wait than targetLatency, so a flood of them would shrink the limit to nothing. While all permits are taken,
+// requests may therefore make only as many saves as there are permits. Each side can then count on half of the member's saves, and use what
+// the other leaves.
 //
 // It has a limit only while the store is overloaded, because a [CircuitBreaker] paces the saves while it is down.
 //
@@ -26,7 +27,7 @@ type ConcurrencyLimiter struct {
 	store    estimate
 	saving   int       // permits in use
 	reserved int       // permits of messages that have yet to save; each is kept for targetLatency
-	waiting  list.List // of *Turn; it is empty unless there is a save or a reservation, whose end advances it
+	waiting  list.List // of *Ticket; it is empty unless there is a save or a reservation, whose end advances it
 }
 
 // A Ticket is one message's request for a permit of a ConcurrencyLimiter, which guards its fields. The zero value has asked for nothing.
@@ -127,14 +128,17 @@ func (l *ConcurrencyLimiter) release(t *Ticket) {
 		t.reserved.Stop()
 		l.reserved--
 	}
-	t.ready, t.element, t.reserved = nil, nil, nil
+	t.ready = nil
+	t.element = nil
+	t.reserved = nil
 }
 
 // advance gives the free permits to those in the wait queue. The caller must hold l.mu.
 func (l *ConcurrencyLimiter) advance() {
 	for l.waiting.Len() > 0 && !l.full() {
 		t := l.waiting.Remove(l.waiting.Front()).(*Ticket)
-		if t.element = nil; t.ready() {
+		t.element = nil
+		if wanted := t.ready(); wanted {
 			l.reserved++
 			t.reserved = time.AfterFunc(targetLatency, func() { l.expire(t) })
 		}

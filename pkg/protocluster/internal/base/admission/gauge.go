@@ -59,7 +59,8 @@ func (g *gauge) resume(now time.Time) {
 	if now.Sub(g.moved) > max(window, g.longest()) {
 		g.stays = [2]time.Duration{}
 	}
-	g.moved, g.stuck = now, 0
+	g.moved = now
+	g.stuck = 0
 }
 
 // served implements Queue.Served.
@@ -71,7 +72,9 @@ func (g *gauge) served(now time.Time, n, position int, stayed time.Duration) {
 	}
 	g.outflows[0].entries += n
 	g.outflows[0].took += now.Sub(g.moved)
-	g.moved, g.lastServed, g.lastStay = now, now, stayed
+	g.moved = now
+	g.lastServed = now
+	g.lastStay = stayed
 	g.stayed(now, stayed)
 
 	// An entry that took about the latency has not waited for those before it. A long latency may include

@@ -71,7 +71,8 @@ func (l *limit) advance(now time.Time) {
 	case l.wait-passed/descent > l.target:
 		l.wait -= passed / descent
 	default:
-		l.wait, l.target = l.target, 0
+		l.wait = l.target
+		l.target = 0
 	}
 	l.changed = now
 }
@@ -80,7 +81,8 @@ func (l *limit) advance(now time.Time) {
 func (l *limit) count(now time.Time) {
 	if now.Sub(l.periodBegan) >= period {
 		l.periodBegan = now
-		l.judged, l.missed = 0, 0
+		l.judged = 0
+		l.missed = 0
 	}
 	l.judged++
 }
@@ -109,11 +111,14 @@ func (l *limit) fall(now time.Time, wait, floor time.Duration) {
 	if relapse := now.Sub(l.rejected) < recovery; relapse {
 		to = min(floor, wait/2) // the latency in the floor may be that of a large batch
 	}
-	l.wait, l.target = to, 0
+	l.wait = to
+	l.target = 0
 	if wait > maxSudden {
 		l.wait, l.target = max(from, to), to
 	}
-	l.changed, l.rejected = now, now
+	l.changed = now
+	l.rejected = now
 	l.drainedAt = now.Add(wait)
-	l.judged, l.missed = 0, 0
+	l.judged = 0
+	l.missed = 0
 }

@@ -31,7 +31,8 @@ func (p *CheckLimiter) Due() bool { return p.nextDue.IsZero() || !time.Now().Bef
 func (p *CheckLimiter) Checked(began time.Time, size int, budget *CheckBudget) {
 	took := time.Since(began)
 	quick := min(took, p.lastTook) <= quickCheck // a single slow check may only have been preempted
-	p.nextDue, p.lastTook = time.Time{}, took
+	p.nextDue = time.Time{}
+	p.lastTook = took
 	knownSmall := size > 0 && size <= SmallState
 	if !knownSmall && !quick {
 		p.nextDue = budget.spend(began, took)

@@ -51,7 +51,8 @@ func (c *Codec) evolve(old *Record, whyNotKept func(path, name string) string) (
 	if old == nil {
 		return next, Findings{}
 	}
-	next.EnumNames, next.Older = old.EnumNames, map[int]olderVersion{}
+	next.EnumNames = old.EnumNames
+	next.Older = map[int]olderVersion{}
 	noReleaseStoredIt := c.version > old.Version || c.version == old.Version && old.NeverStored
 	next.NeverStored = next.HasLower && noReleaseStoredIt
 	maps.Copy(next.Older, old.Older)

@@ -141,7 +141,8 @@ func (rp *repairer) scan(ctx context.Context, r *agreement.Record) (more bool, _
 		return false, err
 	}
 
-	r.LastScanned, r.Done = last, last == ""
+	r.LastScanned = last
+	r.Done = last == ""
 	if err := r.Save(ctx, rp.store, rp.id); err != nil {
 		return false, err
 	}

@@ -219,20 +219,24 @@ func (f *Field) editsFrom(rows []byte, t *Table) (edits []edit, err error) {
 // Writes will be stored. Otherwise, d must be empty.
 func (tr *Tracker) Accept(d Difference, saved bool) {
 	if saved {
-		tr.inRows, tr.rowCount = nil, 0
+		tr.inRows = nil
+		tr.rowCount = 0
 	}
 	for i, f := range tr.fields {
 		if f.table = d[i].table; f.table == nil {
 			f.table = NewTable(f.Type)
 			f.setTable(tr.state, f.table)
 		}
-		f.length, f.table.size = f.table.length, d[i].size
+		f.length = f.table.length
+		f.table.size = d[i].size
 		for _, e := range d[i].edits {
-			e.accepted, e.isNormalized = e.data, true
+			e.accepted = e.data
+			e.isNormalized = true
 		}
 
 		if saved {
-			f.matches, f.differingRows = !tr.staysInline && f.length > 0, nil
+			f.matches = !tr.staysInline && f.length > 0
+			f.differingRows = nil
 			if f.matches {
 				tr.inRows = append(tr.inRows, f.Name)
 				tr.rowCount += f.length

@@ -140,7 +140,8 @@ func (t *Table) lend(e *entry) (value any, err error) {
 	}
 	if !e.isNormalized && e.JSON == e.accepted { // or reading an entry that lacks a new field would count as a change
 		if data, err := encode(value); err == nil {
-			e.accepted, e.isNormalized = data, true
+			e.accepted = data
+			e.isNormalized = true
 		}
 	}
 
@@ -261,7 +262,8 @@ func (t *Table) openEntry(e *entry) {
 	if e.isOpen {
 		return
 	}
-	e.isOpen, e.viewed = true, nil
+	e.isOpen = true
+	e.viewed = nil
 	t.open = append(t.open, openEntry{entry: e})
 	t.open[len(t.open)-1].whenOpened.Add(&e.content)
 }

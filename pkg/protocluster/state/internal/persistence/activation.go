@@ -174,17 +174,27 @@ func (a *activation) admit(ctx actor.Context, resumed *request) (*request, actor
 	case resumed != nil:
 		return resumed, ctx
 	case ctx.Sender() == nil:
-		if ticket, ok := a.throttle.awaitSavePermit(ctx); ok {
-			r := a.newRequest(ctx, commit.OneWay)
-			r.noCallerWaits, r.saveTicket = true, ticket
-			return r, ctx
-		}
+		return a.admitOneWay(ctx), ctx
 	case a.isKeyed(ctx.Envelope().Meta):
 		return a.deduplicator.admit(ctx)
-	case !a.throttle.delayOrReject(ctx):
-		return a.newRequest(ctx, commit.UnkeyedRequest), ctx
 	}
-	return nil, ctx
+
+	if a.throttle.delayOrReject(ctx) {
+		return nil, ctx
+	}
+	return a.newRequest(ctx, commit.UnkeyedRequest), ctx
+}
+
+// admitOneWay returns the request for a message without a caller, or nil if the message must wait for an overloaded store.
+func (a *activation) admitOneWay(ctx actor.Context) *request {
+	ticket, mayRun := a.throttle.awaitSavePermit(ctx)
+	if !mayRun {
+		return nil
+	}
+	r := a.newRequest(ctx, commit.OneWay)
+	r.noCallerWaits = true
+	r.saveTicket = ticket
+	return r
 }
 
 // start loads the state, and runs the *actor.Started handler unless the grain is erased.
@@ -229,13 +239,18 @@ func (a *activation) runStarted(ctx actor.Context, next actor.ReceiveFunc) {
 	r := a.newRequest(ctx, commit.OneWay)
 	a.runner.handle(ctx, r, func(ctx actor.Context) {
 		next(ctx)
-		if s := a.runner.currentStep(); ctx.Err() != nil { // the handler may have refused to start
+		s := a.runner.currentStep()
+		if ctx.Err() != nil { // the handler may have refused to start
 			s.savesOnReturn = false
-		} else if s.savesOnReturn && s.invalidErr == nil {
-			var err error
-			if deferred, err = a.deferDueReminders(ctx); err != nil {
-				a.replier.failAndStop(err)
-			}
+		}
+		if !s.savesOnReturn || s.invalidErr != nil {
+			return
+		}
+
+		var err error
+		deferred, err = a.deferDueReminders(ctx)
+		if err != nil {
+			a.replier.failAndStop(err)
 		}
 	})
 

@@ -60,7 +60,8 @@ func (b *batch) keepInDoubt(steps []*pendingCommit, cause error) {
 	for _, e := range steps {
 		b.replier.endSends(e.sends, func(m grains.HeldSend) { d.sends = append(d.sends, m) })
 		d.published = append(d.published, e.published...)
-		e.sends, e.published = nil, nil
+		e.sends = nil
+		e.published = nil
 	}
 	if len(d.sends) == 0 && len(d.published) == 0 {
 		return

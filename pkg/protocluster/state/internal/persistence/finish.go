@@ -246,43 +246,65 @@ func (sf *stepFinisher) storedAnswer(plan commit.Plan) ([]driver.Reply, error) {
 	return []driver.Reply{r}, nil
 }
 
-// addResults adds the outcome of the step and its other answers to e.
+// addResults adds to e the outcome of the step, and everything else that it has sent.
 func (sf *stepFinisher) addResults(e *pendingCommit, plan commit.Plan) {
-	s := sf.step
-	revealsUndone := !plan.KeepChanges && sf.facts.Changed // the step's answers may reveal the discarded changes, so they must not be sent
+	revealsUndone := !plan.KeepChanges && sf.facts.Changed // what the step has sent may reveal its discarded changes, and must not leave
 	if sf.outputGate != nil {
 		sf.outputGate.EndStep(!revealsUndone)
 	}
-	refusedToStart := !s.savesOnReturn && !sf.savesManually
-	if published := sf.replier.takePublished(s, 0); !revealsUndone && !refusedToStart {
+	sf.addSends(e, plan, revealsUndone)
+	usedAnswer := sf.addOwnResult(e, plan)
+	sf.addOtherAnswers(e, usedAnswer, revealsUndone)
+
+	stateUsable := !e.leavesStateUnusable && sf.facts.End != commit.Panicked
+	sf.workingCopy.addDueSnapshot(&e.changes, stateUsable)
+	sf.workingCopy.extendHistory(&e.changes)
+}
+
+// addSends moves the step's publications and one-way messages to e, or drops them.
+func (sf *stepFinisher) addSends(e *pendingCommit, plan commit.Plan, revealsUndone bool) {
+	refusedToStart := !sf.step.savesOnReturn && !sf.savesManually
+	published := sf.replier.takePublished(sf.step, 0)
+	if !revealsUndone && !refusedToStart {
 		e.published = published
 	}
-	if sends := sf.replier.takeSends(s); plan.KeepChanges && !refusedToStart {
+
+	sends := sf.replier.takeSends(sf.step)
+	if plan.KeepChanges && !refusedToStart {
 		e.sends = sends
 	} else {
 		sf.replier.endSends(sends, dropSend)
 	}
+}
 
-	ownResult := result{request: s.request, outcome: plan.Outcome, cause: sf.recordFailure()}
-	answered := slices.Contains([]commit.Outcome{commit.Send, commit.SendAsError, commit.SendForward}, plan.Outcome)
-	if answered {
-		ownResult.pendingAnswer = sf.answers[sf.answerIndex]
-	}
-	if plan.Outcome == commit.CallerRetriesTransient {
+// addOwnResult adds to e the outcome of the step's own message. It reports whether that contains or replaces the step's answer.
+func (sf *stepFinisher) addOwnResult(e *pendingCommit, plan commit.Plan) (usedAnswer bool) {
+	s := sf.step
+	own := result{request: s.request, outcome: plan.Outcome, cause: sf.recordFailure()}
+	switch plan.Outcome {
+	case commit.Send, commit.SendAsError, commit.SendForward:
+		own.pendingAnswer = sf.answers[sf.answerIndex]
+		usedAnswer = true
+	case commit.CallerRetriesTransient:
 		sf.client.Warn("state: a handler failed after it was canceled or a call of its own got no answer, so its caller was "+
 			"told to retry; if the error is unrelated, this needs no change; otherwise wrap its cause with %w, or use state.Final",
-			"error", ownResult.cause)
-		ownResult.cause = dedupe.ErrInPlaceOfMasked(s.ctx)
-		answered = true
-	}
-	ownResult.interrupted = plan.Outcome == commit.RetryUncounted || plan.Outcome == commit.CallerRetriesInterrupted
-	if ownResult.interrupted {
+			"error", own.cause)
+		own.cause = dedupe.ErrInPlaceOfMasked(s.ctx)
+		usedAnswer = true
+	case commit.RetryUncounted, commit.CallerRetriesInterrupted:
+		own.interrupted = true
 		sf.logInterruption(s)
+	default:
 	}
-	e.results = append(e.results, ownResult)
+	e.results = append(e.results, own)
+	return usedAnswer
+}
 
+// addOtherAnswers adds to e the step's answers to other requests, and any further ones to its own.
+func (sf *stepFinisher) addOtherAnswers(e *pendingCommit, usedAnswer, revealsUndone bool) {
+	s := sf.step
 	for i, o := range sf.answers {
-		isOwnResult := answered && i == sf.answerIndex
+		isOwnResult := usedAnswer && i == sf.answerIndex
 		switch {
 		case o.answerTo != s.request:
 			sf.addAnswerToOtherRequest(e, o, revealsUndone || o.revealsUndone)
@@ -295,10 +317,6 @@ func (sf *stepFinisher) addResults(e *pendingCommit, plan commit.Plan) {
 			e.results = append(e.results, result{pendingAnswer: o})
 		}
 	}
-
-	stateUsable := !e.leavesStateUnusable && sf.facts.End != commit.Panicked
-	sf.workingCopy.addDueSnapshot(&e.changes, stateUsable)
-	sf.workingCopy.extendHistory(&e.changes)
 }
 
 // notifyParts tells the other parts of the activation about the step.

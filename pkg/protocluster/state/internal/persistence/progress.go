@@ -24,7 +24,8 @@ func (rp *replier) beginHandler(s *step) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	s.Resume()
-	s.stashed, s.answersLater = false, false
+	s.stashed = false
+	s.answersLater = false
 	rp.beginStep(s)
 }
 

@@ -95,7 +95,7 @@ func (rp *replier) route(o pendingAnswer) bool {
 	r := o.answerTo
 	answersCurrentStep := s != nil && r == s.request
 	if !answersCurrentStep && o.forwards() && o.isForPostedMessage() {
-		o.Sender, o.answerTo = nil, nil // no caller waits for a posted message; see stepFinisher.addResults
+		o.Sender, o.answerTo = nil, nil // no caller waits for a posted message; see stepFinisher.addOtherAnswers
 		if s == nil || !rp.onActorGoroutine() {
 			rp.mu.Unlock()
 			o.send()
@@ -202,7 +202,8 @@ func (rp *replier) reportNotSaved(steps []*pendingCommit, err error) {
 			}
 			rp.mu.Lock()
 			if outcome := r.request.NotSaved(r.outcome, failure); outcome != r.outcome {
-				r.outcome, r.cause = outcome, cause
+				r.outcome = outcome
+				r.cause = cause
 			}
 			r.request.unsavedSteps--
 			rp.concludeAndUnlock(r)

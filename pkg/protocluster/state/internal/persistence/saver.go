@@ -277,7 +277,8 @@ func (o *recordSummary) update(c *driver.Change, erased bool) {
 	o.hasEvents = len(c.Events) > 0 || o.hasEvents && !erased
 	o.writer = c.Writer
 	if !c.Keep {
-		o.hasState, o.stateVersion = c.State.JSON != nil, c.Version
+		o.hasState = c.State.JSON != nil
+		o.stateVersion = c.Version
 	}
 }
 

@@ -159,7 +159,8 @@ func (sc *schedules) addChanges(c *changes, rows reminder.Rows, next schedule.St
 		rows.Reminder = sc.newReminder(rows.Name, next.Remaining.First, next.Remaining.Every)
 	}
 
-	record.Repeated, record.Last = next.HasRepeated, next.LastCallAt
+	record.Repeated = next.HasRepeated
+	record.Last = next.LastCallAt
 	record.Cron = next.Remaining.Calendar.Cron
 	record.Zone = next.Remaining.Calendar.Zone
 	record.Serial = rows.Serial

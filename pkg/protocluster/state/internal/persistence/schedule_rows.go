@@ -89,7 +89,9 @@ func (i *activationInfo) findRows(ctx context.Context, name string) (rows remind
 		rows.Reminder, record, err = i.client.Store.FindSchedule(ctx, i.client.ID(), name)
 		return err
 	})
-	rows.Name, record.Name, rows.Record = name, name, &record
+	rows.Name = name
+	record.Name = name
+	rows.Record = &record
 	return rows, err
 }
 

@@ -62,7 +62,8 @@ func (k *Kind) newStep(ctx actor.Context, r *request) *step {
 	if s == nil {
 		s = new(step)
 	}
-	s.request, s.ctx = r, ctx
+	s.request = r
+	s.ctx = ctx
 	return s
 }
 
@@ -260,7 +261,8 @@ func (rn *runner) begin(s *step) {
 		e, err := rn.workingCopy.encode()
 		s.savesOnReturn = err == nil && e.hash == s.savepoint.hash && rn.workingCopy.pending.empty()
 		s.followsUnsavedChanges = !s.savesOnReturn
-		s.savepoint.hash, s.savepoint.restoredHash = e.hash, e.hash
+		s.savepoint.hash = e.hash
+		s.savepoint.restoredHash = e.hash
 	}
 }
 

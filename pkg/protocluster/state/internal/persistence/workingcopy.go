@@ -121,7 +121,8 @@ func (w *workingCopy) decode(stored driver.Record) error {
 		return fmt.Errorf("%w: %w", wire.ErrUnreadable, err)
 	}
 
-	w.value, w.maps = value, maps
+	w.value = value
+	w.maps = maps
 	w.storedUnknownFields = unknown
 	e, err := w.encodingOf(data, w.maps.Unchanged())
 	w.setBaseline(e)
@@ -255,7 +256,9 @@ func (w *workingCopy) differsFromBaseline(e encoding) bool { return e.hash != w.
 func (w *workingCopy) ignoreByteOrder(e encoding) encoding {
 	sameBytes := e.unorderedHash == w.baseline.unorderedHash && e.maps.Empty()
 	if w.differsFromBaseline(e) && sameBytes && w.codec.EncodingVaries(w.value) {
-		e.dataHash, e.hash, e.plainHash = w.baseline.hash, w.baseline.hash, w.baseline.plainHash
+		e.dataHash = w.baseline.hash
+		e.hash = w.baseline.hash
+		e.plainHash = w.baseline.plainHash
 	}
 	return e
 }
@@ -333,7 +336,8 @@ func (w *workingCopy) addSnapshot(c *changes, version uint64) error {
 		}
 		return nil
 	}
-	c.state, c.hasState = snapshot, true
+	c.state = snapshot
+	c.hasState = true
 	// Normalizing may have to wait for later events, whose shared references a load would keep.
 	w.needsNormalizing = w.needsNormalizing || !w.codec.LoadsIntact(w.history.Replica())
 	return nil
@@ -348,7 +352,8 @@ func (w *workingCopy) addDueSnapshot(c *changes, stateUsable bool) {
 	if stateUsable {
 		_ = w.addSnapshot(c, w.versionAfter(c)+1) // c is no erasure
 	} else if w.stepStart.snapshot != nil {
-		c.state, c.hasState = *w.stepStart.snapshot, true
+		c.state = *w.stepStart.snapshot
+		c.hasState = true
 	}
 }
 

@@ -71,9 +71,13 @@ func retry(ctx context.Context, q *admission.Calls, perAttempt time.Duration, f 
 		if unknownOutcome == nil {
 			timeForAttempt = min(2*time.Since(began), maxBackoff)
 		}
-		if !permanent && background.Sleep(ctx, delay) && time.Until(deadline) > timeForAttempt {
-			continue
+		if !permanent {
+			slept := background.Sleep(ctx, delay)
+			if slept && time.Until(deadline) > timeForAttempt {
+				continue
+			}
 		}
+
 		if unknownOutcome != nil && !errors.Is(unknownOutcome, err) {
 			return fmt.Errorf("%w; last attempt: %v", unknownOutcome, err) //nolint:errorlint // err would claim that nothing changed
 		}

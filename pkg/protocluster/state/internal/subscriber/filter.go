@@ -62,7 +62,8 @@ func (f *Filter) Admits(ctx actor.Context, client *storeclient.Client, erasedAt 
 		return true
 	}
 	if erasedAt != f.erasedAt {
-		f.erasedAt, f.confirmed = erasedAt, nil
+		f.erasedAt = erasedAt
+		f.confirmed = nil
 	}
 
 	topic := subscriptions.TopicID(ctx.Header(grains.TopicHeader))
