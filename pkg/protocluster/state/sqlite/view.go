@@ -43,10 +43,12 @@ type viewTables struct {
 func openViewTables(file string, files *openFiles, clusterName string) (t *viewTables, err error) {
 	source := fileURI(filepath.ToSlash(file)) + "?mode=rw&_pragma=busy_timeout(1)&_pragma=synchronous(full)&_pragma=fullfsync(1)"
 	t = &viewTables{files: files, cluster: clusterName}
-	if t.reader, err = sql.Open("sqlite", source); err != nil {
+	t.reader, err = sql.Open("sqlite", source)
+	if err != nil {
 		return nil, err
 	}
-	if t.writer, err = sql.Open("sqlite", source); err != nil {
+	t.writer, err = sql.Open("sqlite", source)
+	if err != nil {
 		return nil, errors.Join(err, t.reader.Close())
 	}
 	t.reader.SetMaxOpenConns(1)

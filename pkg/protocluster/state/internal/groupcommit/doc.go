@@ -1,5 +1,5 @@
-// Package groupcommit lets one transaction serve many callers. A call that finds the store idle runs at once, and the calls that arrive
-// while it is in flight form the next batch.
+// Package groupcommit lets one transaction serve many callers. The calls that arrive while a batch is in flight
+// form the next batch.
 //
 // groupcommit.go has [Group], which is all that a store uses. Behind it, batcher.go queues the calls and runs the batches. It makes the
 // batches smaller while the store is slow, so that they end before their callers give up.

@@ -59,7 +59,8 @@ func setSource(ctx context.Context, store driver.Store, kind, source string) (ch
 	change := &driver.Change{ID: registrationID(kind), Writer: rand.Uint64N(1 << 63), From: stored.Version, Version: stored.Version + 1}
 	if source != "" {
 		change.State.Type = 1
-		if change.State.JSON, err = json.Marshal(registration{source}); err != nil {
+		change.State.JSON, err = json.Marshal(registration{source})
+		if err != nil {
 			return false, err
 		}
 	}

@@ -223,7 +223,8 @@ func (tr *Tracker) Accept(d Difference, saved bool) {
 		tr.rowCount = 0
 	}
 	for i, f := range tr.fields {
-		if f.table = d[i].table; f.table == nil {
+		f.table = d[i].table
+		if f.table == nil {
 			f.table = NewTable(f.Type)
 			f.setTable(tr.state, f.table)
 		}

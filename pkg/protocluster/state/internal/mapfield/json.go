@@ -64,7 +64,8 @@ func Decode[K comparable, V any](t *Table, data []byte) error {
 		return errEntriesMissing
 	}
 	var values map[string]*V
-	if t.unknownFieldErr = stablejson.UnmarshalStrict(data, &values); t.unknownFieldErr != nil {
+	t.unknownFieldErr = stablejson.UnmarshalStrict(data, &values)
+	if t.unknownFieldErr != nil {
 		values = nil
 		if err := stablejson.Unmarshal(data, &values); err != nil {
 			return err
