@@ -159,3 +159,43 @@ func (c *cell) applyDirective(d Directive, delay time.Duration, f failure) {
 		c.postSystem(inTurn(func() { c.beginRestart(f.number) }))
 	}
 }
+
+// fail suspends the actor until its supervisor issues a directive. In two cases it stops
+// the actor instead: if the actor is running its last continuations, and if its producer
+// failed and it has an AfterStop hook, which then decides what happens next. A suspended
+// actor can fail again when a child escalates.
+func (c *cell) fail(reason error) {
+	if c.phase >= restarting {
+		return // a lifecycle handler called Goexit; continue the stop or restart
+	}
+	ends := c.phase == finishing || c.actor == nil && c.props.handoff != nil
+	c.phase = failing
+	f := failure{reason: reason, incarnation: c.incarnation.Load(), number: c.system.sequence.Add(1)}
+	if ends {
+		c.postSystem(inTurn(func() { c.beginStop(reason) }))
+		return
+	}
+	if c.parent == nil {
+		c.system.guardian.decide(nil, c, f)
+		return
+	}
+	c.parent.postSystem(inTurn(func() { c.parent.childFailed(c, f) })) // a parent outlives its children
+}
+
+// resume continues after a failure, and resumes any children that escalated. If the
+// producer failed, there is no instance to resume, so the actor stops.
+func (c *cell) resume(reason error) {
+	switch {
+	case c.phase != failing:
+		return
+	case c.actor == nil:
+		c.beginStop(reason)
+		return
+	}
+	c.phase = running
+	if c.extras != nil {
+		for child := range c.extras.children {
+			child.postSystem(inTurn(func() { child.resume(reason) }))
+		}
+	}
+}

@@ -38,3 +38,40 @@ func (s *pidSet) add(key pidKey, pid *PID) {
 	}
 	(*s)[key] = pid
 }
+
+func (c *cell) addWatcher(w *PID) {
+	if c.parent != nil && w == &c.parent.pid {
+		return // the parent is always notified
+	}
+	c.ensureExtras().watches.watchers.add(w.key(), w)
+}
+
+// notifyWatchers sends *Terminated to the parent and to all watchers, including those whose
+// Watch is still queued. The parent is notified first, so that its own Watch does not
+// produce a duplicate.
+func (c *cell) notifyWatchers() {
+	terminated := &Terminated{Who: &c.pid, Reason: c.extras.reason}
+	if p := c.parent; p != nil {
+		p.postSystem(inTurn(func() { p.childEnded(c, terminated) }))
+	}
+	for _, m := range c.systemMailbox.Close() {
+		if w, ok := m.(*Watch); ok {
+			c.addWatcher(w.Watcher)
+		}
+	}
+	c.extras.watches.notify(&c.pid, terminated, c.system.sendSystem)
+	c.extras = nil
+}
+
+// deliverTerminated delivers m now, or queues it until the actor can run. A stopping actor
+// does not receive it.
+func (c *cell) deliverTerminated(m *Terminated) {
+	switch {
+	case (c.phase == running || c.phase == finishing) && c.mayHandleNext():
+		c.invokeLifecycle(m)
+	case c.phase < stopping:
+		var one messages
+		one.Add(m, attached{})
+		c.putBack(one)
+	}
+}

@@ -149,3 +149,37 @@ func (s *session) bounced(signal *remotepb.Signal) {
 		s.endpoint.node.Undelivered(s.Address, m, err)
 	}
 }
+
+// watch records that a local actor watches one of the peer's actors, and notifies the
+// peer.
+func (l *Link) watch(w Watch) error {
+	l.mu.Lock()
+	s, err, over := l.session, l.err, l.state == closed
+	if !over {
+		l.watches[w] = true
+	}
+	l.mu.Unlock()
+	switch {
+	case over:
+		return err
+	case s != nil:
+		s.signal(remotepb.Signal_WATCH, w.Watched, w.Watcher, nil)
+	}
+	return nil
+}
+
+// unwatch removes a watch and reports whether it existed.
+func (l *Link) unwatch(w Watch) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	watched := l.watches[w]
+	delete(l.watches, w)
+	return watched
+}
+
+// GiveUp notifies the peer, if it is connected, that a local caller has stopped waiting.
+func (l *Link) GiveUp(requester string) {
+	if s, _ := l.peer(); s != nil {
+		s.control.push(&remotepb.Signal{Kind: remotepb.Signal_GAVE_UP, From: requester})
+	}
+}
