@@ -94,13 +94,13 @@ func (c *cell) stopIfStuck() {
 	probe()
 }
 
-// screensMailbox reports whether c is draining, and takes the messages that arrive meanwhile.
-func (c *cell) screensMailbox() bool { return c.draining() && c.extras.afterPill.Len() < maxSetAside }
+// setsMailboxAside reports whether c is draining, and takes the messages that arrive meanwhile.
+func (c *cell) setsMailboxAside() bool { return c.draining() && c.extras.afterPill.Len() < maxSetAside }
 
-// screenMailbox passes the queued messages of a draining actor to setAside.
-func (c *cell) screenMailbox() {
+// setMailboxAside passes the queued messages of a draining actor to setAside.
+func (c *cell) setMailboxAside() {
 	for range turnBudget {
-		if !c.screensMailbox() || c.batch.Empty() && !c.fetch() {
+		if !c.setsMailboxAside() || c.batch.Empty() && !c.fetch() {
 			break
 		}
 		if c.limit > 0 {
@@ -135,7 +135,7 @@ func (c *cell) setAside(message any, with attached) {
 	default:
 		c.extras.afterPill.Add(message, with)
 		if c.limit > 0 && c.props.handoff != nil {
-			c.queued.Add(1) // a successor has no more room than this mailbox
+			c.queued.Add(1) // the next activation has no more room than this mailbox
 		}
 	}
 }

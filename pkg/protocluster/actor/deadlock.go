@@ -46,7 +46,7 @@ func (e *CycleError) Is(target error) bool {
 	return target == ErrNotDelivered && !e.sent || target == ErrUnknownOutcome && e.sent
 }
 
-// requester is a handler that has made a request. For a relay, only sender is set.
+// requester is a handler that has made a request. For a proxySender, only sender is set.
 type requester struct {
 	cell            *cell
 	to              *PID // the target of the request

@@ -76,7 +76,7 @@ func (d *descendants) working() bool {
 	return false
 }
 
-// waitsForDescendants reports whether c postpones its eviction by evictAgainAfter for the work of its descendants.
+// waitsForDescendants reports whether c postpones its eviction by evictionPollInterval for the work of its descendants.
 func (c *cell) waitsForDescendants() bool {
 	if c.extras == nil || c.extras.descendants == nil {
 		return false
@@ -85,6 +85,6 @@ func (c *cell) waitsForDescendants() bool {
 	if d.waited >= maxWaitForDescendants || !d.working() {
 		return false
 	}
-	d.waited += evictAgainAfter
+	d.waited += evictionPollInterval
 	return true
 }

@@ -7,17 +7,50 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
-// evictAgainAfter is how often an eviction checks whether callers are still waiting, or descendants still working. The actor
-// doesn't notice when a caller times out or a descendant finishes.
-const evictAgainAfter = time.Second
+// This file has the actor's side of an eviction. The activation table decides when to ask an idle actor to stop, but only the actor
+// can decide whether it may: any message that is ahead of the request in its mailbox can begin work that outlasts the handler.
 
-// An eviction is a [PoisonPill] that an actor with pending continuations, waiting callers or working descendants declines.
-// Only the actor can decide that, because any message that is ahead in its mailbox may add a continuation.
+// An eviction is a [PoisonPill] that a busy actor declines. An actor is busy while it has a pending continuation, a caller that
+// waits for a later reply, or a descendant with work. A declined eviction never stops the actor. It keeps returning to the mailbox
+// until the actor is idle, only to tell the table that it may ask again.
 type eviction struct {
-	exempt      func() bool // reports whether the actor must keep running for another reason
-	onDeclined  func()      // called if the actor keeps running
-	onIdle      func()      // called after that, once it has none of those
-	wasDeclined bool        // declined has been called
+	isExempt    func() bool // reports whether the table has its own reason to keep the actor, such as an open stream
+	onDeclined  func()      // called once, if the actor keeps running
+	onIdle      func()      // called after onDeclined, once the actor is no longer busy
+	wasDeclined bool
+}
+
+// EvictUnless queues an eviction for a local actor. The functions run in the actor's turn; see the fields of eviction.
+func (i internals) EvictUnless(pid *PID, isExempt func() bool, onDeclined, onIdle func()) {
+	if c := i.s.local(pid); c != nil {
+		c.postEviction(&eviction{isExempt: isExempt, onDeclined: onDeclined, onIdle: onIdle})
+	}
+}
+
+func (c *cell) postEviction(e *eviction) {
+	_ = c.post(Envelope{Message: e}) // an error means that the actor has stopped
+}
+
+// evictionPollInterval is how often a declined eviction checks on waiting callers and working descendants. The actor doesn't notice
+// when a caller times out or a descendant finishes.
+const evictionPollInterval = time.Second
+
+// handleEviction stops the actor, or declines e.
+func (c *cell) handleEviction(e *eviction) {
+	switch {
+	case c.awaitsContinuations():
+		c.extras.eviction = e // setPending queues it again after the last one
+		e.decline()
+	case c.owesReplies(), c.waitsForDescendants():
+		e.decline()
+		time.AfterFunc(evictionPollInterval, func() { c.postEviction(e) })
+	case e.wasDeclined, e.isExempt():
+		e.decline()
+		e.onIdle()
+	default:
+		c.interruptTicks()
+		c.handlePoisonPill()
+	}
 }
 
 func (e *eviction) decline() {
@@ -27,47 +60,31 @@ func (e *eviction) decline() {
 	}
 }
 
-// EvictUnless is like [System.Poison], but an actor that has pending continuations by then keeps running. It calls declined
-// instead, and settled once it has none. If exempt returns true by then, it keeps running too, and calls both at once.
-func (i internals) EvictUnless(pid *PID, exempt func() bool, declined, settled func()) {
-	if c := i.s.local(pid); c != nil {
-		e := &eviction{exempt: exempt, onDeclined: declined, onIdle: settled}
-		_ = c.post(Envelope{Message: e}) // an error means that it has stopped
+// awaitsContinuations reports whether a pending continuation keeps the actor busy. One that a timer's tick has begun doesn't count
+// if it can be interrupted, because an actor with several timers might never be without one.
+func (c *cell) awaitsContinuations() bool {
+	if c.pendingCount.Load() == 0 {
+		return false
+	}
+	return slices.ContainsFunc(c.extras.pending, func(k *continuation) bool {
+		interruptible := k.class != grains.NotRetried
+		return !k.ofTick || !interruptible
+	})
+}
+
+// interruptTicks lets an evicted actor stop without its remaining continuations, which all belong to ticks. The identity's next call
+// would otherwise have to wait for them.
+func (c *cell) interruptTicks() {
+	if c.pendingCount.Load() > 0 {
+		c.extras.interrupted = max(c.extras.interrupted, grains.Requested)
 	}
 }
 
-// handleEviction handles e, which has arrived or has been queued again.
-func (c *cell) handleEviction(e *eviction) {
-	switch {
-	case c.hasAwaitedContinuations():
-		c.extras.eviction = e
-		e.decline()
-	case c.owesReplies(), c.waitsForDescendants():
-		e.decline()
-		time.AfterFunc(evictAgainAfter, func() { _ = c.post(Envelope{Message: e}) }) // an error means that the actor has stopped
-	case e.wasDeclined || e.exempt():
-		e.decline()
-		e.onIdle()
-	default:
-		if c.pendingCount.Load() > 0 {
-			c.extras.interrupted = max(c.extras.interrupted, grains.Requested) // the next call must not wait for ticks
-		}
-		c.handlePoisonPill()
-	}
-}
-
-// hasAwaitedContinuations reports whether a continuation is pending. A tick's grain.Await doesn't count, because those of several timers
-// might never all be finished at once.
-func (c *cell) hasAwaitedContinuations() bool {
-	needed := func(k *continuation) bool { return !k.ofTick || k.class == grains.NotRetried }
-	return c.pendingCount.Load() > 0 && slices.ContainsFunc(c.extras.pending, needed)
-}
-
-// setPending records the number of continuations that remain. Once the actor has no work, it queues a declined eviction again.
+// setPending records the number of continuations that remain. Once none keeps the actor busy, it queues a declined eviction again.
 func (c *cell) setPending(n int32) {
 	c.pendingCount.Store(n)
-	if e := c.extras.eviction; e != nil && !c.hasAwaitedContinuations() {
+	if e := c.extras.eviction; e != nil && !c.awaitsContinuations() {
 		c.extras.eviction = nil
-		_ = c.post(Envelope{Message: e}) // an error means that the actor has stopped
+		c.postEviction(e)
 	}
 }

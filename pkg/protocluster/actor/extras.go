@@ -14,12 +14,12 @@ type extras struct {
 	watches         watches
 	behavior        ReceiveFunc // nil until Become
 	stash           messages
-	prepended       messageQueue  // left by the previous activation; comes between batch and user
+	prepended       messageQueue  // left by the previous activation; comes between the batch and the mailbox
 	afterPill       messages      // queued after the PoisonPill of a finishing actor
 	pending         continuations // continuations that have not run yet
-	eviction        *eviction     // declined, and waiting for those
+	eviction        *eviction     // declined, and waiting for the pending continuations
 	timers          timers.Owner  // the actor's timers in the Scheduler
-	quietTick       uint64        // one more than the number of the latest message from those that implements NotInfluenceReceiveTimeout
+	quietTick       uint64        // 1 + the number of the latest timer message that implements NotInfluenceReceiveTimeout
 	timer           *receiveTimer
 	failures        map[*cell][]pastFailure // recent failures of its children, and its own if it is a root actor
 	lastUsed        time.Time

@@ -20,9 +20,11 @@ func invoke(ctx Context) {
 	}
 }
 
-// invokeLifecycle passes a lifecycle message to the actor. After Kill, it passes only *Stopped.
+// invokeLifecycle passes a lifecycle message to the actor. After Kill, it passes only *Stopped. A panic ends the turn
+// and fails the actor, as for any other message.
 func (c *cell) invokeLifecycle(message any) {
-	if _, last := message.(*Stopped); c.life.Killed() && !last {
+	_, isStopped := message.(*Stopped)
+	if c.life.Killed() && !isStopped {
 		return
 	}
 	c.lifecycleMessage = lifecycleIndex(message)
@@ -35,7 +37,7 @@ func (c *cell) invokeLifecycle(message any) {
 	c.lifecycleMessage = 0
 }
 
-// invokeRecovering is like tell, but logs a panic and continues, so that a handler cannot interrupt a
+// invokeRecovering is like invokeLifecycle, but logs a panic and continues, so that a handler cannot interrupt a
 // stop or restart.
 func (c *cell) invokeRecovering(message any) {
 	defer func() {

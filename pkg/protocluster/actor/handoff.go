@@ -5,117 +5,67 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
-// This file passes the unhandled messages of a virtual actor to its next activation, which inherits them. An actor's batch is the
-// messages that it has taken from its mailbox, c.user, and handles next. Inherited messages enter the batch a page at a time, so a stop
-// costs no more than one page and the messages that have arrived since the start. The meter counts the bytes of a long mailbox.
+// This file passes the unhandled messages of a virtual actor to its next activation:
+//
+//  1. When the actor stops, closeMailbox collects them in one queue, and disposeUndelivered gives that to the activation table.
+//  2. When the next activation starts, the table calls prependMessages, which puts the queue ahead of the new mailbox.
+//  3. fetchPrepended moves them to the actor's batch, a page at a time. The rest stay in the queue, so that an actor that stops again
+//     can pass on a long one without copying it.
+//
+// An actor therefore handles its messages in this order: cell.batch, extras.prepended, cell.mailbox.
 
-// pageSize is the number of inherited messages in one batch.
+// pageSize is the number of prepended messages in one batch.
 const pageSize = 64
 
+// A messageQueue holds envelopes, and counts their bytes.
 type messageQueue = grains.MessageQueue[Envelope]
 
-// A mailboxHandoff connects the activations of one identity.
+// A mailboxHandoff has the callbacks through which the activation table, or an [AfterStop] hook, gets the unhandled messages.
 type mailboxHandoff struct {
-	// older, if not nil, removes and returns the messages that have been waiting outside the mailbox since before the actor was spawned.
+	// older removes and returns the messages that the table has buffered since before the actor was spawned. It may be nil.
 	older func(self *PID) messageQueue
-	// stopped is like [AfterStop].
+	// stopped receives all unhandled messages. Its parameters are those of an AfterStop hook.
 	stopped func(self *PID, reason error, progress bool, undelivered messageQueue)
 }
 
-func withMailboxHandoff(s *mailboxHandoff) PropsOption { return func(p *Props) { p.own().handoff = s } }
-
-// queuedBytes returns the bytes that e counts in a backlog. The policy is nil for an actor that is not virtual.
-func queuedBytes(policy *grains.Shedding, e Envelope) int64 {
-	switch {
-	case e.Sender.isFuture():
-		return 0
-	case policy == nil:
-		return grains.MessageCost
-	}
-	return weightOf(policy, e.Message)
-}
-
-// prependMessages puts b ahead of the mailbox of a virtual actor that is starting. Its messages have been accepted, so no limit applies.
-func (c *cell) prependMessages(b messageQueue) {
-	const maxUnmeteredBytes = grains.UncountedMessages * heavyWeight
-	if needsNoMeter := b.Len() <= grains.UncountedMessages && b.Bytes() <= maxUnmeteredBytes; needsNoMeter {
-		var first messages
-		for b.Len() > 0 {
-			if e, _ := b.Pop(); markSentIfWanted(e) {
-				first.Add(e.Message, attached{e.Sender, e.Meta})
-			}
-		}
-		c.putBack(first)
-		return
-	}
-
-	c.ensureUsage().count(b.Bytes())
-	c.queued.Add(int32(b.Len()))
-	c.ensureExtras().prepended = b
-	c.countBatch()
-}
-
-// markSentIfWanted marks the request e as sent, and reports false if its caller has already stopped waiting. A one-way message is
-// always wanted.
-func markSentIfWanted(e Envelope) bool { return FutureOf(e.Sender).MarkSent() }
-
-// prependedCount returns the number of inherited messages that are not yet in the actor's batch.
-func (c *cell) prependedCount() int {
-	if c.extras == nil {
-		return 0
-	}
-	return c.extras.prepended.Len()
-}
-
-// takenFromMailbox returns the number of messages that are ahead of those in c.user.
-func (c *cell) takenFromMailbox() int { return c.batch.Len() + c.prependedCount() }
-
-// fetchPrepended replaces the batch, which must be empty, with the next page of inherited messages. It reports whether there are any.
-func (c *cell) fetchPrepended() bool {
-	c.batch = messages{}
-	for b := &c.extras.prepended; b.Len() > 0 && c.batch.Len() < pageSize; {
-		switch e, bytes := b.Pop(); {
-		case bytes > 0:
-			c.batch.Add(&sizedMessage{message: e.Message, size: bytes}, attached{e.Sender, e.Meta})
-		case markSentIfWanted(e):
-			c.batch.Add(e.Message, attached{e.Sender, e.Meta})
-		default: // its caller has stopped waiting
-			c.queued.Add(-1)
-		}
-	}
-	return !c.batch.Empty()
-}
+func withMailboxHandoff(h *mailboxHandoff) PropsOption { return func(p *Props) { p.own().handoff = h } }
 
 // closeMailbox makes further sends fail, and returns the messages that the actor has not handled, oldest first.
-func (c *cell) closeMailbox() (rest messageQueue) {
-	if s := c.props.handoff; s != nil && s.older != nil {
-		rest = s.older(&c.pid) // first, because newer messages wait in the same place once the mailbox is closed
+func (c *cell) closeMailbox() (unhandled messageQueue) {
+	// The table buffers new messages once the mailbox is closed, so take its older ones before that.
+	if h := c.props.handoff; h != nil && h.older != nil {
+		unhandled = h.older(&c.pid)
 	}
-	c.drainBatch(&rest)
 
-	if inherited := c.extras.prepended; inherited.Len() > 0 {
-		c.usage.Load().count(-inherited.Bytes())
+	c.drainBatch(&unhandled)
+
+	if prepended := c.extras.prepended; prepended.Len() > 0 {
+		c.usage.Load().count(-prepended.Bytes())
 		c.extras.prepended = messageQueue{}
-		rest.Append(inherited)
+		unhandled.Append(prepended)
 	}
 
-	c.mailbox.Close(&c.batch)
-	c.drainBatch(&rest)
-	return rest
+	c.mailbox.Close(&c.batch) // moves its messages to the batch
+	c.drainBatch(&unhandled)
+	return unhandled
 }
 
-// drainBatch moves the messages of the actor's batch to rest. An actor that got no further than *Started leaves none of those that it
-// has sent to itself, since each failed start would add more.
-func (c *cell) drainBatch(rest *messageQueue) {
+// drainBatch empties the actor's batch, and adds the messages that another activation can handle to q.
+func (c *cell) drainBatch(q *messageQueue) {
 	for !c.batch.Empty() {
 		item, with := c.batch.Next()
-		sized, _ := item.(*sizedMessage)
 		e, ok := c.unhandled(c.uncount(item), with)
-		sentByFailedStart := sized != nil && sized.fromStart && !c.madeProgress()
-		if ok && !sentByFailedStart {
-			rest.Push(e, queuedBytes(c.props.shedding, e))
+		if ok && !c.sentByFailedStart(item) {
+			q.Push(e, queuedBytes(c.props.shedding, e))
 		}
 	}
+}
+
+// sentByFailedStart reports whether the actor has sent item to itself during *Started, and got no further. The next start sends it
+// again, so it would pile up if starts keep failing.
+func (c *cell) sentByFailedStart(item any) bool {
+	m, ok := item.(*sizedMessage)
+	return ok && m.fromStart && !c.madeProgress()
 }
 
 // madeProgress reports whether the actor has reached any message after its first *Started.
@@ -124,39 +74,105 @@ func (c *cell) madeProgress() bool {
 	return c.life.Number() > started
 }
 
-// unhandled returns the envelope of message. It returns false if the message is meaningful only to this actor, or this actor has stashed
-// and refused it.
+// unhandled returns the envelope in which to pass on a message that the actor won't handle. It returns false if the message should
+// be dropped.
 func (c *cell) unhandled(message any, with attached) (Envelope, bool) {
 	u, wasStashed := message.(*unstashed)
 	if wasStashed {
 		message = u.message
 	}
-	_, isTick := message.(*tick)
-	e := Envelope{message, with.sender, with.meta}
+	if _, isTick := message.(*tick); isTick || isActorLocal(message) {
+		return Envelope{}, false
+	}
 
+	// A handler may have replied to a request before it stashed it.
+	e := Envelope{Message: message, Sender: with.sender, Meta: with.meta}
 	switch state := with.sender.requestState(); {
-	case isTick, isActorLocal(message), wasStashed && state == requestRefused:
+	case wasStashed && state == requestRefused: // its caller has an error, so it must not run
 		return Envelope{}, false
 	case wasStashed && state == requestAnswered && c.isVirtual():
-		const keyChecked = true           // the grain has seen its idempotency key
-		return e.oneWay(keyChecked), true // as a request, it would be rejected in a move or a failed start
+		// Its caller relies on it. A handoff or a failed start rejects requests, but keeps one-way messages.
+		const keyChecked = true // the grain has seen its idempotency key
+		return e.oneWay(keyChecked), true
 	}
 	return e.onward(), true
 }
 
-// disposeUndelivered passes unhandled messages to the actor's succession, or rejects them if there is none.
-func (c *cell) disposeUndelivered(rest messageQueue) {
+// disposeUndelivered passes unhandled messages to the actor's mailboxHandoff, or rejects them if there is none.
+func (c *cell) disposeUndelivered(unhandled messageQueue) {
 	defer func() {
 		if v := recover(); v != nil {
 			logs.Panic(c.system.logger, "actor: after-stop hook or dead-letter handler panicked", v, "pid", c.pid.String())
 		}
 	}()
-	if s := c.props.handoff; s != nil {
-		s.stopped(&c.pid, c.extras.reason, c.madeProgress(), rest)
+	if h := c.props.handoff; h != nil {
+		h.stopped(&c.pid, c.extras.reason, c.madeProgress(), unhandled)
 		return
 	}
-	for rest.Len() > 0 {
-		e, _ := rest.Pop()
+	for unhandled.Len() > 0 {
+		e, _ := unhandled.Pop()
 		c.system.refuse(&c.pid, e, ErrStopped)
 	}
 }
+
+// prependMessages puts q ahead of the mailbox of a virtual actor that is starting. Its messages have been accepted, so no limit applies.
+func (c *cell) prependMessages(q messageQueue) {
+	if isShort(q) {
+		c.prependToBatch(q)
+		return
+	}
+	c.ensureUsage().count(q.Bytes())
+	c.queued.Add(int32(q.Len()))
+	c.ensureExtras().prepended = q
+	c.countBatch()
+}
+
+// isShort reports whether q has no more than a mailbox may hold without counting it toward the memory quota.
+func isShort(q messageQueue) bool {
+	return q.Len() <= grains.UncountedMessages && q.Bytes() <= grains.UncountedMessages*heavyWeight
+}
+
+// prependToBatch puts all of q in the actor's batch, which saves allocating its extras and its mailboxUsage.
+func (c *cell) prependToBatch(q messageQueue) {
+	var first messages
+	for q.Len() > 0 {
+		e, _ := q.Pop()
+		if markSentIfWanted(e) {
+			first.Add(e.Message, attached{e.Sender, e.Meta})
+		}
+	}
+	c.putBack(first)
+}
+
+// fetchPrepended replaces the batch, which must be empty, with the next page of prepended messages. It reports whether there are any.
+func (c *cell) fetchPrepended() bool {
+	c.batch = messages{}
+	q := &c.extras.prepended
+	for q.Len() > 0 && c.batch.Len() < pageSize {
+		e, bytes := q.Pop()
+		switch {
+		case bytes > 0: // a one-way message, which counts toward the quota until it is handled
+			c.batch.Add(&sizedMessage{message: e.Message, size: bytes}, attached{e.Sender, e.Meta})
+		case markSentIfWanted(e):
+			c.batch.Add(e.Message, attached{e.Sender, e.Meta})
+		default: // a request whose caller has stopped waiting
+			c.queued.Add(-1)
+		}
+	}
+	return !c.batch.Empty()
+}
+
+// markSentIfWanted marks the request e as sent, and reports false if its caller has already stopped waiting. A one-way message is
+// always wanted.
+func markSentIfWanted(e Envelope) bool { return FutureOf(e.Sender).MarkSent() }
+
+// prependedCount returns the number of prepended messages that are not yet in the actor's batch.
+func (c *cell) prependedCount() int {
+	if c.extras == nil {
+		return 0
+	}
+	return c.extras.prepended.Len()
+}
+
+// takenFromMailbox returns the number of messages that are ahead of those in c.mailbox.
+func (c *cell) takenFromMailbox() int { return c.batch.Len() + c.prependedCount() }

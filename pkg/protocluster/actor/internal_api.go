@@ -83,7 +83,7 @@ func (i internals) Owns(pid *PID) bool { return pid.future != nil && pid.future.
 // InTurn reports whether the calling goroutine is running the actor of c.
 func (i internals) InTurn(c Context) bool { return c.cell.InTurn() }
 
-// Admitted reports whether the actor of c has a guard that admits it now. Any goroutine may call it.
+// Admitted reports whether the actor of c has a lease check that admits it now. Any goroutine may call it.
 func (i internals) Admitted(c Context) bool { return c.cell.gated != nil && c.cell.gated.Admit() }
 
 // Interject makes the actor of c call f before its next message, unless the actor stops first.

@@ -11,7 +11,7 @@ func Internal(hooks.Key) statics { return statics{} } //nolint:revive // unexpor
 // statics is like internals, for the operations that need no System.
 type statics struct{}
 
-// WithMailboxHandoff replaces any AfterStop hook; see the fields of succession.
+// WithMailboxHandoff replaces any AfterStop hook; see the fields of mailboxHandoff.
 func (statics) WithMailboxHandoff(older func(self *PID) messageQueue, stopped func(*PID, error, bool, messageQueue)) PropsOption {
 	return withMailboxHandoff(&mailboxHandoff{older: older, stopped: stopped})
 }

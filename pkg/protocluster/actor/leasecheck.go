@@ -12,10 +12,10 @@ import (
 // Admit is called right before the actor handles a mailbox message (including a
 // [PoisonPill]), [Terminated] or [ReceiveTimeout]. If it returns false, the actor handles
 // no more messages until it is resumed and Admit returns true. The actor can still start,
-// restart and stop in the meantime. Update the guard's state before resuming or suspending
+// restart and stop in the meantime. Update the check's state before resuming or suspending
 // the actor.
 //
-// A guarded actor's replies are held until the handler returns, and are sent only if
+// The replies of an actor with a lease check are held until the handler returns, and are sent only if
 // Admit then returns true. Otherwise, they are sent after the actor resumes, in order
 // and before the next message is handled. A reply is any message that the actor's
 // [Context] sends to the current sender, or the [PanicError] for a waiting caller.
@@ -30,16 +30,16 @@ import (
 // result is false. Their callers get [ErrUnknownOutcome].
 //
 // Admit is called concurrently, twice per request. It must be fast and must not block or
-// panic. Children do not inherit their parent's guard.
+// panic. Children do not inherit their parent's lease check.
 type leaseCheck interface {
 	Admit(self *PID) bool
 }
 
 // WithLeaseCheck makes the actor handle messages and send replies only while g admits it.
-// By default, an actor has no guard.
+// By default, an actor has no lease check.
 func (statics) WithLeaseCheck(g leaseCheck) PropsOption { return func(p *Props) { p.leaseCheck = g } }
 
-// Resume makes a local actor that was blocked by its guard consult the guard again.
+// Resume makes a local actor that was blocked by its lease check try it again.
 func (i internals) Resume(pid *PID) {
 	if c := i.s.local(pid); c != nil {
 		c.postSystem(inTurn(c.recheckLease))
@@ -48,7 +48,7 @@ func (i internals) Resume(pid *PID) {
 
 // Suspend cancels the Contexts of a local actor's current and past messages, with
 // [ErrSuspended] as the cause. Later messages are not affected. Suspend does not keep the
-// actor from handling messages; use a guard for that.
+// actor from handling messages; use a leaseCheck for that.
 func (i internals) Suspend(pid *PID) {
 	if c := i.s.local(pid); c != nil {
 		c.life.Suspend()
@@ -71,8 +71,8 @@ func (c *cell) kill() {
 }
 
 // mayHandleNext prepares for the next message and reports whether the actor may handle it. The
-// context is renewed before the guard is consulted, so that a Suspend that follows the
-// guard's approval cancels this message's context.
+// context is renewed before the lease check is consulted, so that a Suspend that follows the
+// check's approval cancels this message's context.
 func (c *cell) mayHandleNext() bool {
 	if c.gateClosed || c.life.Killed() {
 		return false
@@ -84,12 +84,12 @@ func (c *cell) mayHandleNext() bool {
 	return !c.gateClosed
 }
 
-// recheckLease unblocks the actor unless the guard still refuses.
+// recheckLease unblocks the actor unless the lease check still refuses.
 func (c *cell) recheckLease() {
 	c.gateClosed = c.gated != nil && !c.gated.replies.Release(c.gated)
 }
 
-// hasGatedReplies reports whether the guard is holding replies until the next Resume.
+// hasGatedReplies reports whether the lease check is holding replies until the next Resume.
 func (c *cell) hasGatedReplies() bool {
 	return c.gateClosed && c.gated != nil && c.gated.replies.Waits()
 }
@@ -101,7 +101,7 @@ func (c *cell) releaseReplies(sender *PID) {
 	}
 }
 
-// gatedCell is the cell of a guarded actor together with its unsent replies. They share an
+// gatedCell is the cell of an actor with a lease check, together with its unsent replies. They share an
 // allocation because every message touches both.
 type gatedCell struct {
 	cell
@@ -121,7 +121,7 @@ func (g *gatedCell) Admit() bool { return !g.life.Killed() && g.leaseCheck.Admit
 func (g *gatedCell) Send(v reply) { _ = g.system.SendEnvelope(v.to, v.Envelope) }
 
 // Drop implements outputgate.Gate. It tells a waiting caller that no reply will arrive,
-// which needs no approval from the guard.
+// which needs no approval from the lease check.
 func (g *gatedCell) Drop(v reply) {
 	if v.to.isFuture() {
 		why := fmt.Errorf("%w: %v stopped before its node was allowed to send the reply", ErrUnknownOutcome, &g.pid)

@@ -194,7 +194,7 @@ func (statics) WithLifecycle(f func(ctx Context, next ReceiveFunc)) PropsOption 
 
 // An AfterStop function is called when an actor has stopped. reason is the failure for
 // which its supervisor stopped it, or nil. progress reports whether the actor reached any
-// message after [Started], even a [PoisonPill] or a message that its guard blocked.
+// message after [Started], even a [PoisonPill] or a message that its lease check blocked.
 // undelivered holds the messages that were still queued, in order.
 type AfterStop func(self *PID, reason error, progress bool, undelivered []Envelope)
 

@@ -2,54 +2,70 @@ package actor
 
 import "errors"
 
-// WithProxySender returns a copy of c whose sender is a new future that stands in for c's sender. However
-// that future is completed, then receives the message that would complete the original in the
-// same way. The stand-in has the original's address, and deadlock detection and cancellation
-// see through it.
-func (internals) WithProxySender(c Context, then func(reply any)) Context {
-	both := &struct {
-		future    Future
-		requester requester
-	}{Future{system: c.cell.system}, requester{sender: c.sender}}
-	f := &both.future
-	f.pid.Address, f.pid.future = c.sender.Address, f
+// A proxySender takes the place of a request's sender, so that package state sees the reply before the caller does. It is a future,
+// so any actor that gets the request can reply to it, even after a Forward.
+type proxySender struct {
+	future Future
+	// original has only its sender set. Deadlock detection and cancellation follow it to the real caller. The future points to it, and
+	// both are in one struct to share an allocation.
+	original requester
+}
+
+// WithProxySender returns a copy of c whose sender is a proxySender. The reply goes to onReply, and not to the original sender. If
+// onReply sends it on, the caller gets the same result as without the proxy.
+func (internals) WithProxySender(c Context, onReply func(reply any)) Context {
+	proxy := new(proxySender)
+	proxy.original.sender = c.sender
+
+	f := &proxy.future
+	f.system = c.cell.system
+	f.pid.Address = c.sender.Address // the request still appears to come from the caller's node
+	f.pid.future = f
 	f.state.Store(proxied)
-	f.requester.Store(&both.requester)
-	f.onComplete = func(value any, err error) {
+	f.requester.Store(&proxy.original)
+	f.onComplete = func(reply any, err error) {
 		if err != nil {
-			value = replyFor(err)
+			reply = replyFor(err)
 		}
-		then(value)
+		onReply(reply)
 	}
+
 	c.sender = &f.pid
 	return c
 }
 
-// replyFor returns the reply that makes a future fail with err.
+// originalSender returns the sender that p replaces, or p itself if it is not a pending proxySender. Proxies can be nested.
+func (p *PID) originalSender() *PID {
+	for {
+		f := FutureOf(p)
+		if f == nil {
+			return p
+		}
+		r := f.requester.Load()
+		isProxy := r != nil && r.cell == nil // the requester of any other future is an actor
+		if !isProxy {
+			return p
+		}
+		p = r.sender
+	}
+}
+
+// replyFor is the inverse of [Future.Complete] for errors: it returns the reply that makes a future fail with err. Complete wraps
+// an actor's own error in a ReplyError, and takes a new RejectedError to mean that the library has failed the request.
 func replyFor(err error) error {
 	switch e := err.(type) { //nolint:errorlint // only the outermost error describes the request
 	case *ReplyError:
-		if _, passedOn := e.Err.(*RejectedError); passedOn { //nolint:errorlint // as above
-			return e
+		if _, isRejection := e.Err.(*RejectedError); isRejection { //nolint:errorlint // as above
+			return e // the handler has returned the rejection of another request, which must not pass for a rejection of this one
 		}
 		return e.Err
 	case *RejectedError:
-		return &RejectedError{Reason: e.Reason, RetryAfter: e.RetryAfter}
+		return &RejectedError{Reason: e.Reason, RetryAfter: e.RetryAfter} // one that has already been received is no longer new
 	}
-	if errors.Is(err, ErrNotDelivered) || errors.Is(err, ErrUnknownOutcome) {
+
+	failedInLibrary := errors.Is(err, ErrNotDelivered) || errors.Is(err, ErrUnknownOutcome)
+	if failedInLibrary {
 		return &RejectedError{Reason: err}
 	}
 	return err
-}
-
-// originalSender returns the PID that p stands in for, or p itself if it is not a pending relay.
-func (p *PID) originalSender() *PID {
-	for f := FutureOf(p); f != nil; f = FutureOf(p) {
-		a := f.requester.Load()
-		if a == nil || a.cell != nil {
-			break
-		}
-		p = a.sender
-	}
-	return p
 }

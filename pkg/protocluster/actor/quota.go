@@ -71,7 +71,7 @@ func (c *cell) weigh(e Envelope, weight int64, access grains.Access) (item any, 
 	return &sizedMessage{message: e.Message, size: weight}, nil
 }
 
-// quotaRequest returns a claim on the bytes of a virtual actor.
+// quotaRequest returns the request of one more one-way message for the memory quota.
 func (c *cell) quotaRequest(access grains.Access) grains.QuotaRequest {
 	claim := grains.QuotaRequest{Access: access}
 	if m := c.usage.Load(); m != nil {
@@ -84,7 +84,8 @@ func (c *cell) quotaRequest(access grains.Access) grains.QuotaRequest {
 	return claim
 }
 
-// QuotaRequest returns the claim of an ordinary one-way message on the virtual actor with the given ID, and reports whether that exists.
+// QuotaRequest returns the quota request of an ordinary one-way message on the virtual actor with the given ID, and reports whether that
+// exists.
 func (i internals) QuotaRequest(id string) (claim grains.QuotaRequest, found bool) {
 	c := cellOf(i.s.registry.Get(id))
 	if c == nil {
@@ -169,4 +170,15 @@ func (m *mailboxUsage) addStalls(n int) {
 	defer m.mu.Unlock()
 	m.stalls += n
 	m.screenFrom.mark(stalled, m.stalls > 0)
+}
+
+// queuedBytes returns the bytes that e counts in a messageQueue. The policy is nil for an actor that is not virtual.
+func queuedBytes(policy *grains.Shedding, e Envelope) int64 {
+	switch {
+	case e.Sender.isFuture():
+		return 0 // only one-way messages count
+	case policy == nil:
+		return grains.MessageCost
+	}
+	return weightOf(policy, e.Message)
 }

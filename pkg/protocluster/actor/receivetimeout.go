@@ -58,3 +58,10 @@ func (c *cell) checkIdle(t *receiveTimer) {
 	t.timer.Reset(t.after)
 	c.invokeLifecycle(&ReceiveTimeout{})
 }
+
+// postponeReceiveTimeout records that the actor, which has a receive timeout, has just handled message.
+func (c *cell) postponeReceiveTimeout(message any) {
+	if _, quiet := message.(NotInfluenceReceiveTimeout); !quiet {
+		c.extras.lastUsed = time.Now()
+	}
+}

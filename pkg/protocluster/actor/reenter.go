@@ -94,7 +94,7 @@ func (c *cell) busy() bool { return c.runState.Load() == busy || c.pendingCount.
 func (c *cell) reenter(k *continuation) {
 	if c.gated != nil {
 		c.gated.replies.Reopen(k.number)
-		if k.sender.requestState().hasAnswer() { // the guard has released that reply by now
+		if k.sender.requestState().hasAnswer() { // the lease check has released that reply by now
 			k.meta.releaseCallers()
 		}
 	}
@@ -174,7 +174,7 @@ func (c *cell) awaitsChildren() bool {
 	return c.props.poisonChildren && c.extras != nil && len(c.extras.children) > 0
 }
 
-// startFinishTimer limits the wait for continuations and for the guard. The wait for children is
+// startFinishTimer limits the wait for continuations and for the lease check. The wait for children is
 // unlimited, because they are making progress. For the same reason, the time starts over when a draining child's stash has shrunk.
 func (c *cell) startFinishTimer() {
 	e := c.extras

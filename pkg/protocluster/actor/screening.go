@@ -11,30 +11,39 @@ import (
 // This file has the slow path of cell.post. A virtual actor whose mailbox is long, or that is starting or stalled, screens each
 // message: a request must have enough time left (shedding.go), and a one-way message must fit in the memory quota (quota.go).
 
-// postToLongQueue is the rest of post for a message that Push has rejected with err. The queue may hold room messages.
-func (c *cell) postToLongQueue(e Envelope, weight int64, room int, err error) error {
+// unscreenedLength returns the mailbox length up to which e is accepted without being screened. For a one-way message, it also
+// returns the weight, if it has had to measure that.
+func (c *cell) unscreenedLength(e Envelope) (length int, weight int64) {
+	if e.Sender.isFuture() {
+		return c.screenFrom.unchecked(e.Sender), weightUnknown
+	}
+	return c.uncountedLength(e.Message)
+}
+
+// postToLongQueue is the rest of post for a message that Push has rejected with err. The queue may hold capacity messages.
+func (c *cell) postToLongQueue(e Envelope, weight int64, capacity int, err error) error {
 	switch {
 	case !c.isVirtual() || !errors.Is(err, mpsc.ErrFull):
 		return pushError(err)
 	case e.forwarded(): // only the limit on bytes applies to it
-		if room == 0 {
+		if capacity == 0 { // reserve has not counted it
 			c.queued.Add(1)
 		}
 		return c.postScreened(e, weight, math.MaxInt, grains.Forwarded)
-	case room == 0:
+	case capacity == 0:
 		return pushError(err)
 	}
-	return c.postScreened(e, weight, room, grains.Ordinary)
+	return c.postScreened(e, weight, capacity, grains.Ordinary)
 }
 
-// postScreened queues e, which c.waiting already counts, if a virtual actor accepts it and has fewer than room messages.
-func (c *cell) postScreened(e Envelope, weight int64, room int, access grains.Access) error {
+// postScreened queues e, which c.queued already counts, if a virtual actor accepts it and has fewer than capacity messages.
+func (c *cell) postScreened(e Envelope, weight int64, capacity int, access grains.Access) error {
 	item, err := c.screen(e, weight, access)
 	if err != nil {
 		c.queued.Add(-1)
 		return err
 	}
-	if err := c.mailbox.Push(c.withArrivalTime(item), attached{e.Sender, e.Meta}, room); err != nil {
+	if err := c.mailbox.Push(c.withArrivalTime(item), attached{e.Sender, e.Meta}, capacity); err != nil {
 		c.uncount(item)
 		return pushError(err)
 	}
@@ -44,9 +53,9 @@ func (c *cell) postScreened(e Envelope, weight int64, room int, access grains.Ac
 
 // screen decides whether a virtual actor accepts e, and returns the item to queue.
 func (c *cell) screen(e Envelope, weight int64, access grains.Access) (item any, err error) {
-	_, own := e.Message.(*tick)
+	_, isTick := e.Message.(*tick)
 	switch {
-	case own, isActorLocal(e.Message), grains.IsPrivate(e.Message):
+	case isTick, isActorLocal(e.Message), grains.IsPrivate(e.Message):
 		return e.Message, nil
 	case e.Sender.isFuture():
 		return e.Message, c.ensureUsage().admit(e)

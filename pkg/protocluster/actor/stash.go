@@ -12,7 +12,8 @@ func (c *cell) unstash() {
 	for !c.extras.stash.Empty() {
 		first.Add(c.fromStash(c.extras.stash.Next()))
 	}
-	if c.phase == finishing && c.extras.drainedByParent && time.Now().Before(c.extras.finishBy) {
+	poisonedByParent := c.phase == finishing && c.extras.drainedByParent
+	if poisonedByParent && time.Now().Before(c.extras.finishBy) {
 		c.phase = running // they arrived ahead of the pill, which moves behind them again
 		first.Add(&PoisonPill{}, attached{})
 	}

@@ -160,26 +160,25 @@ func (c *cell) applyDirective(d Directive, delay time.Duration, f failure) {
 	}
 }
 
-// fail suspends the actor until its supervisor issues a directive. In two cases it stops
-// the actor instead: if the actor is running its last continuations, and if its producer
-// failed and it has an AfterStop hook, which then decides what happens next. A suspended
-// actor can fail again when a child escalates.
+// fail suspends the actor until its supervisor issues a directive. A suspended actor can fail again when a child escalates.
 func (c *cell) fail(reason error) {
 	if c.phase >= restarting {
 		return // a lifecycle handler called Goexit; continue the stop or restart
 	}
-	ends := c.phase == finishing || c.actor == nil && c.props.handoff != nil
+	wasFinishing := c.phase == finishing
+	producerFailed := c.actor == nil
 	c.phase = failing
 	f := failure{reason: reason, incarnation: c.incarnation.Load(), number: c.system.sequence.Add(1)}
-	if ends {
+
+	switch {
+	case wasFinishing, // it was about to stop anyway
+		producerFailed && c.props.handoff != nil: // its AfterStop hook decides what happens next
 		c.postSystem(inTurn(func() { c.beginStop(reason) }))
-		return
-	}
-	if c.parent == nil {
+	case c.parent == nil:
 		c.system.guardian.decide(nil, c, f)
-		return
+	default:
+		c.parent.postSystem(inTurn(func() { c.parent.childFailed(c, f) })) // a parent outlives its children
 	}
-	c.parent.postSystem(inTurn(func() { c.parent.childFailed(c, f) })) // a parent outlives its children
 }
 
 // resume continues after a failure, and resumes any children that escalated. If the

@@ -17,7 +17,7 @@ const warmUp = 4
 // the one-way messages, and the deadlines of the requests. Only the actor's current turn may
 // call recheck, measure and reset. Any goroutine may call the other methods.
 type mailboxUsage struct {
-	bytes   atomic.Int64 // what its one-way messages count in policy.Room
+	bytes   atomic.Int64 // what its one-way messages count in policy.Quota
 	fetched atomic.Int64 // messages left in the actor's batch at the last clock reading
 
 	policy     *grains.Shedding

@@ -46,6 +46,22 @@ func (c *cell) addWatcher(w *PID) {
 	c.ensureExtras().watches.watchers.add(w.key(), w)
 }
 
+func (c *cell) removeWatcher(w *PID) {
+	if c.extras != nil {
+		delete(c.extras.watches.watchers, w.key())
+	}
+}
+
+// handleTerminated delivers m if the actor is still watching m.Who.
+func (c *cell) handleTerminated(m *Terminated) {
+	if c.extras == nil {
+		return
+	}
+	if m, watched := c.extras.watches.end(c.system.key(m.Who), m); watched {
+		c.deliverTerminated(m)
+	}
+}
+
 // notifyWatchers sends *Terminated to the parent and to all watchers, including those whose
 // Watch is still queued. The parent is notified first, so that its own Watch does not
 // produce a duplicate.
@@ -67,7 +83,7 @@ func (c *cell) notifyWatchers() {
 // does not receive it.
 func (c *cell) deliverTerminated(m *Terminated) {
 	switch {
-	case (c.phase == running || c.phase == finishing) && c.mayHandleNext():
+	case c.isActive() && c.mayHandleNext():
 		c.invokeLifecycle(m)
 	case c.phase < stopping:
 		var one messages

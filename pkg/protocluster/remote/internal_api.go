@@ -43,7 +43,7 @@ func (i internals) Redirect(address string, reason error) { i.r.endpoint.Redirec
 
 // CheckDialBack asks the node at address to dial this one. It returns true if that succeeds, and
 // an error if it fails or ctx is done first. If the node reports neither within 2 seconds,
-// Prove returns false and a nil error.
+// CheckDialBack returns false and a nil error.
 func (i internals) CheckDialBack(ctx context.Context, address string) (bool, error) {
 	return i.r.endpoint.CheckDialBack(ctx, address)
 }

@@ -18,7 +18,7 @@ const (
 	minIdle = time.Second
 )
 
-// A pool holds the places for the connections of -api and -gateway. It is safe for concurrent use.
+// A pool holds the permits for the connections of -api and -gateway. It is safe for concurrent use.
 type pool struct {
 	max     int64
 	grpcMax int64  // of those, for -gateway, whose idle connections cannot be told from the others
@@ -45,7 +45,7 @@ func (p *pool) fit(l gateway.Limits) gateway.Limits {
 	return l
 }
 
-// take takes a place, for which it closes an idle connection if necessary. It reports whether it could.
+// take takes a permit, for which it closes an idle connection if necessary. It reports whether it could.
 func (p *pool) take(grpc bool) bool {
 	for {
 		p.mu.Lock()
@@ -61,7 +61,7 @@ func (p *pool) take(grpc bool) bool {
 		if !spare {
 			return false
 		}
-		_ = oldest.Value.(*connection).Close() // this frees its place in any case
+		_ = oldest.Value.(*connection).Close() // this frees its permit in any case
 	}
 }
 

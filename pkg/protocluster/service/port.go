@@ -31,9 +31,9 @@ type port struct {
 
 	node    *cluster.Cluster
 	pool    *pool
-	answers bool // its server uses watchConnections and refuseExcess; otherwise a connection without a place is just closed
+	answers bool // its server uses watchConnections and refuseExcess; otherwise a connection without a permit is just closed
 
-	excess []*connection // the latest ones without a place, oldest first; only Accept uses it
+	excess []*connection // the latest ones without a permit, oldest first; only Accept uses it
 }
 
 // A connection belongs to a port.
@@ -41,7 +41,7 @@ type connection struct {
 	net.Conn
 
 	port     *port
-	isExcess bool // it has no place in the pool
+	isExcess bool // it has no permit in the pool
 	accepted time.Time
 	done     chan struct{} // of an excess connection; closed with it
 
@@ -88,7 +88,7 @@ func (p *port) addExcess(conn net.Conn) *connection {
 	return c
 }
 
-// Close frees the connection's place. It may be called more than once.
+// Close frees the connection's permit. It may be called more than once.
 func (c *connection) Close() error {
 	err, pool := c.Conn.Close(), c.port.pool
 	pool.mu.Lock()
@@ -131,7 +131,7 @@ func connectionOf(conn net.Conn) *connection {
 
 type excessKey struct{}
 
-// watchConnections makes the server of a port report its idle connections, and mark the requests of those without a place.
+// watchConnections makes the server of a port report its idle connections, and mark the requests of those without a permit.
 func watchConnections(server *http.Server) {
 	base := server.ConnContext
 	server.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {

@@ -2,7 +2,8 @@
 //
 //	system.Internal(hooks.Key{}).Kill(pid)
 //
-// The operations are the methods of the types that the files bridge*.go of actor, remote and cluster declare.
+// The operations are the methods of the types that the files internal_api*.go of actor and remote declare, and their counterparts in
+// cluster.
 package hooks
 
 // Key is the argument of each function or method named Internal. Its field keeps code outside the library

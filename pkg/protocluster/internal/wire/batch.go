@@ -34,7 +34,7 @@ const batchField protowire.Number = 4 // field number in Frame
 
 const headerCount = 64 // maximum number of header keys plus values
 
-// A EncodedMessage is a message for an actor on another node.
+// An EncodedMessage is a message for an actor on another node.
 type EncodedMessage struct {
 	Target, Sender string        // actor IDs
 	Future         *actor.Future // non-nil if the sender is a future
@@ -185,10 +185,10 @@ func (b *Batch) Reset() {
 	b.senders.reset()
 }
 
-// Len returns the number of parcels in b.
+// Len returns the number of messages in b.
 func (b *Batch) Len() int { return len(b.content.typ) }
 
-// Size returns the total size of the parcels in b.
+// Size returns the total size of the messages in b.
 func (b *Batch) Size() int { return b.size }
 
 // Fits reports whether b has room for p.
@@ -196,7 +196,7 @@ func (b *Batch) Fits(p *EncodedMessage) bool {
 	return len(b.content.typ) < BatchCount && b.size+p.size <= BatchBytes
 }
 
-// Add adds a packed parcel to b.
+// Add adds a packed message to b.
 func (b *Batch) Add(p *EncodedMessage) {
 	c := &b.content
 	n, sender := len(c.typ), uint32(0)

@@ -1,8 +1,8 @@
 // Package wire encodes and decodes the messages that package remote sends in the frames
 // of remote.proto. It starts no goroutines, and does no I/O except to load a time zone once.
 //
-// [Types] converts messages to and from bytes and type names. A [EncodedMessage] is an encoded
-// message, and a [Batch] collects parcels and interns their names. On the receiving node,
+// [Types] converts messages to and from bytes and type names. An [EncodedMessage] is an encoded
+// message, and a [Batch] collects messages and interns their names. On the receiving node,
 // a [Reader] extracts the messages. It checks sizes before decoding, and validates every
 // index, length and name.
 //

@@ -9,7 +9,7 @@ import (
 // floorWait is the admission.Queue.Floor of the run queue.
 const floorWait = 20 * time.Millisecond
 
-// A probe measures how long jobs wait for a worker. It reads the clock only during a patrol, so a
+// A probe measures how long jobs wait for a worker. It reads the clock only when the watchdog runs, so a
 // pool that keeps up pays nothing for it.
 type probe struct {
 	since time.Time // when the job that it follows was last in line

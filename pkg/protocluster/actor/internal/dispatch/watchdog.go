@@ -14,8 +14,8 @@ const (
 	maxChecks        = 20
 )
 
-// A patrol replaces at most as many workers as there are slots, so other jobs would wait long behind a burst
-// of turns that block. Once surgeAfter patrols in a row have found blocked turns and an idle processor,
+// One run of the watchdog replaces at most as many workers as there are slots, so other jobs would wait long behind a burst
+// of turns that block. Once surgeAfter runs in a row have found blocked turns and an idle processor,
 // the pool therefore has surgeSlots more slots, for as long as that continues.
 const (
 	surgeAfter = 50

@@ -38,7 +38,7 @@ type snapshotBuilder struct {
 	rates    rates
 }
 
-// A polledNode is the composer's state for one node.
+// A polledNode is the snapshotBuilder's state for one node.
 type polledNode struct {
 	*poller
 	cancel     context.CancelFunc
@@ -58,8 +58,8 @@ type pending struct {
 }
 
 func newSnapshotBuilder(p *Page, tasks *background.Tasks) *snapshotBuilder {
-	c := &snapshotBuilder{page: p, tasks: tasks, view: new(cluster.View), links: make(map[string]*polledNode), names: make(map[string]string),
-		moves: newMoveTracker()}
+	c := &snapshotBuilder{page: p, tasks: tasks, view: new(cluster.View), links: make(map[string]*polledNode),
+		names: make(map[string]string), moves: newMoveTracker()}
 	return c
 }
 

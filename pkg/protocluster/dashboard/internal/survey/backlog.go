@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// SlowThreshold is the save latency or queue wait at which the verdict reports it.
+	// SlowThreshold is the save latency or queue wait at which the health summary reports it.
 	SlowThreshold = time.Second
 	// LateThreshold is the same for reminders and outbox messages.
 	LateThreshold = 30 * time.Second
@@ -45,7 +45,7 @@ func (b backlog) max(o backlog) backlog {
 	}
 }
 
-// remarks returns what the verdict adds about work that waits as intended. Each begins with a semicolon.
+// remarks returns what the health summary adds about work that waits as intended. Each begins with a semicolon.
 func (b backlog) remarks() (text string) {
 	if b.paused != "" {
 		text += "; paused: " + b.paused

@@ -13,7 +13,7 @@ type Health struct {
 	Text   string `json:"text"`
 }
 
-// The weights of a verdict or an event, which give its severity.
+// The weights of a health summary or an event, which give its severity.
 const (
 	Plain = "plain"
 	Good  = "good"
@@ -22,15 +22,15 @@ const (
 )
 
 const (
-	// OutageThreshold is how long a store must be unavailable before the verdict reports
+	// OutageThreshold is how long a store must be unavailable before the health summary reports
 	// it.
 	OutageThreshold = 3 * time.Second
-	// failureThreshold is the percentage of failed requests at which the verdict reports
+	// failureThreshold is the percentage of failed requests at which the health summary reports
 	// them.
 	failureThreshold = 2
 )
 
-// Judge returns the verdict for the most serious problem, given the members, the number
+// Judge returns the Health for the most serious problem, given the members, the number
 // of duplicate activations, and the latest point.
 func Judge(members []Member, twice int, last Point) Health {
 	var (

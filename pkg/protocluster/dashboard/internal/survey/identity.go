@@ -12,7 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/dashboardpb"
 )
 
-// A IdentityReport is what the members report about one identity.
+// An IdentityReport is what the members report about one identity.
 type IdentityReport struct {
 	reported []Activation  // includes one without a serial for each member that responded
 	Unasked  []string      // names of the members that did not respond

@@ -22,7 +22,7 @@ type SearchResult struct {
 	Failure  *StartFailure `json:"failure,omitempty"`
 }
 
-// NewSearchResult describes id, given its history and its latest sighting. The reporter is the local node's.
+// NewSearchResult describes id, given its history and its latest IdentityReport. The reporter is the local node's.
 func NewSearchResult(r *reporter.Reporter, id cluster.Identity, activations []Activation, seen *IdentityReport) *SearchResult {
 	f := &SearchResult{
 		Identity: display.Shorten(id.String()), Dot: Dot(recorder.Hash(id)),

@@ -1,5 +1,5 @@
 // Package work finds the problems in a census of calls (row.go), and of projections and indexes (derived.go). The work command shows
-// all of them, and a reporter sends the first for the verdict.
+// all of them, and a reporter sends the first for the health summary.
 package work
 
 import (
@@ -155,7 +155,7 @@ func (r *Row) Findings(detailed bool) (all []document.Finding) {
 	return all
 }
 
-// Summarize returns the first problem and the first backlog in a census, for the verdict. Either may be empty.
+// Summarize returns the first problem and the first backlog in a census, for the health summary. Either may be empty.
 func Summarize(methods []inspect.MethodWork, derived inspect.Derived) (problem, backlog string) {
 	const detailed = false
 	var all []document.Finding

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 )
 
-// A InFlightCounter is a cheaper [InFlight] for short, unnamed operations. It uses two atomic
+// An InFlightCounter is a cheaper [InFlight] for short, unnamed operations. It uses two atomic
 // additions instead of two lock acquisitions. Create it with [NewInFlightCounter]. It is safe
 // for concurrent use.
 type InFlightCounter struct {
@@ -15,12 +15,12 @@ type InFlightCounter struct {
 	inside atomic.Int64 // number of operations, plus shut once closed
 	_      [64]byte
 	once   sync.Once
-	empty  chan struct{} // closed once the turnstile is shut and empty
+	empty  chan struct{} // closed once the counter is shut and empty
 }
 
 const shut = 1 << 62
 
-// NewInFlightCounter returns an open turnstile.
+// NewInFlightCounter returns an open counter.
 func NewInFlightCounter() *InFlightCounter { return &InFlightCounter{empty: make(chan struct{})} }
 
 // Enter starts an operation, which the caller must end with Leave. It returns false after

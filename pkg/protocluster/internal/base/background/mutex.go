@@ -16,7 +16,7 @@ type CancelableMutex struct {
 	interrupt context.CancelCauseFunc // cancels the running operation; nil if there is none
 }
 
-// NewCancelableMutex returns a Serial that cancels operations with the given cause.
+// NewCancelableMutex returns a CancelableMutex that cancels operations with the given cause.
 func NewCancelableMutex(cause error) *CancelableMutex {
 	return &CancelableMutex{turn: make(chan struct{}, 1), cause: cause}
 }

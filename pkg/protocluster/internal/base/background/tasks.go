@@ -10,7 +10,7 @@ import (
 	"sync"
 )
 
-// A InFlight counts operations in progress and lets its owner wait for them. Create it with
+// An InFlight counts operations in progress and lets its owner wait for them. Create it with
 // [NewInFlight]. It is safe for concurrent use.
 type InFlight struct {
 	mu     sync.Mutex

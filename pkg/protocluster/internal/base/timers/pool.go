@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Pool waits with deadlines using pooled timers, which avoids the four allocations of a
+// A Pool waits with deadlines using pooled timers, which avoids the four allocations of a
 // context with a deadline. The zero value is ready to use. It is safe for concurrent use.
 type Pool struct{ idle sync.Pool } // stopped *time.Timer values
 

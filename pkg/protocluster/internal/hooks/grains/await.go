@@ -12,7 +12,7 @@ type Await uint8
 // The classes.
 const (
 	NotRetried Await = iota // nothing would run the call again, so a move waits for it like for any other continuation
-	Durable                 // a posted or scheduled call, which has had the time of a stay
+	Durable                 // a posted or scheduled call, which has had the time of a deferred handoff
 	Requested               // a request that its caller retries
 )
 

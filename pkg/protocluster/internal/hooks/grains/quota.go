@@ -15,7 +15,7 @@ const (
 
 	// kindFactor is how many identities can reach their own limit before their kind reaches its.
 	kindFactor = 4
-	// The last 1/reservePart of a room is its reserve, in which an identity may hold only 1/reserveShare of what is free. Long
+	// The last 1/reservePart of a quota is its reserve, in which an identity may hold only 1/reserveShare of what is free. Long
 	// backlogs therefore stop growing while short ones still can. Choudhury & Hahne, "Dynamic queue length thresholds", 1998.
 	reservePart, reserveShare = 16, 64
 )
@@ -59,8 +59,8 @@ const (
 	Promised
 )
 
-// A QuotaRequest is a one-way message that needs room. Its own size is irrelevant, so an identity is either full or not, and can exceed a
-// limit by one message.
+// A QuotaRequest is a one-way message that asks to be queued. Its own size is irrelevant, so an identity is either full or not, and can
+// exceed a limit by one message.
 type QuotaRequest struct {
 	Access Access
 	Held   int64 // the bytes that its identity already holds

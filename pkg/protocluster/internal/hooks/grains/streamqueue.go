@@ -3,13 +3,13 @@ package grains
 import "sync"
 
 // A StreamQueue holds the replies of one stream until the connection to its reader has room for them. They are not encoded
-// before then, so the streams of a grain can share one message. A Feed has no limit of its own, because a reader makes
+// before then, so the streams of a grain can share one message. A StreamQueue has no limit of its own, because a reader makes
 // only a few requests at a time. It is safe for concurrent use.
 type StreamQueue struct {
 	Address string // the reader's node; it never changes
 
 	mu      sync.Mutex
-	replies []StreamReply // the transport holds the Feed exactly while there are any
+	replies []StreamReply // the transport holds the StreamQueue exactly while there are any
 }
 
 // A StreamReply is a message for the future with the ID To.

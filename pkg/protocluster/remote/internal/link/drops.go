@@ -58,7 +58,7 @@ func (e *Endpoint) drop(address, system string) {
 	}
 }
 
-// An peerIncarnation is what a link has learned of its peer. The link's watches are valid until it changes.
+// A peerIncarnation is what a link has learned of its peer. The link's watches are valid until it changes.
 type peerIncarnation struct {
 	system   string // empty until the link has met its peer
 	lastDrop uint64

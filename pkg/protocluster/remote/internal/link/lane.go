@@ -23,16 +23,16 @@ type lane struct {
 
 	mu     sync.Mutex
 	queue  []*wire.Batch // all batches but the last are full
-	writer *laneWriter   // the current session's outlet, or nil
+	writer *laneWriter   // writes to the current session; nil without one
 	closed error
 }
 
-// push queues p without blocking. When messages arrive one at a time, push also sends p,
+// push queues m without blocking. When messages arrive one at a time, push also sends m,
 // which avoids waking a writer goroutine on either side.
-func (l *lane) push(p *wire.EncodedMessage) error {
-	limit, size := int64(l.link.endpoint.config.QueueBytes), int64(p.Size())
+func (l *lane) push(m *wire.EncodedMessage) error {
+	limit, size := int64(l.link.endpoint.config.QueueBytes), int64(m.Size())
 	var reserve int64
-	if p.Reply && size <= tinyReply {
+	if m.Reply && size <= tinyReply {
 		reserve = limit
 	}
 	if l.link.queued.Add(size)-reserve > limit {
@@ -40,26 +40,28 @@ func (l *lane) push(p *wire.EncodedMessage) error {
 		return wire.Fault(actor.ErrMailboxFull, "the %d-byte send queue for %s is full; send less, or raise "+
 			"WithQueueBytes", limit, l.link.address)
 	}
+
 	l.mu.Lock()
-	idle, err := len(l.queue) == 0, l.closed
-	if err == nil {
-		if idle || !l.queue[len(l.queue)-1].Fits(p) {
-			l.queue = append(l.queue, l.link.endpoint.batches.Get().(*wire.Batch))
-		}
-		l.queue[len(l.queue)-1].Add(p)
+	if err := l.closed; err != nil {
+		l.mu.Unlock()
+		return err
 	}
-	var o *laneWriter // non-nil if this goroutine sends
-	if err == nil && idle && l.writer.trySendDirect() {
-		o = l.writer
+	wasEmpty := len(l.queue) == 0
+	if wasEmpty || !l.queue[len(l.queue)-1].Fits(m) {
+		l.queue = append(l.queue, l.link.endpoint.batches.Get().(*wire.Batch))
 	}
+	l.queue[len(l.queue)-1].Add(m)
+	writer := l.writer
+	sendsDirectly := wasEmpty && writer.trySendDirect()
 	l.mu.Unlock()
+
 	switch {
-	case o != nil:
-		o.sendNow()
-	case err == nil && idle:
+	case sendsDirectly:
+		writer.sendNow()
+	case wasEmpty:
 		wakeUp(l.wake)
 	}
-	return err
+	return nil
 }
 
 // pop removes and returns the next batch, or nil.
@@ -90,7 +92,7 @@ func (l *lane) setWriter(o *laneWriter) {
 	l.writer = o
 }
 
-// write sends from the queue and the feeds until the session ends, or until the node is leaving and
+// write sends from the queue and the streams until the session ends, or until the node is leaving and
 // nothing is left to send.
 func (l *lane) write(s *session, st stream) error {
 	select {
@@ -102,9 +104,9 @@ func (l *lane) write(s *session, st stream) error {
 	o := &laneWriter{session: s, stream: st, lane: l}
 	l.setWriter(o)
 	defer o.close()
-	var feedAdded <-chan struct{}
+	var streamReady <-chan struct{}
 	if l.carriesStreams() {
-		feedAdded = l.link.streams.wake
+		streamReady = l.link.streams.wake
 	}
 	leaving, last := s.endpoint.leaving, false
 	for !s.hasEnded() {
@@ -114,11 +116,11 @@ func (l *lane) write(s *session, st stream) error {
 		if err != nil {
 			return err
 		}
-		fed, err := o.sendStreams()
+		streamed, err := o.sendStreams()
 		if err != nil {
 			return err
 		}
-		if sent || fed {
+		if sent || streamed {
 			continue
 		}
 		if last {
@@ -127,7 +129,7 @@ func (l *lane) write(s *session, st stream) error {
 		}
 		select {
 		case <-l.wake:
-		case <-feedAdded:
+		case <-streamReady:
 		case <-leaving:
 			leaving, last = nil, true
 		case <-s.done:

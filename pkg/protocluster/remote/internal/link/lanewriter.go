@@ -12,7 +12,7 @@ import (
 // idle gives an ask the same latency, and many callers less throughput.
 const directSendThreshold = 16
 
-// An laneWriter writes a lane's batches to one session. It is also the mem.BufferPool for its
+// A laneWriter writes a lane's batches to one session. It is also the mem.BufferPool for its
 // frames, which is how it learns that gRPC has written them.
 type laneWriter struct {
 	*session
@@ -22,7 +22,7 @@ type laneWriter struct {
 	inFlight atomic.Int32 // buffers that gRPC has not written yet
 	sending  sync.Mutex   // held by the goroutine that is sending
 	singles  int          // consecutive single-message frames; guarded by sending
-	gathered *wire.Batch  // unsent replies from the feeds, or nil; used only by the lane's writer
+	gathered *wire.Batch  // unsent replies from the streams, or nil; used only by the lane's writer
 }
 
 // trySendDirect reports whether the caller should send directly. If so, it has locked o.sending

@@ -188,10 +188,9 @@ func (s *prober) confirm(d *suspect, why cause, timedOut bool) *session {
 	if !tellNode {
 		return nil
 	}
-	m := &remotepb.Signal{Kind: remotepb.Signal_UNREACHED, Address: d.address, Failure: &remotepb.Failure{Text: why.text}}
 	to := s.table.session(d.address)
 	if to != nil {
-		to.control.push(m)
+		to.control.push(unreachableReport(d.address, why.text))
 	}
 	if !tellOthers {
 		return to
@@ -199,7 +198,7 @@ func (s *prober) confirm(d *suspect, why cause, timedOut bool) *session {
 	sessions, _ := s.table.snapshot()
 	for _, other := range sessions {
 		if !other.Client && other.Address != d.address {
-			other.control.push(&remotepb.Signal{Kind: remotepb.Signal_UNREACHED, Address: d.address})
+			other.control.push(probeRequest(d.address))
 		}
 	}
 	return to

@@ -9,7 +9,6 @@ import (
 
 	"google.golang.org/grpc/status"
 
-	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
@@ -78,7 +77,7 @@ func (e *Endpoint) Redirect(address string, reason error) {
 }
 
 // CheckDialBack asks the node at address to dial this one, and returns true once it has. If the
-// node reports no result in time, Prove returns false and a nil error.
+// node reports no result in time, CheckDialBack returns false and a nil error.
 func (e *Endpoint) CheckDialBack(ctx context.Context, address string) (bool, error) {
 	l, err := e.Link(address, false)
 	if err != nil {
@@ -96,7 +95,7 @@ func (e *Endpoint) CheckDialBack(ctx context.Context, address string) (bool, err
 	for ask := true; ; {
 		if ask {
 			ask = false
-			s.control.push(&remotepb.Signal{Kind: remotepb.Signal_UNREACHED, Address: e.node.Address()})
+			s.control.push(probeRequest(e.node.Address()))
 		}
 		w, look := e.prober.report(address)
 		switch {

@@ -13,7 +13,7 @@ import (
 
 const maxText = 1 << 10 // maximum length of a signal's error text, in bytes
 
-// signalQueue queues the signals for a session's control stream.
+// A signalQueue holds the signals for a session's control stream.
 type signalQueue struct {
 	limit int           // in bytes, for bounces; other signals have a reserve of the same size
 	beat  atomic.Bool   // a heartbeat is due
@@ -29,7 +29,7 @@ func sizeOf(s *remotepb.Signal) int {
 	return wire.Overhead + len(s.To) + len(s.From) + len(s.Type) + len(s.Address) + len(s.Failure.GetText())
 }
 
-// push queues s. It returns false if the outbox and its reserve are full.
+// push queues s. It returns false if the queue and its reserve are full.
 func (o *signalQueue) push(s *remotepb.Signal) bool {
 	defer wakeUp(o.wake)
 	o.mu.Lock()
@@ -51,7 +51,7 @@ func (o *signalQueue) pushBounce(s *remotepb.Signal) (room <-chan struct{}, ok b
 	return o.room, false
 }
 
-// add queues s if the outbox is below its limit plus reserve, so any signal fits in an empty one. The caller must hold o.mu.
+// add queues s if the queue is below its limit plus reserve, so any signal fits in an empty one. The caller must hold o.mu.
 func (o *signalQueue) add(s *remotepb.Signal, reserve int) bool {
 	if o.bytes-reserve >= o.limit {
 		return false

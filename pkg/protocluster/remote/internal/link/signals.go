@@ -14,7 +14,19 @@ import (
 
 const maxWatches = 10_000 // per client
 
-// signal queues a signal that must not be lost. If the outbox is full, it ends the
+// A signal of the kind UNREACHED is either of two messages.
+
+// unreachableReport tells the node at address that the sender can't dial it.
+func unreachableReport(address, why string) *remotepb.Signal {
+	return &remotepb.Signal{Kind: remotepb.Signal_UNREACHED, Address: address, Failure: &remotepb.Failure{Text: why}}
+}
+
+// probeRequest asks the receiver to dial address, which is the sender's own, or that of a third node that the sender can't dial.
+func probeRequest(address string) *remotepb.Signal {
+	return &remotepb.Signal{Kind: remotepb.Signal_UNREACHED, Address: address}
+}
+
+// signal queues a signal that must not be lost. If the queue is full, it ends the
 // session, and the next session resynchronizes the state.
 func (s *session) signal(kind remotepb.Signal_Kind, to, from string, err error) {
 	if !s.control.push(&remotepb.Signal{Kind: kind, To: to, From: from, Failure: wire.PackFailure(err)}) {
@@ -26,7 +38,7 @@ func (s *session) stalled() error {
 	return wire.Fault(wire.ErrUnreachable, "%s is not reading its control stream", s.Address)
 }
 
-// sendBounce queues a bounce. If the outbox is full, it waits for room if a caller is waiting for the bounce, and otherwise
+// sendBounce queues a bounce. If the queue is full, it waits for room if a caller is waiting for the bounce, and otherwise
 // drops it. An error must end the session, which fails the request instead.
 //
 // Only a lane's reader may call it. The control stream never waits for a lane, so two nodes cannot block each other.
@@ -45,7 +57,7 @@ func (s *session) sendBounce(bounce *remotepb.Signal) error {
 				err = s.stalled()
 			case <-s.done:
 				err = s.err
-			case <-s.endpoint.leaving: // the outbox may have no writer, and the session is about to end
+			case <-s.endpoint.leaving: // the queue may have no writer, and the session is about to end
 			}
 		}
 		s.endpoint.Reject("bounce dropped")
@@ -150,19 +162,18 @@ func (s *session) bounced(signal *remotepb.Signal) {
 	}
 }
 
-// watch records that a local actor watches one of the peer's actors, and notifies the
-// peer.
+// watch records that a local actor watches one of the peer's actors, and notifies the peer.
 func (l *Link) watch(w Watch) error {
 	l.mu.Lock()
-	s, err, over := l.session, l.err, l.state == closed
-	if !over {
-		l.watches[w] = true
+	if l.state == closed {
+		defer l.mu.Unlock()
+		return l.err
 	}
+	l.watches[w] = true
+	s := l.session
 	l.mu.Unlock()
-	switch {
-	case over:
-		return err
-	case s != nil:
+
+	if s != nil { // otherwise attach sends it
 		s.signal(remotepb.Signal_WATCH, w.Watched, w.Watcher, nil)
 	}
 	return nil

@@ -44,7 +44,7 @@ func TestBounceOfARequestWaitsForRoom(t *testing.T) {
 				e := New(rejectingNode{bounce: bounce}, Config{QueueBytes: sizeOf(bounce), DeadAfter: deadAfter})
 				s := newSession(e, Peer{Address: "client-x"}, nil, 1)
 				read, frame := s.laneReader(), &inbound{Batch: []byte{}}
-				require.NoError(t, read(frame)) // fills the outbox
+				require.NoError(t, read(frame)) // fills the queue
 				s.signal(remotepb.Signal_WATCH, "a", "b", nil)
 				require.False(t, s.hasEnded(), "bounces must leave room for other signals")
 

@@ -11,10 +11,10 @@ import (
 // A lane's writer alternates between a batch of them and a queued batch.
 type StreamQueue = grains.StreamQueue
 
-// turnBytes is how much a feed may send in one turn. With turns of one reply, large messages would starve a stream of small ones.
+// turnBytes is how much a stream may send in one turn. With turns of one reply, large messages would starve a stream of small ones.
 const turnBytes = 16 << 10
 
-// A readyStreams gives a link's feeds turns. Every reply has its own future, so whichever lane has room may
+// readyStreams gives a link's streams turns. Every reply has its own future, so whichever lane has room may
 // take the next one, and a stream is not limited to the flow-control window of one lane.
 type readyStreams struct {
 	wake chan struct{} // wakes one idle writer
@@ -41,7 +41,7 @@ func (q *readyStreams) add(f *StreamQueue) {
 	q.waiting = append(q.waiting, f)
 }
 
-// next takes a reply from the feed whose turn it is. It returns a nil feed if there is none.
+// next takes a reply from the stream whose turn it is. It returns a nil stream if there is none.
 func (q *readyStreams) next() (r grains.StreamReply, f *StreamQueue) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -85,10 +85,10 @@ func (q *readyStreams) close() {
 	q.closed = true
 }
 
-// carriesStreams reports whether l sends from the feeds. The first of several lanes is kept for the small replies of other calls.
+// carriesStreams reports whether l sends from the streams. The first of several lanes is kept for the small replies of other calls.
 func (l *lane) carriesStreams() bool { return len(l.link.lanes) == 1 || l != l.link.lanes[0] }
 
-// sendStreams sends a batch from the link's feeds, and reports whether there was one. Only the lane's writer may call it.
+// sendStreams sends a batch from the link's streams, and reports whether there was one. Only the lane's writer may call it.
 func (o *laneWriter) sendStreams() (sent bool, err error) {
 	if !o.lane.carriesStreams() {
 		return false, nil
@@ -109,7 +109,7 @@ func (o *laneWriter) sendStreams() (sent bool, err error) {
 	return true, o.write(b)
 }
 
-// delaysLeaving counts b if the node is leaving, and reports whether the feeds have since supplied more than a full queue.
+// delaysLeaving counts b if the node is leaving, and reports whether the streams have since supplied more than a full queue.
 func (o *laneWriter) delaysLeaving(b *wire.Batch) bool {
 	select {
 	case <-o.endpoint.leaving:
@@ -119,7 +119,7 @@ func (o *laneWriter) delaysLeaving(b *wire.Batch) bool {
 	}
 }
 
-// gather returns the next batch from the link's feeds, or nil.
+// gather returns the next batch from the link's streams, or nil.
 func (o *laneWriter) gather() (b *wire.Batch) {
 	for b == nil {
 		r, f := o.lane.link.streams.next()

@@ -34,7 +34,7 @@ const callHeader = "testkit-call"
 
 var errReplyLost = fmt.Errorf("%w: the reply was lost", actor.ErrUnknownOutcome)
 
-// instrument returns a copy of c that reports n's boundaries to r. The middleware runs inside
+// instrument returns a copy of c that reports n's fault points to r. The middleware runs inside
 // that of package state, so it sees a reply only after the save.
 func (r *trial) instrument(n *rig.Node, c *cluster.Config) *cluster.Config {
 	h := &nodeHooks{r, n}

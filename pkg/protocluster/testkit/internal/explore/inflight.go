@@ -9,7 +9,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/testkit/internal/rig"
 )
 
-// A inFlightCall is a call on its way to a virtual actor.
+// An inFlightCall is a call on its way to a virtual actor.
 //
 // During a fault, the cluster retries calls with random jitter, so several that are waiting for
 // one identity would reach it in a different order in every run. A trial therefore holds back a
@@ -52,7 +52,7 @@ func (r *trial) arrive(id cluster.Identity) {
 	r.endCall(func(t *inFlightCall) bool { return t.sent && t.route.to == id })
 }
 
-// endCall ends the first transit that matches, if there is one.
+// endCall ends the first call in flight that matches, if there is one.
 func (r *trial) endCall(match func(*inFlightCall) bool) {
 	r.locked(func() {
 		if i := slices.IndexFunc(r.transits, match); i >= 0 {

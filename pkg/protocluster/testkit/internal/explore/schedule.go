@@ -66,7 +66,7 @@ func (b faultPoint) actions() []action {
 	}[b]
 }
 
-// A point is the nth time that an identity reaches a boundary, on any member. Unlike a time
+// A point is the nth time that an identity reaches a fault point, on any member. Unlike a time
 // or a position in the trace, it doesn't depend on how unrelated goroutines are scheduled.
 type point struct {
 	boundary faultPoint
