@@ -88,7 +88,8 @@ func (c *cell) handlePanic(v any) {
 	}
 	reason := &PanicError{Value: v, Stack: string(debug.Stack())}
 	message, with := lifecycleMessages[c.lifecycleMessage], attached{}
-	if c.lifecycleMessage = 0; message == nil {
+	c.lifecycleMessage = 0
+	if message == nil {
 		message, with = c.batch.Last()
 	}
 	c.system.logger.Error("actor: handler panicked", "pid", c.pid.String(),

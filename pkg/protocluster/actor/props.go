@@ -101,7 +101,9 @@ func (p *Props) own() *common {
 	if p.common != nil {
 		*own = *p.common
 	}
-	own.senders, own.receivers, own.spawners = slices.Clip(own.senders), slices.Clip(own.receivers), slices.Clip(own.spawners)
+	own.senders = slices.Clip(own.senders)
+	own.receivers = slices.Clip(own.receivers)
+	own.spawners = slices.Clip(own.spawners)
 	p.common = own
 	return own
 }

@@ -187,11 +187,16 @@ func (s *System) spawn(p *Props, parent *cell, id string) (*cell, error) {
 	var c *cell
 	if p.leaseCheck != nil {
 		g := new(gatedCell)
-		c, g.gated, g.leaseCheck = &g.cell, g, p.leaseCheck
+		c = &g.cell
+		g.gated = g
+		g.leaseCheck = p.leaseCheck
 	} else {
 		c = new(cell)
 	}
-	c.system, c.props, c.parent, c.Turn = s, p, parent, c
+	c.system = s
+	c.props = p
+	c.parent = parent
+	c.Turn = c
 	c.limit, c.hasSenderMiddleware = int32(min(p.mailboxLimit, math.MaxInt32)), len(p.senders) > 0
 	if p.shedding != nil {
 		c.screenFrom.set(defaultMailboxLimit)
@@ -218,7 +223,8 @@ func (s *System) spawn(p *Props, parent *cell, id string) (*cell, error) {
 func (s *System) ended() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.live--; s.live == 0 && s.stopping {
+	s.live--
+	if s.live == 0 && s.stopping {
 		s.finish()
 		if s.selfShutdown {
 			s.workers.Close()

@@ -85,7 +85,9 @@ func Configure(host string, port int, opts ...Option) *Config {
 // With returns a copy of c with opts applied.
 func (c *Config) With(opts ...Option) *Config {
 	d := *c
-	d.Kinds, d.Types, d.Services = maps.Clone(c.Kinds), slices.Clone(c.Types), slices.Clone(c.Services)
+	d.Kinds = maps.Clone(c.Kinds)
+	d.Types = slices.Clone(c.Types)
+	d.Services = slices.Clone(c.Services)
 	for _, opt := range opts {
 		opt(&d)
 	}

@@ -40,7 +40,9 @@ func (TCP) Dial(ctx context.Context, address string) (net.Conn, error) {
 	// partition would then fail new dials for seconds after the partition has healed.
 	own := new(net.Resolver)
 	if r := net.DefaultResolver; r != nil {
-		own.PreferGo, own.StrictErrors, own.Dial = r.PreferGo, r.StrictErrors, r.Dial
+		own.PreferGo = r.PreferGo
+		own.StrictErrors = r.StrictErrors
+		own.Dial = r.Dial
 	}
 	return (&net.Dialer{Resolver: own}).DialContext(ctx, "tcp", address)
 }

@@ -165,7 +165,8 @@ func (c *config) serveAPI(unready, leaving context.Context, node *cluster.Cluste
 	watchConnections(server)
 	serve := server.Serve
 	if config.Remote.TLS != nil && !c.api.plaintext {
-		if server.TLSConfig, err = c.gateway.forCallers(config.Remote.TLS); err != nil {
+		server.TLSConfig, err = c.gateway.forCallers(config.Remote.TLS)
+		if err != nil {
 			return nil, err
 		}
 		serve, scheme = func(l net.Listener) error { return server.ServeTLS(l, "", "") }, "https"

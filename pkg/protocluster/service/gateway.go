@@ -145,7 +145,8 @@ func (c *gatewayConfig) forCallers(node *tls.Config) (*tls.Config, error) {
 	secure.ClientAuth, secure.ClientCAs = tls.RequireAndVerifyClientCert, node.RootCAs
 	if c.authorities != "" {
 		var err error
-		if secure.ClientCAs, err = textfile.CertPool(c.authorities); err != nil {
+		secure.ClientCAs, err = textfile.CertPool(c.authorities)
+		if err != nil {
 			return nil, fmt.Errorf("member: -gateway-ca: %w", err)
 		}
 	} else if files := renewal.FilesOf(node); files != nil {

@@ -38,7 +38,8 @@ func (s *sockets) add(n int) {
 	if s.running == 0 {
 		s.none = make(chan struct{})
 	}
-	if s.running += n; s.running == 0 {
+	s.running += n
+	if s.running == 0 {
 		close(s.none)
 	}
 }

@@ -96,7 +96,8 @@ func (c *config) connect(ctx context.Context) (closingStore, error) {
 	if err != nil || c.provider.name != providerDatabase {
 		return store, err
 	}
-	if c.provider.database, err = store.Provider(ctx); err != nil {
+	c.provider.database, err = store.Provider(ctx)
+	if err != nil {
 		return nil, errors.Join(err, store.Close())
 	}
 	return store, nil

@@ -113,7 +113,8 @@ func (n *Network) link(r Route) *link {
 // pick returns a free port that has not been used recently.
 func (m *machine) pick() int {
 	for {
-		if m.last++; m.last > lastPort {
+		m.last++
+		if m.last > lastPort {
 			m.last = firstPort
 		}
 		if m.listeners[m.last] == nil {

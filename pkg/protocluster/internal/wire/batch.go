@@ -56,7 +56,8 @@ type EncodedMessage struct {
 // the CPU cache. Together with reading the clock once per batch, this saves 4% of CPU
 // time with 512 concurrent callers.
 func (p *EncodedMessage) Pack(types *Types, buf *[]byte, message any, limit int) (err error) {
-	if p.typ, p.payload, err = types.encode((*buf)[:0], p.Lend, message); err != nil {
+	p.typ, p.payload, err = types.encode((*buf)[:0], p.Lend, message)
+	if err != nil {
 		return err
 	}
 	if cap(p.payload) <= BatchBytes {
@@ -323,7 +324,8 @@ func (b *Batch) Refuse(types *Types, err error) []Message {
 	for i, size := range c.size {
 		if c.typ[i] != 0 {
 			m := c.message(i)
-			if m.Message, err = types.Decode(m.Type, payload[:size]); err != nil {
+			m.Message, err = types.Decode(m.Type, payload[:size])
+			if err != nil {
 				m.Message = Bounced{m.Type}
 			}
 			refused = append(refused, m)

@@ -126,7 +126,8 @@ func (w *writer) inner(v reflect.Value) error {
 		w.buf = append(w.buf, markNil)
 		return nil
 	}
-	if w.depth++; w.depth > maxNesting {
+	w.depth++
+	if w.depth > maxNesting {
 		return errCycle
 	}
 	defer func() { w.depth-- }()

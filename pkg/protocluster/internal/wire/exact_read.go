@@ -52,7 +52,8 @@ func (r *exactReader) text() ([]byte, error) {
 
 // value decodes into v, which must be settable.
 func (r *exactReader) value(v reflect.Value) error {
-	if r.depth++; r.depth > maxNesting {
+	r.depth++
+	if r.depth > maxNesting {
 		return errors.New("the value is nested too deeply")
 	}
 	defer func() { r.depth-- }()

@@ -224,7 +224,8 @@ func (r *Reader) Message() (m Message, err error) {
 	if err != nil {
 		return m, err
 	}
-	if e.Message, err = r.types.decode(decode, m.Type, r.payload); err == nil {
+	e.Message, err = r.types.decode(decode, m.Type, r.payload)
+	if err == nil {
 		m.Envelope = e
 	}
 	return m, err
@@ -238,7 +239,8 @@ func (r *Reader) envelope() (decode decoder, e actor.Envelope, err error) {
 		return nil, e, Fault(ErrMalformed, "message has an invalid type (%d), target (%d) or sender (%d) index", typ, target, sender)
 	}
 	if r.decoders[typ] == nil {
-		if r.decoders[typ], err = r.types.decoder(b.types[typ]); err != nil {
+		r.decoders[typ], err = r.types.decoder(b.types[typ])
+		if err != nil {
 			return nil, e, err
 		}
 	}

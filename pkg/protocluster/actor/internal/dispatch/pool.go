@@ -79,7 +79,9 @@ func New(limit int) *Pool {
 	}
 	p := &Pool{processorIdle: processorIdle, limit: limit, shards: make([]shard, min(processors, maxShards))}
 	p.work.L = &p.mu
-	p.queue.Length, p.queue.Lead, p.queue.Floor = p.length, 1, floorWait
+	p.queue.Length = p.length
+	p.queue.Lead = 1
+	p.queue.Floor = floorWait
 	p.able.Store(true)
 	return p
 }

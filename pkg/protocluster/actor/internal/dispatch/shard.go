@@ -78,6 +78,8 @@ func (s *shard) dequeued() uint64 {
 func (s *shard) close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.closed, s.ring, s.first = true, nil, 0
+	s.closed = true
+	s.ring = nil
+	s.first = 0
 	s.size.Store(0)
 }

@@ -81,7 +81,8 @@ func (p *Pool) slots() int {
 // endSurge takes any added slots away again. The caller must hold p.mu.
 func (p *Pool) endSurge() {
 	surging := p.stalls >= surgeAfter
-	if p.stalls = 0; surging {
+	p.stalls = 0
+	if surging {
 		for _, w := range p.workers {
 			w.displaced.Store(true) // after its turn, it exits if there are too many
 		}

@@ -76,7 +76,8 @@ func (w *worker) next() *Job {
 // It returns nil if it finds none.
 func (w *worker) look() *Job {
 	p := w.pool
-	if w.looks++; w.looks%stealEvery == 0 {
+	w.looks++
+	if w.looks%stealEvery == 0 {
 		if j := p.shard(int(w.looks / stealEvery)).pop(); j != nil {
 			return j
 		}
@@ -90,7 +91,8 @@ func (w *worker) look() *Job {
 // current processor, or nil.
 func (w *worker) linger() *Job {
 	p := w.pool
-	if w.missed++; w.missed > maxMisses && w.missed%maxMisses != 0 {
+	w.missed++
+	if w.missed > maxMisses && w.missed%maxMisses != 0 {
 		return nil
 	}
 	p.seeking.Add(1)
@@ -102,7 +104,8 @@ func (w *worker) linger() *Job {
 		p.yielder.missed()
 		return nil // seek checks all shards
 	}
-	if w.missed = 0; p.hasJobs() {
+	w.missed = 0
+	if p.hasJobs() {
 		p.ensureWorker()
 	}
 	return j
@@ -162,7 +165,8 @@ func (j *Job) Yield() (resume func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	turn := w.turns.Load()
-	if w.released++; w.released == 1 && !w.stuck {
+	w.released++
+	if w.released == 1 && !w.stuck {
 		p.blocked++
 		w.displaced.Store(true)
 	}
@@ -173,7 +177,8 @@ func (j *Job) Yield() (resume func()) {
 		if w.turns.Load() != turn {
 			return // called by a goroutine that outlived the turn
 		}
-		if w.released--; w.released == 0 && !w.stuck {
+		w.released--
+		if w.released == 0 && !w.stuck {
 			p.blocked--
 			p.updateAble()
 		}

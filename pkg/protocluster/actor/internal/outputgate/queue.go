@@ -172,12 +172,14 @@ func (q *Queue[T]) release(k Gate[T]) bool {
 	if r == nil {
 		return true
 	}
-	if r.asked++; r.busy {
+	r.asked++
+	if r.busy {
 		return true
 	}
 	r.busy = true
 	defer func() {
-		if r.busy = false; len(r.kept) == 0 && r.again == 0 {
+		r.busy = false
+		if len(r.kept) == 0 && r.again == 0 {
 			q.rest = nil
 		}
 	}()

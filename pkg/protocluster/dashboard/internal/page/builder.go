@@ -161,7 +161,8 @@ func (c *snapshotBuilder) compose(now time.Time) {
 	c.last = now
 	for address, l := range c.links {
 		s := l.last()
-		if s.Waited = s.Answered; l.silent.IsZero() && s.Waited.Before(c.woke) {
+		s.Waited = s.Answered
+		if l.silent.IsZero() && s.Waited.Before(c.woke) {
 			s.Waited = c.woke
 		}
 		all[address] = s

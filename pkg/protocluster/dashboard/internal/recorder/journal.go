@@ -152,7 +152,8 @@ func leaving(node *cluster.Cluster) bool {
 // remove removes an active entry. The caller must hold j.mu.
 func (j *Journal) remove(e *entry) {
 	delete(j.active, e.id)
-	if j.kinds[e.id.Kind]--; j.kinds[e.id.Kind] == 0 {
+	j.kinds[e.id.Kind]--
+	if j.kinds[e.id.Kind] == 0 {
 		delete(j.kinds, e.id.Kind)
 	}
 	if e.strict() {

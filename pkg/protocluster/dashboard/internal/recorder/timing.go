@@ -24,7 +24,8 @@ type timing struct {
 // add records the nth sample, which ended at now. Older samples lose weight exponentially, so that a
 // slowdown shows after any number of fast calls.
 func (t *timing) add(d time.Duration, n uint64, now time.Duration) {
-	if t.mean -= t.mean / float32(min(n, recent)); t.mean < 1e-9 {
+	t.mean -= t.mean / float32(min(n, recent))
+	if t.mean < 1e-9 {
 		t.mean = 0 // denormal numbers are slow
 	}
 	t.latest, t.slowOnes = 0, t.slowOnes<<1

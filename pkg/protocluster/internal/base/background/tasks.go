@@ -40,7 +40,8 @@ func (g *InFlight) Enter(what string) bool {
 func (g *InFlight) Leave(what string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.inside[what]--; g.inside[what] == 0 {
+	g.inside[what]--
+	if g.inside[what] == 0 {
 		delete(g.inside, what)
 	}
 	if g.closed && len(g.inside) == 0 {

@@ -157,7 +157,8 @@ func (q *queue) next() *line {
 func frozen(r slog.Record) slog.Record {
 	f := slog.NewRecord(r.Time, r.Level, r.Message, r.PC)
 	r.Attrs(func(a slog.Attr) bool {
-		if a.Value = a.Value.Resolve(); a.Value.Kind() == slog.KindAny {
+		a.Value = a.Value.Resolve()
+		if a.Value.Kind() == slog.KindAny {
 			a.Value = slog.StringValue(fmt.Sprintf("%+v", a.Value.Any()))
 		}
 		f.AddAttrs(a)

@@ -37,7 +37,8 @@ func (l *List[T]) Pop() (v T, ok bool) {
 		return v, false
 	}
 	v, s.items[0] = s.items[0], v
-	if s.items = s.items[1:]; len(s.items) == 0 && !s.closed {
+	s.items = s.items[1:]
+	if len(s.items) == 0 && !s.closed {
 		l.some = nil
 	}
 	return v, true
@@ -56,7 +57,8 @@ func (l *List[T]) take(closed bool) []T {
 	if s := l.some; s != nil {
 		items, closed = s.items, closed || s.closed
 	}
-	if l.some = nil; closed {
+	l.some = nil
+	if closed {
 		l.some = &some[T]{closed: true}
 	}
 	return items

@@ -140,7 +140,9 @@ func (q *Queue[T, X]) shelve() {
 	}
 	b.full = append(b.full, Run[T, X]{items: q.items, with: q.with})
 	if n := len(b.empty) - 1; n >= 0 {
-		q.items, q.with, b.empty = b.empty[n].items, b.empty[n].with, b.empty[:n]
+		q.items = b.empty[n].items
+		q.with = b.empty[n].with
+		b.empty = b.empty[:n]
 		// The slab is in the cache of the consumer's processor. Clearing it transfers it
 		// all at once, instead of stalling every other push.
 		clear(q.items[:slab])
@@ -153,13 +155,16 @@ func (q *Queue[T, X]) shelve() {
 // items. All items in r must be done. In steady state, a queue therefore does not
 // allocate.
 func (q *Queue[T, X]) Swap(r *Run[T, X]) {
-	r.items, r.with, r.next = r.items[:0], r.with[:0], 0
+	r.items = r.items[:0]
+	r.with = r.with[:0]
+	r.next = 0
 	q.mu.Lock()
 	b := q.more
 	if b != nil && b.taken < len(b.full) {
 		spare := *r
 		*r = b.full[b.taken]
-		if b.taken++; b.taken == len(b.full) {
+		b.taken++
+		if b.taken == len(b.full) {
 			b.full, b.taken = b.full[:0], 0
 		}
 		if spare.CapExceeds(slab - 1) {

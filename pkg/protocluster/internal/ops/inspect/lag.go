@@ -86,7 +86,8 @@ func (n *Node) ObserveIndex(kind, name string, progressed time.Time, err error) 
 	if n.indexes == nil {
 		n.indexes = make(map[indexName]indexState)
 	}
-	if n.indexes[indexName{kind, name}] = (indexState{progressed, err}); progressed.IsZero() {
+	n.indexes[indexName{kind, name}] = indexState{progressed, err}
+	if progressed.IsZero() {
 		delete(n.indexes, indexName{kind, name})
 	}
 }

@@ -76,7 +76,10 @@ func (l *Link) moveTo(other *Link, reason error) {
 		return
 	}
 	watches, before := l.watches, l.incarnation
-	l.state, l.watches, l.err, l.retryAt = closed, nil, reason, 0
+	l.state = closed
+	l.watches = nil
+	l.err = reason
+	l.retryAt = 0
 	l.mu.Unlock()
 	other.mu.Lock()
 	ended := before.endedBy(other.incarnation, l.address)

@@ -88,7 +88,8 @@ func (o *laneWriter) write(b *wire.Batch) error {
 	}
 	b.Seal()
 	o.track(b)
-	if o.singles++; b.Len() > 1 {
+	o.singles++
+	if b.Len() > 1 {
 		o.singles = 0
 	}
 	f := &outbound{pool: o}

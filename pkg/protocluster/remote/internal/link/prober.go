@@ -276,7 +276,8 @@ func (s *prober) unreachable(nodes map[string]bool) (why *UnreachableError, look
 			nodes[address] = true
 		}
 	}
-	if u.Others = len(nodes); 2*u.Nodes <= u.Others {
+	u.Others = len(nodes)
+	if 2*u.Nodes <= u.Others {
 		return nil, s.changes
 	}
 	return u, s.changes

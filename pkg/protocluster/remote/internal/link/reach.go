@@ -22,7 +22,8 @@ type UnreachableError struct {
 }
 
 func (u *UnreachableError) add(node, why string) {
-	if u.Nodes++; u.Node == "" || node < u.Node {
+	u.Nodes++
+	if u.Node == "" || node < u.Node {
 		u.Node, u.Cause = node, why
 	}
 }

@@ -74,7 +74,8 @@ func (o *signalQueue) take() []*remotepb.Signal {
 		n++
 	}
 	taken := o.signals[:n:n]
-	if o.signals = o.signals[n:]; len(o.signals) == 0 {
+	o.signals = o.signals[n:]
+	if len(o.signals) == 0 {
 		o.signals = nil
 	}
 	o.bytes -= bytes

@@ -63,7 +63,8 @@ func (q *readyStreams) charge(f *StreamQueue, size int) {
 	if len(q.waiting) == 0 || q.waiting[0] != f {
 		return
 	}
-	if q.spent += size; q.spent >= turnBytes {
+	q.spent += size
+	if q.spent >= turnBytes {
 		q.endTurn()
 		q.waiting = append(q.waiting, f)
 	}

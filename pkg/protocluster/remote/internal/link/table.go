@@ -38,7 +38,8 @@ func (t *table) lookUp(address string) route {
 func (t *table) change(address string, change func(w *route)) {
 	w := t.routes[address]
 	change(&w)
-	if t.routes[address] = w; w == (route{}) {
+	t.routes[address] = w
+	if w == (route{}) {
 		delete(t.routes, address)
 	}
 	t.cache.changed()
@@ -85,7 +86,8 @@ func (t *table) register(s *session, lanes int) (old *session, err error) {
 	case known.accepted != nil:
 		return known.accepted, nil
 	case t.accepted >= maxSessions:
-		return nil, status.Errorf(codes.ResourceExhausted, "remote: %d nodes are already connected to %s", maxSessions, s.endpoint.node.Address())
+		return nil, status.Errorf(codes.ResourceExhausted, "remote: %d nodes are already connected to %s",
+			maxSessions, s.endpoint.node.Address())
 	case s.Client && (l == nil || l.isClosed()):
 		l = newLink(s.endpoint, s.Address, true, lanes)
 	case !s.Client && l != nil:

@@ -80,7 +80,8 @@ func newLookupHosts(t *testing.T, lookup subject, kinds ...[]string) *lookupHost
 		members = append(members, m)
 		h := &lookupHost{all: all, self: m, active: make(map[cluster.Identity]bool)}
 		var err error
-		if h.locator, err = lookup.Bind(h); err != nil {
+		h.locator, err = lookup.Bind(h)
+		if err != nil {
 			t.Fatalf("Bind: %v", err)
 		}
 		all.hosts = append(all.hosts, h)

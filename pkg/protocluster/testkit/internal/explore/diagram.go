@@ -36,7 +36,8 @@ func (o outcome) savePage(t *testing.T) string {
 	if o.err != nil {
 		p.Failure = &page.Failure{Happened: o.err.Error(), Lesson: "The scenario failed without any fault.", Problems: o.trace.problems()}
 		p.Failure.Mistakes, p.Failure.Table, p.Failure.Caveat = mistakesIn(o.err), o.trace.rows(), o.caveat
-		if p.Failure.Missing = o.missing; len(o.injected) > 0 {
+		p.Failure.Missing = o.missing
+		if len(o.injected) > 0 {
 			p.Failure.Lesson = o.injected[len(o.injected)-1].consequence()
 		} else if o.race {
 			p.Failure.Lesson = orderAlone

@@ -44,7 +44,8 @@ type exchange struct {
 // newExchange returns nil if the caller is not part of a trial.
 func newExchange(ctx context.Context, system string) *exchange {
 	x := &exchange{system: system, event: event{lane: "background", system: system}}
-	if x.hooks, _ = ctx.Value(hooksKey{}).(*nodeHooks); x.hooks != nil {
+	x.hooks, _ = ctx.Value(hooksKey{}).(*nodeHooks)
+	if x.hooks != nil {
 		x.trial = x.hooks.trial
 	} else if x.trial, x.hooks = locateCaller(); x.trial == nil {
 		return nil

@@ -140,7 +140,8 @@ var injectionSyntax = regexp.MustCompile(`^(\w+)@(\w+):([^/#]+)(?:/([^/#]*))?#([
 func parseSchedule(text string) (s schedule, err error) {
 	for part := range strings.SplitSeq(text, ",") {
 		if digits, ok := strings.CutPrefix(part, "order="); ok {
-			if s.order, err = strconv.ParseUint(digits, 10, 64); err != nil {
+			s.order, err = strconv.ParseUint(digits, 10, 64)
+			if err != nil {
 				return s, fmt.Errorf("the order in %q is not a number", part)
 			}
 			continue
@@ -160,7 +161,8 @@ func parseSchedule(text string) (s schedule, err error) {
 			return s, fmt.Errorf("there is no fault %q at %q", f.action, f.at.boundary)
 		}
 		if m[6] != "" {
-			if f.lasts, err = time.ParseDuration(m[6]); err != nil || f.lasts <= 0 || f.action == lose {
+			f.lasts, err = time.ParseDuration(m[6])
+			if err != nil || f.lasts <= 0 || f.action == lose {
 				return s, fmt.Errorf("%q has an invalid duration", part)
 			}
 		}

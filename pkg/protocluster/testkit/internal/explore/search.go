@@ -77,7 +77,8 @@ func (e *search) explore() Report {
 	if first.err != nil {
 		return e.report()
 	}
-	if e.faultless, e.points, e.timers = first.trace, first.points, first.timers; len(e.points) == 0 {
+	e.faultless, e.points, e.timers = first.trace, first.points, first.timers
+	if len(e.points) == 0 {
 		return Report{Failed: true, Text: "testkit: the scenario called no virtual actor, so there is nowhere to inject a fault"}
 	}
 	rng := rand.New(rand.NewPCG(e.scenario.Seed, 0)) //nolint:gosec // must be reproducible
@@ -169,7 +170,8 @@ func (e *search) try(plan schedule) outcome {
 	if len(small.injected) > 0 {
 		small.missing = small.trace.missing(e.faultless)
 	}
-	if e.failures++; e.failure == nil || reproduced > e.reproduced {
+	e.failures++
+	if e.failure == nil || reproduced > e.reproduced {
 		e.failure, e.reproduced = &small, reproduced
 	}
 	return o

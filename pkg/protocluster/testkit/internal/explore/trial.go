@@ -119,7 +119,8 @@ func runTrial(t *testing.T, s Scenario, plan schedule, log func(text string)) ou
 }
 
 func (r *trial) run(ctx context.Context, client *rig.Node) {
-	if r.err = r.awaitReady(ctx); r.err != nil {
+	r.err = r.awaitReady(ctx)
+	if r.err != nil {
 		return
 	}
 	r.locked(func() { r.began, r.armed = time.Now(), true })
@@ -254,7 +255,8 @@ func (r *trial) recordLease(n *rig.Node) {
 
 // note records an event on n, unless n has been killed.
 func (r *trial) note(n *rig.Node, e event) {
-	if e.lane = r.lane(n); !n.Killed.Load() {
+	e.lane = r.lane(n)
+	if !n.Killed.Load() {
 		r.record(e)
 	}
 }
