@@ -13,7 +13,7 @@ import (
 // must be the test of a store's package.
 func Documented(t testing.TB, start string) string {
 	t.Helper()
-	page, err := os.ReadFile("../../../../../docs/databases.md")
+	page, err := os.ReadFile("../../../../docs/databases.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -33,7 +33,7 @@ type Bare struct {
 // directory has any other besides the two that Open doesn't need. The caller must be the test of a store's package.
 func RequiredFiles(t testing.TB) (names []string) {
 	t.Helper()
-	page, err := os.ReadFile("../../../../../docs/databases.md")
+	page, err := os.ReadFile("../../../../docs/databases.md")
 	must(t, err)
 	for _, row := range regexp.MustCompile("(?m)^\\| `(\\w+\\.sql)` \\|").FindAllSubmatch(page, -1) {
 		names = append(names, string(row[1]))
