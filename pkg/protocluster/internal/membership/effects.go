@@ -43,7 +43,7 @@ func (m *Membership) do(todo followUp) {
 			m.config.Logger.Error("membership: invariant violated: "+effect.Text, "member", todo.self)
 		}
 	}
-	if todo.news {
+	if todo.hostCallsPending {
 		notify(m.notifier.wake)
 	}
 	if todo.hurry {
@@ -60,18 +60,18 @@ func (m *Membership) readStore(ctx context.Context, o order) {
 	}
 	if e.View != nil {
 		m.peers.know(e.View.Members...)
-		m.compare(e.View)
+		m.checkConsistency(e.View)
 	}
 	m.peers.know(e.Joiners...)
 	m.answer(o, e)
 	m.store.last.Store(record)
 }
 
-// compare calls Config.Clash if a member disagrees with this joining node about a kind's
+// checkConsistency calls Config.Clash if a member disagrees with this joining node about a kind's
 // consistency. It does nothing until a member has made contact, because the members may
 // all be dead, in which case this node will replace them.
-func (m *Membership) compare(v *sealedview.View) {
-	if m.config.Clash == nil || m.place.Load().view != nil {
+func (m *Membership) checkConsistency(v *sealedview.View) {
+	if m.config.Clash == nil || m.current.Load().view != nil {
 		return
 	}
 	m.mu.Lock()
@@ -104,8 +104,8 @@ func (m *Membership) writeStore(ctx context.Context, o order, w sealedview.Write
 	m.do(todo)
 }
 
-// remains returns a log suffix that states how long the node can serve without the store.
-func (m *Membership) remains() string {
+// describeTimeLeft returns a log suffix that states how long the node can serve without the store.
+func (m *Membership) describeTimeLeft() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	at, known := m.node.Confirmation()

@@ -104,7 +104,7 @@ func (m *Membership) handleMessage(from *sealedview.Member, to string, f *seatpb
 	if f.GetKnock() != nil && m.peers.aside.Load() {
 		return nil
 	}
-	service, view := m.config.Service, m.place.Load().view
+	service, view := m.config.Service, m.current.Load().view
 	trusted := view != nil && (view.Has(from.ID) || slices.Contains(view.Previous, from.ID))
 	message, err := decode(f, trusted, m.store.parse)
 	if err != nil {
@@ -137,7 +137,7 @@ func (m *Membership) hear(from *sealedview.Member, to string, message sealedview
 	if to != m.self.ID {
 		return followUp{}, misdirected
 	}
-	if view := m.place.Load().view; view == nil {
+	if view := m.current.Load().view; view == nil {
 		m.met = from.ID
 		m.peers.dismissConflicts()
 	} else if known, ok := view.Member(from.ID); ok && known.Address != from.Address {

@@ -20,7 +20,7 @@ type Membership struct {
 	tasks     *background.Tasks
 	peers     *peers
 	store     storage
-	place     atomic.Pointer[incarnation]
+	current   atomic.Pointer[incarnation]
 	encoder   encoder
 	announcer announcer
 	notifier  notifier
@@ -88,16 +88,16 @@ func New(config Config) (*Membership, error) {
 	}
 	m := &Membership{config: config, turn: make(chan struct{}, 1), mu: cond{changed: make(chan struct{})}}
 	m.initLease(config.Clock, m.turn)
-	m.store.init(&m.config, m.remains)
+	m.store.init(&m.config, m.describeTimeLeft)
 	m.announcer = announcer{config: &m.config, store: &m.store, wake: make(chan struct{}, 1), mu: &m.mu}
 	m.notifier = notifier{config: &m.config, rejoin: m.rejoin, wake: make(chan struct{}, 1), mu: &m.mu}
 	m.peers = newPeers(&m.config, m)
-	m.renew()
+	m.newIncarnation()
 	return m, nil
 }
 
-// renew creates the state machine for the next incarnation, which has a new ID.
-func (m *Membership) renew() {
+// newIncarnation creates the state machine for the next incarnation, which has a new ID.
+func (m *Membership) newIncarnation() {
 	m.count++
 	m.met, m.writing = "", 0
 	m.self = m.config.Self
@@ -110,7 +110,7 @@ func (m *Membership) renew() {
 		Started: max(uint64(max(0, m.zero.Add(m.slept).UnixMilli())), m.config.lastEpoch+1),
 		Stagger: m.config.Params.Renew / 5,
 	})
-	m.place.Store(&incarnation{self: m.self.ID})
+	m.current.Store(&incarnation{self: m.self.ID})
 	joinRequest := m.self
 	m.announcer.set(&joinRequest)
 }
@@ -160,7 +160,7 @@ func (m *Membership) tryAcquire(owner ownerFunc, activate func(epoch uint64), re
 		todo = m.advance(sealedview.Tick{})
 	}
 	r.Changed = m.mu.changed
-	view := m.place.Load().view
+	view := m.current.Load().view
 	if view == nil || view != m.notifier.seen {
 		return r, todo
 	}
@@ -183,7 +183,7 @@ func (m *Membership) tryAcquire(owner ownerFunc, activate func(epoch uint64), re
 func (m *Membership) WouldAcquire(owner ownerFunc, releases ...Release) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	view := m.place.Load().view
+	view := m.current.Load().view
 	previous, assigned := m.node.Expects(owner)
 	isPending := func(member string) bool { return !slices.Contains(releases, Release{view.Stamp, member}) }
 	return view != nil && assigned && !slices.ContainsFunc(previous, isPending)
@@ -193,7 +193,7 @@ func (m *Membership) WouldAcquire(owner ownerFunc, releases ...Release) bool {
 // returns the ID with which the node will join and a nil view. Host.Installed may not
 // have been called for the view yet.
 func (m *Membership) View() (self string, view *sealedview.View) {
-	p := m.place.Load()
+	p := m.current.Load()
 	return p.self, p.view
 }
 
@@ -209,7 +209,7 @@ func (m *Membership) Released(view sealedview.Stamp, to string) {
 func (m *Membership) Leave() {
 	m.mu.Lock()
 	m.leaving = true
-	if m.place.Load().view == nil {
+	if m.current.Load().view == nil {
 		m.announcer.set(nil)
 	}
 	m.mu.broadcast()
@@ -245,7 +245,7 @@ func (m *Membership) Stats() Stats {
 		stats.StoreAge = m.clock.Now() - at
 	}
 	m.mu.Unlock()
-	p := m.place.Load()
+	p := m.current.Load()
 	stats.Self, stats.Serves = p.self, m.Serves()
 	if p.view != nil {
 		stats.Epoch, stats.Members = p.view.Epoch, len(p.view.Members)

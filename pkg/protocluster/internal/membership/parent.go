@@ -7,7 +7,7 @@ import (
 
 // handleExit implements listener.
 func (m *Membership) handleExit(secret string) int {
-	view := m.place.Load().view
+	view := m.current.Load().view
 	if view == nil {
 		return 0
 	}

@@ -96,7 +96,7 @@ func (m *Membership) end() {
 	defer m.mu.Unlock()
 	m.phase = over
 	m.until.Store(never)
-	m.place.Store(&incarnation{self: m.self.ID})
+	m.current.Store(&incarnation{self: m.self.ID})
 	m.notifier.calls = nil
 	m.mu.broadcast()
 }
@@ -159,7 +159,7 @@ func (m *Membership) rejoin(ctx context.Context, pause time.Duration) {
 	if m.leaving {
 		m.left = true
 	} else {
-		m.renew()
+		m.newIncarnation()
 	}
 	m.mu.broadcast()
 	m.mu.Unlock()

@@ -13,7 +13,7 @@ import (
 // its activations and calls Drained as usual, and the node later rejoins under a new ID.
 func (m *Membership) StepAside() {
 	m.peers.aside.Store(true)
-	if m.place.Load().view != nil {
+	if m.current.Load().view != nil {
 		m.step(sealedview.Leave{})
 	}
 }
@@ -52,7 +52,7 @@ func (m *Membership) Obstacle() error {
 	reached := m.met != ""
 	m.mu.Unlock()
 	switch o := m.peers.obstacle.Load(); {
-	case m.place.Load().view != nil:
+	case m.current.Load().view != nil:
 		return nil
 	case o != nil && (o.address != m.peers.address || !reached): // see dismissConflicts
 		return errors.New(o.why)

@@ -13,10 +13,10 @@ import (
 // golang.org/x/sync/singleflight, it cancels a lookup once all of its callers have given
 // up.
 
-// A group runs at most one lookup per key at a time and shares the result among its
+// A singleflight runs at most one lookup per key at a time and shares the result among its
 // callers. A lookup is canceled only when no caller is waiting for it. Create a group
-// with newGroup. It is safe for concurrent use.
-type group[K comparable] struct {
+// with newSingleflight. It is safe for concurrent use.
+type singleflight[K comparable] struct {
 	system *actor.System
 	tasks  *background.Tasks
 
@@ -29,19 +29,19 @@ type lookUpFunc[K comparable] func(ctx context.Context, id K) (*actor.PID, error
 
 type call struct {
 	result  *actor.Future // a Future, so that a waiting handler releases its worker
-	waiting int           // guarded by group.mu
+	waiting int           // guarded by singleflight.mu
 	cancel  context.CancelFunc
 }
 
-// newGroup returns a group that runs its lookups in tasks.
-func newGroup[K comparable](system *actor.System, tasks *background.Tasks) *group[K] {
-	return &group[K]{system: system, tasks: tasks, running: make(map[K]*call)}
+// newSingleflight returns a group that runs its lookups in tasks.
+func newSingleflight[K comparable](system *actor.System, tasks *background.Tasks) *singleflight[K] {
+	return &singleflight[K]{system: system, tasks: tasks, running: make(map[K]*call)}
 }
 
 // Do starts a lookup of id or joins the one in flight, and waits for the result. It
 // returns closed if the tasks have been stopped. If ctx is done first, the error matches
 // actor.ErrNotDelivered.
-func (g *group[K]) Do(ctx context.Context, id K, closed error, lookUp lookUpFunc[K]) (*actor.PID, error) {
+func (g *singleflight[K]) Do(ctx context.Context, id K, closed error, lookUp lookUpFunc[K]) (*actor.PID, error) {
 	c := g.join(id, lookUp)
 	if c == nil {
 		return nil, closed
@@ -59,7 +59,7 @@ func (g *group[K]) Do(ctx context.Context, id K, closed error, lookUp lookUpFunc
 
 // join returns the call for id, starting it if necessary. It returns nil if the tasks
 // have been stopped.
-func (g *group[K]) join(id K, lookUp lookUpFunc[K]) *call {
+func (g *singleflight[K]) join(id K, lookUp lookUpFunc[K]) *call {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	c := g.running[id]
@@ -83,7 +83,7 @@ func (g *group[K]) join(id K, lookUp lookUpFunc[K]) *call {
 	return c
 }
 
-func (g *group[K]) leave(id K, c *call) {
+func (g *singleflight[K]) leave(id K, c *call) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if c.waiting--; c.waiting == 0 {
@@ -92,14 +92,14 @@ func (g *group[K]) leave(id K, c *call) {
 	}
 }
 
-func (g *group[K]) finish(id K, c *call) {
+func (g *singleflight[K]) finish(id K, c *call) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.forget(id, c)
 }
 
 // forget makes the next caller start a new lookup. g.mu must be held.
-func (g *group[K]) forget(id K, c *call) {
+func (g *singleflight[K]) forget(id K, c *call) {
 	if g.running[id] == c {
 		delete(g.running, id)
 	}

@@ -19,7 +19,7 @@ func runGroup(t *testing.T, f func(t *testing.T, join func(ctx context.Context) 
 	synctest.Test(t, func(t *testing.T) {
 		system := actor.NewSystem()
 		tasks := background.NewTasks(t.Context())
-		all := newGroup[string](system, tasks)
+		all := newSingleflight[string](system, tasks)
 		began, canceled := 0, 0
 		join := func(ctx context.Context) (*actor.PID, error) {
 			return all.Do(ctx, "user/1", errGone, func(ctx context.Context, id string) (*actor.PID, error) {

@@ -15,11 +15,11 @@ type failureDetector struct {
 	lease *leaseHolder
 	voter *Voter
 
-	doubt    time.Duration // the node was late, and suspects no peer until this time
-	removals []*removal
-	asked    time.Duration            // when this node last sent Exclude requests
-	heardOf  time.Duration            // when this node last received one
-	excluded map[string]time.Duration // members that the store excludes in this view, and when that was first seen
+	postponedUntil  time.Duration // the node was late, and suspects no peer until this time
+	removals        []*removal
+	lastAsked       time.Duration            // when this node last sent Exclude requests
+	lastRequest     time.Duration            // when this node last received one
+	excludedByStore map[string]time.Duration // members that the store excludes in this view, and when that was first seen
 }
 
 // maxRemovals limits the number of concurrent removals.
@@ -27,19 +27,19 @@ const maxRemovals = 64
 
 // install abandons the removals of the previous view.
 func (fd *failureDetector) install() {
-	fd.removals, fd.asked, fd.heardOf = nil, never, never
-	fd.excluded = make(map[string]time.Duration)
+	fd.removals, fd.lastAsked, fd.lastRequest = nil, never, never
+	fd.excludedByStore = make(map[string]time.Duration)
 }
 
 // postpone suspends accusations for a while, because this node was paused.
-func (fd *failureDetector) postpone() { fd.doubt = fd.now + fd.p.doubt() }
+func (fd *failureDetector) postpone() { fd.postponedUntil = fd.now + fd.p.doubt() }
 
 // leaselessFor returns how long p has lacked a lease while this node has had one.
 func (fd *failureDetector) leaselessFor(p *peer) time.Duration {
 	if !fd.lease.leasing {
 		return 0
 	}
-	return fd.now - max(p.fit, fd.lease.gained)
+	return fd.now - max(p.lastLeased, fd.lease.gainedAt)
 }
 
 // overdue returns how long p has been suspect, or a negative duration if it is not. A
@@ -56,7 +56,7 @@ func (fd *failureDetector) overdue(p *peer) time.Duration {
 // accuses reports whether this node thinks that p should be removed. A node that was
 // itself late, or that cannot hear a majority of the voters, accuses no one.
 func (fd *failureDetector) accuses(p *peer) bool {
-	return fd.overdue(p) >= 0 && fd.now >= fd.doubt && fd.lease.hearsMajority()
+	return fd.overdue(p) >= 0 && fd.now >= fd.postponedUntil && fd.lease.hearsMajority()
 }
 
 // detectFailures starts removing suspect members. The oldest monitor acts first, and the next
@@ -74,26 +74,26 @@ func (fd *failureDetector) detectFailures() {
 		if wait < 0 {
 			wait = fd.peers.staggerDelay()
 		}
-		since, excluded := fd.excluded[p.ID]
+		since, excluded := fd.excludedByStore[p.ID]
 		if fd.overdue(p) < wait && !excluded {
 			continue
 		}
 		r := newRemoval(fd.view, p.ID, fd.now)
-		r.stored(fd.p, since, excluded)
+		r.recordStoreVote(fd.p, since, excluded)
 		fd.removals = append(fd.removals, r)
-		fd.asked, fd.store.wanted = never, true
+		fd.lastAsked, fd.store.wanted = never, true
 	}
 }
 
-// inProgress reports whether any node is about to remove a member. Less urgent view changes
+// removalInProgress reports whether any node is about to remove a member. Less urgent view changes
 // wait, because a new view would restart the removal. They wait indefinitely for a
 // removal that is certain to complete, and otherwise only as long as a full removal takes
 // in a new view, including failure detection.
-func (fd *failureDetector) inProgress() bool {
-	under := len(fd.removals) > 0 || len(fd.view.Excluded) > 0 || fd.now-fd.heardOf < fd.p.Renew
+func (fd *failureDetector) removalInProgress() bool {
+	under := len(fd.removals) > 0 || len(fd.view.Excluded) > 0 || fd.now-fd.lastRequest < fd.p.Renew
 	certain := func(r *removal) bool { return r.due(fd.p, fd.lease.sealed) != maxTime && fd.seconded(r) }
 	limit := fd.p.Suspect + fd.p.Outlast(fd.p.Lease) + fd.p.Lease/2
-	return under && (fd.now-max(fd.lease.made, fd.lease.gained) < limit || slices.ContainsFunc(fd.removals, certain))
+	return under && (fd.now-max(fd.lease.installedAt, fd.lease.gainedAt) < limit || slices.ContainsFunc(fd.removals, certain))
 }
 
 func (fd *failureDetector) removing(id string) bool {
@@ -114,13 +114,13 @@ func (fd *failureDetector) advance() []string {
 	for _, r := range fd.removals {
 		fd.confirmBeforeExcluding(r)
 	}
-	if fd.now-fd.asked >= fd.p.Renew/4 {
-		fd.asked = fd.now
+	if fd.now-fd.lastAsked >= fd.p.Renew/4 {
+		fd.lastAsked = fd.now
 		fd.askToExclude()
 	}
 	for _, r := range fd.removals {
-		if r.shown {
-			fd.excludeMyself(r)
+		if r.viewConfirmed {
+			fd.addOwnVote(r)
 		}
 	}
 	return fd.removable()
@@ -131,9 +131,9 @@ func (fd *failureDetector) advance() []string {
 // be undone either, since that also takes a new view.
 func (fd *failureDetector) confirmBeforeExcluding(r *removal) {
 	switch {
-	case r.shown:
+	case r.viewConfirmed:
 	case fd.store.contact >= r.since && fd.store.stored != nil && fd.store.stored.Stamp == fd.view.Stamp:
-		r.shown, fd.asked = true, never
+		r.viewConfirmed, fd.lastAsked = true, never
 	default:
 		fd.store.wanted = true
 	}
@@ -144,7 +144,7 @@ func (fd *failureDetector) confirmBeforeExcluding(r *removal) {
 func (fd *failureDetector) askToExclude() {
 	for _, p := range fd.peers.monitors {
 		for _, r := range fd.removals {
-			if p.ID != r.target && r.shown {
+			if p.ID != r.target && r.viewConfirmed {
 				fd.do(Send{p.Member, Exclude{fd.view.Stamp, r.target}})
 			}
 		}
@@ -159,7 +159,7 @@ func (fd *failureDetector) askStore() {
 		return
 	}
 	for _, r := range fd.removals {
-		if !slices.Contains(excluded, r.target) && fd.seconded(r) && r.shown {
+		if !slices.Contains(excluded, r.target) && fd.seconded(r) && r.viewConfirmed {
 			excluded = append(slices.Clip(excluded), r.target)
 		}
 	}
@@ -168,23 +168,23 @@ func (fd *failureDetector) askStore() {
 	}
 }
 
-// excludeMyself adds this voter's own exclusion, but only if it completes a majority.
+// addOwnVote adds this voter's own exclusion, but only if it completes a majority.
 // Otherwise it would merely make the target's lease more fragile.
-func (fd *failureDetector) excludeMyself(r *removal) {
+func (fd *failureDetector) addOwnVote(r *removal) {
 	a := Excluded{View: fd.view.Stamp, Target: r.target, Remaining: fd.voter.Remaining(fd.now, r.target)}
 	if fd.lease.isVoter && len(r.expiries())+1 >= Quorum(len(r.voters)) {
 		fd.voter.Exclude(fd.view.Stamp, r.target)
 	}
 	a.Excluded = fd.voter.Excludes(r.target)
-	r.answer(fd.p, fd.now, fd.self, a)
+	r.recordReply(fd.p, fd.now, fd.self, a)
 }
 
-// exclude returns the reply to an Exclude. This node acts as the second accuser, so it
+// onExclude returns the reply to an Exclude. This node acts as the second accuser, so it
 // agrees only if it also suspects the target.
-func (fd *failureDetector) exclude(m Exclude) Excluded {
+func (fd *failureDetector) onExclude(m Exclude) Excluded {
 	a := Excluded{View: fd.view.Stamp, Target: m.Target}
 	if m.View == fd.view.Stamp {
-		fd.heardOf = fd.now
+		fd.lastRequest = fd.now
 		if p := fd.peers.byID[m.Target]; p != nil && fd.accuses(p) {
 			fd.voter.Exclude(m.View, m.Target)
 		}
@@ -194,27 +194,27 @@ func (fd *failureDetector) exclude(m Exclude) Excluded {
 	return a
 }
 
-// answered records a peer's reply to an Exclude.
-func (fd *failureDetector) answered(from string, m Excluded) {
+// onExcluded records a peer's reply to an Exclude.
+func (fd *failureDetector) onExcluded(from string, m Excluded) {
 	for _, r := range fd.removals {
 		if r.target == m.Target {
 			r.seconded = r.seconded || m.Excluded && from != r.target
-			r.answer(fd.p, fd.now, from, m)
+			r.recordReply(fd.p, fd.now, from, m)
 		}
 	}
 }
 
-// excludes records the members that the store excludes.
-func (fd *failureDetector) excludes(ids []string) {
-	maps.DeleteFunc(fd.excluded, func(id string, _ time.Duration) bool { return !slices.Contains(ids, id) })
+// recordStoreExclusions records the members that the store excludes.
+func (fd *failureDetector) recordStoreExclusions(ids []string) {
+	maps.DeleteFunc(fd.excludedByStore, func(id string, _ time.Duration) bool { return !slices.Contains(ids, id) })
 	for _, id := range ids {
-		if _, known := fd.excluded[id]; !known {
-			fd.excluded[id] = fd.now
+		if _, known := fd.excludedByStore[id]; !known {
+			fd.excludedByStore[id] = fd.now
 		}
 	}
 	for _, r := range fd.removals {
-		since, excluded := fd.excluded[r.target]
-		r.stored(fd.p, since, excluded)
+		since, excluded := fd.excludedByStore[r.target]
+		r.recordStoreVote(fd.p, since, excluded)
 	}
 }
 

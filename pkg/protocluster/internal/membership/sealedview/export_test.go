@@ -54,10 +54,10 @@ func (v *View) Follows(u *View) bool { return v.follows(u) }
 func Due(p *Params, v *View, target string, now time.Duration, answers map[string]Excluded, stored, sealed time.Duration) time.Duration {
 	r := newRemoval(v, target, now)
 	for from, a := range answers {
-		r.answer(p, now, from, a)
+		r.recordReply(p, now, from, a)
 	}
 	if stored >= 0 {
-		r.stored(p, stored, true)
+		r.recordStoreVote(p, stored, true)
 	}
 	return r.due(p, sealed)
 }

@@ -58,7 +58,7 @@ func (q *joinQueue) update(announced []Member) {
 	for _, m := range announced {
 		present[m.ID] = true
 		if m.Was.seals(q.view) {
-			q.lease.hasMoved(m.Was.ID)
+			q.lease.recordMoved(m.Was.ID)
 		}
 		if q.byID[m.ID] == nil && !q.view.Has(m.ID) {
 			q.byID[m.ID] = &joiner{
@@ -84,8 +84,8 @@ func (q *joinQueue) hasAddress(address string) bool {
 	return false
 }
 
-// probe pings on the joiners, and reports whether a batch of them is ready to be admitted.
-func (q *joinQueue) probe() bool {
+// pingJoiners pings on the joiners, and reports whether a batch of them is ready to be admitted.
+func (q *joinQueue) pingJoiners() bool {
 	staggerDelay, ready := q.peers.staggerDelay(), false
 	for _, id := range slices.Sorted(maps.Keys(q.byID)) {
 		j := q.byID[id]

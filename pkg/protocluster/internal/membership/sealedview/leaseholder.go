@@ -12,14 +12,14 @@ type leaseHolder struct {
 	store *storeClient
 	peers *peerTable
 
-	Lease                   // in the installed view
-	made      time.Duration // when the view was installed; it was written no later than this
-	moved     []string      // previous voters known to have left the previous view
-	isVoter   bool          // this node is one of the voters
-	leasing   bool          // the node had a lease at the last check
-	gained    time.Duration // when leasing became true
-	served    time.Duration // when leasing was last true, or the view was installed
-	inherited time.Duration // when the last lease from an earlier view expires
+	Lease                     // in the installed view
+	installedAt time.Duration // when the view was installed; it was written no later than this
+	movedVoters []string      // previous voters known to have left the previous view
+	isVoter     bool          // this node is one of the voters
+	leasing     bool          // the node had a lease at the last check
+	gainedAt    time.Duration // when leasing became true
+	lastLeased  time.Duration // when leasing was last true, or the view was installed
+	inherited   time.Duration // when the last lease from an earlier view expires
 
 	// current is when the node last had a lease in any view, or learned a view from the store itself.
 	// It is never at first, and after a suspension.
@@ -58,22 +58,22 @@ func (h *leaseHolder) retire() {
 func (h *leaseHolder) install() {
 	h.Lease = newLease(h.view)
 	h.isVoter = slices.Contains(h.voters, h.self)
-	h.made, h.leasing, h.served = h.now, false, h.now
-	h.moved = h.moved[:0]
+	h.installedAt, h.leasing, h.lastLeased = h.now, false, h.now
+	h.movedVoters = h.movedVoters[:0]
 	if len(h.view.Previous) == 0 {
 		h.Seal(h.now)
 	}
-	h.hasMoved(h.self)
-	h.hasMoved(StoreVoter) // the store already holds the view
+	h.recordMoved(h.self)
+	h.recordMoved(StoreVoter) // the store already holds the view
 }
 
-// hasMoved records that a node has installed this view, or will never install another
+// recordMoved records that a node has installed this view, or will never install another
 // successor of the previous view.
-func (h *leaseHolder) hasMoved(id string) {
-	if h.Sealed() || !slices.Contains(h.view.Previous, id) || slices.Contains(h.moved, id) {
+func (h *leaseHolder) recordMoved(id string) {
+	if h.Sealed() || !slices.Contains(h.view.Previous, id) || slices.Contains(h.movedVoters, id) {
 		return
 	}
-	if h.moved = append(h.moved, id); len(h.moved) >= Quorum(len(h.view.Previous)) {
+	if h.movedVoters = append(h.movedVoters, id); len(h.movedVoters) >= Quorum(len(h.view.Previous)) {
 		h.Seal(h.now)
 	}
 }
@@ -87,23 +87,23 @@ func (h *leaseHolder) countExited() {
 	}
 	for _, id := range h.view.Previous {
 		if h.peers.exits.ids[id] {
-			h.hasMoved(id)
+			h.recordMoved(id)
 		}
 	}
 }
 
 // check updates the state that depends on whether the node has a lease.
 func (h *leaseHolder) check() {
-	if h.now >= h.made+h.p.Outlast(h.p.Store) {
+	if h.now >= h.installedAt+h.p.Outlast(h.p.Store) {
 		h.Seal(h.now) // every confirmation of the previous view has expired
 	}
 	h.countExited()
 	leasing := h.leased()
 	if leasing && !h.leasing {
-		h.gained, h.warned = h.now, ""
+		h.gainedAt, h.warned = h.now, ""
 	}
 	if leasing {
-		h.served, h.current = h.now, h.now
+		h.lastLeased, h.current = h.now, h.now
 	}
 	if h.now-h.current > h.p.Settle { // another cluster may have started in that time
 		h.Renounce(h.now - h.p.Term())
@@ -124,7 +124,7 @@ func (h *leaseHolder) confirm(sent time.Duration) {
 	h.Confirmation(sent)
 	// If the store takes longer than a term to answer, every confirmation is renounced before it arrives. A cluster in which
 	// no member has a lease then recovers only through the answer that brings a new view.
-	if bringsView := h.made == h.now; bringsView && h.now-sent < h.p.StoreTimeout() {
+	if bringsView := h.installedAt == h.now; bringsView && h.now-sent < h.p.StoreTimeout() {
 		h.current = h.now
 	}
 	if h.store.settled(sent) && !slices.Contains(h.view.Excluded, h.self) {

@@ -27,7 +27,7 @@ func (pr *proposer) drained() {
 // depart first marks this node as leaving, and then removes it from the view once it has
 // drained. No wait is needed, because a drained node holds nothing.
 func (pr *proposer) depart() {
-	if pr.leave == staying || pr.detector.inProgress() || !pr.store.mayWrite() || !pr.lease.leased() {
+	if pr.leave == staying || pr.detector.removalInProgress() || !pr.store.mayWrite() || !pr.lease.leased() {
 		return
 	}
 	switch self := pr.view.index(pr.self); {

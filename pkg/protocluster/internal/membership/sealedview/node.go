@@ -141,7 +141,7 @@ func (n *Node) Step(now time.Duration, e Event) []Effect {
 		// Lifeguard (Dadgar, Phillips and Currey, DSN-W 2018).
 		n.detector.postpone()
 	}
-	if n.take(e) || n.now >= n.wake || n.wake == maxTime {
+	if n.handle(e) || n.now >= n.wake || n.wake == maxTime {
 		n.runDueWork()
 	}
 	if !n.evicted {
@@ -150,8 +150,8 @@ func (n *Node) Step(now time.Duration, e Event) []Effect {
 	return n.out
 }
 
-// take handles an event and reports whether it may have made other work due.
-func (n *Node) take(e Event) bool {
+// handle handles an event and reports whether it may have made other work due.
+func (n *Node) handle(e Event) bool {
 	switch e := e.(type) {
 	case Received:
 		return n.receive(e.From, e.Message)
@@ -188,7 +188,7 @@ func (n *Node) runDueWork() {
 	}
 	n.peers.checkExits(n.store.stored)
 	if n.view == nil {
-		n.renewer.ask()
+		n.renewer.askToJoin()
 	} else {
 		n.lease.check()
 		n.renewer.renew()
@@ -198,7 +198,7 @@ func (n *Node) runDueWork() {
 		n.proposer.removeAccused()
 		n.proposer.admit()
 		n.proposer.depart()
-		n.proposer.unlock()
+		n.proposer.clearExclusions()
 	}
 	n.overrider.run(n.proposer.leave == drained)
 	n.wake = max(n.next(), n.now+time.Millisecond)

@@ -110,14 +110,14 @@ func (o *overrider) declare() {
 			return
 		}
 	} else {
-		if o.lease.leased() || o.now-max(o.lease.served, o.lastRecoverable) < recoveryTimeout+o.peers.staggerDelay() || o.store.garbled {
+		if o.lease.leased() || o.now-max(o.lease.lastLeased, o.lastRecoverable) < recoveryTimeout+o.peers.staggerDelay() || o.store.garbled {
 			return
 		}
 		if v == nil || v.Epoch < o.view.Epoch {
 			v = o.view // the store lost the view, so restore it along with the intent
 		}
 		o.warn("no quorum of voters %v in epoch %d for %v; overriding in %v",
-			v.Voters(), v.Epoch, (o.now - o.lease.served).Round(time.Second), o.p.Stale().Round(time.Second))
+			v.Voters(), v.Epoch, (o.now - o.lease.lastLeased).Round(time.Second), o.p.Stale().Round(time.Second))
 	}
 	o.attempts++
 	o.own = o.store.nonce()

@@ -21,10 +21,10 @@ type peerTable struct {
 // peer is a node's state for another member of its view.
 type peer struct {
 	*Member
-	heard   time.Duration // when its last message arrived
-	fit     time.Duration // when it last reported having a lease
-	barrier outgoing
-	relay   outgoing // other members' barriers to relay to it
+	lastHeard  time.Duration // when its last message arrived
+	lastLeased time.Duration // when it last reported having a lease
+	barrier    outgoing
+	relay      outgoing // other members' barriers to relay to it
 
 	chosen    bool          // it is a voter to ask in this round
 	asked     time.Duration // when it last requested a grant
@@ -44,9 +44,9 @@ func (t *peerTable) install() {
 			t.rank, t.isMonitor = i, i < maxMonitors
 			continue
 		}
-		p := &peer{Member: m, heard: t.now, fit: t.now, asked: never, pushed: never, isMonitor: i < maxMonitors}
+		p := &peer{Member: m, lastHeard: t.now, lastLeased: t.now, asked: never, pushed: never, isMonitor: i < maxMonitors}
 		if old, ok := known[m.ID]; ok {
-			p.heard = old.heard
+			p.lastHeard = old.lastHeard
 		}
 		p.behind = known == nil && p.isMonitor // a monitor that is behind doesn't know a joiner, and ignores its renewal
 		t.byID[m.ID] = p
@@ -63,7 +63,7 @@ func (t *peerTable) silent(p *peer) time.Duration {
 	if t.exits.ids[p.ID] {
 		return maxTime
 	}
-	return t.now - p.heard
+	return t.now - p.lastHeard
 }
 
 // responsive reports whether p has been heard from within the failure detection timeout.
@@ -84,7 +84,7 @@ func (t *peerTable) staggerDelay() time.Duration {
 func (t *peerTable) nextSuspicion() time.Duration {
 	next := maxTime
 	for _, p := range t.others {
-		if due := p.heard + t.p.Suspect; due > t.now {
+		if due := p.lastHeard + t.p.Suspect; due > t.now {
 			next = min(next, due)
 		} else {
 			next = min(next, t.now+t.p.Renew/10)

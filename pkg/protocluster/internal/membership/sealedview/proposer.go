@@ -54,7 +54,7 @@ func (pr *proposer) admit() {
 	if !pr.peers.isMonitor || len(pr.joiners.byID) == 0 || pr.leave == drained && !pr.lease.leasing {
 		return
 	}
-	ready := pr.joiners.probe() && pr.lease.leasing && !pr.detector.inProgress() && pr.store.mayWrite()
+	ready := pr.joiners.pingJoiners() && pr.lease.leasing && !pr.detector.removalInProgress() && pr.store.mayWrite()
 	if !ready || slices.ContainsFunc(pr.peers.others, pr.defersAdmissions) {
 		return
 	}
@@ -68,26 +68,26 @@ func (pr *proposer) admit() {
 	}
 }
 
-// unlock writes a new view with the same members if leases cannot be obtained although a
+// clearExclusions writes a new view with the same members if leases cannot be obtained although a
 // majority is responsive. Abandoned removals can leave exclusions behind, and only a new
 // view clears them. This is safe because no member is replaced.
-func (pr *proposer) unlock() {
+func (pr *proposer) clearExclusions() {
 	if !pr.lease.canRecover() {
 		pr.recoverableSince = pr.now
 	}
 	if pr.lease.leasing || !pr.peers.isMonitor {
 		return
 	}
-	locked := pr.now-max(pr.lease.served, pr.recoverableSince, pr.grantable()) >= pr.p.Lease+pr.peers.staggerDelay()
+	locked := pr.now-max(pr.lease.lastLeased, pr.recoverableSince, pr.storeCouldGrantSince()) >= pr.p.Lease+pr.peers.staggerDelay()
 	if (locked || pr.mayRepairRollback()) && pr.store.mayWrite() {
 		pr.change(pr.view.Members, nil)
 	}
 }
 
-// grantable returns the earliest time at which the store could have granted a lease, in
+// storeCouldGrantSince returns the earliest time at which the store could have granted a lease, in
 // clusters that may need its grant. Until the store has settled, lacking a lease does not
 // mean being locked out.
-func (pr *proposer) grantable() time.Duration {
+func (pr *proposer) storeCouldGrantSince() time.Duration {
 	if len(pr.view.Members) <= 2 {
 		return pr.store.since + pr.p.Outlast(pr.p.Settle)
 	}

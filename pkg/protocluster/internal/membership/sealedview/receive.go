@@ -31,8 +31,8 @@ func (n *Node) receive(from *Member, m Message) bool {
 		}
 		return false
 	}
-	p.heard = n.now
-	return n.hear(p, m)
+	p.lastHeard = n.now
+	return n.receiveFromMember(p, m)
 }
 
 // onPing answers a Ping. A monitor reads the store if it does not recognize the sender.
@@ -52,12 +52,12 @@ func (n *Node) onPing(from *Member) bool {
 	return false
 }
 
-// hear handles a message from a member.
-func (n *Node) hear(p *peer, m Message) bool {
+// receiveFromMember handles a message from a member.
+func (n *Node) receiveFromMember(p *peer, m Message) bool {
 	switch m := m.(type) {
 	case Renew:
 		if m.Leased {
-			p.fit = n.now
+			p.lastLeased = n.now
 		} else if n.now-n.lease.confirmed > n.p.Renew {
 			n.store.wanted = true // the peer may need a newer confirmation and be unable to reach the store
 		}
@@ -68,16 +68,16 @@ func (n *Node) hear(p *peer, m Message) bool {
 		}
 	case Grant:
 		if m.Leased {
-			p.fit = n.now
+			p.lastLeased = n.now
 		}
 		n.renewer.syncView(p, m.View)
 		n.renewer.onGrant(p.ID, m)
 	case Exclude:
 		n.renewer.syncView(p, m.View)
-		n.do(Send{p.Member, n.detector.exclude(m)})
+		n.do(Send{p.Member, n.detector.onExclude(m)})
 	case Excluded:
 		n.renewer.syncView(p, m.View)
-		n.detector.answered(p.ID, m)
+		n.detector.onExcluded(p.ID, m)
 		return true
 	case Barrier:
 		n.renewer.syncView(p, m.View)
@@ -96,13 +96,13 @@ func (n *Node) onViewUpdate(from *Member, v *View) {
 		if p := n.peers.byID[from.ID]; p != nil {
 			n.renewer.caughtUp(p)
 		}
-		n.lease.hasMoved(from.ID) // a removed voter also counts toward sealing
+		n.lease.recordMoved(from.ID) // a removed voter also counts toward sealing
 	case v == nil || !n.view.Has(from.ID) || v.Cluster != n.view.Cluster || v.Check() != nil:
 		n.store.wanted = true
 	case n.mayInstall(v):
 		n.install(v)
 		if !n.evicted {
-			n.lease.hasMoved(from.ID)
+			n.lease.recordMoved(from.ID)
 		}
 	case v.Epoch >= n.view.Epoch:
 		n.store.wanted = true

@@ -90,7 +90,7 @@ func (n *Node) adopt(sent time.Duration, v *View) {
 // confirm handles a stored record of the installed view.
 func (n *Node) confirm(sent time.Duration, v *View) {
 	n.view = v // the exclusions or the override may have changed
-	n.detector.excludes(v.Excluded)
+	n.detector.recordStoreExclusions(v.Excluded)
 	unconfirmed := n.lease.confirmed == never
 	n.lease.confirm(sent)
 	if unconfirmed && n.lease.confirmed != never {

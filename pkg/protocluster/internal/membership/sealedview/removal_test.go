@@ -17,21 +17,21 @@ func TestRemoval_WaitsForMajorityAndGrantExpiry(t *testing.T) {
 	long := -time.Hour // the view was sealed long ago
 
 	r := newRemoval(v, "e", 0)
-	r.answer(&p, 0, "a", answer(100*time.Millisecond))
-	r.answer(&p, 0, "b", answer(300*time.Millisecond))
-	r.answer(&p, 0, "c", wrongView)
-	r.answer(&p, 0, "d", refused)
-	r.answer(&p, 0, "e", answer(0)) // the target itself
-	r.answer(&p, 0, "x", answer(0)) // not a voter
+	r.recordReply(&p, 0, "a", answer(100*time.Millisecond))
+	r.recordReply(&p, 0, "b", answer(300*time.Millisecond))
+	r.recordReply(&p, 0, "c", wrongView)
+	r.recordReply(&p, 0, "d", refused)
+	r.recordReply(&p, 0, "e", answer(0)) // the target itself
+	r.recordReply(&p, 0, "x", answer(0)) // not a voter
 	if r.complete() || r.due(&p, long) != maxTime {
 		t.Errorf("two of five: settled = %t, due = %v", r.complete(), r.due(&p, long))
 	}
-	r.answer(&p, 0, "c", answer(700*time.Millisecond))
+	r.recordReply(&p, 0, "c", answer(700*time.Millisecond))
 	if want := p.Outlast(700 * time.Millisecond); !r.complete() || r.due(&p, long) != want {
 		t.Errorf("three of five: settled = %t, due = %v, want %v", r.complete(), r.due(&p, long), want)
 	}
-	r.answer(&p, 0, "c", answer(800*time.Millisecond)) // a stale reply
-	r.answer(&p, 50*time.Millisecond, "d", answer(200*time.Millisecond))
+	r.recordReply(&p, 0, "c", answer(800*time.Millisecond)) // a stale reply
+	r.recordReply(&p, 50*time.Millisecond, "d", answer(200*time.Millisecond))
 	if want := p.Outlast(300 * time.Millisecond); r.due(&p, long) != want {
 		t.Errorf("four of five: due = %v, want %v", r.due(&p, long), want)
 	}
@@ -41,15 +41,15 @@ func TestRemoval_WaitsUntilTheViewWasSealedForALease(t *testing.T) {
 	p := Defaults()
 	v := viewFor(3, Stamp{2, "s2"}, "a", "b")
 	r := newRemoval(v, "b", 0)
-	r.answer(&p, 0, "a", Excluded{View: v.Stamp, Excluded: true})
-	r.stored(&p, 0, true)
+	r.recordReply(&p, 0, "a", Excluded{View: v.Stamp, Excluded: true})
+	r.recordStoreVote(&p, 0, true)
 	if got := r.due(&p, maxTime); got != maxTime {
 		t.Errorf("unsealed view: due = %v, want maxTime", got)
 	}
 	if got, want := r.due(&p, second), second+p.Outlast(p.Lease); got != want {
 		t.Errorf("due = %v, want %v", got, want)
 	}
-	r.stored(&p, 0, false)
+	r.recordStoreVote(&p, 0, false)
 	if r.complete() {
 		t.Errorf("settled although the store no longer excludes the target")
 	}

@@ -23,9 +23,9 @@ type renewer struct {
 // restart forgets the renewals in flight and makes a new round due immediately.
 func (rn *renewer) restart() { rn.sent, rn.renewAt = [8]renewal{}, rn.now }
 
-// ask replaces renew until the node is a member. In each round, it reads the store and
+// askToJoin replaces renew until the node is a member. In each round, it reads the store and
 // pings the monitors.
-func (rn *renewer) ask() {
+func (rn *renewer) askToJoin() {
 	if rn.now < rn.renewAt {
 		return
 	}
@@ -78,7 +78,7 @@ func (rn *renewer) viewConfirmed() {
 // alone), if the node has no lease, or if the view confirmation is getting old. In the
 // last case, the oldest member that can reach the store reads it for everyone.
 func (rn *renewer) needsStore() bool {
-	return len(rn.view.Members) <= 2 || rn.now-rn.lease.served > rn.p.Renew || rn.now-rn.lease.confirmed > rn.p.refresh(rn.peers.rank) ||
+	return len(rn.view.Members) <= 2 || rn.now-rn.lease.lastLeased > rn.p.Renew || rn.now-rn.lease.confirmed > rn.p.refresh(rn.peers.rank) ||
 		slices.Contains(rn.lease.voters, StoreVoter)
 }
 
@@ -128,7 +128,7 @@ func (rn *renewer) syncView(p *peer, view Stamp) {
 // caughtUp records that p has installed the current view. If p was behind and this node
 // has no lease, it renews immediately.
 func (rn *renewer) caughtUp(p *peer) {
-	rn.lease.hasMoved(p.ID)
+	rn.lease.recordMoved(p.ID)
 	if p.behind && !rn.lease.leasing {
 		rn.renewAt, rn.wake = rn.now, rn.now
 	}

@@ -15,7 +15,7 @@ func (rn *renewer) sendRenewals() {
 		switch {
 		case !rn.steady || p.chosen:
 		case !rn.peers.isMonitor:
-			ask.Idle, p.heard = true, rn.now // no reply is expected
+			ask.Idle, p.lastHeard = true, rn.now // no reply is expected
 		case rn.now-p.asked <= rn.p.Renew+rn.p.Renew/2:
 			continue // this node's grants serve as its heartbeat
 		}
