@@ -22,8 +22,8 @@ func (m *Membership) do(todo followUp) {
 				m.config.Logger.Error("membership: failed to encode a message", "member", todo.self, "error", err)
 				continue
 			}
-			_, knock := effect.Message.(sealedview.Ping) // a Ping tests whether this node can dial the recipient
-			m.peers.send(todo.self, effect.To, frame, knock)
+			_, isPing := effect.Message.(sealedview.Ping) // a Ping tests whether this node can dial the recipient
+			m.peers.send(todo.self, effect.To, frame, isPing)
 		case sealedview.ReadStore:
 			m.tasks.Go("reading the view store", func(ctx context.Context) { m.readStore(ctx, todo.order) })
 		case sealedview.WriteStore:

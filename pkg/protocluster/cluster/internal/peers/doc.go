@@ -8,7 +8,7 @@
 // Read the files in this order:
 //
 //   - views.go: from reports to views.
-//   - endpoint.go: the messages that nodes send each other.
+//   - endpoint.go: the requests of other nodes, which package peermsg creates.
 //   - selfcheck.go: members that others cannot dial.
 //   - storehealth.go and store.go: a member that cannot reach a state store.
 //   - sharing.go and otherclusters.go: a member with the wrong store, or with that of another cluster.

@@ -37,7 +37,8 @@ type PartitionHealer interface {
 	Hear()
 }
 
-// A ViewInstaller installs a view for each change of membership.
+// A ViewInstaller installs a view for each change of membership. The node runs it in a task of its own, and it tells the
+// other parts, the transport and the application about each member that comes or goes.
 type ViewInstaller struct {
 	Config
 	Ownership Ownership
@@ -53,26 +54,26 @@ type ViewInstaller struct {
 
 // Run turns the provider's reports into views until ctx is done. No other goroutine
 // replaces the view.
-func (f *ViewInstaller) Run(ctx context.Context) {
+func (vi *ViewInstaller) Run(ctx context.Context) {
 	joined := make(map[string]bool) // members for which Joined has been called
 	for {
-		report, changed := f.Roster.Reported.Load()
+		report, changed := vi.Roster.Reported.Load()
 		view := report.View
 		if report.Members != nil {
-			view = f.Roster.Next(f.Healer.Readmit(f.departures.mark(report.Members)))
+			view = vi.Roster.Next(vi.Healer.Readmit(vi.departures.mark(report.Members)))
 		}
-		if view != nil && view != f.Roster.View() {
-			f.Ownership.Prepare(view)
-			if self := f.Roster.Self().ID; self != f.System.ID() {
-				f.System.Internal(hooks.Key{}).Rename(self)
+		if view != nil && view != vi.Roster.View() {
+			vi.Ownership.Prepare(view)
+			if self := vi.Roster.Self().ID; self != vi.System.ID() {
+				vi.System.Internal(hooks.Key{}).Rename(self)
 			}
-			f.install(view, joined)
-			f.Ownership.Installed(view)
-			f.Reroute()
+			vi.install(view, joined)
+			vi.Ownership.Installed(view)
+			vi.Reroute()
 		}
 		select {
 		case <-changed:
-		case <-f.Roster.Again:
+		case <-vi.Roster.Again:
 		case <-ctx.Done():
 			return
 		}
@@ -80,53 +81,60 @@ func (f *ViewInstaller) Run(ctx context.Context) {
 }
 
 // install makes view the current view and notifies the components that depend on it.
-func (f *ViewInstaller) install(view *roster.View, joined map[string]bool) {
-	old := f.Roster.View()
-	f.Update(view) // update first, so that no stale placement is cached under the new epoch
-	f.Roster.Views.Store(view)
-	f.Loads.state.Retain(view.Has)
+func (vi *ViewInstaller) install(view *roster.View, joined map[string]bool) {
+	old := vi.Roster.View()
+	vi.Update(view) // update first, so that no stale placement is cached under the new epoch
+	vi.Roster.Views.Store(view)
+	vi.Loads.state.Retain(view.Has)
 	for _, m := range view.Members {
 		if m.Status == roster.Up && !joined[m.ID] {
 			joined[m.ID] = true
-			f.Joined(m, view.Epoch)
+			vi.Joined(m, view.Epoch)
 		}
 	}
 	for _, m := range old.Members {
-		if view.Has(m.ID) || m.ID == f.Roster.Self().ID {
-			continue
-		}
-		id := m.ID
-		_, restarted := view.At(m.Address)
-		if !restarted || view.Stamp.Epoch > 0 {
-			id = "" // the same process may return, under a new member ID if views are sealed
-		}
-		cause := fmt.Errorf("cluster: member %s at %s left in epoch %d", m.ID, m.Address, view.Epoch)
-		lost := m.Status != roster.Leaving || slices.Contains(view.Removed, m.ID)
-		if !lost && !restarted {
-			f.disconnectLater(m, cause)
-		} else {
-			f.Remote.Internal(hooks.Key{}).Disconnect(m.Address, id, cause)
-		}
-		if joined[m.ID] && view.Stamp.Epoch == 0 {
-			f.logDeparture(m, view)
-		}
-		if m.Status = roster.Down; joined[m.ID] {
+		if !view.Has(m.ID) && m.ID != vi.Roster.Self().ID {
+			vi.dropMember(m, view, joined[m.ID])
 			delete(joined, m.ID)
-			f.Left(m, view.Epoch, lost)
 		}
 	}
 }
 
+// dropMember disconnects from m, which is missing from the new view. It reports the departure if m's arrival was reported.
+func (vi *ViewInstaller) dropMember(m roster.Member, view *roster.View, hadJoined bool) {
+	_, restarted := view.At(m.Address)
+	isSealed := view.Stamp.Epoch > 0
+	lost := m.Status != roster.Leaving || slices.Contains(view.Removed, m.ID)
+	cause := fmt.Errorf("cluster: member %s at %s left in epoch %d", m.ID, m.Address, view.Epoch)
+	switch {
+	case !lost && !restarted:
+		vi.disconnectLater(m, cause)
+	case restarted && !isSealed: // only that process is gone
+		vi.Remote.Internal(hooks.Key{}).Disconnect(m.Address, m.ID, cause)
+	default: // the same process may return, under a new member ID if views are sealed
+		vi.Remote.Internal(hooks.Key{}).Disconnect(m.Address, "", cause)
+	}
+
+	if !hadJoined {
+		return
+	}
+	if !isSealed {
+		vi.logDeparture(m, view)
+	}
+	m.Status = roster.Down
+	vi.Left(m, view.Epoch, lost)
+}
+
 // DisconnectRemoved disconnects from the members that were up when Run returned, and that the sealed view has lost since.
-func (f *ViewInstaller) DisconnectRemoved() {
-	report, _ := f.Roster.Reported.Load()
+func (vi *ViewInstaller) DisconnectRemoved() {
+	report, _ := vi.Roster.Reported.Load()
 	if report.View == nil {
 		return
 	}
-	for _, m := range others(f.Roster) {
+	for _, m := range others(vi.Roster) {
 		if !report.View.Has(m.ID) {
 			left := fmt.Errorf("cluster: member %s at %s left by epoch %d", m.ID, m.Address, report.View.Epoch)
-			f.Remote.Internal(hooks.Key{}).Disconnect(m.Address, "", left)
+			vi.Remote.Internal(hooks.Key{}).Disconnect(m.Address, "", left)
 		}
 	}
 }
@@ -137,30 +145,30 @@ const disconnectGrace = 2 * time.Second
 
 // disconnectLater disconnects from a member that left gracefully after a grace period,
 // unless its address has rejoined by then.
-func (f *ViewInstaller) disconnectLater(m roster.Member, cause error) {
-	f.Remote.Internal(hooks.Key{}).Redirect(m.Address, cause) // reroute messages that have not reached it yet
-	f.Tasks.Go("delayed disconnect", func(ctx context.Context) {
+func (vi *ViewInstaller) disconnectLater(m roster.Member, cause error) {
+	vi.Remote.Internal(hooks.Key{}).Redirect(m.Address, cause) // reroute messages that have not reached it yet
+	vi.Tasks.Go("delayed disconnect", func(ctx context.Context) {
 		if !background.Sleep(ctx, disconnectGrace) {
 			return
 		}
-		if _, back := f.Roster.View().At(m.Address); !back {
-			f.Remote.Internal(hooks.Key{}).Disconnect(m.Address, "", cause)
+		if _, back := vi.Roster.View().At(m.Address); !back {
+			vi.Remote.Internal(hooks.Key{}).Disconnect(m.Address, "", cause)
 		}
 	})
 }
 
 // logDeparture logs that m is no longer in view, and why. For sealed views, package membership
 // logs this instead.
-func (f *ViewInstaller) logDeparture(m roster.Member, view *roster.View) {
+func (vi *ViewInstaller) logDeparture(m roster.Member, view *roster.View) {
 	about := []any{"id", m.ID, "address", m.Address, "epoch", view.Epoch}
 	switch _, restarted := view.At(m.Address); {
-	case f.Roster.Client:
+	case vi.Roster.Client:
 	case m.Status == roster.Leaving:
-		f.System.Logger().Info("cluster: member left", about...)
+		vi.System.Logger().Info("cluster: member left", about...)
 	case restarted:
-		f.System.Logger().Warn("cluster: member lost because a new member started at its address", about...)
+		vi.System.Logger().Warn("cluster: member lost because a new member started at its address", about...)
 	default:
-		f.System.Logger().Warn("cluster: member lost because it stopped responding", about...)
+		vi.System.Logger().Warn("cluster: member lost because it stopped responding", about...)
 	}
 }
 
@@ -209,26 +217,26 @@ func (r *departures) mark(members []roster.Member) []roster.Member {
 
 // RecordDeparture records a member's departure. It returns once this node has stopped routing
 // messages to that member and has flushed those already sent, or when ctx is done.
-func (f *ViewInstaller) RecordDeparture(ctx context.Context, id, from string) {
-	f.departures.add(departure{id, from})
-	f.Roster.Reevaluate()
-	f.Roster.Await(ctx, func(v *roster.View) bool {
+func (vi *ViewInstaller) RecordDeparture(ctx context.Context, id, from string) {
+	vi.departures.add(departure{id, from})
+	vi.Roster.Reevaluate()
+	vi.Roster.Await(ctx, func(v *roster.View) bool {
 		m, in := v.Member(id)
 		return !in || m.Status >= roster.Leaving || m.Address != from
 	})
-	if m, in := f.Roster.View().Member(id); in {
-		f.Remote.Internal(hooks.Key{}).AwaitConnection(ctx, m.Address)
+	if m, in := vi.Roster.View().Member(id); in {
+		vi.Remote.Internal(hooks.Key{}).AwaitConnection(ctx, m.Address)
 	}
 }
 
 // AnnounceDeparture makes the other members call RecordDeparture, and waits for their
 // replies. A member that does not reply within timeout is probably gone too, and is ignored.
-func (f *ViewInstaller) AnnounceDeparture(ctx context.Context, timeout time.Duration) {
+func (vi *ViewInstaller) AnnounceDeparture(ctx context.Context, timeout time.Duration) {
 	var answers []*actor.Future
-	for _, m := range f.Roster.View().Members {
-		if m.ID != f.Roster.Self().ID {
-			to, m := roster.Endpoint(m.Address), &clusterpb.Retiring{Member: f.Roster.Self().ID}
-			answers = append(answers, f.System.RequestFuture(to, m, timeout))
+	for _, m := range vi.Roster.View().Members {
+		if m.ID != vi.Roster.Self().ID {
+			to, m := roster.Endpoint(m.Address), &clusterpb.Retiring{Member: vi.Roster.Self().ID}
+			answers = append(answers, vi.System.RequestFuture(to, m, timeout))
 		}
 	}
 	for _, answer := range answers {
@@ -238,10 +246,10 @@ func (f *ViewInstaller) AnnounceDeparture(ctx context.Context, timeout time.Dura
 
 // TransferInterruptCount adds n to another member's count of interrupted calls, because this member is about to exit, probably
 // before its metrics are read again. It does not wait for a reply.
-func (f *ViewInstaller) TransferInterruptCount(n uint64) {
-	members := f.Roster.View().Members
+func (vi *ViewInstaller) TransferInterruptCount(n uint64) {
+	members := vi.Roster.View().Members
 	if i := slices.IndexFunc(members, func(m roster.Member) bool { return m.Status == roster.Up }); i >= 0 && n > 0 {
-		news := &clusterpb.Retiring{Member: f.Roster.Self().ID, Interrupted: n}
-		f.System.RequestFuture(roster.Endpoint(members[i].Address), news, time.Second)
+		news := &clusterpb.Retiring{Member: vi.Roster.Self().ID, Interrupted: n}
+		vi.System.RequestFuture(roster.Endpoint(members[i].Address), news, time.Second)
 	}
 }

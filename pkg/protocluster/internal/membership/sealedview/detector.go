@@ -6,8 +6,13 @@ import (
 	"time"
 )
 
-// failureDetector is the failure detector. It accuses peers, collects the voters' exclusions, and
-// determines when the accused can safely be removed. The proposer then writes the view.
+// failureDetector decides which members to remove, and when that is safe. Its Node calls it on each tick. A removal has these steps:
+//
+//  1. A monitor, which is one of the oldest members, accuses a peer that has been silent for too long (detectFailures).
+//  2. It checks that the store still holds the view (confirmBeforeExcluding).
+//  3. It asks the voters to exclude the peer, which means to grant it no more leases (askToExclude). The store may be one of them.
+//  4. Each voter agrees if it accuses the peer too (onExclude).
+//  5. Once a majority's earlier grants have expired, the peer is removable, and the proposer writes a view without it.
 type failureDetector struct {
 	*env
 	store *storeClient
@@ -27,7 +32,9 @@ const maxRemovals = 64
 
 // install abandons the removals of the previous view.
 func (fd *failureDetector) install() {
-	fd.removals, fd.lastAsked, fd.lastRequest = nil, never, never
+	fd.removals = nil
+	fd.lastAsked = never
+	fd.lastRequest = never
 	fd.excludedByStore = make(map[string]time.Duration)
 }
 
@@ -42,15 +49,16 @@ func (fd *failureDetector) leaselessFor(p *peer) time.Duration {
 	return fd.now - max(p.lastLeased, fd.lease.gainedAt)
 }
 
-// overdue returns how long p has been suspect, or a negative duration if it is not. A
-// responsive peer that cannot get a lease is also suspect, since it either cannot receive
-// or is stuck in a view that the store lost. The grace period allows a new member to wait
-// for the store to settle. The removal delay overlaps with it, because their sum would
-// outlast a request's default timeout.
+// overdue returns how long p has been suspect, or a negative duration if it is not.
 func (fd *failureDetector) overdue(p *peer) time.Duration {
-	grace := fd.p.Outlast(fd.p.Settle) + 2*fd.p.Renew + fd.p.Suspect
-	timeout := fd.p.Suspect + fd.p.RemovalDelay
-	return max(fd.peers.silent(p)-timeout, fd.leaselessFor(p)-max(grace, timeout))
+	silenceLimit := fd.p.Suspect + fd.p.RemovalDelay
+
+	// A responsive peer that cannot get a lease is also suspect, since it either cannot receive or is stuck in a view that the store
+	// lost. A new member needs time for its first lease. Adding the removal delay to that would outlast a request's default timeout.
+	timeForFirstLease := fd.p.Outlast(fd.p.Settle) + 2*fd.p.Renew + fd.p.Suspect
+	leaselessLimit := max(timeForFirstLease, silenceLimit)
+
+	return max(fd.peers.silent(p)-silenceLimit, fd.leaselessFor(p)-leaselessLimit)
 }
 
 // accuses reports whether this node thinks that p should be removed. A node that was
@@ -59,41 +67,38 @@ func (fd *failureDetector) accuses(p *peer) bool {
 	return fd.overdue(p) >= 0 && fd.now >= fd.postponedUntil && fd.lease.hearsMajority()
 }
 
-// detectFailures starts removing suspect members. The oldest monitor acts first, and the next
-// one acts if nothing happens. If the store is a voter, the node need not wait for its
-// own lease, because the store's grant to the target takes longer to expire anyway.
+// detectFailures starts a removal for each peer that this node accuses, if it is a monitor.
 func (fd *failureDetector) detectFailures() {
-	if !fd.peers.isMonitor || !fd.lease.leasing && !slices.Contains(fd.lease.voters, StoreVoter) {
+	// If the store is a voter, the node need not wait for its own lease, because the store's grant to the peer expires later anyway.
+	mayRemove := fd.lease.leasing || slices.Contains(fd.lease.voters, StoreVoter)
+	if !fd.peers.isMonitor || !mayRemove {
 		return
 	}
-	wait := time.Duration(-1)
 	for _, p := range fd.peers.others {
-		if len(fd.removals) >= maxRemovals || fd.peers.exits.ids[p.ID] || !fd.accuses(p) || fd.removing(p.ID) {
-			continue
+		if len(fd.removals) < maxRemovals && fd.needsRemoval(p) {
+			fd.startRemoval(p.ID)
 		}
-		if wait < 0 {
-			wait = fd.peers.staggerDelay()
-		}
-		since, excluded := fd.excludedByStore[p.ID]
-		if fd.overdue(p) < wait && !excluded {
-			continue
-		}
-		r := newRemoval(fd.view, p.ID, fd.now)
-		r.recordStoreVote(fd.p, since, excluded)
-		fd.removals = append(fd.removals, r)
-		fd.lastAsked, fd.store.wanted = never, true
 	}
 }
 
-// removalInProgress reports whether any node is about to remove a member. Less urgent view changes
-// wait, because a new view would restart the removal. They wait indefinitely for a
-// removal that is certain to complete, and otherwise only as long as a full removal takes
-// in a new view, including failure detection.
-func (fd *failureDetector) removalInProgress() bool {
-	under := len(fd.removals) > 0 || len(fd.view.Excluded) > 0 || fd.now-fd.lastRequest < fd.p.Renew
-	certain := func(r *removal) bool { return r.due(fd.p, fd.lease.sealed) != maxTime && fd.seconded(r) }
-	limit := fd.p.Suspect + fd.p.Outlast(fd.p.Lease) + fd.p.Lease/2
-	return under && (fd.now-max(fd.lease.installedAt, fd.lease.gainedAt) < limit || slices.ContainsFunc(fd.removals, certain))
+// needsRemoval reports whether this monitor should start to remove p now.
+func (fd *failureDetector) needsRemoval(p *peer) bool {
+	hasExited := fd.peers.exits.ids[p.ID] // then proposer.removeExited needs no vote
+	if hasExited || !fd.accuses(p) || fd.removing(p.ID) {
+		return false
+	}
+	// The oldest monitor acts first, and the next one only if nothing has happened. A removal that has reached the store needs no wait.
+	_, alreadyBegun := fd.excludedByStore[p.ID]
+	return alreadyBegun || fd.overdue(p) >= fd.peers.staggerDelay()
+}
+
+func (fd *failureDetector) startRemoval(target string) {
+	r := newRemoval(fd.view, target, fd.now)
+	since, excluded := fd.excludedByStore[target]
+	r.recordStoreVote(fd.p, since, excluded)
+	fd.removals = append(fd.removals, r)
+	fd.lastAsked = never // so that the voters are asked at once
+	fd.store.wanted = true
 }
 
 func (fd *failureDetector) removing(id string) bool {
@@ -130,11 +135,15 @@ func (fd *failureDetector) advance() []string {
 // target. If the store is down, the target cannot be removed, and the exclusion could not
 // be undone either, since that also takes a new view.
 func (fd *failureDetector) confirmBeforeExcluding(r *removal) {
-	switch {
-	case r.viewConfirmed:
-	case fd.store.contact >= r.since && fd.store.stored != nil && fd.store.stored.Stamp == fd.view.Stamp:
-		r.viewConfirmed, fd.lastAsked = true, never
-	default:
+	if r.viewConfirmed {
+		return
+	}
+	readSinceAccusation := fd.store.contact >= r.since
+	holdsView := fd.store.stored != nil && fd.store.stored.Stamp == fd.view.Stamp
+	if readSinceAccusation && holdsView {
+		r.viewConfirmed = true
+		fd.lastAsked = never // so that the voters are asked at once
+	} else {
 		fd.store.wanted = true
 	}
 }
@@ -155,7 +164,9 @@ func (fd *failureDetector) askToExclude() {
 // askStore writes the targets' exclusions to the store, if the store is a voter.
 func (fd *failureDetector) askStore() {
 	excluded := fd.view.Excluded
-	if !slices.Contains(fd.lease.voters, StoreVoter) || slices.Contains(excluded, fd.self) || !fd.store.mayWrite() {
+	storeVotes := slices.Contains(fd.lease.voters, StoreVoter)
+	selfExcluded := slices.Contains(excluded, fd.self)
+	if !storeVotes || selfExcluded || !fd.store.mayWrite() {
 		return
 	}
 	for _, r := range fd.removals {
@@ -171,34 +182,37 @@ func (fd *failureDetector) askStore() {
 // addOwnVote adds this voter's own exclusion, but only if it completes a majority.
 // Otherwise it would merely make the target's lease more fragile.
 func (fd *failureDetector) addOwnVote(r *removal) {
-	a := Excluded{View: fd.view.Stamp, Target: r.target, Remaining: fd.voter.Remaining(fd.now, r.target)}
-	if fd.lease.isVoter && len(r.expiries())+1 >= Quorum(len(r.voters)) {
+	reply := Excluded{View: fd.view.Stamp, Target: r.target, Remaining: fd.voter.Remaining(fd.now, r.target)}
+	completesMajority := len(r.expiries())+1 >= Quorum(len(r.voters))
+	if fd.lease.isVoter && completesMajority {
 		fd.voter.Exclude(fd.view.Stamp, r.target)
 	}
-	a.Excluded = fd.voter.Excludes(r.target)
-	r.recordReply(fd.p, fd.now, fd.self, a)
+	reply.Excluded = fd.voter.Excludes(r.target)
+	r.recordReply(fd.p, fd.now, fd.self, reply)
 }
 
 // onExclude returns the reply to an Exclude. This node acts as the second accuser, so it
 // agrees only if it also suspects the target.
 func (fd *failureDetector) onExclude(m Exclude) Excluded {
-	a := Excluded{View: fd.view.Stamp, Target: m.Target}
+	reply := Excluded{View: fd.view.Stamp, Target: m.Target}
 	if m.View == fd.view.Stamp {
 		fd.lastRequest = fd.now
 		if p := fd.peers.byID[m.Target]; p != nil && fd.accuses(p) {
 			fd.voter.Exclude(m.View, m.Target)
 		}
-		a.Excluded = fd.voter.Excludes(m.Target)
+		reply.Excluded = fd.voter.Excludes(m.Target)
 	}
-	a.Remaining = fd.voter.Remaining(fd.now, m.Target)
-	return a
+	reply.Remaining = fd.voter.Remaining(fd.now, m.Target)
+	return reply
 }
 
 // onExcluded records a peer's reply to an Exclude.
 func (fd *failureDetector) onExcluded(from string, m Excluded) {
 	for _, r := range fd.removals {
 		if r.target == m.Target {
-			r.seconded = r.seconded || m.Excluded && from != r.target
+			if m.Excluded && from != r.target {
+				r.seconded = true
+			}
 			r.recordReply(fd.p, fd.now, from, m)
 		}
 	}
@@ -231,19 +245,23 @@ func (fd *failureDetector) seconded(r *removal) bool {
 // duration.
 func (fd *failureDetector) removable() []string {
 	var ready []string
-	first, wait := maxTime, slices.ContainsFunc(fd.peers.others, fd.nearlySuspect)
+	firstDue := maxTime
+	moreSoon := slices.ContainsFunc(fd.peers.others, fd.nearlySuspect)
 	for _, r := range fd.removals {
 		switch due := r.due(fd.p, fd.lease.sealed); {
-		case due == maxTime || !fd.seconded(r):
-			wait = wait || fd.now-r.since < fd.p.Renew
+		case due == maxTime || !fd.seconded(r): // the vote is still open
+			justBegun := fd.now-r.since < fd.p.Renew
+			moreSoon = moreSoon || justBegun
 		case due <= fd.now:
 			ready = append(ready, r.target)
-			first = min(first, due)
+			firstDue = min(firstDue, due)
 		case due <= fd.now+fd.p.Lease/2:
-			wait = true
+			moreSoon = true
 		}
 	}
-	if wait && fd.now-first < fd.p.Lease/2 {
+
+	canWait := fd.now-firstDue < fd.p.Lease/2
+	if moreSoon && canWait {
 		return nil
 	}
 	return ready
@@ -258,9 +276,25 @@ func (fd *failureDetector) nearlySuspect(p *peer) bool {
 func (fd *failureDetector) whyAccused(targets []string) map[string]string {
 	why := make(map[string]string, len(targets))
 	for _, id := range targets {
-		if why[id] = "it stopped responding"; fd.peers.responsive(fd.peers.byID[id]) {
+		why[id] = "it stopped responding"
+		if fd.peers.responsive(fd.peers.byID[id]) {
 			why[id] = "it was responding but could not get a lease"
 		}
 	}
 	return why
+}
+
+// removalInProgress reports whether any node is about to remove a member. Less urgent view changes then wait, because a new view
+// would restart the removal.
+func (fd *failureDetector) removalInProgress() bool {
+	askedRecently := fd.now-fd.lastRequest < fd.p.Renew
+	if len(fd.removals) == 0 && len(fd.view.Excluded) == 0 && !askedRecently {
+		return false
+	}
+
+	// They wait as long as a whole removal takes in a new view, and beyond that only for one that is certain to complete.
+	wholeRemoval := fd.p.Suspect + fd.p.Outlast(fd.p.Lease) + fd.p.Lease/2
+	waited := fd.now - max(fd.lease.installedAt, fd.lease.gainedAt)
+	isCertain := func(r *removal) bool { return r.due(fd.p, fd.lease.sealed) != maxTime && fd.seconded(r) }
+	return waited < wholeRemoval || slices.ContainsFunc(fd.removals, isCertain)
 }

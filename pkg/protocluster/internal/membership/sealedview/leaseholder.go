@@ -47,7 +47,8 @@ func (h *leaseHolder) leased() bool { return h.now < h.expiry() }
 // retire records when the current lease expires. It must be called just before
 // a new view is installed.
 func (h *leaseHolder) retire() {
-	if h.inherited = max(h.inherited, h.expiry()); h.leased() {
+	h.inherited = max(h.inherited, h.expiry())
+	if h.leased() {
 		h.store.rolledBack = false // the node had a lease, so the other members follow this view too
 	}
 }
@@ -58,7 +59,9 @@ func (h *leaseHolder) retire() {
 func (h *leaseHolder) install() {
 	h.Lease = newLease(h.view)
 	h.isVoter = slices.Contains(h.voters, h.self)
-	h.installedAt, h.leasing, h.lastLeased = h.now, false, h.now
+	h.installedAt = h.now
+	h.leasing = false
+	h.lastLeased = h.now
 	h.movedVoters = h.movedVoters[:0]
 	if len(h.view.Previous) == 0 {
 		h.Seal(h.now)
@@ -73,7 +76,8 @@ func (h *leaseHolder) recordMoved(id string) {
 	if h.Sealed() || !slices.Contains(h.view.Previous, id) || slices.Contains(h.movedVoters, id) {
 		return
 	}
-	if h.movedVoters = append(h.movedVoters, id); len(h.movedVoters) >= Quorum(len(h.view.Previous)) {
+	h.movedVoters = append(h.movedVoters, id)
+	if len(h.movedVoters) >= Quorum(len(h.view.Previous)) {
 		h.Seal(h.now)
 	}
 }

@@ -110,7 +110,8 @@ func (o *overrider) declare() {
 			return
 		}
 	} else {
-		if o.lease.leased() || o.now-max(o.lease.lastLeased, o.lastRecoverable) < recoveryTimeout+o.peers.staggerDelay() || o.store.garbled {
+		stuckFor := o.now - max(o.lease.lastLeased, o.lastRecoverable)
+		if o.lease.leased() || stuckFor < recoveryTimeout+o.peers.staggerDelay() || o.store.garbled {
 			return
 		}
 		if v == nil || v.Epoch < o.view.Epoch {

@@ -6,7 +6,8 @@ import (
 )
 
 // proposer writes the ordinary view changes: removals, joins, this node's own graceful
-// leave, and a new view with the same members when no lease can be obtained.
+// leave, and a new view with the same members when no lease can be obtained. Its Node calls
+// each method on every tick, and the method writes a view only if its change is due.
 type proposer struct {
 	*env
 	store    *storeClient
@@ -21,21 +22,32 @@ type proposer struct {
 
 // removeAccused advances the pending removals, and writes the next view as soon as that is safe.
 func (pr *proposer) removeAccused() {
-	if targets := pr.detector.advance(); len(targets) > 0 && pr.lease.leasing && pr.lease.hearsMajority() && pr.store.mayWrite() {
-		pr.change(pr.joiners.appendTo(pr.view.without(targets...)), pr.detector.whyAccused(targets))
+	targets := pr.detector.advance()
+	if len(targets) == 0 || !pr.lease.leasing || !pr.lease.hearsMajority() || !pr.store.mayWrite() {
+		return
 	}
+	pr.remove(targets, pr.detector.whyAccused(targets))
 }
 
 // removeExited removes exited members from the view. Like a graceful leave, this needs neither
 // exclusion by the voters nor a wait for leases to expire.
 func (pr *proposer) removeExited() {
-	if len(pr.peers.exits.ids) == 0 || !pr.lease.leasing || !pr.peers.isMonitor ||
-		pr.now-pr.peers.exits.lastAdded < pr.peers.staggerDelay() || !pr.store.mayWrite() {
+	if len(pr.peers.exits.ids) == 0 || !pr.lease.leasing || !pr.peers.isMonitor {
+		return
+	}
+	isOwnTurn := pr.now-pr.peers.exits.lastAdded >= pr.peers.staggerDelay() // older monitors act first
+	if !isOwnTurn || !pr.store.mayWrite() {
 		return
 	}
 	if gone := pr.peers.exited(); len(gone) > 0 {
-		pr.change(pr.joiners.appendTo(pr.view.without(gone...)), whyEach(gone, "its process exited"))
+		pr.remove(gone, whyEach(gone, "its process exited"))
 	}
+}
+
+// remove writes a view without the given members. The same view admits the nodes that are waiting to join.
+func (pr *proposer) remove(ids []string, why map[string]string) {
+	remaining := pr.view.without(ids...)
+	pr.change(pr.joiners.appendTo(remaining), why)
 }
 
 // whyEach maps every ID to the same removal reason.
@@ -51,13 +63,18 @@ func whyEach(ids []string, reason string) map[string]string {
 // pending removal, which admits them in the same view change. The oldest monitor acts
 // first. If the view is full, admit tries a single joiner instead.
 func (pr *proposer) admit() {
-	if !pr.peers.isMonitor || len(pr.joiners.byID) == 0 || pr.leave == drained && !pr.lease.leasing {
+	isFinished := pr.leave == drained && !pr.lease.leasing
+	if !pr.peers.isMonitor || len(pr.joiners.byID) == 0 || isFinished {
 		return
 	}
-	ready := pr.joiners.pingJoiners() && pr.lease.leasing && !pr.detector.removalInProgress() && pr.store.mayWrite()
-	if !ready || slices.ContainsFunc(pr.peers.others, pr.defersAdmissions) {
+	batchReady := pr.joiners.pingJoiners()
+	if !batchReady || !pr.lease.leasing || pr.detector.removalInProgress() || !pr.store.mayWrite() {
 		return
 	}
+	if slices.ContainsFunc(pr.peers.others, pr.defersAdmissions) {
+		return
+	}
+
 	if !pr.joiners.full() {
 		pr.change(pr.joiners.appendTo(pr.view.Members), nil)
 		return
@@ -78,8 +95,9 @@ func (pr *proposer) clearExclusions() {
 	if pr.lease.leasing || !pr.peers.isMonitor {
 		return
 	}
-	locked := pr.now-max(pr.lease.lastLeased, pr.recoverableSince, pr.storeCouldGrantSince()) >= pr.p.Lease+pr.peers.staggerDelay()
-	if (locked || pr.mayRepairRollback()) && pr.store.mayWrite() {
+	expectedSince := max(pr.lease.lastLeased, pr.recoverableSince, pr.storeCouldGrantSince()) // since when a lease should have come
+	lockedOut := pr.now-expectedSince >= pr.p.Lease+pr.peers.staggerDelay()
+	if (lockedOut || pr.mayRepairRollback()) && pr.store.mayWrite() {
 		pr.change(pr.view.Members, nil)
 	}
 }
@@ -97,15 +115,19 @@ func (pr *proposer) storeCouldGrantSince() time.Duration {
 // mayRepairRollback reports whether a new view, with an epoch above the lost ones, is all that is
 // needed to trust the store again.
 func (pr *proposer) mayRepairRollback() bool {
-	return pr.store.rolledBack && pr.store.rolledBackTo == pr.view.Stamp && pr.lease.Sealed() && pr.lease.hearsMajority() &&
-		pr.store.settled(pr.now-pr.peers.staggerDelay())
+	rolledBackToThisView := pr.store.rolledBack && pr.store.rolledBackTo == pr.view.Stamp
+	if !rolledBackToThisView || !pr.lease.Sealed() || !pr.lease.hearsMajority() {
+		return false
+	}
+	return pr.store.settled(pr.now - pr.peers.staggerDelay())
 }
 
 // change writes the next view, with the reasons for any removals, provided that the view
 // is viable.
 func (pr *proposer) change(members []Member, why map[string]string) {
 	next := pr.view.next(members, pr.store.nonce(), pr.millis())
-	if next.Why = why; pr.viable(next) {
+	next.Why = why
+	if pr.viable(next) {
 		pr.store.write(next)
 	}
 }
@@ -113,12 +135,21 @@ func (pr *proposer) change(members []Member, why map[string]string) {
 // viable reports whether a majority of v's voters is responsive, so that leases can be
 // granted in v.
 func (pr *proposer) viable(v *View) bool {
-	voters, heard := v.Voters(), 0
+	voters := v.Voters()
+	responsive := 0
 	for _, id := range voters {
-		p, j := pr.peers.byID[id], pr.joiners.byID[id]
-		if id == StoreVoter || id == pr.self || p != nil && pr.peers.responsive(p) || j != nil && pr.joiners.reaches(j) {
-			heard++
+		if pr.isResponsive(id) {
+			responsive++
 		}
 	}
-	return len(v.Members) == 0 || heard >= Quorum(len(voters))
+	return len(v.Members) == 0 || responsive >= Quorum(len(voters))
+}
+
+// isResponsive reports whether a voter of the next view, which may be a joiner, is likely to answer.
+func (pr *proposer) isResponsive(id string) bool {
+	if id == StoreVoter || id == pr.self {
+		return true
+	}
+	p, j := pr.peers.byID[id], pr.joiners.byID[id]
+	return p != nil && pr.peers.responsive(p) || j != nil && pr.joiners.reaches(j)
 }

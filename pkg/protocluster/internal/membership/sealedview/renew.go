@@ -78,8 +78,10 @@ func (rn *renewer) viewConfirmed() {
 // alone), if the node has no lease, or if the view confirmation is getting old. In the
 // last case, the oldest member that can reach the store reads it for everyone.
 func (rn *renewer) needsStore() bool {
-	return len(rn.view.Members) <= 2 || rn.now-rn.lease.lastLeased > rn.p.Renew || rn.now-rn.lease.confirmed > rn.p.refresh(rn.peers.rank) ||
-		slices.Contains(rn.lease.voters, StoreVoter)
+	storeVotes := slices.Contains(rn.lease.voters, StoreVoter)
+	lacksLease := rn.now-rn.lease.lastLeased > rn.p.Renew
+	confirmationIsOld := rn.now-rn.lease.confirmed > rn.p.refresh(rn.peers.rank)
+	return storeVotes || len(rn.view.Members) <= 2 || lacksLease || confirmationIsOld
 }
 
 // grant returns the reply to a member's renewal.

@@ -2,7 +2,10 @@ package sealedview
 
 import "time"
 
-// Voter is a voter. By granting a lease, it promises not to help remove the member for
+// A Voter grants leases to the members of a view. Its Node calls Grant for each renewal that arrives, and Exclude when
+// a member is to be removed. Outside tests, Params.enforces is always true.
+//
+// By granting a lease, it promises not to help remove the member for
 // Params.Lease. Its state is not durable, so a restarted process must be a different
 // voter. The zero value has no view installed.
 type Voter struct {
@@ -17,7 +20,8 @@ func (v *Voter) Install(p *Params, view Stamp) {
 	if view.Epoch <= v.view.Epoch {
 		return
 	}
-	v.view, v.excluded = view, nil
+	v.view = view
+	v.excluded = nil
 	if !p.enforces(keptPromises) {
 		v.until = nil
 	}
