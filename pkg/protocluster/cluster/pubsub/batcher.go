@@ -31,8 +31,8 @@ type pendingChange struct {
 	done    []<-chan struct{} // for each caller that wants this outcome, closed once it no longer waits
 }
 
-func (w *pendingChange) isAbandoned() bool {
-	return !slices.ContainsFunc(w.done, func(done <-chan struct{}) bool {
+func (pc *pendingChange) isAbandoned() bool {
+	return !slices.ContainsFunc(pc.done, func(done <-chan struct{}) bool {
 		select {
 		case <-done:
 			return false
@@ -42,115 +42,121 @@ func (w *pendingChange) isAbandoned() bool {
 	})
 }
 
-func (w *pendingChange) answer(ctx actor.Context, reply any) {
-	for _, caller := range w.callers {
+func (pc *pendingChange) answer(ctx actor.Context, reply any) {
+	for _, caller := range pc.callers {
 		ctx.Send(caller, reply)
 	}
-	w.callers = nil
+	pc.callers = nil
 }
 
 // changeIdentity subscribes or unsubscribes a virtual actor, and responds once that has taken effect.
-func (h *subscriptionManager) changeIdentity(ctx actor.Context, m *subscription) {
-	e := h.batchers[m.topic]
-	if e == nil {
-		e = &changeBatcher{topic: m.topic, pending: make(map[subscriber]*pendingChange), unstored: newGroups(h.id, &h.versions)}
-		h.batchers[m.topic] = e
+func (sm *subscriptionManager) changeIdentity(ctx actor.Context, m *subscription) {
+	b := sm.batchers[m.topic]
+	if b == nil {
+		b = &changeBatcher{topic: m.topic, pending: make(map[subscriber]*pendingChange), unstored: newGroups(sm.id, &sm.versions)}
+		sm.batchers[m.topic] = b
 	}
-	w := e.pending[m.to]
-	if w == nil {
-		w = new(pendingChange)
-		e.pending[m.to] = w
+	pc := b.pending[m.to]
+	if pc == nil {
+		pc = new(pendingChange)
+		b.pending[m.to] = pc
 	}
-	if w.on != m.on {
-		w.done = nil
+	if pc.on != m.on {
+		pc.done = nil
 	}
-	w.on, w.callers, w.done = m.on, append(w.callers, ctx.Sender()), append(w.done, m.done)
-	h.submit(ctx, e, time.Now().Add(renewalInterval))
+	pc.on = m.on
+	pc.callers = append(pc.callers, ctx.Sender())
+	pc.done = append(pc.done, m.done)
+	sm.submit(ctx, b, time.Now().Add(renewalInterval))
 }
 
 // submit sends a batch of pending changes, unless one is in flight. If its receiver fails, it retries until the given time.
-func (h *subscriptionManager) submit(ctx actor.Context, e *changeBatcher, until time.Time) {
-	if e.sending {
+func (sm *subscriptionManager) submit(ctx actor.Context, b *changeBatcher, until time.Time) {
+	if b.sending {
 		return
 	}
-	maps.DeleteFunc(e.pending, func(_ subscriber, w *pendingChange) bool { return w.isAbandoned() })
-	if len(e.pending) == 0 {
+	maps.DeleteFunc(b.pending, func(_ subscriber, pc *pendingChange) bool { return pc.isAbandoned() })
+	if len(b.pending) == 0 {
 		return
 	}
 
-	e.sending = true
-	batch, reply := h.sendBatch(e)
+	b.sending = true
+	batch, reply := sm.sendBatch(b)
 	ctx.ReenterAfter(reply, func(reply any, err error) {
-		e.sending = false
+		b.sending = false
 		if err == nil {
-			e.confirm(ctx, batch, changeIn(reply).GetStored())
-			h.submit(ctx, e, time.Now().Add(renewalInterval))
+			b.confirm(ctx, batch, changeIn(reply).GetStored())
+			sm.submit(ctx, b, time.Now().Add(renewalInterval))
 			return
 		}
 
-		e.putBack(batch)
+		b.putBack(batch)
 		if errors.Is(err, actor.ErrUnknownOutcome) && time.Now().Before(until) {
-			h.submit(ctx, e, until) // the host failed; the change is idempotent
+			sm.submit(ctx, b, until) // the host failed; the change is idempotent
 			return
 		}
-		for _, w := range e.pending {
-			w.answer(ctx, err)
+		for _, pc := range b.pending {
+			pc.answer(ctx, err)
 		}
-		clear(e.pending)
+		clear(b.pending)
 	})
 }
 
 // sendBatch removes some pending changes and sends them.
-func (h *subscriptionManager) sendBatch(e *changeBatcher) (batch map[subscriber]*pendingChange, reply *actor.Future) {
-	batch, m := make(map[subscriber]*pendingChange), new(clusterpb.IdentityChange)
+func (sm *subscriptionManager) sendBatch(b *changeBatcher) (batch map[subscriber]*pendingChange, reply *actor.Future) {
+	batch = make(map[subscriber]*pendingChange)
+	m := new(clusterpb.IdentityChange)
 	size := 0
-	for to, w := range e.pending {
-		batch[to] = w
-		delete(e.pending, to)
-		addTo(m, to, w.on)
-		if size += len(to.id); len(batch) == maxChanges || size >= pageBytes {
+	for to, pc := range b.pending {
+		batch[to] = pc
+		delete(b.pending, to)
+		addTo(m, to, pc.on)
+		size += len(to.id)
+		if len(batch) == maxChanges || size >= pageBytes {
 			break
 		}
 	}
-	return batch, h.c.RequestFuture(registryIdentity(e.topic), wrapChange(m), renewalInterval)
+	return batch, sm.c.RequestFuture(registryIdentity(b.topic), wrapChange(m), renewalInterval)
 }
 
-func (e *changeBatcher) confirm(ctx actor.Context, batch map[subscriber]*pendingChange, stored bool) {
-	for to, w := range batch {
-		e.unstored.set(to, w.on && !stored)
-		w.answer(ctx, true)
+func (b *changeBatcher) confirm(ctx actor.Context, batch map[subscriber]*pendingChange, stored bool) {
+	for to, pc := range batch {
+		b.unstored.set(to, pc.on && !stored)
+		pc.answer(ctx, true)
 	}
 }
 
 // putBack makes the changes of a batch that has failed pending again, unless later ones have replaced them.
-func (e *changeBatcher) putBack(batch map[subscriber]*pendingChange) {
-	for to, w := range batch {
-		if later := e.pending[to]; later != nil {
-			later.callers = append(later.callers, w.callers...)
+func (b *changeBatcher) putBack(batch map[subscriber]*pendingChange) {
+	for to, pc := range batch {
+		if later := b.pending[to]; later != nil {
+			later.callers = append(later.callers, pc.callers...)
 		} else {
-			e.pending[to] = w
+			b.pending[to] = pc
 		}
 	}
 }
 
 // renewUnstored renews the subscriptions that are not stored.
-func (h *subscriptionManager) renewUnstored(ctx actor.Context) {
-	for topic, e := range h.batchers {
-		if e.unstored.trim(); e.unstored.empty() && !e.sending {
-			delete(h.batchers, topic)
+func (sm *subscriptionManager) renewUnstored(ctx actor.Context) {
+	for topic, b := range sm.batchers {
+		b.unstored.trim()
+		if b.unstored.empty() && !b.sending {
+			delete(sm.batchers, topic)
 		}
-		for _, g := range e.unstored.all {
+		for _, g := range b.unstored.all {
 			if len(g.all) > 0 {
-				h.restore(ctx, e, g)
+				sm.restore(ctx, b, g)
 			}
 		}
 	}
 }
 
 // restore offers the subscribers of g to the registry, and forgets those that it has stored or unsubscribed.
-func (h *subscriptionManager) restore(ctx actor.Context, e *changeBatcher, g *group) {
-	m, version := &clusterpb.IdentityChange{Added: g.encode().GetSubscribers(), Restores: true}, g.version
-	ctx.ReenterAfter(h.c.RequestFuture(registryIdentity(e.topic), wrapChange(m), renewalInterval), func(reply any, _ error) {
+func (sm *subscriptionManager) restore(ctx actor.Context, b *changeBatcher, g *group) {
+	m := &clusterpb.IdentityChange{Added: g.encode().GetSubscribers(), Restores: true}
+	version := g.version
+	ctx.ReenterAfter(sm.c.RequestFuture(registryIdentity(b.topic), wrapChange(m), renewalInterval), func(reply any, _ error) {
 		if g.version != version { // the reply may be out of date, so leave it to the next renewal
 			return
 		}
@@ -159,7 +165,7 @@ func (h *subscriptionManager) restore(ctx actor.Context, e *changeBatcher, g *gr
 			forgotten = m.GetAdded()
 		}
 		for _, to := range forgotten {
-			e.unstored.set(decodeSubscriber(to), false)
+			b.unstored.set(decodeSubscriber(to), false)
 		}
 	})
 }

@@ -64,7 +64,9 @@ func (l *subscriberCache) apply(m *clusterpb.IdentityChange) {
 		into.set(to, on)
 	}
 	if m.GetPart() == clusterpb.IdentityChange_LAST {
-		l.identities, l.next, l.replaced = *l.next, nil, true
+		l.identities = *l.next
+		l.next = nil
+		l.replaced = true
 	}
 }
 
@@ -74,37 +76,59 @@ func (t *topic) check(ctx actor.Context) {
 	if l.checking || time.Now().Before(l.due) {
 		return
 	}
-	l.checking, l.replaced = true, false
+	l.checking = true
+	l.replaced = false
 
-	m := &clusterpb.Subscriptions{Control: &clusterpb.Subscriptions_Digest{Digest: l.digest}}
 	timeout := maxListWait << min(l.failures, 2) // short at first, because a move waits for it too
-	ctx.ReenterAfter(t.ext.node.RequestFuture(registryIdentity(t.name), m, timeout), func(reply any, err error) {
-		awaited := l.awaited
-		l.checking, l.awaited = false, false
-		if awaited {
-			t.release(ctx)
-		}
-		// The registry's member may not know yet that the topic has moved.
-		wentElsewhere := changeIn(reply).GetPart() == clusterpb.IdentityChange_LAST && !l.replaced
-		if err != nil || wentElsewhere {
-			l.failures, l.due = l.failures+1, time.Now().Add(maxListWait)
-			if !l.complete {
-				ctx.System().Scheduler().SendOnce(maxListWait, ctx.Self(), checkAgain{})
-			}
-			return
-		}
+	m := &clusterpb.Subscriptions{Control: &clusterpb.Subscriptions_Digest{Digest: l.digest}}
+	answer := t.ext.node.RequestFuture(registryIdentity(t.name), m, timeout)
+	ctx.ReenterAfter(answer, func(reply any, err error) { t.finishCheck(ctx, reply, err) })
+}
 
-		buffered := l.buffered
-		l.complete, l.failures, l.due, l.buffered, l.bufferedBytes = true, 0, time.Now().Add(checkEvery), nil, 0
-		for _, p := range buffered {
-			l.fanOut(t.ext.node, p, t.out.sendReserved)
+// finishCheck handles the registry's answer to check.
+func (t *topic) finishCheck(ctx actor.Context, reply any, err error) {
+	l := &t.list
+	l.checking = false
+	if l.awaited {
+		l.awaited = false
+		t.release(ctx)
+	}
+
+	// The registry's member may not know yet that the topic has moved.
+	wentElsewhere := changeIn(reply).GetPart() == clusterpb.IdentityChange_LAST && !l.replaced
+	if err != nil || wentElsewhere {
+		l.failures++
+		l.due = time.Now().Add(maxListWait)
+		if !l.complete {
+			ctx.System().Scheduler().SendOnce(maxListWait, ctx.Self(), checkAgain{})
 		}
-		for _, to := range t.out.receivers() {
-			if !to.relay && !l.all[to] && t.ext.isRetired(to.kind) {
-				t.out.dismiss(to)
-			}
+		return
+	}
+
+	l.complete = true
+	l.failures = 0
+	l.due = time.Now().Add(checkEvery)
+	t.sendBuffered()
+	t.dismissRetired()
+}
+
+// sendBuffered sends the publications that were waiting for the list.
+func (t *topic) sendBuffered() {
+	buffered := t.list.buffered
+	t.list.buffered = nil
+	t.list.bufferedBytes = 0
+	for _, p := range buffered {
+		t.list.fanOut(t.ext.node, p, t.out.sendReserved)
+	}
+}
+
+// dismissRetired gives up on the queues of former subscribers whose kind has been removed from the program.
+func (t *topic) dismissRetired() {
+	for _, to := range t.out.receivers() {
+		if !to.relay && !t.list.all[to] && t.ext.isRetired(to.kind) {
+			t.out.dismiss(to)
 		}
-	})
+	}
 }
 
 // fanOut calls send once for each of the listed virtual actors.

@@ -53,72 +53,75 @@ type extensionKey struct{}
 
 // extensionOf returns the extension of c, or an error if c is not running.
 func extensionOf(c *cluster.Cluster) (*extension, error) {
-	l, err := c.Internal(hooks.Key{}).Attach(extensionKey{}, func(node context.Context) grains.Attachment {
+	ext, err := c.Internal(hooks.Key{}).Attach(extensionKey{}, func(node context.Context) grains.Attachment {
 		ended, cancel := context.WithCancel(node)
 		cancel()
-		l := &extension{node: c, tasks: background.NewTasks(node), ended: ended, activeCounts: activeCounts{of: make(map[cluster.Identity]int)}}
-		l.published = newSendQueues(l, "")
-		return l
+		ext := &extension{node: c, tasks: background.NewTasks(node), ended: ended}
+		ext.activeCounts.of = make(map[cluster.Identity]int)
+		ext.published = newSendQueues(ext, "")
+		return ext
 	})
 	if err != nil {
 		return nil, err
 	}
-	return l.(*extension), nil
+	return ext.(*extension), nil
 }
 
 // manager returns the PID of the node's subscription manager, which it starts on first use.
-func (l *extension) manager() *actor.PID {
-	l.spawn.Do(func() { l.managerPID.Store(spawnManager(l.node)) })
-	return l.managerPID.Load()
+func (ext *extension) manager() *actor.PID {
+	ext.spawn.Do(func() { ext.managerPID.Store(spawnManager(ext.node)) })
+	return ext.managerPID.Load()
 }
 
 // isStranded reports whether this node is leaving, and no member is left to host kind.
-func (l *extension) isStranded(kind string) bool { return l.leaving.Load() && !isHosted(l.node, kind) }
+func (ext *extension) isStranded(kind string) bool {
+	return ext.leaving.Load() && !isHosted(ext.node, kind)
+}
 
 // isRetired reports whether kind seems to be removed from the program, rather than stopped along with this member.
-func (l *extension) isRetired(kind string) bool {
-	if kind == kindName || kindsIn(l.node.View())[kind] {
+func (ext *extension) isRetired(kind string) bool {
+	if kind == kindName || kindsIn(ext.node.View())[kind] {
 		return false
 	}
-	last, ok := l.lastHosted.Load(kind)
+	last, ok := ext.lastHosted.Load(kind)
 	return !ok || time.Since(last.(time.Time)) > retiredAfter
 }
 
 // warnOfUnhosted warns that the publications of a topic wait for a kind that has no host.
-func (l *extension) warnOfUnhosted(kind, topic string) {
-	if warned, _ := l.warnedOfKind.LoadOrStore(kind, new(logs.Throttle)); warned.(*logs.Throttle).Allow(warnEvery) {
-		l.node.System().Logger().Warn("pubsub: publications are waiting for subscribers",
+func (ext *extension) warnOfUnhosted(kind, topic string) {
+	if warned, _ := ext.warnedOfKind.LoadOrStore(kind, new(logs.Throttle)); warned.(*logs.Throttle).Allow(warnEvery) {
+		ext.node.System().Logger().Warn("pubsub: publications are waiting for subscribers",
 			"kind", kind, "topic", topic, "error", errUnhosted)
 	}
 }
 
 // wakePumps makes the send queues look at the queues that wait for a host.
-func (l *extension) wakePumps() {
-	for o := range l.pumps.Range {
+func (ext *extension) wakePumps() {
+	for o := range ext.pumps.Range {
 		o.(*sendQueues).wake()
 	}
 }
 
 // run runs f in the background. If this node no longer starts work, it calls f at once, with a context that is done.
-func (l *extension) run(what string, f func(ctx context.Context)) {
-	if l.tasks.Go(what, f) == nil {
-		f(l.ended)
+func (ext *extension) run(what string, f func(ctx context.Context)) {
+	if ext.tasks.Go(what, f) == nil {
+		f(ext.ended)
 	}
 }
 
 // handOff is like run, but makes the next activation of id wait for f.
-func (l *extension) handOff(id cluster.Identity, f func(ctx context.Context)) {
-	release := l.activeCounts.add(id)
-	l.run("handover", func(ctx context.Context) {
+func (ext *extension) handOff(id cluster.Identity, f func(ctx context.Context)) {
+	release := ext.activeCounts.add(id)
+	ext.run("handover", func(ctx context.Context) {
 		defer release()
 		f(ctx)
 	})
 }
 
 // deliver sends a control message to id, and repeats it until it is answered or can't be.
-func (l *extension) deliver(ctx context.Context, id cluster.Identity, message any) {
-	for ctx.Err() == nil && isHosted(l.node, id.Kind) {
-		_, err := cluster.Request[any](ctx, l.node, id, message, cluster.Idempotent())
+func (ext *extension) deliver(ctx context.Context, id cluster.Identity, message any) {
+	for ctx.Err() == nil && isHosted(ext.node, id.Kind) {
+		_, err := cluster.Request[any](ctx, ext.node, id, message, cluster.Idempotent())
 		if err == nil || isFinal(err) {
 			return
 		}
@@ -127,7 +130,7 @@ func (l *extension) deliver(ctx context.Context, id cluster.Identity, message an
 }
 
 // Finish implements grains.Attachment. It uses at most half of the time that is left.
-func (l *extension) Finish(ctx context.Context) {
+func (ext *extension) Finish(ctx context.Context) {
 	left := grains.LeaveTimeout
 	if deadline, ok := ctx.Deadline(); ok {
 		left = time.Until(deadline)
@@ -135,21 +138,21 @@ func (l *extension) Finish(ctx context.Context) {
 	limited, cancel := context.WithTimeout(ctx, grains.TimeToSettle(left))
 	defer cancel()
 
-	l.leaving.Store(true)
-	l.wakePumps()
-	_ = l.tasks.Finish(limited) // Stop reports what is lost
-	_ = l.tasks.Stop(ctx)
-	if manager := l.managerPID.Load(); manager != nil {
-		_, _ = l.node.System().Ask(ctx, manager, withdraw{}) // otherwise the subscriptions expire
+	ext.leaving.Store(true)
+	ext.wakePumps()
+	_ = ext.tasks.Finish(limited) // Stop reports what is lost
+	_ = ext.tasks.Stop(ctx)
+	if manager := ext.managerPID.Load(); manager != nil {
+		_, _ = ext.node.System().Ask(ctx, manager, withdraw{}) // otherwise the subscriptions expire
 	}
 }
 
 // Stop implements grains.Attachment.
-func (l *extension) Stop(ctx context.Context) error {
-	l.leaving.Store(true)
-	l.wakePumps()
-	err := l.tasks.Stop(ctx)
-	if lost := l.lost.Load(); lost > 0 {
+func (ext *extension) Stop(ctx context.Context) error {
+	ext.leaving.Store(true)
+	ext.wakePumps()
+	err := ext.tasks.Stop(ctx)
+	if lost := ext.lost.Load(); lost > 0 {
 		return fmt.Errorf("pubsub: lost %d one-way messages with publications, because no member took them in time; see the log", lost)
 	}
 	return err

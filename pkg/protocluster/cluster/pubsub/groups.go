@@ -37,8 +37,10 @@ func (gs *groups) set(to subscriber, on bool) *group {
 	g := gs.groupOf(to)
 	g.version = gs.versions.next()
 	delete(gs.of, to)
-	if delete(g.all, to); on {
-		gs.of[to], g.all[to] = g, true
+	delete(g.all, to)
+	if on {
+		gs.of[to] = g
+		g.all[to] = true
 	}
 	return g
 }

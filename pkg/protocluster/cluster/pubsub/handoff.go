@@ -18,7 +18,7 @@ import (
 // This file keeps a topic's messages and their order through a move. The old member goes on sending what it holds. The new
 // activation learns for which subscribers that is, and holds back only their messages until the old member is done.
 
-// maxFlush is how long a stopping topic waits for its messages to arrive, which usually leaves no backlog.
+// maxFlush is how long a stopping topic waits for its messages to arrive, which usually leaves none in its queues.
 const maxFlush = time.Second
 
 // handOff tells the topic's next activation what this one leaves unfinished.
@@ -42,7 +42,8 @@ func (t *topic) handOff(ctx actor.Context) {
 		}
 	}
 
-	hasNews, buffered := len(m.Nodes)+len(m.Backlogs) > 0, t.list.buffered
+	hasNews := len(m.Nodes)+len(m.Backlogs) > 0
+	buffered := t.list.buffered
 	if !hasNews && len(buffered) == 0 {
 		return
 	}
@@ -79,21 +80,22 @@ func (t *topic) takeOver(m *clusterpb.TopicHandover) {
 }
 
 // reportBacklog is the handler of the actor that stands for the send queues of a stopped topic, until that is empty.
-func (o *sendQueues) reportBacklog(ctx actor.Context) {
+func (sq *sendQueues) reportBacklog(ctx actor.Context) {
 	switch ctx.Message().(type) {
 	case *actor.Started, *actor.ReceiveTimeout:
-		if ctx.SetReceiveTimeout(subscriptionTTL); o.empty() {
+		ctx.SetReceiveTimeout(subscriptionTTL)
+		if sq.empty() {
 			ctx.Stop(ctx.Self())
 		}
 	case *clusterpb.TopicBacklog:
-		ctx.Respond(o.describe(ctx.System().Address(), ctx.Self().ID))
+		ctx.Respond(sq.describe(ctx.System().Address(), ctx.Self().ID))
 	}
 }
 
-// describe returns the backlog of o, whose reporter has the given address and ID.
-func (o *sendQueues) describe(address, id string) *clusterpb.TopicBacklog {
+// describe lists the receivers of sq, whose reporter has the given address and ID.
+func (sq *sendQueues) describe(address, id string) *clusterpb.TopicBacklog {
 	m := &clusterpb.TopicBacklog{Address: address, Id: id}
-	for _, to := range o.receivers() {
+	for _, to := range sq.receivers() {
 		m.Subscribers = append(m.Subscribers, uint32(to.hash()))
 	}
 	return m
@@ -123,7 +125,7 @@ func (b *predecessorQueue) encode() *clusterpb.TopicBacklog {
 	return &clusterpb.TopicBacklog{Address: b.reporter.Address, Id: b.reporter.ID, Subscribers: slices.Collect(maps.Keys(b.hashes))}
 }
 
-// poll applies the reporter's latest answer, and asks it again. It reports whether the backlog is delivered, or its member is gone.
+// poll applies the reporter's latest answer, and asks it again. It reports whether the queue is delivered, or its member is gone.
 func (b *predecessorQueue) poll() (isOver bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -139,7 +141,8 @@ func (b *predecessorQueue) poll() (isOver bool) {
 		return true
 	}
 	if b.answer == nil && time.Since(b.asked) >= retryDelay {
-		b.answer, b.asked = b.node.System().RequestFuture(b.reporter, new(clusterpb.TopicBacklog), renewalInterval), time.Now()
+		b.answer = b.node.System().RequestFuture(b.reporter, new(clusterpb.TopicBacklog), renewalInterval)
+		b.asked = time.Now()
 	}
 	return false
 }

@@ -23,7 +23,8 @@ func (s *identities) set(to subscriber, on bool) {
 		return
 	}
 	s.digest ^= to.hash()
-	if delete(s.all, to); on {
+	delete(s.all, to)
+	if on {
 		s.all[to] = true
 	}
 }
@@ -42,13 +43,15 @@ func changesIn(m *clusterpb.IdentityChange) map[subscriber]bool {
 // pagesOf is the inverse of changesIn. It yields at least one page, and reports which is the last.
 func pagesOf(changes map[subscriber]bool) iter.Seq2[*clusterpb.IdentityChange, bool] {
 	return func(yield func(*clusterpb.IdentityChange, bool) bool) {
-		page, size := new(clusterpb.IdentityChange), 0
+		page := new(clusterpb.IdentityChange)
+		size := 0
 		for to, on := range changes {
 			if size >= pageBytes {
 				if !yield(page, false) {
 					return
 				}
-				page, size = new(clusterpb.IdentityChange), 0
+				page = new(clusterpb.IdentityChange)
+				size = 0
 			}
 			size += len(to.kind) + len(to.id) + publicationCost
 			addTo(page, to, on)

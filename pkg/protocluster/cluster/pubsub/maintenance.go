@@ -19,8 +19,8 @@ type maintenance struct{ stores *subscriptions.Stores }
 
 // startQueryActor starts the member's query actor, which runs until the system stops.
 func startQueryActor(_ context.Context, c *cluster.Cluster) {
-	if l, err := extensionOf(c); err == nil {
-		props := actor.PropsFromFunc(queryActor{l}.Receive)
+	if ext, err := extensionOf(c); err == nil {
+		props := actor.PropsFromFunc(queryActor{ext}.Receive)
 		_, _ = c.System().SpawnNamed(props, queryActorName) // it fails only if the system is stopping
 	}
 }

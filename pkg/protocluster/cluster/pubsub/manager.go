@@ -66,120 +66,123 @@ var errCutOff = errors.New("pubsub: this node could not reach the topic for so l
 func spawnManager(c *cluster.Cluster) *actor.PID {
 	id := c.System().ID() // captured once, because the ID changes if the member is removed and rejoins
 	props := actor.PropsFromProducer(func() actor.Actor {
-		return &subscriptionManager{c: c, id: id, topics: make(map[string]*subscribers), follows: make(map[subscriber]map[string]*subscription),
-			batchers: make(map[string]*changeBatcher)}
+		return &subscriptionManager{c: c, id: id, topics: make(map[string]*subscribers),
+			follows: make(map[subscriber]map[string]*subscription), batchers: make(map[string]*changeBatcher)}
 	})
 	if pid, err := c.System().SpawnNamed(props, managerName); err == nil {
 		return pid
 	}
-	return actor.NewPID("", managerName) // the subscription manager remains from a failed Join, or else Ask will report that the system has stopped
+	return actor.NewPID("", managerName) // it remains from a failed Join, or else Ask will report that the system has stopped
 }
 
 // Receive implements actor.Actor.
-func (h *subscriptionManager) Receive(ctx actor.Context) {
+func (sm *subscriptionManager) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
-		h.watch(ctx)
+		sm.watch(ctx)
 		ctx.System().Scheduler().SendRepeatedly(renewalInterval, renewalInterval, ctx.Self(), renew{})
 	case *actor.Restarting, *actor.Stopped:
-		h.unwatch()
+		sm.unwatch()
 	case *subscription:
 		if m.to.kind != "" {
-			h.changeIdentity(ctx, m)
+			sm.changeIdentity(ctx, m)
 		} else {
-			h.change(ctx, m)
+			sm.change(ctx, m)
 		}
 	case *actor.Terminated:
-		to := toActor(h.c, m.Who)
+		to := toActor(sm.c, m.Who)
 		if errors.Is(m.Reason, wire.ErrDropped) { // the subscriber wouldn't know that it must subscribe again
 			ctx.Watch(m.Who)
 			return
 		}
-		for topic, s := range h.follows[to] {
+		for topic, s := range sm.follows[to] {
 			s.lost = m.Reason
-			h.change(ctx, &subscription{topic: topic, to: to})
+			sm.change(ctx, &subscription{topic: topic, to: to})
 		}
 	case renew:
-		h.renew(ctx)
-		h.renewUnstored(ctx)
+		sm.renew(ctx)
+		sm.renewUnstored(ctx)
 	case withdraw:
-		h.withdraw()
+		sm.withdraw()
 		ctx.Respond(true)
 	}
 }
 
-func (h *subscriptionManager) renew(ctx actor.Context) {
-	for topic, s := range h.topics {
+func (sm *subscriptionManager) renew(ctx actor.Context) {
+	for topic, s := range sm.topics {
 		for _, g := range s.others.all {
-			h.confirm(ctx, &subscription{topic: topic}, s, g, time.Time{})
+			sm.confirm(ctx, &subscription{topic: topic}, s, g, time.Time{})
 		}
-		if s.others.trim(); s.others.empty() && s.own.empty() {
+		s.others.trim()
+		if s.others.empty() && s.own.empty() {
 			ctx.Poison(s.own.relay)
-			delete(h.topics, topic)
+			delete(sm.topics, topic)
 		}
 	}
 }
 
 // withdraw tells the topics not to keep messages for this node. The node waits for those requests when it leaves.
-func (h *subscriptionManager) withdraw() {
-	if isHosted(h.c, kindName) {
-		for topic, s := range h.topics {
-			h.c.RequestFuture(topicIdentity(topic), &clusterpb.Subscriptions{Node: s.others.name, Version: h.versions.next()}, maxWithdrawal)
+func (sm *subscriptionManager) withdraw() {
+	if isHosted(sm.c, kindName) {
+		for topic, s := range sm.topics {
+			nobody := &clusterpb.Subscriptions{Node: s.others.name, Version: sm.versions.next()}
+			sm.c.RequestFuture(topicIdentity(topic), nobody, maxWithdrawal)
 		}
 	}
-	clear(h.topics)
-	clear(h.batchers)
+	clear(sm.topics)
+	clear(sm.batchers)
 }
 
 // watch renews the subscriptions on every view change, since topics may have moved. Even
 // a member that starts to leave moves its topics.
-func (h *subscriptionManager) watch(ctx actor.Context) {
+func (sm *subscriptionManager) watch(ctx actor.Context) {
 	watching, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var ended sync.WaitGroup
 	ended.Go(func() {
-		for range h.c.Views(watching) {
+		for range sm.c.Views(watching) {
 			ctx.Send(ctx.Self(), renew{})
 		}
 	})
-	h.unwatch = func() {
+	sm.unwatch = func() {
 		stop()
 		ended.Wait()
 	}
 }
 
 // change applies a subscription change and responds once the topic has acknowledged it.
-func (h *subscriptionManager) change(ctx actor.Context, m *subscription) {
-	s := h.topics[m.topic]
+func (sm *subscriptionManager) change(ctx actor.Context, m *subscription) {
+	s := sm.topics[m.topic]
 	if s == nil {
-		s = &subscribers{own: newLocalSubscribers(ctx, h.c, m.topic), others: newGroups(h.id, &h.versions)}
-		h.topics[m.topic] = s
+		s = &subscribers{own: newLocalSubscribers(ctx, sm.c, m.topic), others: newGroups(sm.id, &sm.versions)}
+		sm.topics[m.topic] = s
 	}
 	known := !s.own.empty()
-	h.follow(ctx, m)
+	sm.follow(ctx, m)
 	g := s.others.all[0]
 	if m.to.own() {
 		// the relay stays subscribed, so the topic is unaffected
-		if s.own.set(m.to.id, m.on); !m.on && known && !s.own.empty() {
+		s.own.set(m.to.id, m.on)
+		if !m.on && known && !s.own.empty() {
 			respond(ctx, nil)
 			return
 		}
-		g.version = h.versions.next()
+		g.version = sm.versions.next()
 	} else {
 		g = s.others.set(m.to, m.on)
 	}
-	h.confirm(ctx, m, s, g, time.Now().Add(renewalInterval))
+	sm.confirm(ctx, m, s, g, time.Now().Add(renewalInterval))
 }
 
 // confirm sends a group to the topic and responds to the caller that requested the change
 // m. If the topic's host fails, it retries until the given time.
-func (h *subscriptionManager) confirm(ctx actor.Context, m *subscription, s *subscribers, g *group, until time.Time) {
-	ctx.ReenterAfter(h.sendGroup(m.topic, s, g), func(_ any, err error) {
+func (sm *subscriptionManager) confirm(ctx actor.Context, m *subscription, s *subscribers, g *group, until time.Time) {
+	ctx.ReenterAfter(sm.sendGroup(m.topic, s, g), func(_ any, err error) {
 		if err == nil {
 			s.noteConfirmation()
 		}
 		switch {
 		case errors.Is(err, actor.ErrUnknownOutcome) && time.Now().Before(until):
-			h.confirm(ctx, m, s, g, until) // the host failed; the update is idempotent, so retry it
+			sm.confirm(ctx, m, s, g, until) // the host failed; the update is idempotent, so retry it
 			return
 		// drop the subscriber, or it would make every later update of its group fail
 		case m.on && errors.Is(err, remote.ErrTooLarge):
@@ -201,19 +204,20 @@ func (s *subscribers) noteConfirmation() {
 }
 
 // follow watches a subscribing actor and records its topics.
-func (h *subscriptionManager) follow(ctx actor.Context, m *subscription) {
-	topics := h.follows[m.to]
+func (sm *subscriptionManager) follow(ctx actor.Context, m *subscription) {
+	topics := sm.follows[m.to]
 	switch {
 	case m.watch != nil:
 		if topics == nil {
 			topics = make(map[string]*subscription)
-			h.follows[m.to] = topics
+			sm.follows[m.to] = topics
 			ctx.Watch(m.watch)
 		}
 		topics[m.topic] = m
 	case !m.on:
-		if delete(topics, m.topic); len(topics) == 0 {
-			delete(h.follows, m.to)
+		delete(topics, m.topic)
+		if len(topics) == 0 {
+			delete(sm.follows, m.to)
 		}
 	}
 }
@@ -230,10 +234,10 @@ func respond(ctx actor.Context, err error) {
 }
 
 // sendGroup sends a topic the subscribers of one group.
-func (h *subscriptionManager) sendGroup(topic string, s *subscribers, g *group) *actor.Future {
+func (sm *subscriptionManager) sendGroup(topic string, s *subscribers, g *group) *actor.Future {
 	m := g.encode()
 	if g == s.others.all[0] {
 		m.Subscribers = append(m.Subscribers, s.own.subscribers()...)
 	}
-	return h.c.RequestFuture(topicIdentity(topic), m, renewalInterval) // a renewal has no principal
+	return sm.c.RequestFuture(topicIdentity(topic), m, renewalInterval) // a renewal has no principal
 }

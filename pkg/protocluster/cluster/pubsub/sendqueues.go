@@ -50,203 +50,204 @@ type queue struct {
 }
 
 func newSendQueues(l *extension, topic string) *sendQueues {
-	o := &sendQueues{ext: l, misses: &misses{node: l.node, topic: topic},
+	sq := &sendQueues{ext: l, misses: &misses{node: l.node, topic: topic},
 		queues: make(map[subscriber]*queue), streams: make(map[subscriber]*stream)}
 	if topic != "" {
 		self, _ := l.node.Self()
-		o.term, o.member = l.node.Internal(hooks.Key{}).Term(), self.ID
+		sq.term = l.node.Internal(hooks.Key{}).Term()
+		sq.member = self.ID
 	}
-	return o
+	return sq
 }
 
 // isRevoked reports whether the member has lost the topic by its removal. The topic may since have published newer messages elsewhere.
-func (o *sendQueues) isRevoked() bool {
-	return o.term != 0 && o.ext.node.Internal(hooks.Key{}).Term() > o.term
+func (sq *sendQueues) isRevoked() bool {
+	return sq.term != 0 && sq.ext.node.Internal(hooks.Key{}).Term() > sq.term
 }
 
 // send sends or queues p for a virtual actor or a relay. It drops p if the queue is full.
-func (o *sendQueues) send(to subscriber, p *publication) {
-	if o.isFull(to) {
+func (sq *sendQueues) send(to subscriber, p *publication) {
+	if sq.isFull(to) {
 		why := actor.ErrMailboxFull
-		if !to.relay && !isHosted(o.ext.node, to.kind) {
+		if !to.relay && !isHosted(sq.ext.node, to.kind) {
 			why = errUnhosted
 		}
-		o.drop(to, 1, why)
+		sq.drop(to, 1, why)
 		return
 	}
-	o.sendReserved(to, p)
+	sq.sendReserved(to, p)
 }
 
 // sendReserved is like send, but ignores the queue's limits.
-func (o *sendQueues) sendReserved(to subscriber, p *publication) {
-	if to.relay || o.isBehind(to) || o.isRevoked() {
-		o.enqueue(to, p)
+func (sq *sendQueues) sendReserved(to subscriber, p *publication) {
+	if to.relay || sq.isBehind(to) || sq.isRevoked() {
+		sq.enqueue(to, p)
 		return
 	}
 	const wait = false
-	switch err := p.sendTo(p.from, o.ext.node, to.identity(), wait); {
+	switch err := p.sendTo(p.from, sq.ext.node, to.identity(), wait); {
 	case err == nil:
 	case mayPass(err):
-		o.enqueue(to, p)
+		sq.enqueue(to, p)
 	default:
-		o.drop(to, 1, err)
+		sq.drop(to, 1, err)
 	}
 }
 
-func (o *sendQueues) isFull(to subscriber) bool {
+func (sq *sendQueues) isFull(to subscriber) bool {
 	limit := maxQueued
 	if to.relay {
 		limit = maxRelayed
 	}
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	q := o.queues[to]
+	sq.mu.Lock()
+	defer sq.mu.Unlock()
+	q := sq.queues[to]
 	return q != nil && (len(q.messages) >= limit || q.bytes >= maxQueuedBytes)
 }
 
 // isBehind reports whether a new message for a receiver has to wait for others.
-func (o *sendQueues) isBehind(to subscriber) bool {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.queues[to] != nil || o.follows(to)
+func (sq *sendQueues) isBehind(to subscriber) bool {
+	sq.mu.Lock()
+	defer sq.mu.Unlock()
+	return sq.queues[to] != nil || sq.follows(to)
 }
 
-// follows reports whether an earlier activation has messages for a receiver. The caller must hold o.mu.
-func (o *sendQueues) follows(to subscriber) bool {
-	return slices.ContainsFunc(o.predecessors, func(b *predecessorQueue) bool { return b.has(to) })
+// follows reports whether an earlier activation has messages for a receiver. The caller must hold sq.mu.
+func (sq *sendQueues) follows(to subscriber) bool {
+	return slices.ContainsFunc(sq.predecessors, func(b *predecessorQueue) bool { return b.has(to) })
 }
 
-// isFollowing is like follows, but takes o.mu.
-func (o *sendQueues) isFollowing(to subscriber) bool {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.follows(to)
+// isFollowing is like follows, but takes sq.mu.
+func (sq *sendQueues) isFollowing(to subscriber) bool {
+	sq.mu.Lock()
+	defer sq.mu.Unlock()
+	return sq.follows(to)
 }
 
-func (o *sendQueues) enqueue(to subscriber, p *publication) {
-	o.mu.Lock()
-	q, known := o.queues[to]
+func (sq *sendQueues) enqueue(to subscriber, p *publication) {
+	sq.mu.Lock()
+	q, known := sq.queues[to]
 	if !known {
 		q = &queue{to: to}
-		o.queues[to] = q
+		sq.queues[to] = q
 	}
 	if to.relay {
-		o.sendAhead(q, p)
+		sq.sendAhead(q, p)
 	}
 	q.messages = append(q.messages, p)
 	q.bytes += p.size()
-	o.mu.Unlock()
+	sq.mu.Unlock()
 
 	switch {
 	case known:
 	case to.relay:
-		o.ext.run("relay", func(ctx context.Context) { o.drain(ctx, q) })
+		sq.ext.run("relay", func(ctx context.Context) { sq.drain(ctx, q) })
 	default:
-		o.wake()
+		sq.wake()
 	}
 }
 
 // advance removes the first n messages of q, and returns the others. It removes q if there are none.
-func (o *sendQueues) advance(q *queue, n int) []*publication {
-	o.mu.Lock()
-	defer o.mu.Unlock()
+func (sq *sendQueues) advance(q *queue, n int) []*publication {
+	sq.mu.Lock()
+	defer sq.mu.Unlock()
 	for _, p := range q.messages[:n] {
 		q.bytes -= p.size()
 	}
 	if q.to.relay {
-		o.streamTo(q.to).first += uint64(n)
+		sq.streamTo(q.to).first += uint64(n)
 		q.ahead = q.ahead[min(n, len(q.ahead)):]
 	}
 	clear(q.messages[:n])
 	if q.messages = q.messages[n:]; len(q.messages) == 0 {
-		delete(o.queues, q.to)
+		delete(sq.queues, q.to)
 	}
 	return q.messages
 }
 
 // drop reports that a receiver misses n publications.
-func (o *sendQueues) drop(to subscriber, n int, why error) {
-	o.misses.note(to.String(), n, why)
+func (sq *sendQueues) drop(to subscriber, n int, why error) {
+	sq.misses.note(to.String(), n, why)
 	if !to.relay && errors.Is(why, errLeft) {
-		o.ext.lost.Add(int64(n))
+		sq.ext.lost.Add(int64(n))
 	}
 }
 
 // dismiss makes the send queues give up on a virtual actor, or on a relay at its next failure.
-func (o *sendQueues) dismiss(to subscriber) {
-	o.mu.Lock()
-	q := o.queues[to]
-	o.mu.Unlock()
+func (sq *sendQueues) dismiss(to subscriber) {
+	sq.mu.Lock()
+	q := sq.queues[to]
+	sq.mu.Unlock()
 	if q == nil {
 		return
 	}
 
 	q.dismissed.Store(true)
 	if !to.relay {
-		o.wake()
+		sq.wake()
 	}
 }
 
 // await waits until the host of a virtual actor has confirmed its messages, or until ctx is done. They are kept either way.
-func (o *sendQueues) await(ctx context.Context, to subscriber) {
-	for o.queued(to) > 0 {
+func (sq *sendQueues) await(ctx context.Context, to subscriber) {
+	for sq.queued(to) > 0 {
 		if !background.Sleep(ctx, flushPoll) {
 			return
 		}
 	}
-	_ = o.ext.node.Internal(hooks.Key{}).AwaitSends(ctx, to.identity())
+	_ = sq.ext.node.Internal(hooks.Key{}).AwaitSends(ctx, to.identity())
 }
 
 // flush waits until the hosts of the given virtual actors and all relays have confirmed their messages, or until ctx is done.
 // Afterward, a receiver has a queue for as long as any of its messages is unconfirmed.
-func (o *sendQueues) flush(ctx context.Context, virtual []subscriber) {
-	for !o.empty() {
+func (sq *sendQueues) flush(ctx context.Context, virtual []subscriber) {
+	for !sq.empty() {
 		if !background.Sleep(ctx, flushPoll) {
 			break
 		}
 	}
-	node := o.ext.node.Internal(hooks.Key{})
+	node := sq.ext.node.Internal(hooks.Key{})
 	for _, to := range virtual {
-		if o.queued(to) > 0 || node.AwaitSends(ctx, to.identity()) != nil {
-			o.enqueue(to, new(publication))
+		if sq.queued(to) > 0 || node.AwaitSends(ctx, to.identity()) != nil {
+			sq.enqueue(to, new(publication))
 		}
 	}
 }
 
 // queued returns the length of a receiver's queue.
-func (o *sendQueues) queued(to subscriber) int {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if q := o.queues[to]; q != nil {
+func (sq *sendQueues) queued(to subscriber) int {
+	sq.mu.Lock()
+	defer sq.mu.Unlock()
+	if q := sq.queues[to]; q != nil {
 		return len(q.messages)
 	}
 	return 0
 }
 
-func (o *sendQueues) empty() bool {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return len(o.queues) == 0
+func (sq *sendQueues) empty() bool {
+	sq.mu.Lock()
+	defer sq.mu.Unlock()
+	return len(sq.queues) == 0
 }
 
 // receivers returns the receivers that have a queue.
-func (o *sendQueues) receivers() []subscriber {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return slices.Collect(maps.Keys(o.queues))
+func (sq *sendQueues) receivers() []subscriber {
+	sq.mu.Lock()
+	defer sq.mu.Unlock()
+	return slices.Collect(maps.Keys(sq.queues))
 }
 
 // follow makes the receivers of b wait for it.
-func (o *sendQueues) follow(b *predecessorQueue) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.predecessors = append(o.predecessors, b)
+func (sq *sendQueues) follow(b *predecessorQueue) {
+	sq.mu.Lock()
+	defer sq.mu.Unlock()
+	sq.predecessors = append(sq.predecessors, b)
 }
 
 // predecessorQueues returns those that are not known to be delivered, and asks about them.
-func (o *sendQueues) predecessorQueues() []*predecessorQueue {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.predecessors = slices.DeleteFunc(o.predecessors, (*predecessorQueue).poll)
-	return slices.Clone(o.predecessors)
+func (sq *sendQueues) predecessorQueues() []*predecessorQueue {
+	sq.mu.Lock()
+	defer sq.mu.Unlock()
+	sq.predecessors = slices.DeleteFunc(sq.predecessors, (*predecessorQueue).poll)
+	return slices.Clone(sq.predecessors)
 }

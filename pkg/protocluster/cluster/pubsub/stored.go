@@ -76,7 +76,9 @@ func (r *registry) load(ctx actor.Context) {
 		return
 	}
 
-	changes, unsaved, handoffs := maps.Clone(r.all), maps.Clone(r.unsaved), r.handoffs
+	changes := maps.Clone(r.all)
+	unsaved := maps.Clone(r.unsaved)
+	handoffs := r.handoffs
 	r.useStore(ctx, func(ctx context.Context) error { return r.reconcile(ctx, changes, unsaved) }, func(err error) {
 		if r.handoffs != handoffs {
 			return // useStore begins it again
@@ -95,7 +97,8 @@ func (r *registry) load(ctx actor.Context) {
 			r.ext.loadFailure.Store(&loadFailure{err, time.Now()})
 			return
 		}
-		r.complete, r.loaded = true, time.Now()
+		r.complete = true
+		r.loaded = time.Now()
 	})
 }
 
@@ -130,7 +133,8 @@ func (r *registry) reconcile(ctx context.Context, list, unsaved map[subscriber]b
 func (r *registry) noteErased(notice *clusterpb.IdentityChange) (isNews bool) {
 	for to := range changesIn(notice) {
 		if _, decided := r.decided[to]; !decided || r.all[to] {
-			r.erased[to], isNews = true, true
+			r.erased[to] = true
+			isNews = true
 		}
 	}
 	return isNews

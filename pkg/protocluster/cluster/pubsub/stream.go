@@ -30,101 +30,103 @@ type stream struct {
 	used  time.Time
 }
 
-// streamTo returns the stream for a relay. The caller must hold o.mu.
-func (o *sendQueues) streamTo(relay subscriber) *stream {
-	s := o.streams[relay]
+// streamTo returns the stream for a relay. The caller must hold sq.mu.
+func (sq *sendQueues) streamTo(relay subscriber) *stream {
+	s := sq.streams[relay]
 	if s == nil {
-		maps.DeleteFunc(o.streams, func(to subscriber, s *stream) bool { return o.queues[to] == nil && time.Since(s.used) > relayTTL })
+		maps.DeleteFunc(sq.streams, func(to subscriber, s *stream) bool { return sq.queues[to] == nil && time.Since(s.used) > relayTTL })
 		s = &stream{id: rand.Uint64()}
-		o.streams[relay] = s
+		sq.streams[relay] = s
 	}
 	s.used = time.Now()
 	return s
 }
 
-// sendAhead sends p, which is about to join q, unless it has to wait for its turn. The caller must hold o.mu.
-func (o *sendQueues) sendAhead(q *queue, p *publication) {
+// sendAhead sends p, which is about to join q, unless it has to wait for its turn. The caller must hold sq.mu.
+func (sq *sendQueues) sendAhead(q *queue, p *publication) {
 	hasRoom := len(q.messages) < maxQueued && q.bytes < maxAheadBytes
-	if !hasRoom || len(q.ahead) < len(q.messages) || o.follows(q.to) || o.isRevoked() {
+	if !hasRoom || len(q.ahead) < len(q.messages) || sq.follows(q.to) || sq.isRevoked() {
 		return
 	}
-	s := o.streamTo(q.to)
-	batch := &clusterpb.RelayBatch{Stream: s.id, Number: s.first + uint64(len(q.ahead)), Member: o.member,
+	s := sq.streamTo(q.to)
+	batch := &clusterpb.RelayBatch{Stream: s.id, Number: s.first + uint64(len(q.ahead)), Member: sq.member,
 		Publications: []*clusterpb.Publication{p.encoded}}
-	q.ahead = append(q.ahead, o.ext.node.System().RequestFuture(q.to.pid(), batch, relayTTL))
+	q.ahead = append(q.ahead, sq.ext.node.System().RequestFuture(q.to.pid(), batch, relayTTL))
 }
 
 // nextReply returns the reply that confirms the first n of the waiting publications. It sends them, unless they have been sent ahead.
-func (o *sendQueues) nextReply(q *queue, waiting []*publication) (reply *actor.Future, n int) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
+func (sq *sendQueues) nextReply(q *queue, waiting []*publication) (reply *actor.Future, n int) {
+	sq.mu.Lock()
+	defer sq.mu.Unlock()
 	if len(q.ahead) > 0 {
 		return q.ahead[0], 1
 	}
 
-	s := o.streamTo(q.to)
-	batch, size := &clusterpb.RelayBatch{Stream: s.id, Number: s.first, Member: o.member}, 0
+	s := sq.streamTo(q.to)
+	batch := &clusterpb.RelayBatch{Stream: s.id, Number: s.first, Member: sq.member}
+	size := 0
 	for i, p := range waiting {
-		if size += p.size(); i > 0 && size > maxBatch {
+		size += p.size()
+		if i > 0 && size > maxBatch {
 			break
 		}
 		batch.Publications = append(batch.Publications, p.encoded)
 	}
-	return o.ext.node.System().RequestFuture(q.to.pid(), batch, relayTTL), len(batch.Publications)
+	return sq.ext.node.System().RequestFuture(q.to.pid(), batch, relayTTL), len(batch.Publications)
 }
 
 // rewind makes the publications of q leave again. If the relay has found a gap before the first, because earlier ones were given
 // up, they start a new stream.
-func (o *sendQueues) rewind(q *queue, gap bool) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
+func (sq *sendQueues) rewind(q *queue, gap bool) {
+	sq.mu.Lock()
+	defer sq.mu.Unlock()
 	q.ahead = nil
 	if gap {
-		delete(o.streams, q.to)
+		delete(sq.streams, q.to)
 	}
 }
 
 // drain sends the messages of a relay's queue in order, until it is empty.
-func (o *sendQueues) drain(ctx context.Context, q *queue) {
-	for waiting := o.advance(q, 0); len(waiting) > 0; {
-		for len(o.predecessorQueues()) > 0 && o.isFollowing(q.to) && ctx.Err() == nil {
+func (sq *sendQueues) drain(ctx context.Context, q *queue) {
+	for waiting := sq.advance(q, 0); len(waiting) > 0; {
+		for len(sq.predecessorQueues()) > 0 && sq.isFollowing(q.to) && ctx.Err() == nil {
 			background.Sleep(ctx, retryDelay)
 		}
 
-		n, err := o.deliverBatch(ctx, q, waiting)
+		n, err := sq.deliverBatch(ctx, q, waiting)
 		if err != nil {
-			o.drop(q.to, n, err)
+			sq.drop(q.to, n, err)
 		}
-		waiting = o.advance(q, n)
+		waiting = sq.advance(q, n)
 	}
 }
 
 // deliverBatch repeats the first of the waiting publications of q until the relay confirms them.
 // It returns how many have been confirmed or given up, which may be the whole queue.
-func (o *sendQueues) deliverBatch(ctx context.Context, q *queue, waiting []*publication) (int, error) {
+func (sq *sendQueues) deliverBatch(ctx context.Context, q *queue, waiting []*publication) (int, error) {
 	for began := time.Now(); ; {
-		if o.isRevoked() {
-			return o.queued(q.to), errRemoved
+		if sq.isRevoked() {
+			return sq.queued(q.to), errRemoved
 		}
-		reply, n := o.nextReply(q, waiting)
+		reply, n := sq.nextReply(q, waiting)
 		taken, err := reply.Wait(ctx)
 		if taken == true {
 			return n, nil
 		}
-		o.rewind(q, err == nil)
+		sq.rewind(q, err == nil)
 
 		patience := relayTTL
-		if o.ext.leaving.Load() {
+		if sq.ext.leaving.Load() {
 			patience = leavingRelayTTL
 		}
 		switch {
 		case err == nil:
 		case q.dismissed.Load(), errors.Is(err, actor.ErrNoActor): // nobody is subscribed there any more
-			return o.queued(q.to), nil
+			return sq.queued(q.to), nil
 		case isFinal(err):
 			return n, err
 		case time.Since(began) >= patience, !background.Sleep(ctx, retryDelay):
-			return o.queued(q.to), err
+			return sq.queued(q.to), err
 		}
 	}
 }

@@ -40,7 +40,7 @@ type activeCounts struct {
 	of map[cluster.Identity]int
 }
 
-// add adds a holder of id, until release is called.
+// add counts an activation or handoff of id, until release is called.
 func (h *activeCounts) add(id cluster.Identity) (release func()) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -49,7 +49,8 @@ func (h *activeCounts) add(id cluster.Identity) (release func()) {
 	return sync.OnceFunc(func() {
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		if h.of[id]--; h.of[id] == 0 {
+		h.of[id]--
+		if h.of[id] == 0 {
 			delete(h.of, id)
 		}
 	})
@@ -66,20 +67,21 @@ type warmedUp struct{ grains.Private }
 
 // warmUp registers the activation of ctx until release is called. If it may have moved, it is sent warmedUp once no earlier
 // activation has anything left for it, or after limit.
-func (l *extension) warmUp(ctx actor.Context, mayHaveMoved bool, limit time.Duration) (release func()) {
+func (ext *extension) warmUp(ctx actor.Context, mayHaveMoved bool, limit time.Duration) (release func()) {
 	id, _ := cluster.IdentityOf(ctx)
-	self, remove := ctx.Self(), l.activeCounts.add(id)
+	self := ctx.Self()
+	remove := ext.activeCounts.add(id)
 	if !mayHaveMoved {
 		return remove
 	}
 
-	cancel := l.tasks.Go("settling", func(ctx context.Context) {
+	cancel := ext.tasks.Go("settling", func(ctx context.Context) {
 		limited, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
 		began := time.Now()
-		l.awaitPredecessors(limited, id)
+		ext.awaitPredecessors(limited, id)
 		if background.Sleep(ctx, minWarmUp-time.Since(began)) && ctx.Err() == nil {
-			l.node.System().Send(self, warmedUp{})
+			ext.node.System().Send(self, warmedUp{})
 		}
 	})
 	return func() {
@@ -90,11 +92,13 @@ func (l *extension) warmUp(ctx actor.Context, mayHaveMoved bool, limit time.Dura
 	}
 }
 
-// awaitPredecessors waits until the caller is the only holder of id in the cluster, or until ctx is done. It gives up after
+// awaitPredecessors waits until the caller is the only one that is active for id in the cluster, or until ctx is done. It gives up after
 // maxWarmUp on a member that has never answered, which usually has nothing.
-func (l *extension) awaitPredecessors(ctx context.Context, id cluster.Identity) {
-	system, began, answered := l.node.System(), time.Now(), make(map[string]bool)
-	others := slices.DeleteFunc(slices.Clone(l.node.View().Members), func(m cluster.Member) bool {
+func (ext *extension) awaitPredecessors(ctx context.Context, id cluster.Identity) {
+	system := ext.node.System()
+	began := time.Now()
+	answered := make(map[string]bool)
+	others := slices.DeleteFunc(slices.Clone(ext.node.View().Members), func(m cluster.Member) bool {
 		return !m.Hosts(subscriptions.RegistryKind) || m.Address == system.Address()
 	})
 	for {
@@ -104,12 +108,12 @@ func (l *extension) awaitPredecessors(ctx context.Context, id cluster.Identity) 
 		}
 		others = slices.DeleteFunc(others, func(m cluster.Member) bool {
 			holds, err := answers[m.ID].Wait(ctx)
-			_, isMember := l.node.View().Member(m.ID)
+			_, isMember := ext.node.View().Member(m.ID)
 			answered[m.ID] = answered[m.ID] || err == nil
 			isSilent := !answered[m.ID] && time.Since(began) >= maxWarmUp
 			return holds == false || errors.Is(err, actor.ErrNoActor) || !isMember || isSilent
 		})
-		if len(others) == 0 && l.activeCounts.count(id) <= 1 || !background.Sleep(ctx, retryDelay) {
+		if len(others) == 0 && ext.activeCounts.count(id) <= 1 || !background.Sleep(ctx, retryDelay) {
 			return
 		}
 	}

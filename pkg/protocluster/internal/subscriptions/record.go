@@ -101,7 +101,8 @@ func (l list) set(ctx context.Context, store driver.Store, name string, on bool)
 
 // write gives the record for name the type to, and the given Writer if that changes it.
 func (l list) write(ctx context.Context, store driver.Store, name string, to int, writer uint64) error {
-	id, value := l.record(name), driver.Value{Type: to}
+	id := l.record(name)
+	value := driver.Value{Type: to}
 	if to != absent {
 		value.JSON = []byte(`"` + url.QueryEscape(name) + `"`)
 	}

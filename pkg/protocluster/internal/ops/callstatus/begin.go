@@ -44,7 +44,8 @@ func (c Call) Begin(f Facts, now time.Time) (Decision, Row) {
 	pays := f.Budget != nil && !c.Failure.Since.IsZero() && r.Crashes == 0 && r.Queued.IsZero()
 	switch {
 	case r.Crashes >= poison.Limit:
-		r.Attempts, r.Error = max(r.Attempts, r.Crashes), crashed
+		r.Attempts = max(r.Attempts, r.Crashes)
+		r.Error = crashed
 		return Park, r.postponed(time.Time{})
 	case f.Paused && f.Offered:
 		return StayQueued, r
@@ -87,7 +88,8 @@ func (r Row) queued(now time.Time) Row {
 
 // Block returns r postponed until wake, so that the store leaves out its successors as it does those of a failed call.
 func (r Row) Block(wake time.Time) Row {
-	if r.Wake = wake.Truncate(time.Millisecond); r.Attempts == 0 && !r.Delayed {
+	r.Wake = wake.Truncate(time.Millisecond)
+	if r.Attempts == 0 && !r.Delayed {
 		r.Attempts, r.Error = 1, ""
 	}
 	return r
@@ -95,18 +97,24 @@ func (r Row) Block(wake time.Time) Row {
 
 // postponed returns r with another Wake, which ends its queue entry.
 func (r Row) postponed(wake time.Time) Row {
-	r.Wake, r.Queued, r.Crashes = wake.Truncate(time.Millisecond), time.Time{}, 0
+	r.Wake = wake.Truncate(time.Millisecond)
+	r.Queued = time.Time{}
+	r.Crashes = 0
 	return r
 }
 
 // Count returns the row to store before an attempt that may crash its member, since nothing can be stored afterward. The
 // attempt's outcome replaces it. A queued call keeps its position for one crash, and backs off after more.
 func (c Call) Count(now time.Time) Row {
-	r, f := c.row, c.Failure
+	r := c.row
+	f := c.Failure
 	f.Cause = unended
-	r.Attempts, r.Error, r.Crashes = max(r.Attempts, 1), f.String(), r.Crashes+1
+	r.Attempts = max(r.Attempts, 1)
+	r.Error = f.String()
+	r.Crashes++
 	if keepsPosition := r.Crashes == 1 && !r.Queued.IsZero(); !keepsPosition {
-		r.Wake, r.Queued = now.Add(poison.Backoff(r.Crashes)).Truncate(time.Millisecond), time.Time{}
+		r.Wake = now.Add(poison.Backoff(r.Crashes)).Truncate(time.Millisecond)
+		r.Queued = time.Time{}
 	}
 	return r
 }
@@ -115,6 +123,7 @@ func (c Call) Count(now time.Time) Row {
 // not block its successors and cannot crash the member. It leaves the queue, but its offer continues.
 func (c Call) Stash(now time.Time) Row {
 	r := c.row
-	r.Wake, r.Queued = now.Truncate(time.Millisecond), time.Time{}
+	r.Wake = now.Truncate(time.Millisecond)
+	r.Queued = time.Time{}
 	return r
 }

@@ -42,15 +42,19 @@ type Fault struct {
 // Fail returns the row of c after a failed attempt. It is Failing or Parked.
 func (c Call) Fail(fault Fault, p Policy, now time.Time) Row {
 	now = now.Truncate(time.Millisecond)
-	r, f := c.row, Failure{Cause: fault.Cause, Since: c.Failure.Since}
+	r := c.row
+	f := Failure{Cause: fault.Cause, Since: c.Failure.Since}
 	if f.Since.IsZero() {
 		f.Since = now
 	}
-	r.Attempts, r.Error = c.Failures+1, Failure{Cause: fault.Cause}.String()
-	last, delay := r.Attempts >= maxAttempts, backoff.Delay(r.Attempts, MinDelay, MaxDelay)
+	r.Attempts = c.Failures + 1
+	r.Error = Failure{Cause: fault.Cause}.String()
+	last := r.Attempts >= maxAttempts
+	delay := backoff.Delay(r.Attempts, MinDelay, MaxDelay)
 	if p.For > 0 {
 		f.Until = f.Since.Add(p.For)
-		last, delay = fault.FailingFor >= p.For, p.delay(f.Since, now)
+		last = fault.FailingFor >= p.For
+		delay = p.delay(f.Since, now)
 	}
 	if last {
 		return r.postponed(time.Time{})
@@ -62,9 +66,11 @@ func (c Call) Fail(fault Fault, p Policy, now time.Time) Row {
 // AwaitIndex is like Fail for a call that needs an index which is not ready. That neither starts nor resets the retry period,
 // and never parks the call. The backoff grows with its age.
 func (c Call) AwaitIndex(cause string, now time.Time) Row {
-	r, f := c.row, c.Failure
+	r := c.row
+	f := c.Failure
 	f.Cause = cause
-	r.Attempts, r.Error = max(r.Attempts, 1), f.String()
+	r.Attempts = max(r.Attempts, 1)
+	r.Error = f.String()
 	return r.postponed(now.Add(min(max(now.Sub(r.Due)/2, MinDelay), MaxDelay)))
 }
 

@@ -30,7 +30,8 @@ type waiter struct {
 
 // noteWaiter lets e stand for the given number of calls, if it is waiting.
 func (c *count) noteWaiter(e *inspect.Entry, weight float64) {
-	if waits := e.Call.Status == callstatus.Queued || e.Call.Status == callstatus.Blocked; waits && !c.running[callstatus.OriginalID(e.ID)] {
+	waits := e.Call.Status == callstatus.Queued || e.Call.Status == callstatus.Blocked
+	if waits && !c.running[callstatus.OriginalID(e.ID)] {
 		k := key{e.To.Kind, e.Method}
 		c.waiters[k] = append(c.waiters[k], waiter{route{e.From.String(), e.To}, e.Call.Status == callstatus.Blocked, weight})
 	}
@@ -62,7 +63,8 @@ func (r Report) largestGroups(ctx context.Context, node *cluster.Cluster, w *ins
 	if len(reply.GetNames()) != len(waiters) {
 		return nil
 	}
-	seen, sums := make(map[string]int), make(map[string]float64)
+	seen := make(map[string]int)
+	sums := make(map[string]float64)
 	for i, name := range reply.GetNames() {
 		seen[name]++
 		sums[name] += waiters[i].weight

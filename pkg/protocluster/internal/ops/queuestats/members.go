@@ -80,7 +80,8 @@ func (r Report) assess(w *inspect.MethodWork) {
 		w.Usual = max(w.Usual, time.Duration(p.GetUsual()))
 		for _, offer := range p.GetOffers() {
 			if _, runs := r.Running[callstatus.OriginalID(offer.GetId())]; !runs && time.Duration(offer.GetAge()) > w.Ignored {
-				w.Ignored, w.IgnoredBy = time.Duration(offer.GetAge()), offer.GetReceiver()
+				w.Ignored = time.Duration(offer.GetAge())
+				w.IgnoredBy = offer.GetReceiver()
 			}
 		}
 	}
@@ -88,14 +89,17 @@ func (r Report) assess(w *inspect.MethodWork) {
 
 // forecast sets w.Remaining and w.Stalled. It needs w.Groups.
 func (r Report) forecast(w *inspect.MethodWork) {
-	queued, paces := w.ByStatus[callstatus.Queued], r.paces[w.Method]
+	queued := w.ByStatus[callstatus.Queued]
+	paces := r.paces[w.Method]
 	if queued.Count == 0 || w.Paused || len(paces) == 0 {
 		return
 	}
 	var interval, takes time.Duration
-	idle, places := time.Duration(-1), int64(1)
+	idle := time.Duration(-1)
+	permits := int64(1)
 	for _, p := range paces {
-		interval, places = max(interval, time.Duration(p.GetInterval())), max(places, p.GetPermits())
+		interval = max(interval, time.Duration(p.GetInterval()))
+		permits = max(permits, p.GetPermits())
 		takes = max(takes, time.Duration(p.GetTakes()))
 		if since := time.Duration(p.GetSinceStart()); p.SinceStart != nil && (idle < 0 || since < idle) {
 			idle = since
@@ -105,7 +109,7 @@ func (r Report) forecast(w *inspect.MethodWork) {
 		idle = r.uptime
 	}
 	const maxRemaining = 100 * 365 * 24 * time.Hour
-	gap := max(interval, max(takes, min(idle, queued.Oldest))/time.Duration(places)) // the running calls have already taken that long
+	gap := max(interval, max(takes, min(idle, queued.Oldest))/time.Duration(permits)) // the running calls have already taken that long
 	remaining := float64(w.Waiting()) * float64(gap)
 	if groupPlaces := paces[0].GetGroupPermits(); groupPlaces > 0 && len(w.Groups) > 0 { // the largest group may need longer
 		remaining = max(remaining, float64(w.Groups[0].Waiting)*float64(takes)/float64(groupPlaces))

@@ -76,7 +76,9 @@ func Take(ctx context.Context, node *cluster.Cluster, db inspect.Database) ([]in
 	pauses, err := db.Pauses(ctx)
 	var all []inspect.MethodWork
 	for k, w := range c.work {
-		w.Estimated, w.Paused, w.Hosted = c.large[k.kind], pauses.Include(k.kind, k.method), IsHosted(node, k.kind)
+		w.Estimated = c.large[k.kind]
+		w.Paused = pauses.Include(k.kind, k.method)
+		w.Hosted = IsHosted(node, k.kind)
 		w.BehindFailures = min(c.behindFailures(k), w.ByStatus[callstatus.Blocked].Count)
 		reports[k.kind].assess(w)
 		w.Groups = reports[k.kind].largestGroups(ctx, node, w, c.waiters[k])
@@ -102,8 +104,11 @@ func (c *count) addRunning(kind string, r Report) {
 		c.running[id], c.blocked[route{a.Blocks, inspect.Identity{Kind: kind, Identity: a.Receiver}}] = true, true
 		w := c.of(kind, a.Method)
 		t := &w.ByStatus[callstatus.Running]
-		if t.Count++; a.For >= t.Oldest {
-			t.Oldest, w.Longest, w.Receiver = a.For, id, a.Receiver
+		t.Count++
+		if a.For >= t.Oldest {
+			t.Oldest = a.For
+			w.Longest = id
+			w.Receiver = a.Receiver
 		}
 	}
 }
@@ -115,12 +120,15 @@ func (c *count) add(e *inspect.Entry) {
 		return
 	}
 	c.seen[id] = true
-	w, status, failingFor := c.of(e.To.Kind, e.Method), e.Call.Status, e.Call.FailingFor(c.now)
+	w := c.of(e.To.Kind, e.Method)
+	status := e.Call.Status
+	failingFor := e.Call.FailingFor(c.now)
 	if status == callstatus.Failing && e.Call.Failure.Since.IsZero() { // it has no retry period
 		failingFor = c.now.Sub(e.Due)
 	}
 	if failingFor > w.FailingFor || w.Error == "" && status == callstatus.Parked {
-		w.FailingFor, w.Error = max(w.FailingFor, failingFor), e.Call.Failure.Cause
+		w.FailingFor = max(w.FailingFor, failingFor)
+		w.Error = e.Call.Failure.Cause
 	}
 	if hasFailed := failingFor > 0 || status == callstatus.Failing || status == callstatus.Parked; hasFailed && !e.Delayed {
 		c.failed[route{e.From.String(), e.To}] = true
@@ -131,7 +139,8 @@ func (c *count) add(e *inspect.Entry) {
 	var age time.Duration
 	switch status {
 	case callstatus.Queued:
-		if age = c.now.Sub(e.Call.Row().Queued); age >= w.ByStatus[status].Oldest {
+		age = c.now.Sub(e.Call.Row().Queued)
+		if age >= w.ByStatus[status].Oldest {
 			w.FirstQueued = e.Call.Row().Queued
 		}
 	case callstatus.Failing:
@@ -141,7 +150,8 @@ func (c *count) add(e *inspect.Entry) {
 		age = c.now.Sub(e.Due)
 	}
 	t := &w.ByStatus[status]
-	t.Count, t.Oldest = t.Count+1, max(t.Oldest, age)
+	t.Count++
+	t.Oldest = max(t.Oldest, age)
 }
 
 func (c *count) read(ctx context.Context, db inspect.Database, q inspect.Query) ([]inspect.Entry, error) {

@@ -31,7 +31,8 @@ func (s sample) weight(found []inspect.Entry) float64 {
 		return 1 / s.share
 	}
 	last := found[len(found)-1].ID
-	covered, width := 0.0, 1.0
+	covered := 0.0
+	width := 1.0
 	for i := range min(len(last), 8) {
 		digits := s.digits
 		if i == 0 {

@@ -26,7 +26,8 @@ type position struct{ kind, name, at string }
 
 // keep adds p to next, and returns for how long it has been in ps.
 func (ps positions) keep(p position, next positions) time.Duration {
-	if next[p] = ps[p]; next[p].IsZero() {
+	next[p] = ps[p]
+	if next[p].IsZero() {
 		next[p] = time.Now()
 	}
 	return time.Since(next[p])

@@ -12,8 +12,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter/semaphore"
 )
 
-// This file gets a member's claims for permits decided. A permit is the right to run one call of a limited method, and a claim is granted
-// by a write of the stored semaphore. The member sends all its pending claims in one update, through the leader if it can.
+// This file gets a member's claims decided. The member sends all of its pending claims in one update, through the leader if it can.
 
 // A route is a way to get an update into the semaphore.
 type route uint8

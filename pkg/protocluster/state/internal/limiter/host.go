@@ -28,7 +28,8 @@ import (
 const (
 	// Members report the calls that they queue. In case a report is lost, the leader also looks for queues every queuePollEvery, or every
 	// idleQueuePollEvery if its kind has no limits and it has found none.
-	queuePollEvery, idleQueuePollEvery = time.Second, 5 * time.Second
+	queuePollEvery     = time.Second
+	idleQueuePollEvery = 5 * time.Second
 	// maxGroupBytes limits the name of a group, which the semaphore may have to store.
 	maxGroupBytes = 200
 )
@@ -59,7 +60,7 @@ type method struct {
 
 	permits         *Permits         // the permits that this member holds or has claimed
 	semaphoreWriter *semaphoreWriter // writes the semaphore for all members while this one leads, and otherwise only if the leader can't
-	queueRunner     *queueRunner     // offers a permit to the queued calls while this member leads
+	queueRunner     *queueRunner     // makes offers to the queued calls while this member leads
 }
 
 // now returns the time by which the member judges stored times. The semaphore and the planner use it throughout.

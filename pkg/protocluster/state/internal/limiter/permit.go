@@ -11,12 +11,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter/semaphore"
 )
 
-// This file follows one call's permit, the right to run under its method's limit, from the claim until it is freed. Each claim costs
-// a write of the stored semaphore, so a receiver may claim ahead for the calls that are about to begin, and these then share a write.
+// This file follows one call's permit, from the claim until it is freed. Each claim costs a write of the semaphore, so a receiver may
+// claim ahead for the calls that are about to begin, and these then share a write.
 
 const (
 	// An interrupted attempt keeps its permit until its canceled work has returned, but between minWindDown and maxWindDown.
-	minWindDown, maxWindDown = 100 * time.Millisecond, 10 * time.Second
+	minWindDown = 100 * time.Millisecond
+	maxWindDown = 10 * time.Second
 	// queueAfterRefusalFor is how long after a refusal a member queues its calls without asking, which spares each call of a
 	// backlog a claim.
 	queueAfterRefusalFor = 100 * time.Millisecond

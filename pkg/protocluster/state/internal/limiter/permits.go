@@ -18,9 +18,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter/semaphore"
 )
 
-// This file keeps count of the permits that this member holds in one method's limit, where a permit is the right to run one call. The
-// stored semaphore has the counts of all members. Normally the kind's leader writes it, so the member reports each change to the
-// leader, and repeats its count regularly. If the leader is slow, the member writes the semaphore itself.
+// This file keeps count of the permits that this member holds for one method. The member reports each change to the leader, and repeats
+// its count regularly. If the leader is slow, the member writes the semaphore itself.
 
 const (
 	// leaderTimeout is how long the leader has to acknowledge an update. For a claim it also has the time of leaderWrites of the
@@ -29,7 +28,8 @@ const (
 	leaderWrites  = 4
 	// A member repeats its count every minReportEvery, which repairs any lost update. While it holds nothing, that interval doubles up
 	// to maxReportEvery.
-	minReportEvery, maxReportEvery = time.Second, 30 * time.Second
+	minReportEvery = time.Second
+	maxReportEvery = 30 * time.Second
 	// slowLeaderTimeout is how long a member waits for a slow leader, once it has failed to write the semaphore itself.
 	slowLeaderTimeout = 3 * time.Second
 )
@@ -50,7 +50,7 @@ type Permits struct {
 	held          map[*Permit]bool   // invariant: count has exactly these
 	claims        []*Permit          // for the next update
 	claimedAhead  map[string]*Permit // the claims that no attempt has taken yet, by ID
-	unqueued      int                // the permits in held that were not offered
+	unqueued      int                // the permits in held that were claimed without an offer
 	link          leaderLink
 	refusedAt     time.Time     // when a claim was last refused
 	claimTimedOut bool          // a receiver has stopped waiting for the claims that are being decided
@@ -84,7 +84,7 @@ func (mp *Permits) IsAsync() bool { return mp.methodIsAsync.Load() }
 // HasRate reports whether the method's limit has a number of starts per second.
 func (mp *Permits) HasRate() bool { return mp.limit.PerSecond != 0 }
 
-// ReportStillRunning tells the leader that a call which it has offered again already has a permit.
+// ReportStillRunning tells the leader that a call whose offer it has repeated already has a permit.
 func (mp *Permits) ReportStillRunning(id string) {
 	mp.mu.Lock()
 	defer mp.mu.Unlock()

@@ -17,14 +17,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter/planning"
 )
 
-// This file is the leader's side of a limit. Calls that found no free permit wait in a stored queue. A planning.Planner decides
-// which of them goes next, and the queue runner does the I/O: it reads the queue, offers a permit to each call's receiver to claim a permit
-// and run the call, and passes the answers back as events.
+// This file is the leader's side of a limit. A planning.Planner decides which queued call goes next, and the queue runner does the I/O:
+// it reads the queue, sends the offers, and passes the answers back as events.
 
 const (
 	// offerTimeout limits the first request for an offer. The attempt or the receiver's mailbox may take longer, and the
 	// request is then repeated with repeatTimeout. That is longer, because a refusal that comes after the timeout is lost.
-	offerTimeout, repeatTimeout = 10 * time.Second, 2 * time.Minute
+	offerTimeout  = 10 * time.Second
+	repeatTimeout = 2 * time.Minute
 	// refreshEvery is how often a queue runner checks the pause and the semaphore.
 	refreshEvery = pauseLag / 2
 	// leasePoll is how often a queue runner checks whether its member has got a lease.
@@ -102,7 +102,8 @@ func (qr *queueRunner) noteAsync() {
 // passEvents passes the events to planner.
 func (qr *queueRunner) passEvents(planner *planning.Planner) {
 	qr.mu.Lock()
-	events, isAsync := qr.events, qr.isAsync
+	events := qr.events
+	isAsync := qr.isAsync
 	qr.events = nil
 	qr.mu.Unlock()
 	for _, e := range events {
@@ -114,7 +115,7 @@ func (qr *queueRunner) passEvents(planner *planning.Planner) {
 	}
 }
 
-// run offers a permit to calls until the queue has been empty for a while, or this member no longer leads.
+// run makes offers until the queue has been empty for a while, or this member no longer leads.
 func (qr *queueRunner) run(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	var requests sync.WaitGroup
@@ -212,7 +213,7 @@ func (qr *queueRunner) askWhatRunsIfDue(ctx context.Context, planner *planning.P
 	}
 }
 
-// collectRunningSet returns the survey that results from the members' replies to a census.
+// collectRunningSet returns the running set that results from the members' reports.
 func (qr *queueRunner) collectRunningSet(ctx context.Context, replies map[string]*actor.Future) planning.RunningSet {
 	s := planning.RunningSet{Running: make(map[string]bool)}
 	for _, f := range replies {

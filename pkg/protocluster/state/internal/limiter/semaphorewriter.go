@@ -23,9 +23,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
 
-// This file stores the semaphore of a limited method: the record of how many permits each member holds, where a permit is the right to
-// run one call. Members send updates with their counts and their claims for more permits. The writer applies them by the rules of
-// package semaphore, saves the result with a compare-and-swap, and then answers the claims.
+// This file stores the semaphore of a method. Members send updates with their counts and claims. The writer applies them by the rules
+// of package semaphore, saves the result with a compare-and-swap, and then answers the claims.
 
 const (
 	// cacheTTL is how long a writer with nothing to save relies on its copy of the semaphore. A save checks the version anyway.
@@ -37,7 +36,8 @@ const (
 	// After maxConflicts in a row, a writer leaves its write to the leader, if that can make it.
 	maxConflicts = 3
 	// After maxRejections in a row, a store is taken to reject the library's own kind. A writer tries it again after inMemoryFor.
-	maxRejections, inMemoryFor = 3, 10 * time.Second
+	maxRejections = 3
+	inMemoryFor   = 10 * time.Second
 )
 
 var (
@@ -253,7 +253,7 @@ func (w *semaphoreWriter) apply(changes []semaphoreChange, inMemory bool) (next 
 	now := w.clock.Stamp(&next, w.now().Round(0))
 	changed = w.freeDeparted(&next)
 	if inMemory && !w.isLeader() {
-		// This copy lacks the other members' permits, so it may grant only the claims that the leader has offered.
+		// This copy lacks the other members' permits, so it may grant only the claims that follow an offer.
 		next.Waiting = true
 	}
 

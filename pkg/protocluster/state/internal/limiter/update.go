@@ -8,9 +8,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter/semaphore"
 )
 
-// This file converts the messages about a method's limit to and from their wire format. A member sends a notice of the permits that
-// it holds and claims, as a statepb.Places, and the leader answers with a grant for each claim. A permit is the right to run one
-// call.
+// This file converts a member's updates, and the leader's grants, to and from their wire format.
 
 // A permitUpdate is a member's update for the semaphore, with what else the member tells the leader.
 type permitUpdate struct {

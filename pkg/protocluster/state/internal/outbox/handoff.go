@@ -19,8 +19,7 @@ func (in *Inbox) Defer(p *Attempt) {
 		return
 	}
 
-	// The leader has offered p a permit from its method's queue. It gets its answer when the activation ends, and offers a permit to other
-	// calls meanwhile.
+	// The leader gets the answer to its offer when the activation ends, and makes offers to other calls meanwhile.
 	if p.offered {
 		in.hasDeferredCall = true
 		if permits := in.permitsOf(p.Method); permits != nil {

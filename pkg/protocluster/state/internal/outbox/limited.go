@@ -16,9 +16,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter/planning"
 )
 
-// This file is the receiver's side of a limit. A call of a limited method needs a permit to run. If the receiver's claim for one is
-// refused, it stores a queue entry, a row that puts the call in the method's queue. Later, the leader sends an offer
-// for that call (a statepb.Look with OfferedId set). The receiver then claims again, and answers once the attempt has ended.
+// This file is the receiver's side of a limit. If the claim for a call's permit is refused, the receiver stores a queue entry. When the
+// leader later makes an offer for that call, the receiver claims again, and answers once the attempt has ended.
 
 // claimWithoutQueueing reports whether p has got a permit without joining its method's queue. One that was read a while ago may have been
 // dropped since, so it joins the queue, where its row is read again before it runs.
@@ -302,7 +301,7 @@ func (in *Inbox) endAttempt(p *Attempt) {
 	}
 	delete(in.tracked, p.ID)
 	if p.permit != nil { // only now, so that failing saves don't multiply the calls that must run again
-		interrupted := p.offerAnswer.StillQueued // settling the attempt would have cleared it
+		interrupted := p.offerAnswer.StillQueued // ApplyOutcomes would have cleared it
 		p.permit.End(interrupted)
 		p.permit = nil
 		in.heldPermits--

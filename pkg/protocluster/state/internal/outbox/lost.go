@@ -11,8 +11,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 )
 
-// This file repeats lost notifications. A notification is the message that tells a receiver to read its inbox, and the sweeper (sweep.go)
-// is the member's background task that sends notifications.
+// This file repeats lost notifications.
 //
 // A notification is lost if its receiver doesn't answer it, or answers but then fails to read its inbox. The pass over the whole outbox
 // makes up for that, but takes minutes behind a large backlog. So the member that sees the loss repeats the notification, with the

@@ -17,9 +17,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/scan"
 )
 
-// This file paces the sweeper's notifications, the messages that tell a receiver to read its inbox. It limits how many are in flight, and
-// backs off from each receiver that makes no progress. A notification is about a scan.Head: the first stored message from one sender to
-// that receiver.
+// This file paces the sweeper's notifications. It limits how many are in flight, and backs off from each receiver that makes no progress.
 
 const (
 	// notificationTimeout limits the wait for a receiver to acknowledge a notification. One that has reached the mailbox
@@ -33,7 +31,8 @@ const (
 	stalledAfter     = 400 * time.Millisecond
 	// A receiver that makes no progress is notified with a backoff of up to maxIdleBackoff, or up to
 	// maxFailedBackoff if it doesn't answer.
-	maxIdleBackoff, maxFailedBackoff = 8 * time.Second, 30 * time.Second
+	maxIdleBackoff   = 8 * time.Second
+	maxFailedBackoff = 30 * time.Second
 	// maxReceivers limits the receivers whose backoff is remembered.
 	maxReceivers = 100_000
 )
@@ -110,16 +109,17 @@ func (r *receiverHistory) needsSenders(h scan.Head, now time.Time) bool {
 // noteAndDecide resets the backoff of r if h shows progress or a newly due message, and reports whether to notify r about h.
 func (r *receiverHistory) noteAndDecide(h scan.Head, now time.Time) bool {
 	progressed := h.ID != r.messageID || h.Attempts != r.attempts
-	dueSinceLastNotification := h.Wake.After(r.notifiedAt)
+	newlyDue := h.Wake.After(r.notifiedAt)
 	switch {
-	case dueSinceLastNotification && !r.cannotStart:
+	case newlyDue && !r.cannotStart:
 		r.sentWithoutProgress = 0
 		return true
-	case dueSinceLastNotification && !r.hadExtraNotification && now.Before(r.backoffEnd): // the receiver could not start, but may have recovered
+	case newlyDue && !r.hadExtraNotification && now.Before(r.backoffEnd): // the receiver could not start, but may have recovered
 		r.hadExtraNotification = true
 		return true
 	case !r.failing && progressed && now.Sub(r.notifiedAt) >= sweepEvery/2:
-		r.sentWithoutProgress, r.backoffEnd = 0, now
+		r.sentWithoutProgress = 0
+		r.backoffEnd = now
 	}
 	due := r.isIdle(now)
 	r.hadExtraNotification = r.hadExtraNotification && !due
@@ -150,9 +150,11 @@ func (n *notifier) notify(ctx context.Context, h scan.Head, senders []cluster.Id
 	}
 
 	r = n.send(sent, u)
-	r.messageID, r.attempts = h.ID, h.Attempts
+	r.messageID = h.ID
+	r.attempts = h.Attempts
 	if namesSenders {
-		r.sendersNamedFor, r.sendersNamedAt = h.ID, r.notifiedAt
+		r.sendersNamedFor = h.ID
+		r.sendersNamedAt = r.notifiedAt
 	}
 	return true
 }
@@ -205,7 +207,7 @@ func (n *notifier) isFailing(id cluster.Identity) bool {
 	return r != nil && r.failing
 }
 
-// waitAndCheckOverload gives the latest notifies a moment to arrive, and reports whether to stop: one has been rejected for overload,
+// waitAndCheckOverload gives the latest notifications a moment to arrive, and reports whether to stop: one has been rejected for overload,
 // or ctx is done.
 func (n *notifier) waitAndCheckOverload(ctx context.Context) (stop bool) {
 	wasRejected := func(sent sentNotification) bool {
@@ -220,7 +222,8 @@ func (n *notifier) waitAndCheckOverload(ctx context.Context) (stop bool) {
 
 // collectResults acts on the notifications that have ended, and forgets the receivers that no longer need a backoff.
 func (n *notifier) collectResults(ctx context.Context) {
-	n.paced, n.unpaced = n.collectEnded(ctx, n.paced), n.collectEnded(ctx, n.unpaced)
+	n.paced = n.collectEnded(ctx, n.paced)
+	n.unpaced = n.collectEnded(ctx, n.unpaced)
 	now := n.now()
 	maps.DeleteFunc(n.receivers, func(_ cluster.Identity, r *receiverHistory) bool {
 		neededByStandby := r.hasPermit && now.Sub(r.notifiedAt) < 2*standbyEvery // a member that doesn't lead sweeps only so often

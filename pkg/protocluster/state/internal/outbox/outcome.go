@@ -14,8 +14,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
 
-// This file acts on the outcome of each attempt at a posted message, once its changes have been saved or undone. A message that
-// has failed is postponed for a retry, or parked: kept in the store until an operator retries or drops it.
+// This file acts on the outcome of each attempt, once its changes have been saved or undone. A message that has failed is postponed
+// for a retry, or parked.
 
 // A Result is how an attempt has ended.
 type Result struct {
@@ -26,7 +26,7 @@ type Result struct {
 }
 
 // ApplyOutcomes acts on the outcomes of attempts, for example by postponing the messages that have failed. If a failure ends the
-// activation, as a panic does, Settle notifies the identity, so that the next activation handles the rest of the inbox.
+// activation, as a panic does, ApplyOutcomes notifies the identity, so that the next activation handles the rest of the inbox.
 func (in *Inbox) ApplyOutcomes(handled []Result, activationEnds bool) {
 	var interrupted []*Attempt
 	storeOK := true
@@ -59,7 +59,8 @@ func (in *Inbox) ApplyOutcomes(handled []Result, activationEnds bool) {
 
 // applyOutcome acts on the outcome of one attempt. It returns false if the store has failed to record that the message must wait.
 func (in *Inbox) applyOutcome(r Result) bool {
-	ctx, p := in.actorCtx, r.Attempt
+	ctx := in.actorCtx
+	p := r.Attempt
 	switch {
 	case r.Outcome == commit.Done:
 		in.observeOutcome(p, inspect.Outcomes{Succeeded: 1})

@@ -9,9 +9,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
 
-// This file narrows the reads of a long inbox. A notification, which tells a receiver to read its inbox, names the senders that have new
-// messages, and the store then looks only for theirs. It need not pass over the messages that are blocked by an earlier, failing
-// one.
+// This file narrows the reads of a long inbox. A notification names the senders that have new messages, and the store then looks only
+// for theirs. It need not pass over the messages that are blocked.
 
 const (
 	// maxSenders limits the memory of a senderSet. One that would be larger includes everyone instead.

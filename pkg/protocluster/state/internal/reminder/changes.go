@@ -24,7 +24,8 @@ func (r Rows) ScheduleState() schedule.State {
 	if r.Record.Call != "" {
 		s.CallStatus = schedule.Posted
 	} else if !r.RunningCallAt.IsZero() {
-		s.CallStatus, s.LastCallAt = schedule.Withdrawn, r.RunningCallAt
+		s.CallStatus = schedule.Withdrawn
+		s.LastCallAt = r.RunningCallAt
 	}
 	s.Remaining = schedule.Rule{First: r.At, Every: r.Every}
 	if !r.At.IsZero() && r.Record.Serial == r.Serial { // otherwise the reminder has been replaced without its record

@@ -82,7 +82,8 @@ func (d Database) postponedReminders(ctx context.Context, id cluster.Identity) (
 	}
 	for _, row := range rows {
 		r := reminder.New(id, row.Name, row.Due, row.Every)
-		r.Serial, r.Wake = row.Serial, row.Wake
+		r.Serial = row.Serial
+		r.Wake = row.Wake
 		found = append(found, r)
 	}
 	return found, err

@@ -17,7 +17,7 @@ type callOrder struct {
 // A receiverCalls holds the calls to one receiver.
 type receiverCalls struct {
 	calls []*entry // in order, and not empty
-	index int      // in line.active, or setAside
+	index int      // in callOrder.active, or setAside
 }
 
 // setAside is the index of a receiver that is not in the heap.

@@ -8,15 +8,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter/semaphore"
 )
 
-// This file estimates how many queued calls can be offered. A method's limit has one permit for each call that may be in progress,
-// and the stored semaphore says how many are held. The planner also promises a permit to each offered call for a short time, so that it
-// doesn't offer a permit to more calls than can start.
+// This file estimates how many offers could succeed. An offer is pending until its call starts, it is answered, or it expires. The planner
+// keeps a permit free for each pending offer, so that it makes no more than can start.
 
 const (
-	// A planner promises a permit to an offer for minAnswerTimeout, plus the time of a few store calls. It does so for
+	// A planner keeps an offer pending for minAnswerTimeout, plus the time of a few store calls. It does so for
 	// answerTimeoutAfterMove after an interruption or a change of members, because the grain may have to move first. See
 	// capacity.addPending.
-	minAnswerTimeout, answerTimeoutAfterMove = 500 * time.Millisecond, 3 * time.Second
+	minAnswerTimeout       = 500 * time.Millisecond
+	answerTimeoutAfterMove = 3 * time.Second
 	// maxShortened limits the offers to silent receivers that get less time than that. They may be slow to activate rather
 	// than busy, and the planner must not activate the whole queue. Each that proves to be active allows one more, as does each start.
 	maxShortened = 50
@@ -28,8 +28,7 @@ const (
 	requeueTime = 2 * time.Second
 )
 
-// A capacity is a planner's estimate of the claims that could succeed: what the semaphore has left, less what the planner has promised.
-// Only its own methods change its fields.
+// A capacity is a planner's estimate of the claims that could succeed: what the semaphore has left, less the pending offers.
 type capacity struct {
 	leaderLimit  semaphore.Limit        // the leader's
 	limit        semaphore.Limit        // the strictest of the members
@@ -63,10 +62,6 @@ func newCapacity(limit semaphore.Limit, lastStart time.Time) capacity {
 	return capacity{leaderLimit: limit, limit: limit, pending: make(map[*offer]bool),
 		pendingByKey: make(semaphore.PermitCounts), lastStart: lastStart}
 }
-
-func (c *capacity) noteMembersChanged(at time.Time) { c.membersChangedAt = at }
-func (c *capacity) noteRead(took time.Duration)     { c.readTook = took }
-func (c *capacity) noteWrite(took time.Duration)    { c.writeTook = took }
 
 // noteQueued records that a call has joined the queue with the given time.
 func (c *capacity) noteQueued(at time.Time) {
@@ -114,10 +109,10 @@ func (c *capacity) recount() {
 	}
 }
 
-// hasSlowRate reports whether a call could not wait for the start after the next. A planner then promises one permit at a time.
+// hasSlowRate reports whether a call could not wait for the start after the next. A planner then makes one offer at a time.
 func (c *capacity) hasSlowRate() bool { return c.limit.Interval() > semaphore.MaxWait }
 
-// nextOpening returns when the next call may be offered, and the number of permits that are neither held nor promised.
+// nextOpening returns when the next offer may be made, and the number of permits that are neither held nor kept for a pending offer.
 func (c *capacity) nextOpening() (at time.Time, free int) {
 	if !c.hasSemaphore {
 		return at, 0
@@ -134,7 +129,7 @@ func (c *capacity) nextOpening() (at time.Time, free int) {
 	return at, free - len(c.pending)
 }
 
-// tryReserve makes inv a reservation if both its method and its group can afford one, and reports whether they can.
+// tryReserve makes o a reservation if both its method and its group can afford one, and reports whether they can.
 func (c *capacity) tryReserve(o *offer, now time.Time) bool {
 	method, group := c.maxPending()
 	if !c.reservations.allows(now, method) || !o.group.reservations.allows(now, group) {
@@ -165,7 +160,7 @@ func (c *capacity) answerTimeout() time.Duration {
 	return minAnswerTimeout + 4*(c.readTook+c.writeTook)
 }
 
-// addPending decides how long the other calls wait for inv, and promises it a permit until then.
+// addPending decides how long the other calls wait for o, and keeps a permit free for it until then.
 func (c *capacity) addPending(o *offer, now time.Time) {
 	switch {
 	case o.lateAnswers > 1 && c.tryReserve(o, now): // it has been late twice, and now has a reservation
@@ -196,7 +191,7 @@ func (c *capacity) addPending(o *offer, now time.Time) {
 	}
 }
 
-// noteStart records that the semaphore counts the call of inv.
+// noteStart records that the semaphore counts the call of o.
 func (c *capacity) noteStart(o *offer, now time.Time) {
 	c.endPending(o, now)
 	o.group.expiredOffers = 0
@@ -206,7 +201,7 @@ func (c *capacity) noteStart(o *offer, now time.Time) {
 
 func (c *capacity) allowShortening() { c.shortenedCount = max(c.shortenedCount-1, 0) }
 
-// noteAnswer records the answer to the offer inv.
+// noteAnswer records the answer to the offer o.
 func (c *capacity) noteAnswer(o *offer, a Answer, now time.Time) {
 	if !a.NoRoom {
 		c.endPending(o, now)
@@ -224,7 +219,7 @@ func (c *capacity) noteAnswer(o *offer, a Answer, now time.Time) {
 	c.nextExpiry = now
 }
 
-// endPending stops keeping a permit free for inv, if it has been promised one.
+// endPending stops keeping a permit free for o, if it is pending.
 func (c *capacity) endPending(o *offer, now time.Time) {
 	if !c.pending[o] {
 		return
@@ -243,7 +238,7 @@ func (c *capacity) endReservation(o *offer, now time.Time) {
 	}
 }
 
-// refundStart gives back the start that inv has not used. That of an earlier offer has passed, and making up for it would bunch
+// refundStart gives back the start that o has not used. That of an earlier offer has passed, and making up for it would bunch
 // the calls.
 func (c *capacity) refundStart(o *offer) {
 	if o == c.lastPaced {

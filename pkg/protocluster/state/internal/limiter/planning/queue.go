@@ -6,12 +6,14 @@ import (
 )
 
 // This file holds the calls that a Planner has read from the stored queue of a limited method. Each receiver belongs to a group,
-// such as a tenant, and the groups are served in rotation. A call is taken from its group while it is offered, and is then either
+// such as a tenant, and the groups are served in rotation. A call is taken from its group while it has an offer, and is then either
 // put back or removed.
 
 const (
 	// A queue with groups keeps up to totalInMemory available calls in memory, but between minPerGroup and maxPerGroup for each group.
-	totalInMemory, minPerGroup, maxPerGroup = 20_000, 16, 2048
+	totalInMemory = 20_000
+	minPerGroup   = 16
+	maxPerGroup   = 2048
 	// maxEntries limits the memory for the calls that are passed over. The calls behind so many have to wait.
 	maxEntries = 500_000
 )

@@ -15,10 +15,13 @@ import (
 const (
 	// A read aims to find as many new calls as have been taken or passed over since the last, but between minPage and maxPage.
 	// One that looks for groups, or audits, has pages of scanPage.
-	minPage, maxPage, scanPage = 8, 256, 1024
+	minPage  = 8
+	maxPage  = 256
+	scanPage = 1024
 	// Members report the calls that they queue. In case a report is lost, a planner reads the end of the queue every idlePoll while it has
 	// room and nothing to offer, and otherwise every busyPoll if there are groups.
-	idlePoll, busyPoll = 250 * time.Millisecond, time.Second
+	idlePoll = 250 * time.Millisecond
+	busyPoll = time.Second
 	// scanGap is the time between two reads of the end that only look for groups, so that each serves several calls.
 	scanGap = 20 * time.Millisecond
 	// visibleWithin is how long after its Queued time a call is expected to be visible. A later one is found by an audit.
@@ -26,7 +29,9 @@ const (
 	// An audit reads the known part of the queue again, which reveals canceled calls and lets the store delete the queue entries that have
 	// ended. It happens at most every auditEvery. It may read auditReadsPerDeparture calls for each that has left, or else one per
 	// auditPerCall.
-	auditEvery, auditPerCall, auditReadsPerDeparture = 2 * time.Second, 200 * time.Millisecond, 4
+	auditEvery             = 2 * time.Second
+	auditPerCall           = 200 * time.Millisecond
+	auditReadsPerDeparture = 4
 	// maxMissed limits the reports that wait for a read. An audit makes up for the others.
 	maxMissed = 1000
 )

@@ -2,9 +2,8 @@ package planning
 
 import "time"
 
-// This file limits the cost of reservations. A method's limit has one permit for each call that may be in progress. A receiver that
-// is always busy would find them all taken by the time that it answers, so the planner reserves one for it, which stays unused
-// meanwhile.
+// This file limits the cost of reservations. A receiver that is always busy would find every permit taken by the time that it answers.
+// The planner therefore reserves one for it, which stays unused meanwhile.
 
 const (
 	// maxReservation limits the wait for a receiver that may have hung.

@@ -1,5 +1,6 @@
 // Package semaphore keeps the calls of a method within its limit, in the whole cluster. It has no I/O, clocks or goroutines; package
-// limiter stores the semaphore and carries its updates. The limit doesn't depend on package planning, which decides which call goes next.
+// limiter stores the semaphore, carries its updates, and defines the terms. The limit doesn't depend on package planning, which decides
+// which call goes next.
 //
 // # Why the limit holds
 //

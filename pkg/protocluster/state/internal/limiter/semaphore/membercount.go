@@ -2,8 +2,7 @@ package semaphore
 
 import "maps"
 
-// This file is a member's side of the semaphore. A permit is the right to run one call of a limited method. A member claims permits,
-// counts those that it is granted, and reports its whole count in each update.
+// This file is a member's side of the semaphore. It claims permits, counts its grants, and reports its whole count in each update.
 
 // A MemberCount is one member's own account of its permits. It creates the member's updates, apart from their Member, Epoch and Limit,
 // and numbers them with rising serials. The zero value holds nothing.

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// This file has the stored record of a method's limit, and decides the claims against it. A permit is the right to run one call, and
-// a start is the time at which a call may begin under the method's rate. doc.go explains why the limit holds.
+// This file has the stored record of a method's limit, and decides the claims against it. A start is the time at which a call may
+// begin under the method's rate.
 
 const (
-	// MaxWait is how far ahead an offered call may claim its start, which spreads out the receivers that claim at the same moment.
+	// MaxWait is how far ahead a call with an offer may claim its start, which spreads out the receivers that claim at the same moment.
 	MaxWait = time.Second
 	// CatchUp is how far the starts may fall behind their rate, because of a late timer or a slow write, and still make up for it.
 	CatchUp = 50 * time.Millisecond
