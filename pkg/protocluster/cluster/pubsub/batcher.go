@@ -8,6 +8,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/subscriptions"
 )
 
 // maxChanges is the most changes in one batch.
@@ -116,7 +117,7 @@ func (sm *subscriptionManager) sendBatch(b *changeBatcher) (batch map[subscriber
 			break
 		}
 	}
-	return batch, sm.c.RequestFuture(registryIdentity(b.topic), wrapChange(m), renewalInterval)
+	return batch, sm.c.RequestFuture(registryIdentity(b.topic), subscriptions.NewChange(m), renewalInterval)
 }
 
 func (b *changeBatcher) confirm(ctx actor.Context, batch map[subscriber]*pendingChange, stored bool) {
@@ -156,7 +157,7 @@ func (sm *subscriptionManager) renewUnstored(ctx actor.Context) {
 func (sm *subscriptionManager) restore(ctx actor.Context, b *changeBatcher, g *group) {
 	m := &clusterpb.IdentityChange{Added: g.encode().GetSubscribers(), Restores: true}
 	version := g.version
-	ctx.ReenterAfter(sm.c.RequestFuture(registryIdentity(b.topic), wrapChange(m), renewalInterval), func(reply any, _ error) {
+	ctx.ReenterAfter(sm.c.RequestFuture(registryIdentity(b.topic), subscriptions.NewChange(m), renewalInterval), func(reply any, _ error) {
 		if g.version != version { // the reply may be out of date, so leave it to the next renewal
 			return
 		}

@@ -80,8 +80,7 @@ func (t *topic) check(ctx actor.Context) {
 	l.replaced = false
 
 	timeout := maxListWait << min(l.failures, 2) // short at first, because a move waits for it too
-	m := &clusterpb.Subscriptions{Control: &clusterpb.Subscriptions_Digest{Digest: l.digest}}
-	answer := t.ext.node.RequestFuture(registryIdentity(t.name), m, timeout)
+	answer := t.ext.node.RequestFuture(registryIdentity(t.name), subscriptions.NewListCheck(l.digest), timeout)
 	ctx.ReenterAfter(answer, func(reply any, err error) { t.finishCheck(ctx, reply, err) })
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/subscriptions"
 )
 
 const groupSize = 128
@@ -68,11 +69,11 @@ func (gs *groups) trim() {
 }
 
 func (g *group) encode() *clusterpb.Subscriptions {
-	m := &clusterpb.Subscriptions{Node: g.node, Version: g.version}
+	var all []*clusterpb.Subscriber
 	for to := range g.all {
-		m.Subscribers = append(m.Subscribers, to.encode())
+		all = append(all, to.encode())
 	}
-	return m
+	return subscriptions.NewRenewal(g.node, g.version, all)
 }
 
 // versions issues the versions of groups. Topics ignore updates with older ones.

@@ -13,6 +13,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/subscriptions"
 )
 
 // This file keeps a topic's messages and their order through a move. The old member goes on sending what it holds. The new
@@ -49,7 +50,7 @@ func (t *topic) handOff(ctx actor.Context) {
 	}
 	t.ext.handOff(topicIdentity(t.name), func(ctx context.Context) {
 		if hasNews {
-			t.ext.deliver(ctx, topicIdentity(t.name), &clusterpb.Subscriptions{Control: &clusterpb.Subscriptions_Handover{Handover: m}})
+			t.ext.deliver(ctx, topicIdentity(t.name), subscriptions.NewHandoff(m))
 		}
 		t.forward(ctx, buffered)
 	})

@@ -67,8 +67,3 @@ func addTo(m *clusterpb.IdentityChange, to subscriber, on bool) {
 		m.Removed = append(m.Removed, to.encode())
 	}
 }
-
-// wrapChange returns the message in which m travels.
-func wrapChange(m *clusterpb.IdentityChange) *clusterpb.Subscriptions {
-	return &clusterpb.Subscriptions{Control: &clusterpb.Subscriptions_Change{Change: m}}
-}

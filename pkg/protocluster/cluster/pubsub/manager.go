@@ -9,7 +9,7 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/subscriptions"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
@@ -125,7 +125,7 @@ func (sm *subscriptionManager) renew(ctx actor.Context) {
 func (sm *subscriptionManager) withdraw() {
 	if isHosted(sm.c, kindName) {
 		for topic, s := range sm.topics {
-			nobody := &clusterpb.Subscriptions{Node: s.others.name, Version: sm.versions.next()}
+			nobody := subscriptions.NewRenewal(s.others.name, sm.versions.next(), nil)
 			sm.c.RequestFuture(topicIdentity(topic), nobody, maxWithdrawal)
 		}
 	}

@@ -30,7 +30,7 @@ func (c queryActor) Receive(ctx actor.Context) {
 	case *clusterpb.Subscriber: // a topic or a registry that has started
 		ctx.Respond(c.ext.activeCounts.count(decodeSubscriber(m).identity()) > 0)
 	case *clusterpb.IdentityChange: // an erasure on a member of v0.17.0, which asks for the subscriptions that its own store lacks
-		ctx.Respond(new(clusterpb.Subscriptions))
+		ctx.Respond(subscriptions.NewAck())
 	}
 }
 

@@ -91,8 +91,8 @@ func end(ctx context.Context, node *cluster.Cluster, store driver.Store, id clus
 	volatile := node != nil && areVolatile(node.Internal(hooks.Key{}).Kinds())
 
 	// A registry that has the store only needs to hear of the change, so the erasures of many subscribers share their commits.
-	notice := &clusterpb.Subscriptions{Control: &clusterpb.Subscriptions_Change{
-		Change: &clusterpb.IdentityChange{Removed: []*clusterpb.Subscriber{{Kind: id.Kind, Id: []byte(id.Identity)}}, Stored: !volatile}}}
+	erased := []*clusterpb.Subscriber{{Kind: id.Kind, Id: []byte(id.Identity)}}
+	notice := NewChange(&clusterpb.IdentityChange{Removed: erased, Stored: !volatile})
 	tell := func(topic string, timeout time.Duration) error {
 		_, err := node.RequestFuture(cluster.Identity{Kind: RegistryKind, Identity: topic}, notice, timeout).Wait(ctx)
 		return err

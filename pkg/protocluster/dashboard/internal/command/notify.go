@@ -33,7 +33,7 @@ func (n *notifier) notify(changed ...*inspect.Entry) {
 			continue
 		}
 		if looks[e.To] == nil && n.sent < maxNotifications && n.reporter.IsHosted(e.To.Kind) {
-			looks[e.To] = new(statepb.Look)
+			looks[e.To] = statepb.NewNotification()
 			n.sent++
 		}
 		if look := looks[e.To]; look != nil {

@@ -59,7 +59,7 @@ func (r Report) largestGroups(ctx context.Context, node *cluster.Cluster, w *ins
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	reply, _ := actor.Ask[*statepb.Groups](ctx, node.System(), r.grouper[w.Method], &statepb.Census{GroupOf: request})
+	reply, _ := actor.Ask[*statepb.Groups](ctx, node.System(), r.grouper[w.Method], statepb.NewGroupsRequest(request))
 	if len(reply.GetNames()) != len(waiters) {
 		return nil
 	}

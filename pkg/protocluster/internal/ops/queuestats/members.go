@@ -49,7 +49,7 @@ type Attempt struct {
 func Ask(ctx context.Context, node *cluster.Cluster, kinds ...string) map[string]Report {
 	replies := make(map[string]map[string]*actor.Future)
 	for _, kind := range kinds {
-		replies[kind] = Send(node, kind, &statepb.Census{}, askTimeout)
+		replies[kind] = Send(node, kind, statepb.NewAttemptsRequest(), askTimeout)
 	}
 	reports := make(map[string]Report)
 	for kind, futures := range replies {

@@ -143,20 +143,21 @@ func (h *host) leader() *actor.PID {
 	return nil
 }
 
-// receive handles the messages that members send to this host. They all have the type Census, which is only a request for a
-// report if none of its fields is set.
+// receive handles the messages that members send to this host. Package statepb has a constructor for each.
 func (h *host) receive(ctx actor.Context) {
-	if m, ok := ctx.Message().(*statepb.Census); ok {
-		switch {
-		case m.GetPlaces() != nil:
-			h.ensureMethod(m.GetPlaces().GetMethod()).semaphoreWriter.receive(ctx, m.GetPlaces())
-		case m.GetQueued() != nil:
-			h.ensureMethod(m.GetQueued().GetMethod()).queueRunner.handleQueued(m.GetQueued())
-		case m.GetGroupOf() != nil:
-			ctx.Respond(h.reportGroups(m.GetGroupOf()))
-		default:
-			ctx.Respond(h.reportAttempts())
-		}
+	m, ok := ctx.Message().(*statepb.Census)
+	if !ok {
+		return
+	}
+	switch {
+	case m.GetPlaces() != nil: // NewPermitUpdate
+		h.ensureMethod(m.GetPlaces().GetMethod()).semaphoreWriter.receive(ctx, m.GetPlaces())
+	case m.GetQueued() != nil: // NewQueuedReport
+		h.ensureMethod(m.GetQueued().GetMethod()).queueRunner.handleQueued(m.GetQueued())
+	case m.GetGroupOf() != nil: // NewGroupsRequest
+		ctx.Respond(h.reportGroups(m.GetGroupOf()))
+	default: // NewAttemptsRequest
+		ctx.Respond(h.reportAttempts())
 	}
 }
 

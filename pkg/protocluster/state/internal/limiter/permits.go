@@ -98,7 +98,7 @@ func (mp *Permits) AnnounceQueued(queued *statepb.Queued) {
 	if leader := mp.remoteLeader(); leader == nil {
 		mp.queueRunner.handleQueued(queued)
 	} else {
-		_ = mp.node.System().TrySend(leader, &statepb.Census{Queued: queued})
+		_ = mp.node.System().TrySend(leader, statepb.NewQueuedReport(queued))
 	}
 }
 

@@ -201,7 +201,7 @@ func (qr *queueRunner) askWhatRunsIfDue(ctx context.Context, planner *planning.P
 	first := qr.askedEpoch == 0
 	qr.askedEpoch = epoch
 	qr.askedAt = time.Now()
-	replies := queuestats.Send(qr.node, qr.kind, &statepb.Census{}, askRunningEvery)
+	replies := queuestats.Send(qr.node, qr.kind, statepb.NewAttemptsRequest(), askRunningEvery)
 	firstAnswers, done := context.WithTimeout(ctx, refreshEvery/2)
 	requests.Go(func() {
 		defer done()
@@ -272,8 +272,7 @@ func (qr *queueRunner) request(ctx context.Context, c planning.Call, m *statepb.
 // offersFor returns a message for each call of a. The last pause of the method has ended at resumed.
 func (qr *queueRunner) offersFor(a planning.Offer, resumed time.Time) (offers []*statepb.Look) {
 	for i, c := range a.Calls {
-		offers = append(offers, &statepb.Look{OfferedId: c.ID, Method: qr.name, WakeMs: c.Wake.UnixMilli(),
-			ResumedMs: max(resumed.UnixMilli(), 0)})
+		offers = append(offers, statepb.NewOffer(c.ID, qr.name, c.Wake, resumed))
 		if i > 0 {
 			offers[0].FollowedBy = append(offers[0].FollowedBy, c.ID)
 		}
@@ -336,7 +335,8 @@ func (qr *queueRunner) awaitActive(ctx context.Context, c planning.Call) {
 
 // probe notifies the receiver of a call, and reports whether it has answered.
 func (qr *queueRunner) probe(ctx context.Context, c planning.Call) {
-	_, err := qr.request(ctx, c, &statepb.Look{Senders: []*statepb.Sender{{Kind: qr.kind, Identity: c.Receiver}}}, offerTimeout)
+	aboutItself := statepb.NewNotification(&statepb.Sender{Kind: qr.kind, Identity: c.Receiver}) // the cheapest read of its inbox
+	_, err := qr.request(ctx, c, aboutItself, offerTimeout)
 	qr.warnIfSilent(ctx, c, err)
 	qr.sendEvent(func(planner *planning.Planner, now time.Time) { planner.OnProbeResult(now, c.ID, err == nil) })
 }

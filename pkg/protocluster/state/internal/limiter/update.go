@@ -22,7 +22,7 @@ type permitUpdate struct {
 // refusedClaim stands for a refusal in statepb.Grants, which otherwise has the nanoseconds until each call may start.
 const refusedClaim = -1
 
-// toProto returns n inside a Census, the envelope of every message to a host.
+// toProto returns the message that carries n to the leader.
 func (n permitUpdate) toProto(method string) *statepb.Census {
 	m := &statepb.Places{
 		Method: method, Member: n.Member, Epoch: n.Epoch, Serial: n.Serial, Used: n.LastUsedSerial,
@@ -36,7 +36,7 @@ func (n permitUpdate) toProto(method string) *statepb.Census {
 	for _, c := range n.Claims {
 		m.Claims = append(m.Claims, &statepb.Places_Claim{Id: c.ID, Key: c.GroupKey, Offered: c.Offered})
 	}
-	return &statepb.Census{Places: m}
+	return statepb.NewPermitUpdate(m)
 }
 
 func updateFromProto(m *statepb.Places) permitUpdate {

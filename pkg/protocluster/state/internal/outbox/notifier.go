@@ -40,7 +40,7 @@ const (
 // Notify tells a virtual actor to read its inbox, and to look for the messages of all senders. Losing or
 // repeating a notification is harmless.
 func Notify(node *cluster.Cluster, id cluster.Identity) *actor.Future {
-	return NotifyWith(node, id, &statepb.Look{})
+	return NotifyWith(node, id, statepb.NewNotification())
 }
 
 // NotifyWith is like Notify, but sends the given message.

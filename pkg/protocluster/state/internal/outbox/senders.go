@@ -86,11 +86,11 @@ func (s *senderSet) recordRead(search *driver.InboxSearch, page driver.InboxPage
 
 // newNotification returns a notification about the messages of the given senders. One that names none is about all senders.
 func newNotification(senders ...cluster.Identity) *statepb.Look {
-	notification := new(statepb.Look)
+	var named []*statepb.Sender
 	for _, id := range senders {
-		notification.Senders = append(notification.Senders, &statepb.Sender{Kind: id.Kind, Identity: id.Identity})
+		named = append(named, &statepb.Sender{Kind: id.Kind, Identity: id.Identity})
 	}
-	return notification
+	return statepb.NewNotification(named...)
 }
 
 // sendersOf returns the senders that a notification names.
