@@ -127,9 +127,17 @@ func isServerFailure(code codes.Code) bool {
 // wrapsUnauthenticated reports whether the application has wrapped a status with that code. The status is then about the
 // application's credentials for another service, and not about the caller's.
 func wrapsUnauthenticated(err error) bool {
-	s, _ := grpcstatus.Of(err) // if it is wrapped, its message is the whole text, which quotes the original error
+	s, _ := grpcstatus.Of(err) // if it is wrapped, its message is the whole text
 	original := wire.OriginalStatus(cmp.Or(startFailure(err), err))
-	return original.Code() == codes.Unauthenticated && strings.Contains(s.Message(), original.String())
+	if original.Code() != codes.Unauthenticated {
+		return false
+	}
+
+	// From another node, an error type with its own text looks like a wrapper, so only a quoted status counts.
+	if _, isRemote := errors.AsType[*remote.Error](err); isRemote {
+		return strings.Contains(s.Message(), original.String())
+	}
+	return s.Code() == codes.Unauthenticated && s.Message() != original.Message()
 }
 
 // fromTransport reports whether a gRPC client has created s itself, because it got no answer from a gRPC server. Such a status has the

@@ -31,8 +31,9 @@ const (
 	queryTimeout = time.Second // for each answer
 	maxWait      = 2 * time.Second
 
-	overdraftPart = 16          // in a deadlock, an overdraft is this part of the smaller backlog, or one message
-	overdraftFor  = time.Second // what is left of it then expires
+	maxOverdueFill = 1.5         // the rest, up to window.MaxFill, is for deadlocks, which other senders must not turn into failures
+	overdraftPart  = 16          // in a deadlock, an overdraft is this part of the smaller backlog, or one message
+	overdraftFor   = time.Second // what is left of it then expires
 )
 
 // ErrCycleGrows is the error of a send for which no wait can make room.
@@ -66,7 +67,7 @@ func (s *Sender) Overdraw(ctx context.Context, from, to identity, size int, bega
 
 	own := s.WaitOf(from.Grain())
 	receiver := s.askWaitOf(ctx, to.Grain())
-	isOverdue := time.Since(began) >= maxWait && receiver != nil && receiver.GetFill() < window.MaxFill
+	isOverdue := time.Since(began) >= maxWait && receiver != nil && receiver.GetFill() < maxOverdueFill
 
 	senderFill, deadlocked := own.GetFill(), true
 	switch {

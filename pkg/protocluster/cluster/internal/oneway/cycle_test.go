@@ -204,6 +204,27 @@ func TestPipeline_WithinAFullKindDrains_Slow(t *testing.T) {
 	}, testkit.WithKinds(kind), testkit.WithSharedMessages())
 }
 
+func TestCycle_DrainsBesideHandlersThatHaveWaitedTooLong_Slow(t *testing.T) {
+	w := &web{next: map[cluster.Identity][]cluster.Identity{}, delay: map[cluster.Identity]time.Duration{}}
+	var failed atomic.Int64
+	hub := cluster.NewKind("hub", actor.PropsFromFunc(w.receive), cluster.WithMaxQueuedBytes(16*pageSize))
+	id := hub.ID("a")
+	w.next[id], w.delay[id] = []cluster.Identity{id}, 100*time.Millisecond
+	feeder := cluster.NewKind("feeder", actor.PropsFromFunc(func(ctx actor.Context) {
+		if ctx.Message() == "feed" && cluster.Send(ctx, cluster.FromContext(ctx), id, page(1)) != nil {
+			failed.Add(1)
+		}
+	}))
+	run(t, 1, []cluster.Kind{hub, feeder}, func(t *testing.T, c *testkit.Cluster) {
+		for i := range 100 {
+			require.NoError(t, cluster.Send(t.Context(), c.Node(0).Cluster, feeder.ID(fmt.Sprint(i)), "feed"))
+		}
+		testkit.Advance(time.Minute)
+		w.requireNoFailure(t)
+		assert.EqualValues(t, 2*(100-failed.Load()), w.handled.Load())
+	})
+}
+
 // The grains that feed the cycle are full too, but must get no overdraft.
 func TestCycle_DrainsBehindFullGrains(t *testing.T) {
 	forEachWeb(t, func(t *testing.T, c *testkit.Cluster, w *web, members int) {

@@ -25,7 +25,7 @@ import (
 type schedules struct {
 	*activation
 
-	stepBegan time.Time // in whole milliseconds
+	stepBegan time.Time // only its monotonic reading is used
 }
 
 // set makes the changes that give the schedule with the given name a new rule.
@@ -34,7 +34,8 @@ func (sc *schedules) set(ctx context.Context, name string, rule schedule.Rule) e
 	s := sc.runner.currentStep()
 	now := sc.client.Now().Truncate(time.Millisecond)
 	if s != nil {
-		now = sc.stepBegan // so that a time that the handler has read from the clock is still ahead
+		// Go back to the beginning of the step, so that a time that the handler has read from the clock is still ahead.
+		now = sc.client.Now().Add(-time.Since(sc.stepBegan)).Truncate(time.Millisecond)
 	}
 
 	runningCall := s.callOfSchedule(name)
@@ -120,7 +121,7 @@ func (sc *schedules) handlerForDue(ctx actor.Context, m *statepb.Reminder) (acto
 	}, rows.CheckCalendar()
 }
 
-func (sc *schedules) beginStep() { sc.stepBegan = sc.client.Now().Truncate(time.Millisecond) }
+func (sc *schedules) beginStep() { sc.stepBegan = time.Now() }
 
 // finishCall tells a schedule that its call is done, if plan completes one, and adds the consequences to c.
 func (sc *schedules) finishCall(s *step, plan commit.Plan, c *changes) {
