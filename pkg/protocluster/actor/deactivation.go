@@ -116,24 +116,24 @@ func (c *cell) setMailboxAside() {
 // setAside disposes of a message that c won't handle, because it is about to stop. If c waits for its children, one of them may be
 // blocked on the message. An actor without an AfterStop hook then rejects it immediately. Any other actor rejects only its
 // descendants' requests, and keeps the rest for the hook.
-func (c *cell) setAside(message any, with attached) {
-	waits := c.props.poisonChildren || c.draining()
+func (c *cell) setAside(message any, origin senderAndMeta) {
+	waitsForChildren := c.props.poisonChildren || c.draining()
 	switch {
-	case waits && c.props.handoff == nil:
-		if e, ok := c.unhandled(c.uncount(message), with); ok {
+	case waitsForChildren && c.props.handoff == nil:
+		if e, ok := c.unhandled(c.uncount(message), origin); ok {
 			var one messageQueue
 			one.Push(e, queuedBytes(nil, e))
 			c.disposeUndelivered(one)
 		}
-	case (waits || c.deactivates()) && c.isDescendantsRequest(with.sender):
+	case (waitsForChildren || c.deactivates()) && c.isDescendantsRequest(origin.sender):
 		// It is permanent for this caller, because the next activation starts only after the caller has stopped.
 		why := fmt.Errorf("%w: %s is waiting for its children to stop, and cannot answer them; use Send (%w)",
 			ErrStopped, displayName(&c.pid), ErrPermanent)
-		if e, ok := c.unhandled(c.uncount(message), with); ok {
+		if e, ok := c.unhandled(c.uncount(message), origin); ok {
 			c.system.refuse(&c.pid, e, why)
 		}
 	default:
-		c.extras.afterPill.Add(message, with)
+		c.extras.afterPill.Add(message, origin)
 		if c.limit > 0 && c.props.handoff != nil {
 			c.queued.Add(1) // the next activation has no more room than this mailbox
 		}

@@ -17,6 +17,12 @@ import (
 // both block until they time out, and so do their callers. Each request therefore records
 // the chain of handlers that are waiting for it, and a handler searches that chain for
 // the actor it is about to wait for.
+//
+// The search begins in checkCycle, and walks backward through three functions, one for each link of the chain:
+//
+//	searchFuture:  from a future to the handler that is blocked on it
+//	searchHandler: from a handler to the requests that wait for it to return
+//	searchRequest: from a request to its future, or to the chain in its header if it came from another node
 
 const (
 	maxCallers      = 16      // maximum length of a chain
@@ -53,7 +59,7 @@ type requester struct {
 	sender          *PID // sender and meta belong to the message being handled
 	meta            *Meta
 	lifecycleNumber uint64 // the message's number if it is *Started or *Stopping, otherwise 0
-	blocked         func() // if non-nil, called when the handler blocks; guarded by the future's mu
+	onBlocked       func() // if non-nil, called when the handler blocks; guarded by the future's mu
 }
 
 type requesterKey struct{}
@@ -67,30 +73,32 @@ func (c Context) requester(to *PID) *requester {
 	return a
 }
 
-// awaited tracks the callers that are waiting for an actor to start or stop.
-type awaited struct {
+// lifecycleWaiters tracks the callers that are waiting for an actor to start or stop.
+type lifecycleWaiters struct {
 	lifecycleNumber uint64 // the number of the *Started or *Stopping message
 
-	mu    sync.Mutex
-	by    []Envelope // the waiting requests
-	asked []*Future  // futures that the lifecycle handler has waited for
+	mu       sync.Mutex
+	requests []Envelope // their callers wait for the lifecycle handler to return
+	recheck  []*Future  // their search has passed through here, and is repeated when a request is added
 }
 
-// latestAwaited holds the record for an actor's latest lifecycle message. It is safe for
+// latestWaiters holds the record for an actor's latest lifecycle message. It is safe for
 // concurrent use, and the zero value is empty.
-type latestAwaited struct{ record atomic.Pointer[awaited] }
+type latestWaiters struct {
+	record atomic.Pointer[lifecycleWaiters]
+}
 
 // get returns the record for the lifecycle message with the given number.
-func (l *latestAwaited) get(hook uint64) *awaited {
+func (l *latestWaiters) get(number uint64) *lifecycleWaiters {
 	for {
 		w := l.record.Load()
 		switch {
-		case w != nil && w.lifecycleNumber == hook:
+		case w != nil && w.lifecycleNumber == number:
 			return w
-		case w != nil && w.lifecycleNumber > hook:
-			return &awaited{lifecycleNumber: hook} // already handled, so the record is discarded
+		case w != nil && w.lifecycleNumber > number:
+			return &lifecycleWaiters{lifecycleNumber: number} // already handled, so the record is discarded
 		}
-		if l.record.CompareAndSwap(w, &awaited{lifecycleNumber: hook}) {
+		if l.record.CompareAndSwap(w, &lifecycleWaiters{lifecycleNumber: number}) {
 			return l.record.Load()
 		}
 	}
@@ -104,52 +112,54 @@ func (l *latestAwaited) get(hook uint64) *awaited {
 // having sent them. It may be called from any goroutine while that message is being
 // handled.
 func (statics) OnBehalf(c Context, e Envelope) Context {
-	if f := FutureOf(e.Sender); (f == nil || f.requester.Load() == nil) && (e.Meta == nil || e.Meta.Header[grains.Callers] == "") {
-		return c // no handler is waiting for e
+	future := FutureOf(e.Sender)
+	localHandlerWaits := future != nil && future.requester.Load() != nil
+	if !localHandlerWaits && (e.Meta == nil || e.Meta.Header[grains.Callers] == "") {
+		return c // no handler is waiting for e, on this node or another
 	}
-	w := c.cell.awaits.get(c.number)
+	w := c.cell.waiters.get(c.number)
 	w.mu.Lock()
-	w.by = append(slices.DeleteFunc(w.by, Envelope.over), e)
-	w.asked = slices.DeleteFunc(w.asked, (*Future).Completed)
-	asked := slices.Clone(w.asked)
+	w.requests = append(slices.DeleteFunc(w.requests, Envelope.callerIsGone), e)
+	w.recheck = slices.DeleteFunc(w.recheck, (*Future).Completed)
+	recheck := slices.Clone(w.recheck)
 	w.mu.Unlock()
-	for _, f := range asked {
+	for _, f := range recheck {
 		f.checkCycle()
 	}
 	return c
 }
 
-// over reports whether the caller has stopped waiting for a reply to e.
-func (e Envelope) over() bool {
+// callerIsGone reports whether the caller has stopped waiting for a reply to e.
+func (e Envelope) callerIsGone() bool {
 	if f := FutureOf(e.Sender); f != nil {
 		return f.Completed()
 	}
 	return e.Meta != nil && !e.Meta.Deadline.IsZero() && time.Until(e.Meta.Deadline) <= 0
 }
 
-// waiters returns the waiting requests. If f is not nil, it is checked for a cycle again
+// waitingRequests returns the waiting requests. If f is not nil, it is checked for a cycle again
 // whenever a request is added.
-func (w *awaited) waiters(f *Future) []Envelope {
+func (w *lifecycleWaiters) waitingRequests(f *Future) []Envelope {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if f != nil && !slices.Contains(w.asked, f) {
-		w.asked = append(slices.DeleteFunc(w.asked, (*Future).Completed), f)
+	if f != nil && !slices.Contains(w.recheck, f) {
+		w.recheck = append(slices.DeleteFunc(w.recheck, (*Future).Completed), f)
 	}
-	return slices.DeleteFunc(slices.Clone(w.by), Envelope.over)
+	return slices.DeleteFunc(slices.Clone(w.requests), Envelope.callerIsGone)
 }
 
-// blocks reports whether a handler is blocked on f.
-func (f *Future) blocks() bool { return f.state.Load()&blocking != 0 }
+// hasBlockedHandler reports whether a handler is blocked on f.
+func (f *Future) hasBlockedHandler() bool { return f.state.Load()&blocking != 0 }
 
-// block records that a is now blocked on f, and fails f if that completes a cycle.
-func (f *Future) block(a *requester) {
+// markBlocked records that a is now blocked on f, and fails f if that completes a cycle.
+func (f *Future) markBlocked(a *requester) {
 	f.mu.Lock()
 	f.state.Or(blocking)
-	blocked := a.blocked
-	a.blocked = nil
+	onBlocked := a.onBlocked
+	a.onBlocked = nil
 	f.mu.Unlock()
-	if blocked != nil {
-		blocked()
+	if onBlocked != nil {
+		onBlocked()
 	}
 	f.checkCycle()
 }
@@ -161,93 +171,92 @@ func (f *Future) checkCycle() {
 	if a == nil || a.to == nil {
 		return
 	}
-	to := f.system.known(a.to)
-	if cyclePath := f.cyclePath(to, f, maxCallers); cyclePath != nil {
-		f.drop(to, cyclePath)
+	to := f.system.canonicalPID(a.to)
+	if path := f.searchFuture(to, f, maxCallers); path != nil {
+		f.failWithCycle(to, path)
 	}
 }
 
-// blocksOr is like blocks, but if no handler is blocked on f yet, it arranges for then to
-// be called when one is.
-func (f *Future) blocksOr(then func()) bool {
+// blockedOrNotify reports whether a handler is blocked on f. If its handler has yet to block, it arranges for notify to be called then.
+func (f *Future) blockedOrNotify(notify func()) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	a := f.requester.Load()
-	if a == nil || f.blocks() {
+	if a == nil || f.hasBlockedHandler() {
 		return a != nil
 	}
-	earlier := a.blocked
-	a.blocked = func() {
+	earlier := a.onBlocked
+	a.onBlocked = func() {
 		if earlier != nil {
 			earlier()
 		}
-		then()
+		notify()
 	}
 	return false
 }
 
-// drop fails f with a CycleError. A local request is then skipped; one that was sent to
+// failWithCycle fails f with a CycleError. A local request is then skipped; one that was sent to
 // another node may still run.
-func (f *Future) drop(to *PID, cyclePath []*PID) {
+func (f *Future) failWithCycle(to *PID, path []*PID) {
 	e := &CycleError{sent: f.state.Load()&sent != 0 && cellOf(to) == nil}
-	for _, pid := range slices.Backward(cyclePath) {
+	for _, pid := range slices.Backward(path) {
 		e.Actors = append(e.Actors, displayName(pid))
 	}
 	e.Actors = append(e.Actors, displayName(to))
 	f.end(nil, func() error {
-		f.state.Or(late | expired)
+		f.state.Or(failedUnanswered | expired)
 		return e
 	})
 }
 
-// cyclePath follows the chain of handlers blocked on f, up to the given length. If it reaches
-// to, it returns the chain with to as the last element; otherwise it returns nil. The
-// result depends on which handlers have blocked so far, so asked is checked again when
-// more of them do.
-func (f *Future) cyclePath(to *PID, asked *Future, limit int) []*PID {
+// searchFuture follows the chain of handlers blocked on f, up to the given length. If it reaches the actor to, it returns the chain with
+// that as the last element; otherwise it returns nil. checking is the future at which the search began. The result depends on which
+// handlers have blocked so far, so its search is repeated when more of them do.
+func (f *Future) searchFuture(to *PID, checking *Future, limit int) []*PID {
 	a := f.requester.Load()
-	if limit == 0 || a == nil || !f.blocksOr(asked.checkCycle) {
+	if limit == 0 || a == nil || !f.blockedOrNotify(checking.checkCycle) {
 		return nil
 	}
 	self := &a.cell.pid
-	if same(self, to) {
+	if sameActor(self, to) {
 		return []*PID{self}
 	}
-	cyclePath := a.cyclePath(to, asked, limit-1)
-	if cyclePath == nil {
+	path := a.searchHandler(to, checking, limit-1)
+	if path == nil {
 		return nil
 	}
-	return append([]*PID{self}, cyclePath...)
+	return append([]*PID{self}, path...)
 }
 
-// cyclePath is like Future.cyclePath for the callers that are waiting for a.
-func (a *requester) cyclePath(to *PID, asked *Future, limit int) []*PID {
+// searchHandler continues the search with the requests that wait for a: the one that it is handling or, during *Started or *Stopping,
+// those that OnBehalf has recorded.
+func (a *requester) searchHandler(to *PID, checking *Future, limit int) []*PID {
 	if a.lifecycleNumber == 0 {
-		return a.cell.system.cyclePath(Envelope{Sender: a.sender, Meta: a.meta}, to, asked, limit)
+		return a.cell.system.searchRequest(Envelope{Sender: a.sender, Meta: a.meta}, to, checking, limit)
 	}
-	for _, e := range a.cell.awaits.get(a.lifecycleNumber).waiters(asked) {
-		if cyclePath := a.cell.system.cyclePath(e, to, asked, limit); cyclePath != nil {
-			return cyclePath
+	for _, e := range a.cell.waiters.get(a.lifecycleNumber).waitingRequests(checking) {
+		if path := a.cell.system.searchRequest(e, to, checking, limit); path != nil {
+			return path
 		}
 	}
 	return nil
 }
 
-// cyclePath is like Future.cyclePath for the callers that are waiting for a reply to e.
-func (s *System) cyclePath(e Envelope, to *PID, asked *Future, limit int) []*PID {
+// searchRequest continues the search with the handlers that are waiting for a reply to e.
+func (s *System) searchRequest(e Envelope, to *PID, checking *Future, limit int) []*PID {
 	if f := FutureOf(e.Sender.originalSender()); f != nil && f.requester.Load() != nil {
-		return f.cyclePath(to, asked, limit)
+		return f.searchFuture(to, checking, limit)
 	}
 	for _, chain := range e.Meta.callers() {
-		var cyclePath []*PID
+		var path []*PID
 		for line := range strings.SplitSeq(chain, "\n") {
 			address, id, ok := strings.Cut(line, "/")
 			if !ok {
 				break
 			}
-			cyclePath = append(cyclePath, s.known(NewPID(address, id)))
-			if same(cyclePath[len(cyclePath)-1], to) {
-				return cyclePath
+			path = append(path, s.canonicalPID(NewPID(address, id)))
+			if sameActor(path[len(path)-1], to) {
+				return path
 			}
 		}
 	}
@@ -301,9 +310,10 @@ func (f *Future) callers() string {
 	return text
 }
 
+// chains returns the chains of handlers that are waiting for f, each with at most limit lines.
 func (f *Future) chains(limit int) []string {
 	a := f.requester.Load()
-	if limit == 0 || a == nil || !f.blocks() {
+	if limit == 0 || a == nil || !f.hasBlockedHandler() {
 		return nil
 	}
 	s, self := a.cell.system, &a.cell.pid
@@ -326,7 +336,7 @@ func (f *Future) chains(limit int) []string {
 func (a *requester) chains(limit int) (chains []string) {
 	waits := []Envelope{{Sender: a.sender, Meta: a.meta}}
 	if a.lifecycleNumber != 0 {
-		waits = a.cell.awaits.get(a.lifecycleNumber).waiters(nil)
+		waits = a.cell.waiters.get(a.lifecycleNumber).waitingRequests(nil)
 	}
 	for _, e := range waits {
 		if f := FutureOf(e.Sender.originalSender()); f != nil && f.requester.Load() != nil {
@@ -354,20 +364,20 @@ func (c Context) waiting() string {
 	return f.callers()
 }
 
-// known returns the canonical PID of a local actor, and otherwise pid. An actor that has
+// canonicalPID returns the canonical PID of a local actor, and otherwise pid. An actor that has
 // yet to be activated is identified by the name it will have.
-func (s *System) known(pid *PID) *PID {
+func (s *System) canonicalPID(pid *PID) *PID {
 	if c := s.local(pid); c != nil {
 		return &c.pid
 	}
 	if id, direct := strings.CutPrefix(pid.ID, grains.Direct); direct {
-		return s.known(NewPID(pid.Address, id))
+		return s.canonicalPID(NewPID(pid.Address, id))
 	}
 	return pid
 }
 
-// same reports whether two results of System.known identify the same actor.
-func same(p, q *PID) bool {
+// sameActor reports whether two results of System.canonicalPID identify the same actor.
+func sameActor(p, q *PID) bool {
 	if cellOf(p) != nil || cellOf(q) != nil {
 		return cellOf(p) == cellOf(q)
 	}

@@ -54,7 +54,8 @@ type RejectedError struct {
 	original *RejectedError // set in the copy that the sender of the rejected message receives
 }
 
-// received returns err as the sender of the message that failed should see it.
+// received returns err as the sender of the message that failed should see it. It replaces a RejectedError with a copy that is marked
+// as received. If a handler replies with that copy, asReply can tell that it concerns another message than the handler's own.
 func received(err error) error {
 	if e, ok := err.(*RejectedError); ok && e != nil && e.original == nil { //nolint:errorlint // a wrapped one is harmless
 		return &RejectedError{Reason: e.Reason, RetryAfter: e.RetryAfter, original: e}

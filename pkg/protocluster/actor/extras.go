@@ -15,7 +15,7 @@ type extras struct {
 	behavior        ReceiveFunc // nil until Become
 	stash           messages
 	prepended       messageQueue  // left by the previous activation; comes between the batch and the mailbox
-	afterPill       messages      // queued after the PoisonPill of a finishing actor
+	afterPill       messages      // queued after the PoisonPill of a winding-down actor
 	pending         continuations // continuations that have not run yet
 	eviction        *eviction     // declined, and waiting for the pending continuations
 	timers          timers.Owner  // the actor's timers in the Scheduler
@@ -28,9 +28,9 @@ type extras struct {
 	drainsChildren  bool  // it poisons its children when it stops; see deactivation.go
 	drainedByParent bool  // its parent has poisoned it in a deactivation
 
-	interrupted grains.Await // see internals.InterruptUpTo
-	finishBy    time.Time    // when a finishing actor stops waiting for its continuations
-	stashed     int          // the length of stash when finishBy was set
+	interrupted     grains.Await // see internals.InterruptUpTo
+	finishBy        time.Time    // when a winding-down actor stops waiting for its continuations
+	stashLenAtTimer int          // the length of stash when finishBy was set
 }
 
 // ensureExtras returns c.extras, allocating it if necessary.

@@ -28,7 +28,7 @@ func (c *cell) invokeLifecycle(message any) {
 		return
 	}
 	c.lifecycleMessage = lifecycleIndex(message)
-	ctx := Context{cell: c, message: message, number: c.life.Number()}
+	ctx := Context{cell: c, message: message, number: c.life.MessageNumber()}
 	if f := c.props.lifecycle; f != nil {
 		f(ctx, invoke)
 	} else {
@@ -87,17 +87,17 @@ func (c *cell) handlePanic(v any) {
 		v = errors.New("handler called runtime.Goexit, possibly through FailNow")
 	}
 	reason := &PanicError{Value: v, Stack: string(debug.Stack())}
-	message, with := lifecycleMessages[c.lifecycleMessage], attached{}
+	message, origin := lifecycleMessages[c.lifecycleMessage], senderAndMeta{}
 	c.lifecycleMessage = 0
 	if message == nil {
-		message, with = c.batch.Last()
+		message, origin = c.batch.Last()
 	}
 	c.system.logger.Error("actor: handler panicked", "pid", c.pid.String(),
 		"message", fmt.Sprintf("%T", unwrapped(message)), "panic", v, "stack", reason.Stack)
-	if with.sender.isFuture() {
-		sendFrom(Context{cell: c, sender: with.sender, number: c.life.Number()}, with.sender, Envelope{Message: reason})
+	if origin.sender.isFuture() {
+		sendFrom(Context{cell: c, sender: origin.sender, number: c.life.MessageNumber()}, origin.sender, Envelope{Message: reason})
 	}
-	c.releaseReplies(with.sender)
+	c.releaseReplies(origin.sender)
 	c.batch.Done()
 	c.fail(reason)
 }

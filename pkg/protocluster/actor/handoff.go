@@ -53,8 +53,8 @@ func (c *cell) closeMailbox() (unhandled messageQueue) {
 // drainBatch empties the actor's batch, and adds the messages that another activation can handle to q.
 func (c *cell) drainBatch(q *messageQueue) {
 	for !c.batch.Empty() {
-		item, with := c.batch.Next()
-		e, ok := c.unhandled(c.uncount(item), with)
+		item, origin := c.batch.Next()
+		e, ok := c.unhandled(c.uncount(item), origin)
 		if ok && !c.sentByFailedStart(item) {
 			q.Push(e, queuedBytes(c.props.shedding, e))
 		}
@@ -64,19 +64,19 @@ func (c *cell) drainBatch(q *messageQueue) {
 // sentByFailedStart reports whether the actor has sent item to itself during *Started, and got no further. The next start sends it
 // again, so it would pile up if starts keep failing.
 func (c *cell) sentByFailedStart(item any) bool {
-	m, ok := item.(*sizedMessage)
+	m, ok := item.(*measuredMessage)
 	return ok && m.fromStart && !c.madeProgress()
 }
 
 // madeProgress reports whether the actor has reached any message after its first *Started.
 func (c *cell) madeProgress() bool {
 	const started = 1 // c.life numbers the messages, beginning with that one
-	return c.life.Number() > started
+	return c.life.MessageNumber() > started
 }
 
 // unhandled returns the envelope in which to pass on a message that the actor won't handle. It returns false if the message should
 // be dropped.
-func (c *cell) unhandled(message any, with attached) (Envelope, bool) {
+func (c *cell) unhandled(message any, origin senderAndMeta) (Envelope, bool) {
 	u, wasStashed := message.(*unstashed)
 	if wasStashed {
 		message = u.message
@@ -86,8 +86,8 @@ func (c *cell) unhandled(message any, with attached) (Envelope, bool) {
 	}
 
 	// A handler may have replied to a request before it stashed it.
-	e := Envelope{Message: message, Sender: with.sender, Meta: with.meta}
-	switch state := with.sender.requestState(); {
+	e := Envelope{Message: message, Sender: origin.sender, Meta: origin.meta}
+	switch state := origin.sender.requestState(); {
 	case wasStashed && state == requestRefused: // its caller has an error, so it must not run
 		return Envelope{}, false
 	case wasStashed && state == requestAnswered && c.isVirtual():
@@ -95,7 +95,7 @@ func (c *cell) unhandled(message any, with attached) (Envelope, bool) {
 		const keyChecked = true // the grain has seen its idempotency key
 		return e.oneWay(keyChecked), true
 	}
-	return e.onward(), true
+	return e.oneWayIfAnswered(), true
 }
 
 // disposeUndelivered passes unhandled messages to the actor's mailboxHandoff, or rejects them if there is none.
@@ -138,7 +138,7 @@ func (c *cell) prependToBatch(q messageQueue) {
 	for q.Len() > 0 {
 		e, _ := q.Pop()
 		if markSentIfWanted(e) {
-			first.Add(e.Message, attached{e.Sender, e.Meta})
+			first.Add(e.Message, senderAndMeta{e.Sender, e.Meta})
 		}
 	}
 	c.putBack(first)
@@ -152,9 +152,9 @@ func (c *cell) fetchPrepended() bool {
 		e, bytes := q.Pop()
 		switch {
 		case bytes > 0: // a one-way message, which counts toward the quota until it is handled
-			c.batch.Add(&sizedMessage{message: e.Message, size: bytes}, attached{e.Sender, e.Meta})
+			c.batch.Add(&measuredMessage{message: e.Message, size: bytes}, senderAndMeta{e.Sender, e.Meta})
 		case markSentIfWanted(e):
-			c.batch.Add(e.Message, attached{e.Sender, e.Meta})
+			c.batch.Add(e.Message, senderAndMeta{e.Sender, e.Meta})
 		default: // a request whose caller has stopped waiting
 			c.queued.Add(-1)
 		}

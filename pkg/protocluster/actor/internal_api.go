@@ -64,7 +64,7 @@ func (i internals) AllowInterrupt(c Context, interrupted func()) {
 
 // Onward returns c, or the context of a one-way message if its request has been answered without an error.
 func (i internals) Onward(c Context) Context {
-	e := c.Envelope().kept()
+	e := c.Envelope().oneWayIfSucceeded()
 	c.sender, c.meta = e.Sender, e.Meta
 	return c
 }
@@ -84,7 +84,7 @@ func (i internals) Owns(pid *PID) bool { return pid.future != nil && pid.future.
 func (i internals) InTurn(c Context) bool { return c.cell.InTurn() }
 
 // Admitted reports whether the actor of c has a lease check that admits it now. Any goroutine may call it.
-func (i internals) Admitted(c Context) bool { return c.cell.gated != nil && c.cell.gated.Admit() }
+func (i internals) Admitted(c Context) bool { return c.cell.leased != nil && c.cell.leased.Admit() }
 
 // Interject makes the actor of c call f before its next message, unless the actor stops first.
 func (i internals) Interject(c Context, f func()) { c.cell.postSystem(inTurn(f)) }
@@ -156,12 +156,12 @@ func (i internals) Yield(ctx context.Context) (resume func()) {
 // Admit returns an error if the request of c must be rejected instead of waiting in q. The
 // argument begun reports whether work has already been done for it.
 func (i internals) Admit(c Context, q *admission.Queue, begun bool) error {
-	return admit(c.cell.props.shedding, attached{c.sender, c.meta}, admission.Request{Begun: begun}, q)
+	return admit(c.cell.props.shedding, senderAndMeta{c.sender, c.meta}, admission.Request{Begun: begun}, q)
 }
 
 // Sheds reports whether the actor of c may reject its request, and returns the time that is left for it.
 func (i internals) Sheds(c Context) (left time.Duration, ok bool) {
-	left, ok = attached{c.sender, c.meta}.timeLeft()
+	left, ok = senderAndMeta{c.sender, c.meta}.timeLeft()
 	return left, ok && c.cell.props.shedding.Deadlines
 }
 
@@ -181,9 +181,9 @@ func (i internals) Strained(p *Props) bool {
 // that have none. Only the actor may call it.
 func (i internals) Upcoming(c Context, n int) []*Meta {
 	var all []*Meta
-	for _, with := range c.cell.mailbox.Peek(&c.cell.batch, n) {
-		if with.meta != nil {
-			all = append(all, with.meta)
+	for _, origin := range c.cell.mailbox.Peek(&c.cell.batch, n) {
+		if origin.meta != nil {
+			all = append(all, origin.meta)
 		}
 	}
 	return all

@@ -27,8 +27,8 @@ func (c *cell) givesUp(k *continuation) bool {
 	return k.class != grains.NotRetried && k.class <= c.extras.interrupted
 }
 
-// mayInterrupt reports whether a finishing actor waits only for continuations that it has given up on.
+// mayInterrupt reports whether a winding-down actor waits only for continuations that it has given up on.
 func (c *cell) mayInterrupt() bool {
 	needed := func(k *continuation) bool { return !c.givesUp(k) }
-	return !slices.ContainsFunc(c.extras.pending, needed) && !c.awaitsChildren() && !c.hasGatedReplies()
+	return !slices.ContainsFunc(c.extras.pending, needed) && !c.awaitsChildren() && !c.hasHeldReplies()
 }

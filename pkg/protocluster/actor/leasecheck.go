@@ -74,36 +74,38 @@ func (c *cell) kill() {
 // context is renewed before the lease check is consulted, so that a Suspend that follows the
 // check's approval cancels this message's context.
 func (c *cell) mayHandleNext() bool {
-	if c.gateClosed || c.life.Killed() {
+	if c.awaitsLease || c.life.Killed() {
 		return false
 	}
-	c.life.Next()
+	c.life.NextMessage()
 	if c.leaseCheck != nil && !c.leaseCheck.Admit(&c.pid) {
-		c.gateClosed = true
+		c.awaitsLease = true
 	}
-	return !c.gateClosed
+	return !c.awaitsLease
 }
 
-// recheckLease unblocks the actor unless the lease check still refuses.
+// recheckLease sends the held replies and unblocks the actor, unless the lease check still refuses them.
 func (c *cell) recheckLease() {
-	c.gateClosed = c.gated != nil && !c.gated.replies.Release(c.gated)
+	sentAll := c.leased == nil || c.leased.replies.Release(c.leased)
+	c.awaitsLease = !sentAll
 }
 
-// hasGatedReplies reports whether the lease check is holding replies until the next Resume.
-func (c *cell) hasGatedReplies() bool {
-	return c.gateClosed && c.gated != nil && c.gated.replies.Waits()
+// hasHeldReplies reports whether the lease check is holding replies until the next Resume.
+func (c *cell) hasHeldReplies() bool {
+	return c.awaitsLease && c.leased != nil && c.leased.replies.Waits()
 }
 
-// releaseReplies releases the replies to sender after its handler has returned.
+// releaseReplies releases the replies to sender after its handler has returned. If the lease check refuses them, they stay held,
+// and the actor is blocked.
 func (c *cell) releaseReplies(sender *PID) {
-	if g := c.gated; g != nil && sender != nil && !g.replies.End(g, c.life.Number()) {
-		c.gateClosed = true
+	if g := c.leased; g != nil && sender != nil && !g.replies.End(g, c.life.MessageNumber()) {
+		c.awaitsLease = true
 	}
 }
 
-// gatedCell is the cell of an actor with a lease check, together with its unsent replies. They share an
-// allocation because every message touches both.
-type gatedCell struct {
+// leasedCell is the cell of an actor with a lease check, together with its unsent replies. They share an
+// allocation because every message touches both. It is also the outputgate.Gate through which the replies leave.
+type leasedCell struct {
 	cell
 
 	replies outputgate.Queue[reply]
@@ -115,14 +117,14 @@ type reply struct {
 }
 
 // Admit implements outputgate.Gate.
-func (g *gatedCell) Admit() bool { return !g.life.Killed() && g.leaseCheck.Admit(&g.pid) }
+func (g *leasedCell) Admit() bool { return !g.life.Killed() && g.leaseCheck.Admit(&g.pid) }
 
 // Send implements outputgate.Gate.
-func (g *gatedCell) Send(v reply) { _ = g.system.SendEnvelope(v.to, v.Envelope) }
+func (g *leasedCell) Send(v reply) { _ = g.system.SendEnvelope(v.to, v.Envelope) }
 
 // Drop implements outputgate.Gate. It tells a waiting caller that no reply will arrive,
 // which needs no approval from the lease check.
-func (g *gatedCell) Drop(v reply) {
+func (g *leasedCell) Drop(v reply) {
 	if v.to.isFuture() {
 		why := fmt.Errorf("%w: %v stopped before its node was allowed to send the reply", ErrUnknownOutcome, &g.pid)
 		_ = g.system.send(v.to, Envelope{Message: &RejectedError{Reason: why}}) // an error means that the caller is gone

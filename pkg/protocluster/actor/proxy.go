@@ -50,8 +50,11 @@ func (p *PID) originalSender() *PID {
 	}
 }
 
-// replyFor is the inverse of [Future.Complete] for errors: it returns the reply that makes a future fail with err. Complete wraps
-// an actor's own error in a ReplyError, and takes a new RejectedError to mean that the library has failed the request.
+// replyFor is the inverse of [Future.Complete] for errors: it returns the reply that makes a future fail with err.
+//
+// Complete reads an error in one of two ways. A RejectedError that no caller has received yet means that the library has failed this
+// request. Any other error is the actor's own reply, and is wrapped in a ReplyError. That includes a RejectedError that [received] has
+// marked, which a handler may have got from a request of its own.
 func replyFor(err error) error {
 	switch e := err.(type) { //nolint:errorlint // only the outermost error describes the request
 	case *ReplyError:
@@ -60,7 +63,9 @@ func replyFor(err error) error {
 		}
 		return e.Err
 	case *RejectedError:
-		return &RejectedError{Reason: e.Reason, RetryAfter: e.RetryAfter} // one that has already been received is no longer new
+		// The proxy has received e, which marked it. The real caller must still see a rejection of its own request.
+		unmarked := &RejectedError{Reason: e.Reason, RetryAfter: e.RetryAfter}
+		return unmarked
 	}
 
 	failedInLibrary := errors.Is(err, ErrNotDelivered) || errors.Is(err, ErrUnknownOutcome)

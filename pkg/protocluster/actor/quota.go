@@ -16,9 +16,9 @@ import (
 // While the actor is starting or stalled, every message counts for itself.
 
 const (
-	heavyWeight = 1 << 10
-	granule     = 4 << 10
-	smallRun    = granule / grains.MessageCost
+	heavyWeight = 1 << 10                      // bytes from which a message is heavy
+	granule     = 4 << 10                      // the unit, in bytes, in which an actor reports to its kind's quota
+	smallRun    = granule / grains.MessageCost // small messages in one run
 
 	// stallRetry is how long the caller of a stalled actor should wait before it retries.
 	stallRetry = 2 * time.Second
@@ -34,7 +34,7 @@ func weightOf(policy *grains.Shedding, message any) int64 {
 
 // uncountedLength returns the queue length up to which a one-way message is accepted without being counted, and its weight.
 func (c *cell) uncountedLength(message any) (length int, weight int64) {
-	length = c.screenFrom.unchecked(nil)
+	length = c.screening.lengthFor(nil)
 	if length == 0 || c.runState.Load() == idle {
 		return length, weightUnknown
 	}
@@ -68,37 +68,37 @@ func (c *cell) weigh(e Envelope, weight int64, access grains.Access) (item any, 
 		m.prepaid.Store(smallRun - 1)
 	}
 	m.count(weight)
-	return &sizedMessage{message: e.Message, size: weight}, nil
+	return &measuredMessage{message: e.Message, size: weight}, nil
 }
 
 // quotaRequest returns the request of one more one-way message for the memory quota.
 func (c *cell) quotaRequest(access grains.Access) grains.QuotaRequest {
-	claim := grains.QuotaRequest{Access: access}
+	request := grains.QuotaRequest{Access: access}
 	if m := c.usage.Load(); m != nil {
-		claim.Held = m.bytes.Load()
+		request.Held = m.bytes.Load()
 	}
-	if c.screenFrom.has(starting) {
-		parked, _ := c.props.Value(grains.BufferedBytes{}).(int64)
-		claim.Held += parked
+	if c.screening.has(starting) {
+		buffered, _ := c.props.Value(grains.BufferedBytes{}).(int64)
+		request.Held += buffered
 	}
-	return claim
+	return request
 }
 
 // QuotaRequest returns the quota request of an ordinary one-way message on the virtual actor with the given ID, and reports whether that
 // exists.
-func (i internals) QuotaRequest(id string) (claim grains.QuotaRequest, found bool) {
+func (i internals) QuotaRequest(id string) (request grains.QuotaRequest, found bool) {
 	c := cellOf(i.s.registry.Get(id))
 	if c == nil {
-		return claim, false
+		return request, false
 	}
 
-	claim = c.quotaRequest(grains.Ordinary)
+	request = c.quotaRequest(grains.Ordinary)
 	if c.limit > 0 {
-		claim.Queued, claim.MailboxLimit = int(c.queued.Load()), int(c.limit)
+		request.Queued, request.MailboxLimit = int(c.queued.Load()), int(c.limit)
 	} else {
-		claim.Queued, claim.MailboxLimit = c.mailbox.Len(), defaultMailboxLimit
+		request.Queued, request.MailboxLimit = c.mailbox.Len(), defaultMailboxLimit
 	}
-	return claim, true
+	return request, true
 }
 
 // postPromised is like post for a one-way message to a virtual actor, to which no limit applies.
@@ -118,7 +118,7 @@ func (m *mailboxUsage) count(bytes int64) {
 
 // uncount stops counting item, and returns its message.
 func (c *cell) uncount(item any) any {
-	if w, ok := item.(*sizedMessage); ok {
+	if w, ok := item.(*measuredMessage); ok {
 		if w.size > 0 {
 			c.usage.Load().count(-w.size)
 		}
@@ -130,15 +130,15 @@ func (c *cell) uncount(item any) any {
 // checkQuota returns an error if c doesn't fit.
 func checkQuota(policy *grains.Shedding, c grains.QuotaRequest) error {
 	var reason error
-	switch room := policy.Quota; {
+	switch quota := policy.Quota; {
 	case c.ExceedsMailbox():
 		return &RejectedError{Reason: ErrMailboxFull}
-	case room.Exceeds(c):
+	case quota.Exceeds(c):
 		reason = fmt.Errorf("%w: queued one-way messages exceed %d bytes; send fewer, or raise cluster.WithMaxQueuedBytes",
-			ErrOverloaded, room.MaxBytes)
-	case room.FullFor(c):
+			ErrOverloaded, quota.MaxBytes)
+	case quota.FullFor(c):
 		reason = fmt.Errorf("%w: the kind's queued one-way messages fill the %d bytes that they may use on one member; "+
-			"send fewer, or raise cluster.WithMaxQueuedBytes", ErrOverloaded, room.Limit())
+			"send fewer, or raise cluster.WithMaxQueuedBytes", ErrOverloaded, quota.Limit())
 	default:
 		return nil
 	}
@@ -169,7 +169,7 @@ func (m *mailboxUsage) addStalls(n int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.stalls += n
-	m.screenFrom.mark(stalled, m.stalls > 0)
+	m.screening.setCondition(stalled, m.stalls > 0)
 }
 
 // queuedBytes returns the bytes that e counts in a messageQueue. The policy is nil for an actor that is not virtual.

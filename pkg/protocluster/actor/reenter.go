@@ -34,7 +34,7 @@ type continuation struct {
 	meta        *Meta        // belongs to that message
 	number      uint64       // so does this
 	incarnation uint64       // the instance that registered the continuation
-	place       int          // index in its continuations set
+	index       int          // index in its continuations set
 	class       grains.Await // see internals.AllowInterruptAs
 	ofTick      bool         // the original message is a grains.Tick
 	interrupted func()       // called if the actor gives up on the continuation; may be nil
@@ -45,7 +45,7 @@ type continuations []*continuation
 
 // add adds k and returns the new size of the set.
 func (s *continuations) add(k *continuation) int32 {
-	k.place = len(*s)
+	k.index = len(*s)
 	*s = append(*s, k)
 	return int32(len(*s))
 }
@@ -53,8 +53,8 @@ func (s *continuations) add(k *continuation) int32 {
 // remove removes k, which must be in the set, and returns the new size of the set.
 func (s *continuations) remove(k *continuation) int32 {
 	all, last := *s, len(*s)-1
-	all[last].place = k.place
-	all[k.place], all[last] = all[last], nil
+	all[last].index = k.index
+	all[k.index], all[last] = all[last], nil
 	*s = all[:last]
 	return int32(last)
 }
@@ -92,8 +92,8 @@ func (c *cell) busy() bool { return c.runState.Load() == busy || c.pendingCount.
 
 // reenter runs k unless it belongs to a previous instance.
 func (c *cell) reenter(k *continuation) {
-	if c.gated != nil {
-		c.gated.replies.Reopen(k.number)
+	if c.leased != nil {
+		c.leased.replies.Reopen(k.number)
 		if k.sender.requestState().hasAnswer() { // the lease check has released that reply by now
 			k.meta.releaseCallers()
 		}
@@ -137,7 +137,7 @@ func (c *cell) handlePoisonPill() {
 		c.stopGracefully()
 		return
 	}
-	c.phase = finishing
+	c.phase = windingDown
 	c.ensureExtras()
 	c.startFinishTimer()
 }
@@ -153,7 +153,7 @@ func (i internals) Finish(pid *PID) {
 	}
 	c.postSystem(inTurn(func() {
 		switch c.phase {
-		case finishing, stopping: // already stopping soon
+		case windingDown, stopping: // already stopping soon
 		case running:
 			c.handlePoisonPill()
 		default:
@@ -167,7 +167,7 @@ func (i internals) Finish(pid *PID) {
 func (c *cell) poison() { _ = c.post(Envelope{Message: &PoisonPill{}}) }
 
 func (c *cell) unfinished() bool {
-	return c.pendingCount.Load() > 0 || c.awaitsChildren() || c.hasGatedReplies()
+	return c.pendingCount.Load() > 0 || c.awaitsChildren() || c.hasHeldReplies()
 }
 
 func (c *cell) awaitsChildren() bool {
@@ -178,15 +178,15 @@ func (c *cell) awaitsChildren() bool {
 // unlimited, because they are making progress. For the same reason, the time starts over when a draining child's stash has shrunk.
 func (c *cell) startFinishTimer() {
 	e := c.extras
-	if e.finishBy.IsZero() || c.awaitsChildren() || e.stash.Len() < e.stashed {
+	if e.finishBy.IsZero() || c.awaitsChildren() || e.stash.Len() < e.stashLenAtTimer {
 		e.finishBy = time.Now().Add(finishTimeout)
-		e.stashed = e.stash.Len()
+		e.stashLenAtTimer = e.stash.Len()
 	}
 
 	time.AfterFunc(time.Until(e.finishBy), func() {
 		c.postSystem(inTurn(func() {
 			switch {
-			case c.phase != finishing, time.Now().Before(e.finishBy):
+			case c.phase != windingDown, time.Now().Before(e.finishBy):
 			case c.awaitsChildren():
 				c.startFinishTimer()
 			default:
@@ -198,7 +198,7 @@ func (c *cell) startFinishTimer() {
 
 // runLastContinuations runs the queued continuations and sets other messages aside as undelivered.
 func (c *cell) runLastContinuations() {
-	for c.phase == finishing && c.unfinished() {
+	for c.phase == windingDown && c.unfinished() {
 		empty := c.batch.Empty() && !c.fetch()
 		if empty && c.mayInterrupt() {
 			break
@@ -209,16 +209,16 @@ func (c *cell) runLastContinuations() {
 		if c.limit > 0 {
 			c.queued.Add(-1)
 		}
-		message, with := c.batch.Next()
+		message, origin := c.batch.Next()
 		if k, ok := message.(*continuation); ok {
 			c.reenter(k)
-			c.releaseReplies(with.sender)
+			c.releaseReplies(origin.sender)
 		} else {
-			c.setAside(message, with)
+			c.setAside(message, origin)
 		}
 		c.batch.Done()
 	}
-	if c.phase == finishing {
+	if c.phase == windingDown {
 		c.stopGracefully()
 	}
 }

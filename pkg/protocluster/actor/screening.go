@@ -15,7 +15,7 @@ import (
 // returns the weight, if it has had to measure that.
 func (c *cell) unscreenedLength(e Envelope) (length int, weight int64) {
 	if e.Sender.isFuture() {
-		return c.screenFrom.unchecked(e.Sender), weightUnknown
+		return c.screening.lengthFor(e.Sender), weightUnknown
 	}
 	return c.uncountedLength(e.Message)
 }
@@ -43,7 +43,7 @@ func (c *cell) postScreened(e Envelope, weight int64, capacity int, access grain
 		c.queued.Add(-1)
 		return err
 	}
-	if err := c.mailbox.Push(c.withArrivalTime(item), attached{e.Sender, e.Meta}, capacity); err != nil {
+	if err := c.mailbox.Push(c.withArrivalTime(item), senderAndMeta{e.Sender, e.Meta}, capacity); err != nil {
 		c.uncount(item)
 		return pushError(err)
 	}
@@ -59,8 +59,8 @@ func (c *cell) screen(e Envelope, weight int64, access grains.Access) (item any,
 		return e.Message, nil
 	case e.Sender.isFuture():
 		return e.Message, c.ensureUsage().admit(e)
-	case c.screenFrom.has(starting) && c.InTurn():
-		return &sizedMessage{message: e.Message, fromStart: true}, nil
+	case c.screening.has(starting) && c.InTurn():
+		return &measuredMessage{message: e.Message, fromStart: true}, nil
 	}
 	return c.weigh(e, weight, access)
 }

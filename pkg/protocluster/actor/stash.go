@@ -12,10 +12,10 @@ func (c *cell) unstash() {
 	for !c.extras.stash.Empty() {
 		first.Add(c.fromStash(c.extras.stash.Next()))
 	}
-	poisonedByParent := c.phase == finishing && c.extras.drainedByParent
+	poisonedByParent := c.phase == windingDown && c.extras.drainedByParent
 	if poisonedByParent && time.Now().Before(c.extras.finishBy) {
 		c.phase = running // they arrived ahead of the pill, which moves behind them again
-		first.Add(&PoisonPill{}, attached{})
+		first.Add(&PoisonPill{}, senderAndMeta{})
 	}
 	c.putBack(first)
 	c.extras.stash = messages{}

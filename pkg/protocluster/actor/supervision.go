@@ -71,7 +71,7 @@ type pastFailure struct {
 // childFailed applies the strategy to a child, unless c is about to stop the child
 // anyway.
 func (c *cell) childFailed(child *cell, f failure) {
-	if c.phase == running || c.phase == finishing || c.phase == failing || c.draining() {
+	if c.phase == running || c.phase == windingDown || c.phase == failing || c.draining() {
 		c.strategy().decide(c, child, f)
 	}
 }
@@ -165,7 +165,7 @@ func (c *cell) fail(reason error) {
 	if c.phase >= restarting {
 		return // a lifecycle handler called Goexit; continue the stop or restart
 	}
-	wasFinishing := c.phase == finishing
+	wasFinishing := c.phase == windingDown
 	producerFailed := c.actor == nil
 	c.phase = failing
 	f := failure{reason: reason, incarnation: c.incarnation.Load(), number: c.system.sequence.Add(1)}

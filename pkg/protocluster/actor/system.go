@@ -186,9 +186,9 @@ func (s *System) spawn(p *Props, parent *cell, id string) (*cell, error) {
 	}
 	var c *cell
 	if p.leaseCheck != nil {
-		g := new(gatedCell)
+		g := new(leasedCell)
 		c = &g.cell
-		g.gated = g
+		g.leased = g
 		g.leaseCheck = p.leaseCheck
 	} else {
 		c = new(cell)
@@ -199,8 +199,8 @@ func (s *System) spawn(p *Props, parent *cell, id string) (*cell, error) {
 	c.Turn = c
 	c.limit, c.hasSenderMiddleware = int32(min(p.mailboxLimit, math.MaxInt32)), len(p.senders) > 0
 	if p.shedding != nil {
-		c.screenFrom.set(defaultMailboxLimit)
-		c.screenFrom.mark(starting, true)
+		c.screening.setLength(defaultMailboxLimit)
+		c.screening.setCondition(starting, true)
 	}
 	c.pid.Address, c.pid.ID = s.Address(), id
 	c.pid.cell.Store(c)

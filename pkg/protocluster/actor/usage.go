@@ -20,9 +20,9 @@ type mailboxUsage struct {
 	bytes   atomic.Int64 // what its one-way messages count in policy.Quota
 	fetched atomic.Int64 // messages left in the actor's batch at the last clock reading
 
-	policy     *grains.Shedding
-	queue      *mpsc.Queue[any, attached] // used only for its length
-	screenFrom *threshold                 // follows the backlog's pace
+	policy    *grains.Shedding
+	queue     *mpsc.Queue[any, senderAndMeta] // used only for its length
+	screening *threshold                      // follows the backlog's pace
 
 	shedder admission.MailboxShedder // told of deadlines only if policy.Deadlines; otherwise it rejects nothing
 
@@ -32,8 +32,8 @@ type mailboxUsage struct {
 	prepaid atomic.Int32 // small messages that bytes already counts, and that have yet to arrive; see quota.go
 }
 
-// A sizedMessage is a queued message that counts toward mailboxUsage.bytes, or whose wait is measured.
-type sizedMessage struct {
+// A measuredMessage wraps a queued message whose size counts toward mailboxUsage.bytes, whose wait is measured, or both.
+type measuredMessage struct {
 	message any
 	size    int64         // zero if it does not count
 	arrived time.Duration // see cell.stamped; zero if the wait is not measured
@@ -44,7 +44,7 @@ type sizedMessage struct {
 // unwrapped returns the message that was sent, given an item of a mailbox.
 func unwrapped(item any) any {
 	switch m := item.(type) {
-	case *sizedMessage:
+	case *measuredMessage:
 		return m.message
 	case *tick:
 		return m.message
@@ -59,11 +59,11 @@ func (m *mailboxUsage) queued() int { return m.queue.Len() + int(m.fetched.Load(
 
 // admit returns an error if a request may not join the backlog.
 func (m *mailboxUsage) admit(e Envelope) error {
-	left, waits := attached{e.Sender, e.Meta}.timeLeft()
+	left, waits := senderAndMeta{e.Sender, e.Meta}.timeLeft()
 	if !waits || m.policy.Tick(e.Message) {
 		return nil
 	}
-	if m.policy.Deadlines && m.screenFrom.has(stalled) {
+	if m.policy.Deadlines && m.screening.has(stalled) {
 		return tooLate(m.policy, errStalled, 2*stallRetry)
 	}
 	if wait, ok := m.shedder.AdmitArrival(left, m.queued()); !ok {
@@ -93,7 +93,7 @@ func (m *mailboxUsage) measure(fetched int) (countdown int16) {
 		m.policy.Waiting(pace * time.Duration(m.queued()))
 	})
 	if pace := m.shedder.Pace(); pace != before && pace > 0 {
-		m.screenFrom.set(int32(min(admission.MinWait/pace, defaultMailboxLimit)))
+		m.screening.setLength(int32(min(admission.MinWait/pace, defaultMailboxLimit)))
 	}
 	return int16(stride)
 }
@@ -101,7 +101,7 @@ func (m *mailboxUsage) measure(fetched int) (countdown int16) {
 // reset ends the backlog, and with it the screening of requests.
 func (m *mailboxUsage) reset() {
 	if m.shedder.Pace() != 0 { // otherwise, do not write to the cache line that senders use
-		m.screenFrom.set(defaultMailboxLimit)
+		m.screening.setLength(defaultMailboxLimit)
 	}
 	m.fetched.Store(0)
 	m.shedder.Reset()

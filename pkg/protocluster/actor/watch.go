@@ -87,7 +87,7 @@ func (c *cell) deliverTerminated(m *Terminated) {
 		c.invokeLifecycle(m)
 	case c.phase < stopping:
 		var one messages
-		one.Add(m, attached{})
+		one.Add(m, senderAndMeta{})
 		c.putBack(one)
 	}
 }

@@ -267,7 +267,7 @@ func (b *Batch) Seal() {
 }
 
 // FrameSize returns the number of bytes that AppendFrame appends.
-func (b *Batch) FrameSize() int { return 1 + protowire.SizeBytes(b.content.encoded()) }
+func (b *Batch) FrameSize() int { return 1 + protowire.SizeBytes(b.content.encodedSize()) }
 
 // AppendFrame appends the encoding of a remotepb.Frame that contains b.
 func (b *Batch) AppendFrame(buf []byte) []byte {
@@ -277,7 +277,7 @@ func (b *Batch) AppendFrame(buf []byte) []byte {
 // AppendHead is like AppendFrame, but omits the payload, which comes last.
 func (b *Batch) AppendHead(buf []byte) []byte {
 	buf = protowire.AppendTag(buf, batchField, protowire.BytesType)
-	buf = protowire.AppendVarint(buf, uint64(b.content.encoded()))
+	buf = protowire.AppendVarint(buf, uint64(b.content.encodedSize()))
 	return b.content.append(buf)
 }
 

@@ -11,7 +11,7 @@ import (
 
 // ReadSignals decodes up to BatchCount signals from another node.
 func ReadSignals(raw []byte) ([]*remotepb.Signal, error) {
-	if err := bound(raw, BatchCount); err != nil {
+	if err := checkFieldCounts(raw, BatchCount); err != nil {
 		return nil, err
 	}
 	var all remotepb.Signals
@@ -19,9 +19,9 @@ func ReadSignals(raw []byte) ([]*remotepb.Signal, error) {
 	return all.Signals, err
 }
 
-// bound scans an encoded message and fails if any field occurs more than limit times.
+// checkFieldCounts scans an encoded message and fails if any field occurs more than limit times.
 // This keeps a few megabytes of tiny fields from decoding into gigabytes of structs.
-func bound(raw []byte, limit int) error {
+func checkFieldCounts(raw []byte, limit int) error {
 	var seen [16]int
 	for len(raw) > 0 {
 		number, _, n := protowire.ConsumeField(raw)

@@ -110,29 +110,29 @@ func (c *columns) flatten(header map[string]string) (flat []string) {
 	return flat
 }
 
-// encoded returns the encoded size of c.
-func (c *columns) encoded() int {
+// encodedSize returns the encoded size of c.
+func (c *columns) encodedSize() int {
 	n := 1 + protowire.SizeBytes(len(c.payload))
 	for _, column := range c.names() {
-		n += encodedStrings(*column)
+		n += stringsSize(*column)
 	}
 	for _, column := range c.numbers() {
-		n += 1 + protowire.SizeBytes(encodedNumbers(*column))
+		n += 1 + protowire.SizeBytes(numbersSize(*column))
 	}
 	for i := range c.meta {
-		n += 1 + protowire.SizeBytes(c.meta[i].encoded())
+		n += 1 + protowire.SizeBytes(c.meta[i].encodedSize())
 	}
 	return n
 }
 
-func encodedStrings(column []string) (n int) {
+func stringsSize(column []string) (n int) {
 	for _, s := range column {
 		n += 1 + protowire.SizeBytes(len(s))
 	}
 	return n
 }
 
-func encodedNumbers(column []uint32) int {
+func numbersSize(column []uint32) int {
 	n := len(column)
 	for _, v := range column {
 		if v >= 0x80 {
@@ -142,8 +142,8 @@ func encodedNumbers(column []uint32) int {
 	return n
 }
 
-func (m *meta) encoded() int {
-	n := 2 + protowire.SizeVarint(uint64(m.message)) + protowire.SizeVarint(m.remaining) + encodedStrings(m.header)
+func (m *meta) encodedSize() int {
+	n := 2 + protowire.SizeVarint(uint64(m.message)) + protowire.SizeVarint(m.remaining) + stringsSize(m.header)
 	if m.method != "" {
 		n += 1 + protowire.SizeBytes(len(m.method))
 	}
@@ -157,7 +157,7 @@ func (c *columns) append(buf []byte) []byte {
 	}
 	for i, column := range c.numbers() {
 		buf = protowire.AppendTag(buf, typField+protowire.Number(i), protowire.BytesType)
-		buf = protowire.AppendVarint(buf, uint64(encodedNumbers(*column)))
+		buf = protowire.AppendVarint(buf, uint64(numbersSize(*column)))
 		for _, v := range *column {
 			if v < 0x80 {
 				buf = append(buf, byte(v))
@@ -169,7 +169,7 @@ func (c *columns) append(buf []byte) []byte {
 	for i := range c.meta {
 		m := &c.meta[i]
 		buf = protowire.AppendTag(buf, metaField, protowire.BytesType)
-		buf = protowire.AppendVarint(buf, uint64(m.encoded()))
+		buf = protowire.AppendVarint(buf, uint64(m.encodedSize()))
 		buf = protowire.AppendTag(buf, messageField, protowire.VarintType)
 		buf = protowire.AppendVarint(buf, uint64(m.message))
 		buf = protowire.AppendTag(buf, remainingField, protowire.VarintType)

@@ -42,16 +42,16 @@ var (
 
 // writer appends the exact encoding of values to buf.
 type writer struct {
-	types *Types
-	buf   []byte
-	limit int // maximum length of buf
-	above map[place]bool
-	depth int
+	types     *Types
+	buf       []byte
+	limit     int // maximum length of buf
+	ancestors map[reference]bool
+	depth     int
 }
 
-// place identifies a pointer or map on the path to the current value, for cycle
+// reference identifies a pointer or map on the path to the current value, for cycle
 // detection.
-type place struct {
+type reference struct {
 	at uintptr
 	t  reflect.Type
 }
@@ -68,7 +68,7 @@ func (w *writer) value(v reflect.Value) error {
 	switch sh := w.types.shapes.of(v.Type()); {
 	case sh.fault != nil:
 		return sh.fault
-	case sh.form != open:
+	case sh.form != byReflection:
 		return w.custom(sh, addressable(v))
 	}
 	switch v.Kind() {
@@ -95,7 +95,7 @@ func (w *writer) value(v reflect.Value) error {
 		}
 		w.buf = append(w.buf, markNil)
 	default:
-		return w.inner(v)
+		return w.container(v)
 	}
 	return nil
 }
@@ -120,8 +120,8 @@ func (w *writer) custom(sh *shape, v reflect.Value) (err error) {
 	return err
 }
 
-// inner appends a pointer, interface, map, slice or array.
-func (w *writer) inner(v reflect.Value) error {
+// container appends a pointer, interface, map, slice or array.
+func (w *writer) container(v reflect.Value) error {
 	if v.Kind() != reflect.Array && v.IsNil() {
 		w.buf = append(w.buf, markNil)
 		return nil
@@ -132,15 +132,15 @@ func (w *writer) inner(v reflect.Value) error {
 	}
 	defer func() { w.depth-- }()
 	if k := v.Kind(); k == reflect.Pointer || k == reflect.Map {
-		here := place{v.Pointer(), v.Type()}
-		if w.above[here] {
+		here := reference{v.Pointer(), v.Type()}
+		if w.ancestors[here] {
 			return errCycle
 		}
-		if w.above == nil {
-			w.above = map[place]bool{}
+		if w.ancestors == nil {
+			w.ancestors = map[reference]bool{}
 		}
-		w.above[here] = true
-		defer delete(w.above, here)
+		w.ancestors[here] = true
+		defer delete(w.ancestors, here)
 	}
 	switch v.Kind() {
 	case reflect.Pointer:
@@ -179,7 +179,7 @@ func (w *writer) pairs(v reflect.Value) error {
 func (w *writer) typed(v reflect.Value) error {
 	switch v.Type() {
 	case reflect.TypeFor[int](), reflect.TypeFor[string](), reflect.TypeFor[float64](), reflect.TypeFor[bool]():
-		return w.value(v) // the marker implies the type; see bare
+		return w.value(v) // the marker implies the type; see impliedType
 	}
 	if name := w.types.names.describe(v.Type()); name != "" {
 		w.buf = append(w.buf, markTyped)
@@ -196,12 +196,12 @@ func (w *writer) typed(v reflect.Value) error {
 	return nil
 }
 
-// fields appends the nonzero fields of v that JSON omits or that which selects.
-func (w *writer) fields(v reflect.Value, which func(field, reflect.Value) bool) error {
+// fields appends the nonzero fields of v that JSON omits or that include selects.
+func (w *writer) fields(v reflect.Value, include func(field, reflect.Value) bool) error {
 	for _, hidden := range []bool{false, true} { // stored payloads have this order
 		for _, f := range w.types.shapes.of(v.Type()).fields {
 			inside := v.Field(f.index)
-			if f.hidden != hidden || inside.IsZero() || !hidden && !which(f, inside) {
+			if f.hidden != hidden || inside.IsZero() || !hidden && !include(f, inside) {
 				continue
 			}
 			if err := w.field(f, reveal(inside)); err != nil {

@@ -61,7 +61,7 @@ func (r *exactReader) value(v reflect.Value) error {
 	if err != nil {
 		return err
 	}
-	if t := bare(mark[0]); t != nil && v.Kind() == reflect.Interface && v.NumMethod() == 0 {
+	if t := impliedType(mark[0]); t != nil && v.Kind() == reflect.Interface && v.NumMethod() == 0 {
 		inside := reflect.New(t).Elem()
 		err = r.marked(mark[0], inside)
 		v.Set(inside)
@@ -70,8 +70,8 @@ func (r *exactReader) value(v reflect.Value) error {
 	return r.marked(mark[0], v)
 }
 
-// bare returns the dynamic type that mark implies in an interface, or nil.
-func bare(mark byte) reflect.Type {
+// impliedType returns the dynamic type that mark implies in an interface, or nil.
+func impliedType(mark byte) reflect.Type {
 	switch mark {
 	case markInt:
 		return reflect.TypeFor[int]()
@@ -107,7 +107,7 @@ func (r *exactReader) marked(mark byte, v reflect.Value) error {
 			return r.fields(v)
 		}
 	case markList, markMap:
-		return r.many(mark, v)
+		return r.listOrMap(mark, v)
 	case markTyped, markMessage:
 		if v.Kind() == reflect.Interface {
 			return r.typed(mark, v)
@@ -223,7 +223,7 @@ func (r *exactReader) fields(v reflect.Value) error {
 			return err
 		}
 		for _, f := range sh.fields {
-			if f.name != string(name) || f.hidden && (f.bound || sh.locked || sh.form == protobuf) {
+			if f.name != string(name) || f.hidden && (f.processLocal || sh.locked || sh.form == protobuf) {
 				continue // another field, or one that peers must not set
 			}
 			inside := reveal(v.Field(f.index))
@@ -236,9 +236,9 @@ func (r *exactReader) fields(v reflect.Value) error {
 	}
 }
 
-// many decodes a list or map. It allocates as elements arrive instead of trusting the
+// listOrMap decodes a list or map. It allocates as elements arrive instead of trusting the
 // declared length.
-func (r *exactReader) many(mark byte, v reflect.Value) error {
+func (r *exactReader) listOrMap(mark byte, v reflect.Value) error {
 	n, err := r.count()
 	switch {
 	case err != nil:
@@ -293,8 +293,8 @@ func (r *exactReader) typed(mark byte, v reflect.Value) error {
 		}
 		inside = reflect.New(t).Elem()
 		err = r.value(inside)
-	} else if payload, short := r.text(); short != nil {
-		return short
+	} else if payload, textErr := r.text(); textErr != nil {
+		return textErr
 	} else {
 		var message any
 		message, err = r.types.Decode(string(name), payload)

@@ -27,9 +27,9 @@ func (c *columns) message(i int) Message {
 	return Message{From: at(c.senders, c.sender[i]-1), To: at(c.targets, c.target[i]), Type: at(c.types, c.typ[i]-1)}
 }
 
-func at(column []string, place uint32) string {
-	if place < uint32(len(column)) {
-		return column[place]
+func at(column []string, index uint32) string {
+	if index < uint32(len(column)) {
+		return column[index]
 	}
 	return ""
 }
@@ -114,7 +114,7 @@ func (r *Reader) forget() {
 	r.began = time.Time{}
 	clear(r.decoders)
 	clear(r.senders)
-	r.drop()
+	r.dropRun()
 	r.cursor = cursor{message: -1}
 	r.decoders, r.senders = r.decoders[:0], r.senders[:0]
 	r.batch.payload = nil
@@ -146,35 +146,35 @@ func (r *Reader) advance() {
 // and reports whether t accepted them. If it returns false, read the messages one by one
 // with Message.
 func (r *Reader) DeliverRun(t RunReceiver) bool {
-	if r.decoded() || !r.follows() {
+	if r.inRejectedRun() || !r.nextHasSameTarget() {
 		return false
 	}
 	begin := r.cursor
-	r.drop()
-	if r.gather(); len(r.run) == 0 {
+	r.dropRun()
+	if r.decodeRun(); len(r.run) == 0 {
 		return false
 	}
 	if !t.ReceiveRun(r.batch.targets[r.batch.target[begin.message]], r.run) {
 		r.cursor = begin
 		return false
 	}
-	r.drop()
+	r.dropRun()
 	return true
 }
 
-// decoded reports whether the current message belongs to a run that was decoded but
+// inRejectedRun reports whether the current message belongs to a run that was decoded but
 // rejected.
-func (r *Reader) decoded() bool { return r.message < r.first+len(r.run) }
+func (r *Reader) inRejectedRun() bool { return r.message < r.first+len(r.run) }
 
-// drop releases the current run.
-func (r *Reader) drop() {
+// dropRun releases the current run.
+func (r *Reader) dropRun() {
 	clear(r.run)
 	r.run, r.first = r.run[:0], 0
 }
 
-// gather decodes a run and advances to its last message. A decoding error or panic ends
+// decodeRun decodes a run and advances to its last message. A decoding error or panic ends
 // the run, and Message reports it later.
-func (r *Reader) gather() {
+func (r *Reader) decodeRun() {
 	last := r.cursor
 	r.first = last.message
 	defer func() {
@@ -190,15 +190,15 @@ func (r *Reader) gather() {
 			return
 		}
 		r.run, last = append(r.run, e), r.cursor
-		if len(r.run) == runLength || !r.follows() {
+		if len(r.run) == runLength || !r.nextHasSameTarget() {
 			return
 		}
 		r.advance()
 	}
 }
 
-// follows reports whether the next message is for the same actor.
-func (r *Reader) follows() bool {
+// nextHasSameTarget reports whether the next message is for the same actor.
+func (r *Reader) nextHasSameTarget() bool {
 	c, next := &r.batch, r.message+1
 	return next < len(c.size) && c.typ[next] != 0 && c.target[next] == c.target[r.message]
 }
@@ -216,7 +216,7 @@ func IsStop(message any) bool {
 // most once per message.
 func (r *Reader) Message() (m Message, err error) {
 	m = r.batch.message(r.message)
-	if r.decoded() {
+	if r.inRejectedRun() {
 		m.Envelope = r.run[r.message-r.first]
 		return m, nil
 	}

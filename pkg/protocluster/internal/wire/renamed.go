@@ -15,7 +15,7 @@ import (
 func DecodeStored(t *Types, name string, payload []byte) (any, error) {
 	message, err := t.Decode(name, payload)
 	rt := reflect.TypeOf(message)
-	if g := t.byType[rt]; err != nil || g == nil || !g.open {
+	if g := t.byType[rt]; err != nil || g == nil || !g.usesReflection {
 		return message, err
 	}
 
@@ -24,7 +24,7 @@ func DecodeStored(t *Types, name string, payload []byte) (any, error) {
 	if payload[0] == exactMark {
 		exact = payload[1:]
 	} else {
-		changes.inJSON = pointee(rt)
+		changes.jsonRootType = pointee(rt)
 		if hasUnknown := stablejson.UnmarshalStrict(text, reflect.New(rt).Interface()) != nil; hasUnknown { // comparing is much slower
 			changes.compareJSON(rt, text)
 		}
@@ -46,8 +46,8 @@ type fieldChanges struct {
 	unknown string // names a nonzero field that only the payload has
 	missing string // names one that only the type has
 
-	// inJSON is the message's own type if the payload begins with JSON. The exact encoding then repeats only some of its visible fields.
-	inJSON reflect.Type
+	// jsonRootType is the message's own type if the payload begins with JSON, and otherwise nil.
+	jsonRootType reflect.Type
 }
 
 // compareJSON compares t with a JSON value. It skips the parts that don't fit their type, because the exact encoding replaces those.
@@ -105,7 +105,11 @@ func (c *fieldChanges) compareExact(t reflect.Type, sh *shape, names []string) {
 	isUnknown := func(name string) bool {
 		return !slices.ContainsFunc(sh.fields, func(f field) bool { return f.name == name })
 	}
-	isMissing := func(f field) bool { return !slices.Contains(names, f.name) && (f.hidden || t != c.inJSON) }
+	isMissing := func(f field) bool {
+		// After JSON, the exact encoding of the message's own struct omits the fields that the JSON has kept. compareJSON checks those.
+		leftToJSON := t == c.jsonRootType && !f.hidden
+		return !leftToJSON && !slices.Contains(names, f.name)
+	}
 	if i, j := slices.IndexFunc(names, isUnknown), slices.IndexFunc(sh.fields, isMissing); i >= 0 && j >= 0 {
 		c.unknown, c.missing = names[i], fmt.Sprintf("%v.%s", t, sh.fields[j].name)
 	}

@@ -53,7 +53,7 @@ func (n *typeNames) learn(t reflect.Type) {
 		}
 		n.types[name] = t
 	}
-	if formOf(t) != open {
+	if formOf(t) != byReflection {
 		return
 	}
 	switch t.Kind() {

@@ -22,7 +22,7 @@ func appendWhitespace(text, p []byte) []byte {
 // form whole bytes.
 func cutWhitespace(p []byte) (text, after []byte) {
 	end := len(p)
-	for end > 0 && bits(p[end-1]) >= 0 {
+	for end > 0 && whitespaceBits(p[end-1]) != notWhitespace {
 		end--
 	}
 	text, p = p[:end], p[end:]
@@ -30,13 +30,15 @@ func cutWhitespace(p []byte) (text, after []byte) {
 		return text, nil
 	}
 	for i := 0; i < len(p); i += 4 {
-		after = append(after, byte(bits(p[i])<<6|bits(p[i+1])<<4|bits(p[i+2])<<2|bits(p[i+3])))
+		after = append(after, byte(whitespaceBits(p[i])<<6|whitespaceBits(p[i+1])<<4|whitespaceBits(p[i+2])<<2|whitespaceBits(p[i+3])))
 	}
 	return text, after
 }
 
-// bits returns the two bits that c encodes, or -1.
-func bits(c byte) int {
+const notWhitespace = -1
+
+// whitespaceBits returns the two bits that c encodes, or notWhitespace.
+func whitespaceBits(c byte) int {
 	switch c {
 	case ' ':
 		return 0
@@ -47,5 +49,5 @@ func bits(c byte) int {
 	case '\r':
 		return 3
 	}
-	return -1
+	return notWhitespace
 }

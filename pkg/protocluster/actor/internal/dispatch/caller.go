@@ -29,7 +29,7 @@ func (p *Pool) HasLongTurn() (found bool) {
 	defer p.mu.Unlock()
 	for _, w := range p.workers {
 		turn := w.turns.Load()
-		found = found || turn%2 == 1 && turn == w.polled
+		found = found || turn%2 == 1 && turn == w.polled // the count is odd during a turn
 		w.polled = turn
 	}
 	return found

@@ -9,12 +9,12 @@ import (
 // floorWait is the admission.Queue.Floor of the run queue.
 const floorWait = 20 * time.Millisecond
 
-// A probe measures how long jobs wait for a worker. It reads the clock only when the watchdog runs, so a
+// A waitSample follows one job, to measure how long jobs wait for a worker. It reads the clock only when the watchdog runs, so a
 // pool that keeps up pays nothing for it.
-type probe struct {
-	since time.Time // when the job that it follows was last in line
-	place int       // the length of the queue at that time
-	turn  uint64    // the number of jobs that have been dequeued once that one has
+type waitSample struct {
+	since           time.Time // when the job that it follows was last in line
+	queueLength     int       // the length of the queue at that time
+	takenWhenServed uint64    // the number of jobs that have been dequeued once that one has
 }
 
 // Queue returns the measurements of the run queue.
@@ -36,24 +36,24 @@ func (p *Pool) taken() (n uint64) {
 	return n
 }
 
-// beginProbe starts measuring, because a job has found no free worker. The caller must hold p.mu.
-func (p *Pool) beginProbe() {
+// beginSampling starts measuring, because a job has found no free worker. The caller must hold p.mu.
+func (p *Pool) beginSampling() {
 	now := time.Now()
 	p.queue.Resume(now)
-	p.follow(now)
+	p.sampleLastJob(now)
 }
 
-// follow points the probe at the last job in line. The caller must hold p.mu.
-func (p *Pool) follow(now time.Time) {
-	place := p.length()
-	p.probe = probe{since: now, place: max(place, 1), turn: p.taken() + uint64(place)}
+// sampleLastJob points the sample at the last job in line. The caller must hold p.mu.
+func (p *Pool) sampleLastJob(now time.Time) {
+	length := p.length()
+	p.sample = waitSample{since: now, queueLength: max(length, 1), takenWhenServed: p.taken() + uint64(length)}
 }
 
-// readProbe reports the wait of the probe's job if that has been dequeued. The caller must hold p.mu.
-func (p *Pool) readProbe() {
-	if taken := p.taken(); taken >= p.probe.turn {
+// reportSample reports the wait of the sampled job if that has been dequeued. The caller must hold p.mu.
+func (p *Pool) reportSample() {
+	if taken := p.taken(); taken >= p.sample.takenWhenServed {
 		now := time.Now()
-		p.queue.Served(now, p.probe.place+int(taken-p.probe.turn), p.probe.place, now.Sub(p.probe.since))
-		p.follow(now)
+		p.queue.Served(now, p.sample.queueLength+int(taken-p.sample.takenWhenServed), p.sample.queueLength, now.Sub(p.sample.since))
+		p.sampleLastJob(now)
 	}
 }

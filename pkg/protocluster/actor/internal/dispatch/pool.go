@@ -38,7 +38,7 @@ type TurnTaker interface{ TakeTurn() }
 // their processors, gains little for asks and makes tells to many actors much slower.
 //
 // Push locks mu only if no worker is about to check the queue (seeking) and one can be
-// woken or started (able). Therefore, code that decrements seeking or sets able must
+// woken or started (canWake). Therefore, code that decrements seeking or sets canWake must
 // check all shards afterward.
 type Pool struct {
 	processorIdle func() bool // replaced in tests
@@ -46,22 +46,22 @@ type Pool struct {
 	limit   int
 	shards  []shard
 	seeking atomic.Int64 // workers that are about to check the run queue
-	able    atomic.Bool  // whether employ would have an effect; written with mu held
+	canWake atomic.Bool  // whether wakeWorker would have an effect; written with mu held
 	yielder yielder
 	_       [64]byte // keeps the read-mostly fields above on their own cache line
 
-	mu       sync.Mutex
-	work     sync.Cond // signaled when a job is pushed or the pool closes
-	idle     int       // waiting workers that have not been signaled
-	blocked  int       // workers whose turn is blocked
-	workers  []*worker
-	watching bool // a check for blocked turns is scheduled
-	looks    int  // consecutive checks that found no idle processor
-	stalls   int  // checks in a row that found blocked turns
-	found    bool // the last check found one
-	closed   bool
-	running  sync.WaitGroup
-	probe    probe
+	mu           sync.Mutex
+	work         sync.Cond // signaled when a job is pushed or the pool closes
+	idle         int       // waiting workers that have not been signaled
+	blocked      int       // workers whose turn is blocked
+	workers      []*worker
+	watching     bool // a check for blocked turns is scheduled
+	busyChecks   int  // consecutive checks that found no idle processor
+	stalls       int  // checks in a row that found blocked turns
+	foundBlocked bool // the last check found a blocked turn
+	closed       bool
+	running      sync.WaitGroup
+	sample       waitSample
 
 	_     [64]byte // every request reads the queue's first fields
 	queue admission.Queue
@@ -82,7 +82,7 @@ func New(limit int) *Pool {
 	p.queue.Length = p.length
 	p.queue.Lead = 1
 	p.queue.Floor = floorWait
-	p.able.Store(true)
+	p.canWake.Store(true)
 	return p
 }
 
@@ -96,7 +96,7 @@ func (p *Pool) Push(j *Job) {
 // GiveWay yields a few times, or until done returns true. A goroutine that has pushed a
 // job calls it before waiting for the result. The job usually finishes in the meantime,
 // which avoids parking and waking the goroutine.
-func (p *Pool) GiveWay(done func() bool) { p.yielder.ask(done) }
+func (p *Pool) GiveWay(done func() bool) { p.yielder.yieldUntil(done) }
 
 func (p *Pool) shard(i int) *shard { return &p.shards[i%len(p.shards)] }
 
@@ -124,7 +124,7 @@ func (p *Pool) take() *Job {
 
 // ensureWorker wakes or starts a worker if one is needed.
 func (p *Pool) ensureWorker() {
-	if p.seeking.Load() == 0 && p.able.Load() {
+	if p.seeking.Load() == 0 && p.canWake.Load() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.wakeWorker()
@@ -141,39 +141,39 @@ func (p *Pool) wakeWorker() {
 		p.seeking.Add(1)
 		p.work.Signal()
 	case p.freeSlots() > 0:
-		p.hire()
+		p.startWorker()
 	case !p.watching:
-		p.looks = 0
-		p.beginProbe()
-		p.mark()
+		p.busyChecks = 0
+		p.beginSampling()
+		p.recordTurns()
 		p.watch()
 	}
-	p.updateAble()
+	p.updateCanWake()
 }
 
 // freeSlots returns the number of free slots, which is negative if too many workers are
 // running. The caller must hold p.mu.
 func (p *Pool) freeSlots() int { return p.slots() - (len(p.workers) - p.blocked) }
 
-// updateAble recomputes p.able. The caller must hold p.mu.
-func (p *Pool) updateAble() {
-	able := !p.closed && (p.idle > 0 || p.freeSlots() > 0 || !p.watching)
-	if able != p.able.Load() {
-		p.able.Store(able)
+// updateCanWake recomputes p.canWake. The caller must hold p.mu.
+func (p *Pool) updateCanWake() {
+	canWake := !p.closed && (p.idle > 0 || p.freeSlots() > 0 || !p.watching)
+	if canWake != p.canWake.Load() {
+		p.canWake.Store(canWake)
 	}
 }
 
-// reschedule calls settle and then finds a worker for any queued jobs. The caller must
+// reschedule calls updateCanWake and then finds a worker for any queued jobs. The caller must
 // hold p.mu.
 func (p *Pool) reschedule() {
-	p.updateAble()
+	p.updateCanWake()
 	if p.hasJobs() {
 		p.wakeWorker()
 	}
 }
 
-func (p *Pool) hire() {
-	w := &worker{pool: p, place: len(p.workers)}
+func (p *Pool) startWorker() {
+	w := &worker{pool: p, index: len(p.workers)}
 	p.workers = append(p.workers, w)
 	p.seeking.Add(1)
 	p.running.Add(1)
@@ -188,7 +188,7 @@ func (p *Pool) Close() (gone <-chan struct{}) {
 	for i := range p.shards {
 		p.shards[i].close()
 	}
-	p.updateAble()
+	p.updateCanWake()
 	p.work.Broadcast()
 	p.mu.Unlock()
 	done := make(chan struct{})

@@ -22,8 +22,8 @@ const (
 	surgeSlots = 32
 )
 
-// mark records each worker's current turn. The caller must hold p.mu.
-func (p *Pool) mark() {
+// recordTurns records each worker's current turn. The caller must hold p.mu.
+func (p *Pool) recordTurns() {
 	for _, w := range p.workers {
 		w.seen = w.turns.Load()
 	}
@@ -37,37 +37,37 @@ func (p *Pool) watch() {
 
 // watchdog replaces workers whose turns are blocked while jobs are waiting.
 func (p *Pool) watchdog() {
-	idle := p.processorIdle()
+	hasIdleProcessor := p.processorIdle()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.watching = false
-	p.updateAble()
-	p.readProbe()
+	p.updateCanWake()
+	p.reportSample()
 	if !p.hasJobs() || p.closed || p.idle > 0 {
 		p.endSurge()
 		return
 	}
-	if !idle && p.looks < maxChecks {
+	if !hasIdleProcessor && p.busyChecks < maxChecks {
 		p.endSurge()
-		p.looks++ // keep the marks, so that only workers stuck throughout are replaced
+		p.busyChecks++ // keep the recorded turns, so that only workers stuck throughout are replaced
 	} else {
-		p.looks = 0
-		blocked := p.blocked
+		p.busyChecks = 0
+		blockedBefore := p.blocked
 		for _, w := range p.workers {
 			p.replace(w)
 		}
-		found := p.blocked > blocked
-		if idle && found {
+		found := p.blocked > blockedBefore
+		if hasIdleProcessor && found {
 			p.stalls++
 			p.wakeWorker()
-		} else if !idle || !p.found { // a replacement may have started its turn after the last mark
+		} else if !hasIdleProcessor || !p.foundBlocked { // a replacement may have started its turn after the last recordTurns
 			p.endSurge()
 		}
-		p.found = found
-		p.mark()
+		p.foundBlocked = found
+		p.recordTurns()
 	}
 	p.watch()
-	p.updateAble()
+	p.updateCanWake()
 }
 
 // slots returns the number of turns that may run at once. The caller must hold p.mu.
@@ -89,14 +89,14 @@ func (p *Pool) endSurge() {
 		p.seeking.Add(int64(p.idle)) // so does an idle one, once it is woken
 		p.idle = 0
 		p.work.Broadcast()
-		p.updateAble()
+		p.updateCanWake()
 	}
 }
 
-// replace gives w's slot to another worker if w is still in the marked turn. The caller
+// replace gives w's slot to another worker if w is still in the recorded turn. The caller
 // must hold p.mu.
 func (p *Pool) replace(w *worker) {
-	if w.seen%2 == 0 || w.released > 0 || w.stuck {
+	if w.seen%2 == 0 || w.yields > 0 || w.stuck { // it was between turns, or has already lost its slot
 		return
 	}
 	w.displaced.Store(true) // w checks this when its turn ends
@@ -106,7 +106,7 @@ func (p *Pool) replace(w *worker) {
 	w.stuck = true
 	p.blocked++
 	if p.freeSlots() > 0 {
-		p.hire()
+		p.startWorker()
 	}
 }
 

@@ -14,11 +14,11 @@ type worker struct {
 	job       *Job          // the running job; accessed only by the worker's goroutine
 
 	// guarded by pool.mu
-	place    int    // index in pool.workers
-	released int    // outstanding calls to Yield in this turn
-	seen     uint64 // the value of turns at the last check
-	polled   uint64 // the value of turns at the last call to HasLongTurn
-	stuck    bool   // a check found it blocked and replaced it
+	index  int    // index in pool.workers
+	yields int    // outstanding calls to Yield in this turn
+	seen   uint64 // the value of turns at the last check
+	polled uint64 // the value of turns at the last call to HasLongTurn
+	stuck  bool   // a check found it blocked and replaced it
 }
 
 const (
@@ -121,10 +121,10 @@ func (w *worker) seek() *Job {
 			return j
 		}
 		p.idle++
-		p.updateAble()
-		if p.hasJobs() { // pushed before able was set
+		p.updateCanWake()
+		if p.hasJobs() { // pushed before canWake was set
 			p.idle--
-			p.updateAble()
+			p.updateCanWake()
 			continue
 		}
 		p.work.Wait()
@@ -135,8 +135,8 @@ func (w *worker) seek() *Job {
 
 // reclaim reclaims the worker's slot if it was given away. The caller must hold p.mu.
 func (w *worker) reclaim() {
-	if w.stuck || w.released > 0 {
-		w.stuck, w.released = false, 0
+	if w.stuck || w.yields > 0 {
+		w.stuck, w.yields = false, 0
 		w.pool.blocked--
 	}
 	w.displaced.Store(false)
@@ -149,7 +149,7 @@ func (w *worker) leave() {
 	defer p.mu.Unlock()
 	w.reclaim()
 	last := p.workers[len(p.workers)-1]
-	p.workers[w.place], last.place = last, w.place
+	p.workers[w.index], last.index = last, w.index
 	p.workers = p.workers[:len(p.workers)-1]
 	p.reschedule()
 }
@@ -165,8 +165,8 @@ func (j *Job) Yield() (resume func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	turn := w.turns.Load()
-	w.released++
-	if w.released == 1 && !w.stuck {
+	w.yields++
+	if w.yields == 1 && !w.stuck {
 		p.blocked++
 		w.displaced.Store(true)
 	}
@@ -177,10 +177,10 @@ func (j *Job) Yield() (resume func()) {
 		if w.turns.Load() != turn {
 			return // called by a goroutine that outlived the turn
 		}
-		w.released--
-		if w.released == 0 && !w.stuck {
+		w.yields--
+		if w.yields == 0 && !w.stuck {
 			p.blocked--
-			p.updateAble()
+			p.updateCanWake()
 		}
 	}
 }

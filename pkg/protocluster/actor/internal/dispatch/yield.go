@@ -10,8 +10,8 @@ import (
 // yielder adaptively chooses how goroutines yield. The zero value is ready to use. It is
 // safe for concurrent use.
 type yielder struct {
-	now      atomic.Int32 // the current mode
-	watching atomic.Bool  // every yield is being timed; written with mu held
+	mode     atomic.Int32 // the current mode
+	timesAll atomic.Bool  // every yield is being timed; written with mu held
 
 	mu    sync.Mutex
 	since time.Time     // start of the measurement window
@@ -48,19 +48,19 @@ const (
 	contendedFor = 2 * time.Second
 )
 
-// ask yields to the goroutines that produce a reply, until done returns true or the spin
+// yieldUntil yields to the goroutines that produce a reply, until done returns true or the spin
 // count is exhausted.
-func (m *yielder) ask(done func() bool) {
+func (m *yielder) yieldUntil(done func() bool) {
 	for range spinCount {
 		if done() {
 			return
 		}
-		switch m.now.Load() {
+		switch m.mode.Load() {
 		case contended:
 			runtime.Gosched()
 			return // parking is cheaper now
 		case yieldGlobal:
-			m.now.CompareAndSwap(yieldGlobal, yieldLocal)
+			m.mode.CompareAndSwap(yieldGlobal, yieldLocal)
 		}
 		goyield()
 	}
@@ -68,7 +68,7 @@ func (m *yielder) ask(done func() bool) {
 
 // linger yields to goroutines that may push jobs. n counts the calls.
 func (m *yielder) linger(n uint64) {
-	if n%sampleEvery != 0 && !m.watching.Load() {
+	if n%sampleEvery != 0 && !m.timesAll.Load() {
 		m.giveWay()
 		return
 	}
@@ -82,11 +82,11 @@ func (m *yielder) linger(n uint64) {
 func (m *yielder) record(now time.Time, took time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	wasContended := m.now.Load() == contended
-	if !m.watching.Load() {
+	wasContended := m.mode.Load() == contended
+	if !m.timesAll.Load() {
 		if wasContended && now.After(m.until) || !wasContended && took > slowYield {
 			m.since, m.lost = now, 0
-			m.watching.Store(true)
+			m.timesAll.Store(true)
 		}
 		return
 	}
@@ -97,17 +97,17 @@ func (m *yielder) record(now time.Time, took time.Duration) {
 	if passed < window {
 		return
 	}
-	m.watching.Store(false)
+	m.timesAll.Store(false)
 	if m.lost > passed/2 {
 		m.until = now.Add(contendedFor)
-		m.now.Store(contended)
+		m.mode.Store(contended)
 	} else if wasContended {
-		m.now.Store(yieldGlobal)
+		m.mode.Store(yieldGlobal)
 	}
 }
 
 func (m *yielder) giveWay() {
-	if m.now.Load() == yieldLocal {
+	if m.mode.Load() == yieldLocal {
 		goyield()
 	} else {
 		runtime.Gosched()
@@ -115,4 +115,4 @@ func (m *yielder) giveWay() {
 }
 
 // missed records that a yield found no work.
-func (m *yielder) missed() { m.now.CompareAndSwap(yieldLocal, yieldGlobal) }
+func (m *yielder) missed() { m.mode.CompareAndSwap(yieldLocal, yieldGlobal) }

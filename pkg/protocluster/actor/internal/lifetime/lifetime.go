@@ -19,7 +19,7 @@ import (
 var ErrSuspended = fmt.Errorf("actor: suspended: %w", context.Canceled)
 
 // A Lifetime spans all messages of one actor. The zero value is ready to use. Only the
-// actor may call Next and Number. The other methods may be called from any goroutine.
+// actor may call NextMessage and MessageNumber. The other methods may be called from any goroutine.
 type Lifetime struct {
 	number  uint64                     // the current message's number
 	state   atomic.Uint64              // flags, and the first message number after the last suspension
@@ -28,7 +28,7 @@ type Lifetime struct {
 
 // Flags in Lifetime.state. The remaining bits hold a message number that only increases.
 const (
-	suspended = 1 << iota // since the last call to Next
+	suspended = 1 << iota // since the last call to NextMessage
 	stopped
 	killed
 	flags     = suspended | stopped | killed
@@ -48,9 +48,9 @@ type generation struct {
 	scoped   context.Context
 }
 
-// Next starts the next message and returns its number. A Suspend that returned before
-// Next affects only earlier messages, and a later one affects this message too.
-func (l *Lifetime) Next() uint64 {
+// NextMessage starts the next message and returns its number. A Suspend that returned before
+// NextMessage affects only earlier messages, and a later one affects this message too.
+func (l *Lifetime) NextMessage() uint64 {
 	l.number++
 	for o := l.state.Load(); o&suspended != 0; o = l.state.Load() {
 		l.state.CompareAndSwap(o, l.number<<flagCount|o&(flags^suspended))
@@ -58,8 +58,8 @@ func (l *Lifetime) Next() uint64 {
 	return l.number
 }
 
-// Number returns the most recent result of Next.
-func (l *Lifetime) Number() uint64 { return l.number }
+// MessageNumber returns the most recent result of NextMessage.
+func (l *Lifetime) MessageNumber() uint64 { return l.number }
 
 // Suspend cancels the contexts of all messages started so far.
 func (l *Lifetime) Suspend() { l.end(l.state.Or(suspended) >> flagCount) }

@@ -22,7 +22,7 @@ func TestLifetime_StopIsPermanent(t *testing.T) {
 	for name, end := range map[string]func(*lifetime.Lifetime){"Stop": (*lifetime.Lifetime).Stop, "Kill": (*lifetime.Lifetime).Kill} {
 		for _, asked := range []bool{true, false} { // whether a context was created beforehand
 			var l lifetime.Lifetime
-			first := l.Next()
+			first := l.NextMessage()
 			if asked {
 				ctx := l.Context(first, never)
 				defer func() {
@@ -33,7 +33,7 @@ func TestLifetime_StopIsPermanent(t *testing.T) {
 			}
 			end(&l)
 			l.Suspend()
-			second := l.Next()
+			second := l.NextMessage()
 			for _, number := range []uint64{first, second} {
 				if err := causeOf(&l, number); !errors.Is(err, context.Canceled) || errors.Is(err, lifetime.ErrSuspended) {
 					t.Errorf("cause of number %d after %s = %v, want %v", number, name, err, context.Canceled)
@@ -49,8 +49,8 @@ func TestLifetime_StopIsPermanent(t *testing.T) {
 func TestLifetime_SuspendCancelsEarlierContexts(t *testing.T) {
 	for _, asked := range []bool{true, false} {
 		var l lifetime.Lifetime
-		first := l.Next()
-		second := l.Next()
+		first := l.NextMessage()
+		second := l.NextMessage()
 		var before context.Context
 		if asked {
 			before = l.Context(first, never)
@@ -69,14 +69,14 @@ func TestLifetime_SuspendCancelsEarlierContexts(t *testing.T) {
 			}
 		}
 		check("suspended")
-		third := l.Next()
+		third := l.NextMessage()
 		check("afterwards")
 		ctx := l.Context(third, never)
 		if ctx.Err() != nil {
 			t.Errorf("created earlier = %v: Err for a later message = %v, want nil", asked, ctx.Err())
 		}
 		check("after new contexts were created")
-		if l.Context(l.Next(), never) != ctx {
+		if l.Context(l.NextMessage(), never) != ctx {
 			t.Error("got a new context, want the same one until the next Suspend")
 		}
 		l.Stop()
@@ -89,7 +89,7 @@ func TestLifetime_SuspendCancelsEarlierContexts(t *testing.T) {
 func TestLifetime_Deadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var l lifetime.Lifetime
-		number := l.Next()
+		number := l.NextMessage()
 		soon := time.Now().Add(time.Second)
 		ctx := l.Context(number, soon)
 		if got, _ := ctx.Deadline(); !got.Equal(soon) || l.Context(number, soon) != ctx {
@@ -110,7 +110,7 @@ func TestLifetime_Deadline(t *testing.T) {
 // context.Cause works through Value, even if no context has been created yet.
 func TestLifetime_Value(t *testing.T) {
 	var l lifetime.Lifetime
-	first := l.Next()
+	first := l.NextMessage()
 	if got := l.Value(first, never, "key"); got != nil {
 		t.Errorf("Value = %v, want nil", got)
 	}
@@ -118,7 +118,7 @@ func TestLifetime_Value(t *testing.T) {
 	if err := context.Cause(asContext{&l, first}); !errors.Is(err, lifetime.ErrSuspended) {
 		t.Errorf("cause = %v, want %v", err, lifetime.ErrSuspended)
 	}
-	second := l.Next()
+	second := l.NextMessage()
 	if err := context.Cause(asContext{&l, second}); err != nil {
 		t.Errorf("cause = %v, want nil", err)
 	}
@@ -145,9 +145,9 @@ func (c asContext) Value(key any) any           { return c.life.Value(c.number, 
 func TestLifetime_UnusedAllocatesNothing(t *testing.T) {
 	var l lifetime.Lifetime
 	allocs := testing.AllocsPerRun(100, func() {
-		l.Next()
+		l.NextMessage()
 		l.Suspend()
-		l.Value(l.Next(), never, "key")
+		l.Value(l.NextMessage(), never, "key")
 	})
 	if allocs != 0 {
 		t.Errorf("%v allocations, want 0", allocs)
@@ -182,7 +182,7 @@ func TestLifetime_Races(t *testing.T) {
 		all.Go(func() { // the actor
 			defer close(numbers)
 			for range 100 {
-				number := l.Next()
+				number := l.NextMessage()
 				numbers <- number
 				select {
 				case suspended <- struct{}{}: // lets the other goroutine suspend
@@ -214,11 +214,11 @@ func TestValue_UnrelatedKeyCreatesNoContext(t *testing.T) {
 	type key struct{}
 	var l lifetime.Lifetime
 	defer l.Stop()
-	l.Context(l.Next(), time.Time{})
+	l.Context(l.NextMessage(), time.Time{})
 	deadline := time.Now().Add(time.Hour)
 	allocs := testing.AllocsPerRun(100, func() {
 		deadline = deadline.Add(time.Second)
-		if v := l.Value(l.Next(), deadline, key{}); v != nil {
+		if v := l.Value(l.NextMessage(), deadline, key{}); v != nil {
 			t.Errorf("Value = %v, want nil", v)
 		}
 	})

@@ -10,9 +10,9 @@ import (
 // A slow Suspend must still cancel the earlier contexts, and must not cancel later ones.
 func TestLifetime_SlowSuspend(t *testing.T) {
 	var l Lifetime
-	before := l.Context(l.Next(), time.Time{})
+	before := l.Context(l.NextMessage(), time.Time{})
 	l.state.Or(suspended) // the first half of Suspend
-	since := l.Context(l.Next(), time.Time{})
+	since := l.Context(l.NextMessage(), time.Time{})
 	if !errors.Is(context.Cause(before), ErrSuspended) {
 		t.Errorf("cause = %v, want %v", context.Cause(before), ErrSuspended)
 	}

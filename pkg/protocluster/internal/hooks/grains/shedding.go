@@ -19,8 +19,8 @@ type Shedding struct {
 	Deadlines bool         // reject requests that cannot be answered before their deadline
 	Quota     *MemoryQuota // limits the one-way messages
 
-	Store *admission.Store // nil unless the kind has state
-	Timed time.Time        // if not zero, the wait of each message is measured, relative to this time
+	Store     *admission.Store // nil unless the kind has state
+	WaitEpoch time.Time        // if not zero, the wait of each message is measured, relative to this time
 
 	Tick    func(message any) bool   // reports whether a message is the library's own work, which is never dropped
 	Size    func(message any) int    // estimates the memory that a message holds

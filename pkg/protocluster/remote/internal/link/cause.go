@@ -66,12 +66,12 @@ func portable(text string) string {
 	return strings.NewReplacer("actively refused", connectionRefused, "Connection refused", connectionRefused).Replace(text)
 }
 
-// Explain describes why a call on a new connection failed and what to check.
-func Explain(err error) string { return explain(err).String() }
+// Explain returns the result of diagnose as text, for other packages. [Link.Explain] describes the state of a whole link instead.
+func Explain(err error) string { return diagnose(err).String() }
 
-// explain classifies the error of a call on a new connection.
-func explain(err error) cause {
-	c := cause{text: stripGRPC(reason(err))}
+// diagnose classifies the error of a call on a new connection.
+func diagnose(err error) cause {
+	c := cause{text: stripGRPC(statusText(err))}
 	for _, h := range hints {
 		if strings.Contains(portable(c.text), h.contains) {
 			c.hint, c.side = h.hint, h.blame

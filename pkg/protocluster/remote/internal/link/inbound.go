@@ -12,7 +12,7 @@ import (
 func (t *table) useInbound(address string, why cause) {
 	w := t.route(address)
 	s, l := w.accepted, w.link
-	if w.both || s == nil || s.replies == nil {
+	if w.inboundOnly || s == nil || s.replies == nil {
 		return
 	}
 	if l != nil {
@@ -24,7 +24,7 @@ func (t *table) useInbound(address string, why cause) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.routes[address].accepted == s {
-		t.change(address, func(w *route) { w.both = true })
+		t.change(address, func(w *route) { w.inboundOnly = true })
 	}
 }
 
@@ -33,7 +33,7 @@ func (t *table) useInbound(address string, why cause) {
 // DeadAfter.
 func (e *Endpoint) wait(s *session) {
 	w := e.table.route(s.Address)
-	if w.accepted != s || !w.both || errors.Is(s.err, actor.ErrStopped) ||
+	if w.accepted != s || !w.inboundOnly || errors.Is(s.err, actor.ErrStopped) ||
 		e.table.alive(s.System) != nil || s.silence() > e.config.DeadAfter {
 		return // no new session is expected
 	}
@@ -41,16 +41,16 @@ func (e *Endpoint) wait(s *session) {
 	dialed := l != nil && !l.isClosed()
 	if !dialed {
 		l = newLink(e, s.Address, false, len(s.replies.lanes))
-		l.peerID, l.incarnation = s.System, s.incarnation()
+		l.lastSystemID, l.incarnation = s.System, s.incarnation()
 	}
 	s.replies.mu.Lock()
 	s.replies.session = nil
 	s.replies.mu.Unlock()
-	s.replies.moveTo(l, wire.Fault(wire.ErrUnreachable, "the connection opened by %s ended: %s", s.Address, reason(s.err)))
+	s.replies.moveTo(l, wire.Fault(wire.ErrUnreachable, "the connection opened by %s ended: %s", s.Address, statusText(s.err)))
 	e.table.mu.Lock()
 	open := e.table.open
 	if open {
-		e.table.change(s.Address, func(w *route) { w.link, w.both = l, false })
+		e.table.change(s.Address, func(w *route) { w.link, w.inboundOnly = l, false })
 	}
 	if open && !dialed {
 		e.run(l)

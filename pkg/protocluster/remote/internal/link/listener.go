@@ -33,7 +33,7 @@ func (d *listener) Accept() (net.Conn, error) {
 	conn, err := d.Listener.Accept()
 	if err != nil {
 		if !errors.Is(err, net.ErrClosed) {
-			d.notices.warn("cannot accept connections", "", explain(err))
+			d.notices.warn("cannot accept connections", "", diagnose(err))
 		}
 		return nil, err
 	}
@@ -73,7 +73,7 @@ func (d *listener) closeRecent() {
 // logHandshakeError logs a handshake in which either side rejected the other's certificate. It
 // ignores connections that only check whether the port is open.
 func (t *warningLog) logHandshakeError(conn net.Conn, err error) {
-	if why := explain(err); strings.Contains(why.text, "tls: ") || strings.Contains(why.text, "x509: ") {
+	if why := diagnose(err); strings.Contains(why.text, "tls: ") || strings.Contains(why.text, "x509: ") {
 		t.warn("incoming connection failed", hostOf(conn.RemoteAddr()), why)
 	}
 }

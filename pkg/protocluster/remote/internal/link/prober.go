@@ -121,7 +121,7 @@ func (s *prober) resolve(ctx context.Context, d *suspect) {
 			return
 		}
 		if timedOut := status.Code(err) == codes.DeadlineExceeded; attempt > 1 || timedOut {
-			if to := s.confirm(d, explain(err), timedOut); to != nil && to != told {
+			if to := s.confirm(d, diagnose(err), timedOut); to != nil && to != told {
 				told, step = to, 1 // the node acts only on a second report, so retry soon
 			}
 		}
@@ -229,7 +229,7 @@ func (s *prober) observe(from *session, m *remotepb.Signal) {
 	}
 	s.note(from, why)
 	s.raise(from.Address, complaint) // ignore the report if the reporter is unreachable itself
-	s.warnings.warn("peer cannot reach this node", from.Address, explain(status.Error(codes.Unavailable, why)), "address", own)
+	s.warnings.warn("peer cannot reach this node", from.Address, diagnose(status.Error(codes.Unavailable, why)), "address", own)
 }
 
 func (s *prober) suspected(address string) bool {

@@ -38,7 +38,7 @@ func (u *UnreachableError) Unwrap() error { return wire.ErrUnreachable }
 
 // Unreachable returns a non-nil result if most of this node's peers repeatedly report that
 // they cannot dial it. The channel is closed when the result may have changed.
-func (e *Endpoint) Unreachable() (why *UnreachableError, look <-chan struct{}) {
+func (e *Endpoint) Unreachable() (why *UnreachableError, changed <-chan struct{}) {
 	nodes := make(map[string]bool)
 	sessions, _ := e.table.snapshot()
 	for _, s := range sessions {
@@ -88,31 +88,32 @@ func (e *Endpoint) CheckDialBack(ctx context.Context, address string) (bool, err
 	if err != nil {
 		return false, err
 	}
-	asked := e.elapsed()
+	askedAt := e.elapsed()
 	// repeat, since the peer may not know this node yet
 	timeout, again := time.NewTimer(2*probeTimeout), time.NewTicker(minProbeBackoff)
 	defer timeout.Stop()
 	defer again.Stop()
-	for ask := true; ; {
-		if ask {
-			ask = false
+	for mustAsk := true; ; {
+		if mustAsk {
+			mustAsk = false
 			s.control.push(probeRequest(e.node.Address()))
 		}
-		w, look := e.prober.report(address)
+		report, changed := e.prober.report(address)
 		switch {
-		case w.dialError == "" && w.at >= max(0, asked-probeTimeout): // a slow dial can succeed between two calls
+		case report.dialError == "" && report.at >= max(0, askedAt-probeTimeout): // a slow dial can succeed between two calls
 			return true, nil
-		case w.at >= asked:
-			return false, &UnreachableError{Address: e.node.Address(), Nodes: 1, Others: 1, Node: address, Cause: w.dialError}
+		case report.at >= askedAt:
+			return false, &UnreachableError{Address: e.node.Address(), Nodes: 1, Others: 1, Node: address, Cause: report.dialError}
 		}
 		select {
-		case <-look:
+		case <-changed:
 		case <-again.C:
-			ask = true
+			mustAsk = true
 		case <-timeout.C:
-			if w.at >= 0 { // the peer supports the request and is still trying
+			if report.at >= 0 { // the peer supports the request and is still trying
 				return false, &UnreachableError{
-					Address: e.node.Address(), Nodes: 1, Others: 1, Node: address, Cause: cmp.Or(w.dialError, "it has not connected yet"),
+					Address: e.node.Address(), Nodes: 1, Others: 1, Node: address,
+					Cause: cmp.Or(report.dialError, "it has not connected yet"),
 				}
 			}
 			return false, nil
@@ -141,7 +142,7 @@ func (l *Link) awaitSession(ctx context.Context) (*session, error) {
 
 // awaitDial waits for the result of a dial that is already in progress, if there is one.
 // Reusing that result avoids adding load when many nodes are slow at once.
-func (l *Link) awaitDial(ctx context.Context) (known bool, err error) {
+func (l *Link) awaitDial(ctx context.Context) (wasDialing bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	for pause := time.Millisecond; ; pause = min(2*pause, 50*time.Millisecond) {
@@ -150,11 +151,11 @@ func (l *Link) awaitDial(ctx context.Context) (known bool, err error) {
 		l.mu.Unlock()
 		switch {
 		case state == up:
-			return known, nil
+			return wasDialing, nil
 		case state != connecting:
-			return known, err
+			return wasDialing, err
 		}
-		known = true
+		wasDialing = true
 		timer := time.NewTimer(pause)
 		select {
 		case <-timer.C:

@@ -44,7 +44,7 @@ func TestWindowsRefusal(t *testing.T) {
 	if got := (report{dialError: text}).maxLag(); got != minProbeBackoff {
 		t.Errorf("maxLag = %v, want %v", got, minProbeBackoff)
 	}
-	if got, want := explain(errors.New(text)).hint, explain(errors.New(connectionRefused)).hint; got != want {
+	if got, want := diagnose(errors.New(text)).hint, diagnose(errors.New(connectionRefused)).hint; got != want {
 		t.Errorf("hint = %q, want %q", got, want)
 	}
 }

@@ -8,14 +8,14 @@ import (
 // route holds the connections to one address: the inbound session, the outbound link, or
 // both.
 type route struct {
-	accepted *session
-	link     *Link
-	both     bool // the peer is undialable, so all messages use accepted, not only replies
+	accepted    *session
+	link        *Link
+	inboundOnly bool // the peer is undialable, so all messages use accepted, not only replies
 }
 
 // outward returns the link to send a message on, or nil if one must be created.
 func (w *route) outward(reply bool) *Link {
-	if (reply || w.both) && w.accepted != nil && w.accepted.replies != nil {
+	if (reply || w.inboundOnly) && w.accepted != nil && w.accepted.replies != nil {
 		return w.accepted.replies
 	}
 	return w.link
@@ -26,7 +26,7 @@ func (w *route) outward(reply bool) *Link {
 type routeCache struct {
 	seed    maphash.Seed
 	changes atomic.Uint64 // incremented on every change
-	places  [64]atomic.Pointer[cachedRoute]
+	slots   [64]atomic.Pointer[cachedRoute]
 }
 
 // cachedRoute is a cache entry, which is valid as long as the change count is the same.
@@ -42,23 +42,23 @@ func newRouteCache() *routeCache { return &routeCache{seed: maphash.MakeSeed()} 
 // find returns the cached entry for address if it is still valid, and otherwise calls
 // lookUp.
 func (r *routeCache) find(address string, lookUp func(address string) route) route {
-	place, changes := r.place(address), r.changes.Load()
-	l := place.Load()
-	current := l != nil && l.changes == changes
-	if current && l.address == address {
-		return l.route
+	slot, changes := r.slot(address), r.changes.Load()
+	cached := slot.Load()
+	current := cached != nil && cached.changes == changes
+	if current && cached.address == address {
+		return cached.route
 	}
-	w := lookUp(address)
+	found := lookUp(address)
 	if !current { // keep colliding addresses from evicting each other
-		place.Store(&cachedRoute{w, address, changes})
+		slot.Store(&cachedRoute{found, address, changes})
 	}
-	return w
+	return found
 }
 
 // changed invalidates the cache. It must be called after each change, before the lock is
 // released.
 func (r *routeCache) changed() { r.changes.Add(1) }
 
-func (r *routeCache) place(address string) *atomic.Pointer[cachedRoute] {
-	return &r.places[maphash.String(r.seed, address)%uint64(len(r.places))]
+func (r *routeCache) slot(address string) *atomic.Pointer[cachedRoute] {
+	return &r.slots[maphash.String(r.seed, address)%uint64(len(r.slots))]
 }

@@ -28,7 +28,7 @@ func (b *cacheFixture) addresses(n int, onePlace bool) []string {
 	var all []string
 	for port := 8000; len(all) < n; port++ {
 		address := fmt.Sprint("10.0.0.1:", port)
-		same := func(other string) bool { return b.place(address) == b.place(other) }
+		same := func(other string) bool { return b.slot(address) == b.slot(other) }
 		if all == nil || onePlace == slices.ContainsFunc(all, same) {
 			all = append(all, address)
 		}

@@ -201,7 +201,7 @@ func (s *session) end() {
 	if s.replies != nil {
 		s.endpoint.wait(s)
 		s.replies.close(wire.Fault(wire.ErrUnreachable, "the connection to %s ended before the reply was sent: %s",
-			s.Address, reason(s.err)), 0)
+			s.Address, statusText(s.err)), 0)
 	}
 	s.lanes.Wait()
 	s.endpoint.table.forget(s)
@@ -212,7 +212,7 @@ func (s *session) end() {
 func (s *session) broken() error {
 	<-s.done
 	// s.err may be the error for the messages that were still queued, but this one may have been delivered.
-	why := strings.TrimPrefix(reason(s.err), actor.ErrNotDelivered.Error()+": ")
+	why := strings.TrimPrefix(statusText(s.err), actor.ErrNotDelivered.Error()+": ")
 	return wire.Fault(actor.ErrUnknownOutcome, "the connection to %s ended after the request was sent: %s", s.Address, why)
 }
 

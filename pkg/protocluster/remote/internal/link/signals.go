@@ -154,7 +154,7 @@ func (s *session) bounced(signal *remotepb.Signal) {
 	switch f := s.asked(signal.To); {
 	case f != nil && wire.FailRequest(f, err):
 		s.endpoint.node.Failed(s.Address, m, err)
-	case s.link == nil && !actor.Internal(hooks.Key{}).IsFuture(to) && !s.endpoint.table.route(s.Address).both:
+	case s.link == nil && !actor.Internal(hooks.Key{}).IsFuture(to) && !s.endpoint.table.route(s.Address).inboundOnly:
 		// This session carried only replies.
 		s.endpoint.Reject("bounce of nothing")
 	default:

@@ -100,7 +100,7 @@ func (t *table) register(s *session, lanes int) (old *session, err error) {
 	}
 	t.sessions[s.secret] = s
 	t.accepted++
-	t.change(s.Address, func(w *route) { w.accepted, w.link, w.both = s, l, false })
+	t.change(s.Address, func(w *route) { w.accepted, w.link, w.inboundOnly = s, l, false })
 	return nil, nil
 }
 
@@ -110,7 +110,7 @@ func (t *table) forget(s *session) {
 	delete(t.sessions, s.secret)
 	if t.routes[s.Address].accepted == s {
 		t.accepted--
-		t.change(s.Address, func(w *route) { w.accepted, w.both = nil, false })
+		t.change(s.Address, func(w *route) { w.accepted, w.inboundOnly = nil, false })
 	}
 }
 
@@ -138,8 +138,8 @@ func (t *table) disconnect(address, system string, reason error) route {
 		t.dead[system] = reason
 	}
 	w := t.routes[address]
-	if w.both && system == "" { // do not wait for a new session
-		t.change(address, func(w *route) { w.both = false })
+	if w.inboundOnly && system == "" { // do not wait for a new session
+		t.change(address, func(w *route) { w.inboundOnly = false })
 	}
 	return w
 }
