@@ -61,7 +61,8 @@ func attemptsText(all []Attempt, end error) string {
 	}
 	var b strings.Builder
 	for i, a := range all {
-		b.WriteString([]string{"; attempts: ", ", "}[min(i, 1)])
+		separator := []string{"; attempts: ", ", "}[min(i, 1)] // the former precedes only the first attempt
+		b.WriteString(separator)
 		b.WriteString(a.text(end))
 	}
 	return b.String()

@@ -21,7 +21,7 @@ type lines struct {
 }
 
 type line struct {
-	positions list.List // of *place
+	positions list.List // of *position
 	full      error     // the latest refusal
 }
 
@@ -33,6 +33,7 @@ type position struct {
 }
 
 // ahead returns the grain's latest refusal if other calls are ahead of d. A call that doesn't wait ignores them.
+// If d is first in its line, ahead counts the attempt that follows.
 func (ls *lines) ahead(d *delivery) error {
 	if ls.count.Load() == 0 || d.call.noWait {
 		return nil
@@ -48,7 +49,7 @@ func (ls *lines) ahead(d *delivery) error {
 	return nil
 }
 
-// join gives d a place, unless it has one, if its attempt has failed because the grain is full.
+// join gives d a position, unless it has one, if its attempt has failed because the grain is full.
 func (ls *lines) join(d *delivery, err error) {
 	if rejected, ok := errors.AsType[*actor.RejectedError](err); !ok || !errors.Is(rejected, actor.ErrMailboxFull) {
 		return
@@ -71,7 +72,7 @@ func (ls *lines) join(d *delivery, err error) {
 	}
 }
 
-// pause waits before the next attempt of d, which has a place.
+// pause waits before the next attempt of d, which has a position.
 func (ls *lines) pause(ctx context.Context, d *delivery) error {
 	if d.position.tries == 0 {
 		return backOff(ctx, d.until, d.failed.Tries, maxBackoff, nil, d.position.turn)
@@ -80,7 +81,7 @@ func (ls *lines) pause(ctx context.Context, d *delivery) error {
 	return backOff(ctx, d.until, d.position.tries, oneway.FullPause(int(ls.count.Load())), nil, nil)
 }
 
-// leave gives up the place of d.
+// leave gives up the position of d.
 func (ls *lines) leave(d *delivery) {
 	ls.mu.Lock()
 	defer ls.mu.Unlock()

@@ -14,17 +14,22 @@ import (
 
 // This file decides how long a call waits between its attempts, and when an overload ends it.
 
-// overloaded reports whether err is an overload rejection that should end the call. A request
+// givesUpOnOverload reports whether err is an overload rejection that should end the call. A request
 // is retried only within the budget, and only in the first half of its time, since a later
 // attempt would lose to fresh requests. A one-way message keeps being retried, which slows
 // its sender down.
-func (d *delivery) overloaded(ctx context.Context, err error) bool {
+//
+// If it allows a retry after such a rejection, it takes that retry from the node's budget, so call it once per attempt.
+func (d *delivery) givesUpOnOverload(ctx context.Context, err error) bool {
 	rejected, ok := errors.AsType[*actor.RejectedError](err)
 	if !ok || d.call.OneWay || !errors.Is(err, actor.ErrOverloaded) {
 		return false
 	}
 	end, _, _ := timers.EffectiveDeadline(ctx, d.until)
-	return time.Until(end)-rejected.RetryAfter < end.Sub(d.failed.began)/2 || !d.node.retries.Take(retryBurst, retryInterval)
+	leftAtRetry := time.Until(end) - rejected.RetryAfter
+	total := end.Sub(d.failed.began)
+	isTooLate := leftAtRetry < total/2
+	return isTooLate || !d.node.retries.Take(retryBurst, retryInterval)
 }
 
 // pause waits until a retry after err is worthwhile, or returns an error if there should
@@ -37,7 +42,9 @@ func (d *delivery) pause(ctx context.Context, err error) error {
 	}
 	hosted := func(v *View) bool { return len(v.Hosts(d.id.Kind)) > 0 }
 	joins := func(m Member) bool { return m.Status == Joining && m.Hosts(d.id.Kind) }
-	if _, nowhere := errors.AsType[*NoHostError](err); !nowhere || hosted(d.node.cluster.View()) {
+	_, foundNoHost := errors.AsType[*NoHostError](err)
+	mustAwaitHost := foundNoHost && !hosted(d.node.cluster.View())
+	if !mustAwaitHost {
 		_, changed := d.node.cluster.view.Load()
 		return backOff(ctx, d.until, d.failed.Tries, maxBackoff, err, changed)
 	}

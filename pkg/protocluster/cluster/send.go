@@ -68,17 +68,19 @@ func (c *Call) oneWayEnvelope() actor.Envelope {
 }
 
 // sendAtOnce makes an attempt that waits for nothing but room. It also returns the destination. d.failed may be nil.
+// It returns errNeedsLookup, and sends nothing, in the cases in which the message must wait for its grain to be active.
 func (d *delivery) sendAtOnce(ctx context.Context, e actor.Envelope) (*actor.PID, error) {
 	n, id := d.node, d.id.internal()
 	pid, located := n.directory.Destination(ctx, id)
-	local, unknown := pid.Address == n.system.Address(), pid.Address == ""
+	local := pid.Address == n.system.Address()
+	ownerUnknown := pid.Address == ""
 	needsStart := !located && (local && n.table.NeedsStart(id) || n.sends.NeedsStart(id.Kind)) && !inTransition(ctx)
 	switch {
 	case !located && wire.IsStop(e.Message): // it would miss an activation that is about to start
 		return nil, errNeedsLookup
 	case needsStart && !d.call.noWait:
 		return nil, errNeedsLookup
-	case unknown && (!d.call.noWait || len(n.cluster.View().Hosts(id.Kind)) == 0): // there is no host, or no Router
+	case ownerUnknown && (!d.call.noWait || len(n.cluster.View().Hosts(id.Kind)) == 0): // there is no host, or no Router
 		return nil, errNeedsLookup
 	case local && !located && !d.call.noWait && n.lacksLease(id.Kind): // as in a new cluster, which may be about to shut down again
 		return nil, errNeedsLookup

@@ -14,11 +14,13 @@ import (
 
 // This file defers the handoff of a strict activation that has long-running calls, because interrupting those would repeat their work.
 //
-// The activation then stays on this member, for at most Config.DrainTime. It handles messages as usual, but admits no further posted or
-// scheduled calls of the methods that have awaited. It remains in the table, so this member doesn't release its identity. It then moves
-// like any other activation, so a deferral only postpones what a handoff does to requests and one-way messages.
+// A deferred activation keeps running on this member, for at most Config.DrainTime. It handles messages as usual, but admits no further
+// posted or scheduled calls of the methods that have awaited. It remains in the table, so this member doesn't release its identity. It then
+// moves like any other activation, so a deferral only postpones what a handoff does to requests and one-way messages.
 //
 // A deferral is never called off: if a later view assigns the identity to this member again, the next activation is here.
+//
+// Operators know a deferral as a stay, which is why inspect.Stay describes one.
 
 // longCalls are the long-running calls of an activation, and its deferral for them. They are guarded by Table.mu.
 type longCalls struct {
@@ -28,6 +30,8 @@ type longCalls struct {
 
 // BeginCall implements grains.Activation. It decides whether a posted or scheduled call runs here, or waits in the store for the
 // next activation. Package state doesn't call it for a method that has succeeded and never awaited; such a call always runs.
+//
+// For a strict activation, it records c even if it doesn't admit it. Only EndCall or EndAllCalls removes that record.
 func (a *Activation) BeginCall(c *grains.LongCall) (admitted bool) {
 	if a.Eventual() {
 		return true
@@ -38,39 +42,42 @@ func (a *Activation) BeginCall(c *grains.LongCall) (admitted bool) {
 		a.calls = &longCalls{running: make(map[*grains.LongCall]struct{})}
 	}
 	a.calls.running[c] = struct{}{}
-	if c.Untried { // it may be the call that cancels the slow one
+	// This process has yet to see an untried method await or succeed. Its call is admitted even during a deferral, because it may be
+	// the one that cancels the slow call.
+	if c.Untried {
 		return a.life.move == noMove || a.life.isDeferred()
 	}
 	return a.life.move == noMove && !a.table.WindsDown()
 }
 
-// EndCall implements grains.Activation.
+// EndCall implements grains.Activation. It removes the record of one call.
 func (a *Activation) EndCall(c *grains.LongCall) {
-	a.endCalls(func(calls *longCalls) { delete(calls.running, c) })
+	a.removeCalls(func(calls *longCalls) { delete(calls.running, c) })
 }
 
-// EndCalls implements grains.Activation.
-func (a *Activation) EndCalls() (stayed bool) {
-	a.endCalls(func(calls *longCalls) {
+// EndAllCalls implements grains.Activation. It removes the records of all calls, and reports whether a deferral had begun.
+func (a *Activation) EndAllCalls() (wasDeferred bool) {
+	a.removeCalls(func(calls *longCalls) {
 		clear(calls.running)
-		stayed = a.life.move >= deferring
+		wasDeferred = a.life.move >= deferring
 	})
-	return stayed
+	return wasDeferred
 }
 
-// endCalls calls remove, and ends the deferral if no call is left.
-func (a *Activation) endCalls(remove func(*longCalls)) {
+// removeCalls calls remove with Table.mu held, and ends the deferral if no call is left.
+func (a *Activation) removeCalls(remove func(*longCalls)) {
 	a.table.mu.Lock()
-	var stayed, done bool
+	var wasDeferred, noneLeft bool
 	if a.calls != nil {
 		remove(a.calls)
-		stayed, done = a.life.move >= deferring, len(a.calls.running) == 0
+		wasDeferred = a.life.move >= deferring
+		noneLeft = len(a.calls.running) == 0
 	}
-	if done && !stayed {
+	if noneLeft && !wasDeferred {
 		a.calls = nil
 	}
 	a.table.mu.Unlock()
-	if done && stayed {
+	if noneLeft && wasDeferred {
 		a.table.EndDeferrals([]*Activation{a})
 	}
 }
@@ -82,10 +89,10 @@ func (a *Activation) mayDefer() bool {
 }
 
 // DeferHandoff is called for activations that have to move. It begins a deferral for each that needs one, and returns those that are
-// staying. They later move by themselves. The caller must end the others.
-func (t *Table) DeferHandoff(list []*Activation) (staying, others []*Activation) {
+// deferred. They later move by themselves. The caller must end the others.
+func (t *Table) DeferHandoff(list []*Activation) (deferred, others []*Activation) {
 	until := time.Now().Add(t.maxDeferral())
-	var fresh []*Activation
+	var newlyDeferred []*Activation
 	t.mu.Lock()
 	for _, a := range list {
 		a.life.advance(mustMove)
@@ -93,26 +100,26 @@ func (t *Table) DeferHandoff(list []*Activation) (staying, others []*Activation)
 			others = append(others, a)
 			continue
 		}
-		staying = append(staying, a)
+		deferred = append(deferred, a)
 		if a.life.advance(deferring) {
 			a.calls.until = until
-			fresh = append(fresh, a)
+			newlyDeferred = append(newlyDeferred, a)
 		}
 	}
 	t.mu.Unlock()
-	if len(fresh) > 0 {
+	if len(newlyDeferred) > 0 {
 		t.deferrals.Add(1)
 		t.Tasks.Go("stay", func(ctx context.Context) {
 			defer t.deferrals.Add(-1)
-			t.EndDeferrals(runningAt(ctx, until, fresh))
+			t.EndDeferrals(runningAt(ctx, until, newlyDeferred))
 		})
 	}
-	return staying, others
+	return deferred, others
 }
 
 func (t *Table) maxDeferral() time.Duration { return max(t.DrainTime, grains.InterruptAfter) }
 
-// EndDeferrals makes the staying activations in list move now, and interrupts their long-running calls. It does not block.
+// EndDeferrals makes the deferred activations in list move now, and interrupts their long-running calls. It does not block.
 func (t *Table) EndDeferrals(list []*Activation) {
 	t.mu.Lock()
 	list = slices.DeleteFunc(slices.Clone(list), func(a *Activation) bool { return !a.life.isDeferred() })
@@ -126,7 +133,7 @@ func (t *Table) EndDeferrals(list []*Activation) {
 	t.beginHandoff(list)
 }
 
-// DeferredPID returns the PID of id's activation if that is staying on this member, and otherwise nil.
+// DeferredPID returns the PID of id's activation if that is deferred on this member, and otherwise nil.
 func (t *Table) DeferredPID(id Identity) *actor.PID {
 	if t.deferrals.Load() == 0 {
 		return nil

@@ -28,26 +28,26 @@ func (a *Activation) Owe(ctx actor.Context) {
 	if passedOn || !waits || !isFuture(caller) {
 		return
 	}
-	o := a.pendingReplies.Load()
-	if o == nil {
-		o = &pendingReplies{deadlines: make(map[*actor.PID]time.Time)}
-		a.pendingReplies.Store(o)
+	pending := a.pendingReplies.Load()
+	if pending == nil {
+		pending = &pendingReplies{deadlines: make(map[*actor.PID]time.Time)}
+		a.pendingReplies.Store(pending)
 		ctx.System().Internal(hooks.Key{}).TrackReplies(ctx)
 	}
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if len(o.deadlines) >= o.pruneAt {
-		o.prune()
+	pending.mu.Lock()
+	defer pending.mu.Unlock()
+	if len(pending.deadlines) >= pending.pruneAt {
+		pending.prune()
 	}
-	o.deadlines[caller] = deadline
+	pending.deadlines[caller] = deadline
 }
 
 // Answered records that caller has been sent its reply.
 func (a *Activation) Answered(caller *actor.PID) {
-	if o := a.pendingReplies.Load(); o != nil {
-		o.mu.Lock()
-		defer o.mu.Unlock()
-		delete(o.deadlines, caller)
+	if pending := a.pendingReplies.Load(); pending != nil {
+		pending.mu.Lock()
+		defer pending.mu.Unlock()
+		delete(pending.deadlines, caller)
 	}
 }
 
@@ -61,24 +61,24 @@ func (a *Activation) PassedOn(caller *actor.PID) {
 func (a *Activation) OwesReplies() bool { return len(a.pendingReplies.Load().waiting()) > 0 }
 
 // waiting returns the callers that may still be waiting. The receiver may be nil.
-func (o *pendingReplies) waiting() []*actor.PID {
-	if o == nil {
+func (p *pendingReplies) waiting() []*actor.PID {
+	if p == nil {
 		return nil
 	}
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.prune()
-	return slices.Collect(maps.Keys(o.deadlines))
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.prune()
+	return slices.Collect(maps.Keys(p.deadlines))
 }
 
-// prune removes the callers that have stopped waiting. It requires o.mu to be held.
-func (o *pendingReplies) prune() {
+// prune removes the callers that have stopped waiting. It requires p.mu to be held.
+func (p *pendingReplies) prune() {
 	now := time.Now()
-	maps.DeleteFunc(o.deadlines, func(caller *actor.PID, deadline time.Time) bool {
+	maps.DeleteFunc(p.deadlines, func(caller *actor.PID, deadline time.Time) bool {
 		local := actor.FutureOf(caller)
 		return deadline.Before(now) || local != nil && local.Completed()
 	})
-	o.pruneAt = 2*len(o.deadlines) + 16
+	p.pruneAt = 2*len(p.deadlines) + 16
 }
 
 // failPendingReplies fails the requests that are waiting for an instance that has ended. One of its goroutines may be about to

@@ -16,26 +16,26 @@ const failedPart = 4
 // CheckRoom returns an error that matches [actor.ErrMailboxFull] if id is full for a sender with the given unsaved messages.
 func (mb *MessageBuffer) CheckRoom(id Identity, unsaved grains.Unsaved) error {
 	policy, _ := mb.limits(id.Kind)
-	claim := mb.quotaRequest(id)
-	claim.Unsaved = unsaved
-	return actor.Internal(hooks.Key{}).CheckQuota(policy, claim)
+	request := mb.quotaRequest(id)
+	request.Unsaved = unsaved
+	return actor.Internal(hooks.Key{}).CheckQuota(policy, request)
 }
 
 // Backlog returns the bytes of the one-way messages that wait for id, and its [grains.MemoryQuota.Fill].
 func (mb *MessageBuffer) Backlog(id Identity) (bytes int64, fill float64) {
 	policy, _ := mb.limits(id.Kind)
-	claim := mb.quotaRequest(id)
-	return claim.Held, policy.Quota.Fill(claim)
+	request := mb.quotaRequest(id)
+	return request.Held, policy.Quota.Fill(request)
 }
 
-// quotaRequest returns the claim of an ordinary message on id.
+// quotaRequest returns what an ordinary message for id asks of its quota.
 func (mb *MessageBuffer) quotaRequest(id Identity) grains.QuotaRequest {
-	claim, isActive := mb.System.Internal(hooks.Key{}).QuotaRequest(id.Grain())
+	request, isActive := mb.System.Internal(hooks.Key{}).QuotaRequest(id.Grain())
 	if !isActive {
-		mb.with(id, func(w *queue) { claim.Held, claim.Queued = w.messages.Bytes(), w.messages.Len() })
-		_, claim.MailboxLimit = mb.limits(id.Kind)
+		mb.with(id, func(w *queue) { request.Held, request.Queued = w.messages.Bytes(), w.messages.Len() })
+		_, request.MailboxLimit = mb.limits(id.Kind)
 	}
-	return claim
+	return request
 }
 
 // checkRoomToBuffer returns an error if e doesn't fit behind the messages that are buffered for id.

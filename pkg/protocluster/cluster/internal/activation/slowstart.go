@@ -22,8 +22,10 @@ var ErrBounced = fmt.Errorf("cluster: the actor cannot be activated immediately:
 func (a *Activation) Attach(e actor.Envelope) bool {
 	t := a.table
 	t.mu.Lock()
-	pid, ready := a.pid, a.life.start == serving
-	taken := !a.life.ending() && (ready || !a.slow && len(a.waiting) < maxWaitingRequests)
+	pid := a.pid
+	ready := a.life.start == serving
+	mayWait := !a.slow && len(a.waiting) < maxWaitingRequests
+	taken := !a.life.ending() && (ready || mayWait)
 	if taken && !ready {
 		if a.waiting = append(a.waiting, e); len(a.waiting) == 1 {
 			t.slowStarts.Watch(a)
@@ -63,7 +65,7 @@ type slowDetector[V any] struct {
 	report func(expired []V)
 
 	mu         sync.Mutex
-	young, old []V
+	young, old []V  // watched since the last tick, and in the period before it; the next tick reports the old ones
 	running    bool // the timer task is running
 }
 
@@ -105,7 +107,9 @@ func (p *slowDetector[V]) run(ctx context.Context) {
 func (p *slowDetector[V]) advance() (expired []V, more bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	expired, p.old, p.young = p.old, p.young, nil
+	expired = p.old
+	p.old = p.young
+	p.young = nil
 	p.running = len(p.old) > 0
 	return expired, p.running
 }

@@ -23,19 +23,19 @@ const bytesPerEntry = 128
 // A cache maps identities of type K to PIDs. Create one with newCache. It is safe for
 // concurrent use.
 type cache[K comparable] struct {
-	size  int
-	is    func(id K, pid *actor.PID) bool
-	seed  maphash.Seed
-	table atomic.Pointer[table] // replaced when it is full or the view changes
+	size    int
+	matches func(id K, pid *actor.PID) bool
+	seed    maphash.Seed
+	table   atomic.Pointer[table] // replaced when it is full or the view changes
 
 	mu sync.Mutex // held while modifying the table
 }
 
-// newCache returns an empty cache that holds at most size entries. The function is reports
+// newCache returns an empty cache that holds at most size entries. The function matches reports
 // whether pid has the actor ID of id. It must match at most one identity per PID, never
 // match the zero PID, and not block.
-func newCache[K comparable](size int, is func(id K, pid *actor.PID) bool) *cache[K] {
-	c := &cache[K]{size: size, is: is, seed: maphash.MakeSeed()}
+func newCache[K comparable](size int, matches func(id K, pid *actor.PID) bool) *cache[K] {
+	c := &cache[K]{size: size, matches: matches, seed: maphash.MakeSeed()}
 	c.table.Store(newTable(0, 0))
 	return c
 }
@@ -57,7 +57,7 @@ func (c *cache[K]) find(t *table, hash uint64, id K) (*slot, *actor.PID) {
 	for i := hash; ; i++ {
 		s := t.slot(i)
 		pid := s.pid.Load()
-		if pid == nil || s.hash.Load() == hash && c.is(id, pid) {
+		if pid == nil || s.hash.Load() == hash && c.matches(id, pid) {
 			return s, pid
 		}
 	}
@@ -70,7 +70,7 @@ func (c *cache[K]) Put(id K, pid *actor.PID, epoch uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	t := c.table.Load()
-	if epoch < t.epoch || !c.is(id, pid) {
+	if epoch < t.epoch || !c.matches(id, pid) {
 		return
 	}
 	if epoch > t.epoch {
@@ -167,6 +167,7 @@ func (t *table) evict(i uint64) {
 	t.empty(t.slot(i))
 }
 
+// empty replaces the entry in s with a tombstone.
 func (t *table) empty(s *slot) {
 	t.bytes -= len(s.pid.Swap(tombstone).ID)
 	t.live--

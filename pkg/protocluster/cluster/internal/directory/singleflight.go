@@ -14,7 +14,7 @@ import (
 // up.
 
 // A singleflight runs at most one lookup per key at a time and shares the result among its
-// callers. A lookup is canceled only when no caller is waiting for it. Create a group
+// callers. A lookup is canceled only when no caller is waiting for it. Create one
 // with newSingleflight. It is safe for concurrent use.
 type singleflight[K comparable] struct {
 	system *actor.System
@@ -27,13 +27,14 @@ type singleflight[K comparable] struct {
 // A lookUpFunc returns the PID for id.
 type lookUpFunc[K comparable] func(ctx context.Context, id K) (*actor.PID, error)
 
+// A call is one lookup in flight.
 type call struct {
 	result  *actor.Future // a Future, so that a waiting handler releases its worker
 	waiting int           // guarded by singleflight.mu
 	cancel  context.CancelFunc
 }
 
-// newSingleflight returns a group that runs its lookups in tasks.
+// newSingleflight returns a singleflight that runs its lookups in tasks.
 func newSingleflight[K comparable](system *actor.System, tasks *background.Tasks) *singleflight[K] {
 	return &singleflight[K]{system: system, tasks: tasks, running: make(map[K]*call)}
 }

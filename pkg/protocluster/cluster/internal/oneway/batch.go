@@ -10,6 +10,10 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
+// This file encodes one exchange: a sender sends a batch, and the host replies with an ack. The ack has a nack for each message that
+// the host singles out as not taken. The wire protocol has its own words for these: an ack is a SendsReply whose outcome is JUDGED,
+// and a nack is an Exception.
+
 // forwardedPrefix precedes the target of a forwarded message in a batch. It is part of the wire protocol.
 const forwardedPrefix = "forwarded!"
 
@@ -21,8 +25,8 @@ func (k key) target(p *wire.EncodedMessage) string {
 	return p.Target
 }
 
-// encode returns the encoding of b.
-func (c *hostSender) encode(b *batch) []byte {
+// encodeBatch returns the encoding of b.
+func (c *hostSender) encodeBatch(b *batch) []byte {
 	defer c.encoder.Reset()
 	for k, p := range b.All() {
 		if p.Size() > c.limit || c.isRevoked(p) {
@@ -45,47 +49,48 @@ func (c *hostSender) placeholder(p *wire.EncodedMessage) *wire.EncodedMessage {
 	return empty
 }
 
-// decode returns the ack on b that reply holds.
-func (c *hostSender) decode(b *batch, reply *clusterpb.SendsReply) (verdict window.Ack) {
-	for _, e := range reply.GetExceptions() {
+// decodeAck returns the ack on b that reply holds.
+func (c *hostSender) decodeAck(b *batch, reply *clusterpb.SendsReply) (ack window.Ack) {
+	for _, nack := range reply.GetExceptions() {
 		err := window.ErrElsewhere
-		switch e.GetReason() {
+		switch nack.GetReason() {
 		case clusterpb.SendsReply_Exception_FULL:
 			err = window.ErrFull
 		case clusterpb.SendsReply_Exception_REJECTED:
-			err = c.rejection(b, e)
+			err = c.rejection(b, nack)
 		case clusterpb.SendsReply_Exception_ELSEWHERE:
 		}
-		verdict = append(verdict, window.Nack{Index: int(e.GetIndex()), Err: err})
+		ack = append(ack, window.Nack{Index: int(nack.GetIndex()), Err: err})
 	}
-	return verdict
+	return ack
 }
 
 // rejection returns why the member has rejected a message of b.
-func (c *hostSender) rejection(b *batch, e *clusterpb.SendsReply_Exception) error {
+func (c *hostSender) rejection(b *batch, nack *clusterpb.SendsReply_Exception) error {
+	// Check only the first message, because one that is too large is alone in its batch. All is an iterator, so that takes a loop.
 	for _, p := range b.All() {
 		if p.Size() > c.limit {
 			return wire.Fault(wire.ErrTooLarge, "message of %d bytes exceeds the limit of %d on %s; raise WithMaxMessageBytes there",
 				p.Size(), c.limit, c.address)
 		}
-		break // such a message is alone in its batch
+		break
 	}
-	if err := c.Remote.Types().UnpackReason(e.GetFailure()); err != nil {
+	if err := c.Remote.Types().UnpackReason(nack.GetFailure()); err != nil {
 		return err
 	}
 	return fmt.Errorf("cluster: %s rejected the message: %w", c.address, actor.ErrPermanent)
 }
 
-// encodeAck is the inverse of hostSender.decode.
-func encodeAck(types *wire.Types, verdict window.Ack) *clusterpb.SendsReply {
+// encodeAck is the inverse of hostSender.decodeAck.
+func encodeAck(types *wire.Types, ack window.Ack) *clusterpb.SendsReply {
 	reply := &clusterpb.SendsReply{Outcome: clusterpb.SendsReply_JUDGED}
-	for _, e := range verdict {
-		encoded := &clusterpb.SendsReply_Exception{Index: uint32(e.Index)}
+	for _, nack := range ack {
+		encoded := &clusterpb.SendsReply_Exception{Index: uint32(nack.Index)}
 		switch {
-		case errors.Is(e.Err, window.ErrFull):
+		case errors.Is(nack.Err, window.ErrFull):
 			encoded.Reason = clusterpb.SendsReply_Exception_FULL
-		case !errors.Is(e.Err, window.ErrElsewhere):
-			encoded.Reason, encoded.Failure = clusterpb.SendsReply_Exception_REJECTED, types.PackReason(e.Err)
+		case !errors.Is(nack.Err, window.ErrElsewhere):
+			encoded.Reason, encoded.Failure = clusterpb.SendsReply_Exception_REJECTED, types.PackReason(nack.Err)
 		}
 		reply.Exceptions = append(reply.Exceptions, encoded)
 	}

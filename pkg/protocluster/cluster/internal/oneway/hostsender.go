@@ -138,7 +138,7 @@ func (c *hostSender) next() *batch {
 // send begins an attempt.
 func (c *hostSender) send(b *batch) {
 	sends := &clusterpb.Sends{Session: c.session, Number: b.Number, Floor: b.OldestUnacked, Member: c.Roster.Self().ID}
-	sends.Batch = c.encode(b) // second, because a member revokes its publications before it gets a new ID
+	sends.Batch = c.encodeBatch(b) // second, because a member revokes its publications before it gets a new ID
 	for k, p := range b.Overdrawn() {
 		sends.Overdrawn = append(sends.Overdrawn, k.target(p))
 	}
@@ -170,8 +170,8 @@ func (c *hostSender) watchOldest() {
 	})
 }
 
-func (c *hostSender) confirm(b *batch, verdict window.Ack) {
-	c.update(c.address, func() report { return c.window.Confirm(c.address, b, verdict) })
+func (c *hostSender) confirm(b *batch, ack window.Ack) {
+	c.update(c.address, func() report { return c.window.Confirm(c.address, b, ack) })
 }
 
 // concludeAnswered ends the oldest attempts, as far as they have results. After a failure, the later ones are bound to fail
@@ -204,18 +204,20 @@ func (c *hostSender) concludeAll(ctx context.Context) {
 // concludeOldest ends the oldest attempt, which must have a result, and reports whether that is an ack.
 func (c *hostSender) concludeOldest() bool {
 	a := c.attempts[0]
-	c.attempts[0], c.attempts = attempt{}, c.attempts[1:]
+	c.attempts[0] = attempt{} // so that the array doesn't keep the batch alive
+	c.attempts = c.attempts[1:]
 	c.watchOldest()
 	answer, err := a.reply.Result()
 	reply, replied := answer.(*clusterpb.SendsReply)
 	if reply.GetOutcome() == clusterpb.SendsReply_JUDGED {
-		c.confirm(a.batch, c.decode(a.batch, reply))
+		c.confirm(a.batch, c.decodeAck(a.batch, reply))
 		return true
 	}
 
 	c.lost = c.lost || reply.GetOutcome() == clusterpb.SendsReply_UNKNOWN_SESSION
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.window.Fail(a.batch, !replied && !errors.Is(err, actor.ErrNotDelivered))
+	inDoubt := !replied && !errors.Is(err, actor.ErrNotDelivered)
+	c.window.Fail(a.batch, inDoubt)
 	return false
 }

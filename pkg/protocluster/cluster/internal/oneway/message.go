@@ -23,7 +23,7 @@ type Message struct {
 	origin  *identity // nil unless a move must wait for it
 	request window.Request[key]
 
-	reserves bool // once it has room, it waits for a call of Sender.Add
+	reserveOnly bool // Reserve has set it: finding room doesn't add the message, which is left to Sender.Add
 }
 
 // Pack encodes e for id, which is probably at to. The address of to may be empty. If ctx belongs to a grain, that grain is the
@@ -39,9 +39,9 @@ func (s *Sender) pack(ctx context.Context, k key, to *actor.PID, e actor.Envelop
 	}
 	p.Term = termOf(ctx, e)
 
-	claim := window.Request[key]{Grain: k, Size: p.Size() + grains.MessageCost,
+	request := window.Request[key]{Grain: k, Size: p.Size() + grains.MessageCost,
 		To: window.Destination{Kind: k.id.Kind, Host: to.Address, Forwarded: k.forwarded}}
-	return Message{parcel: p, origin: originOf(activation.Of(ctx), k, e), request: claim}, nil
+	return Message{parcel: p, origin: originOf(activation.Of(ctx), k, e), request: request}, nil
 }
 
 // Size returns the size of m in bytes.
@@ -66,20 +66,21 @@ func (s *Sender) send(ctx context.Context, until time.Time, k key, to *actor.PID
 	return s.admit(ctx, until, &m)
 }
 
-// Reserve waits for room like Send, and only promises to accept m in [Sender.Add]. The argument unsaved is the size of the caller's
-// other such messages for the same grain.
+// Reserve waits for room like Send, but leaves it to a later [Sender.Add] to put m in the window. The window sets no room aside
+// meanwhile. Instead, Add ignores the limits, and the caller counts what it has reserved: unsaved is the size of its other such
+// messages for the same grain.
 func (s *Sender) Reserve(ctx context.Context, until time.Time, m *Message, unsaved int) error {
-	m.reserves, m.request.Unsaved = true, unsaved
+	m.reserveOnly, m.request.Unsaved = true, unsaved
 	return s.admit(ctx, until, m)
 }
 
 // HasRoom reports whether Reserve would find room at once, even if it counted all of unsaved.
 func (s *Sender) HasRoom(m *Message, unsaved int) bool {
-	claim := m.request
-	claim.Unsaved = unsaved
+	request := m.request
+	request.Unsaved = unsaved
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return unsaved < maxQueue/2 && s.window.HasRoom(claim)
+	return unsaved < maxQueue/2 && s.window.HasRoom(request)
 }
 
 // Add accepts m, whether or not there is room. It fails only if the sender has stopped.
@@ -93,7 +94,11 @@ func (s *Sender) Add(m *Message) error {
 	return nil
 }
 
-// admit adds or reserves m once there is room.
+// admit calls enter for m once there is room. If it has to wait, the wait ends in one of three ways:
+//
+//   - Room appears, and the window calls onRoom, which enters the message and wakes this goroutine.
+//   - The caller gets an overdraft, and enters the message although there is no room.
+//   - The wait fails, as when its time runs out.
 func (s *Sender) admit(ctx context.Context, until time.Time, m *Message) error {
 	s.mu.Lock()
 	if s.window.HasRoom(m.request) || s.stopped {
@@ -108,32 +113,33 @@ func (s *Sender) admit(ctx context.Context, until time.Time, m *Message) error {
 	ctx, endWait := context.WithCancel(ctx)
 	defer endWait()
 	waiting := *m // so that m stays on the stack of a sender that doesn't wait
-	var entered error
-	w := &window.Waiter[key]{Request: m.request, Admit: func() {
-		entered = s.enter(&waiting)
+	var enterErr error
+	onRoom := func() { // runs with s.mu held
+		enterErr = s.enter(&waiting)
 		endWait()
-	}}
+	}
+	w := &window.Waiter[key]{Request: m.request, Admit: onRoom}
 	s.window.Wait(w)
 	s.mu.Unlock()
 
-	err := s.waitForRoom(ctx, until, m.request)
+	noOverdraft := s.awaitOverdraft(ctx, until, m.request)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if wasAdmitted := !s.window.Cancel(w); wasAdmitted {
-		return entered
+		return enterErr // onRoom has run, so it doesn't matter how the wait ended
 	}
 	s.window.Wake()
-	if err != nil {
-		return err
+	if noOverdraft != nil {
+		return noOverdraft
 	}
 	m.request.Overdraft = true
 	return s.enter(m)
 }
 
-// waitForRoom waits until ctx is done or until passes, and returns the error for c in case it still has no room then. It returns nil if
-// the caller is a handler that gets an overdraft first. Other actors may use that handler's worker meanwhile.
-func (s *Sender) waitForRoom(ctx context.Context, until time.Time, c window.Request[key]) error {
+// awaitOverdraft returns nil as soon as the caller, which must then be a handler, gets an overdraft. Otherwise it waits until ctx is
+// done or until passes, and returns the error for a message that still has no room. Other actors may use a handler's worker meanwhile.
+func (s *Sender) awaitOverdraft(ctx context.Context, until time.Time, request window.Request[key]) error {
 	ctx, cancel := timers.Bound(ctx, until)
 	defer cancel()
 	defer s.System.Internal(hooks.Key{}).Yield(ctx)()
@@ -147,19 +153,19 @@ func (s *Sender) waitForRoom(ctx context.Context, until time.Time, c window.Requ
 	defer s.EndWait(from.ID)
 	began := time.Now()
 	for checks := 0; pause(ctx, checks, s.fullPause()); checks++ {
-		if overdraws, err := s.Overdraw(ctx, from.ID, c.Grain.id, c.Size, began); overdraws || err != nil {
+		if overdraws, err := s.Overdraw(ctx, from.ID, request.Grain.id, request.Size, began); overdraws || err != nil {
 			return err
 		}
 	}
 	return errNoRoom
 }
 
-// enter adds or reserves m, which has room. s.mu must be held.
+// enter adds m, which has room or an overdraft, unless it is only being reserved. s.mu must be held.
 func (s *Sender) enter(m *Message) error {
 	if s.stopped {
 		return errStopped
 	}
-	if !m.reserves {
+	if !m.reserveOnly {
 		s.add(m)
 	}
 	return nil

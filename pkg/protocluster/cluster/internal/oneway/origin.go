@@ -29,7 +29,7 @@ type origin struct {
 // A span is a sequence of messages in a queue that no other origin's message interrupts.
 type span struct {
 	origin *origin
-	end    uint64 // the window's mark after its last message
+	end    uint64 // the window's Seq after its last message
 }
 
 // originOf returns the grain whose move should wait for e, which a sends to k, or nil if there is none. The argument a may be nil.
@@ -43,43 +43,43 @@ func originOf(a *activation.Activation, k key, e actor.Envelope) *identity {
 	return &a.ID
 }
 
-// add records that the grain from has sent the latest message to k, after which the window has the given mark.
-func (as *origins) add(from identity, k key, mark uint64) {
-	a := as.byID[from]
+// add records that the grain from has sent the latest message to k, after which the window has the given Seq.
+func (all *origins) add(from identity, k key, seq uint64) {
+	a := all.byID[from]
 	if a == nil {
 		a = &origin{id: from}
-		as.byID[from] = a
+		all.byID[from] = a
 	}
 	a.lastSent = time.Now()
 
-	spans := as.spans[k]
+	spans := all.spans[k]
 	if n := len(spans); n > 0 && spans[n-1].origin == a {
-		spans[n-1].end = mark
+		spans[n-1].end = seq
 		return
 	}
-	as.spans[k] = append(spans, span{a, mark})
+	all.spans[k] = append(spans, span{a, seq})
 	a.spans++
 }
 
 // trim removes the spans of k whose messages have left the window.
-func (as *origins) trim(k key, holds func(k key, mark uint64) bool) {
-	spans := as.spans[k]
+func (all *origins) trim(k key, holds func(k key, seq uint64) bool) {
+	spans := all.spans[k]
 	for ; len(spans) > 0 && !holds(k, spans[0].end); spans = spans[1:] {
-		as.release(spans[0].origin)
+		all.release(spans[0].origin)
 	}
 
 	if len(spans) == 0 {
-		delete(as.spans, k)
+		delete(all.spans, k)
 	} else {
-		as.spans[k] = spans
+		all.spans[k] = spans
 	}
 }
 
-func (as *origins) release(a *origin) {
+func (all *origins) release(a *origin) {
 	if a.spans--; a.spans > 0 {
 		return
 	}
-	delete(as.byID, a.id)
+	delete(all.byID, a.id)
 	if a.confirmed != nil {
 		close(a.confirmed)
 	}

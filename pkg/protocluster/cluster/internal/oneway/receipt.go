@@ -33,8 +33,8 @@ type keptReceipt struct {
 // Close makes r take no more messages, and sends the receipts of its sessions to the other members. It waits until one of them has
 // those, for at most grains.HandOnFor, or until ctx is done.
 func (r *Receiver) Close(ctx context.Context) {
-	news := &clusterpb.Retiring{Member: r.Roster.Self().ID, Receipts: r.closeSessions()}
-	if len(news.GetReceipts()) == 0 {
+	notice := &clusterpb.Retiring{Member: r.Roster.Self().ID, Receipts: r.closeSessions()}
+	if len(notice.GetReceipts()) == 0 {
 		return
 	}
 
@@ -42,9 +42,9 @@ func (r *Receiver) Close(ctx context.Context) {
 	defer cancel()
 	for failures := 1; ; failures++ {
 		heirs := slices.DeleteFunc(slices.Clone(r.Roster.View().Members), func(m roster.Member) bool {
-			return m.ID == news.GetMember() || m.Status > roster.Up
+			return m.ID == notice.GetMember() || m.Status > roster.Up
 		})
-		kept := anyReply(ctx, r.System, heirs, news, func(*clusterpb.Retiring) bool { return true })
+		kept := anyReply(ctx, r.System, heirs, notice, func(*clusterpb.Retiring) bool { return true })
 		if kept || len(heirs) == 0 || !pause(ctx, failures, maxPause) {
 			return
 		}
@@ -59,12 +59,12 @@ func (r *Receiver) closeSessions() (receipts []*clusterpb.Receipt) {
 	r.mu.Unlock()
 
 	for _, s := range sessions {
-		s.mu.Lock() // a batch that is being judged may have been taken in part
-		floor, verdicts := s.Acks()
+		s.mu.Lock() // a batch that is being handled may have been taken in part
+		floor, acks := s.Acks()
 		s.mu.Unlock()
 
 		receipt := &clusterpb.Receipt{Session: s.id, Floor: floor}
-		for _, v := range verdicts {
+		for _, v := range acks {
 			receipt.Verdicts = append(receipt.Verdicts, encodeAck(r.Remote.Types(), v))
 		}
 		receipts = append(receipts, receipt)
@@ -114,11 +114,11 @@ func (c *hostSender) findReceipt(ctx context.Context) (receipt *clusterpb.Receip
 			return receipt != nil
 		})
 
-		own := 0
+		ownReplies := 0 // a member also asks itself, which proves nothing about its links
 		if view.Has(c.Roster.Self().ID) {
-			own = 1
+			ownReplies = 1
 		}
-		if isolated := replies <= own && len(view.Members) > own; found || !isolated {
+		if isolated := replies <= ownReplies && len(view.Members) > ownReplies; found || !isolated {
 			break
 		}
 	}
@@ -132,7 +132,7 @@ func (c *hostSender) applyReceipt(receipt *clusterpb.Receipt) report {
 		if i >= uint64(len(receipt.GetVerdicts())) {
 			return nil, false
 		}
-		return c.decode(b, receipt.GetVerdicts()[i]), true
+		return c.decodeAck(b, receipt.GetVerdicts()[i]), true
 	})
 }
 

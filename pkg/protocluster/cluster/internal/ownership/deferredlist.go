@@ -10,15 +10,15 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
 )
 
-// A member withholds its barrier while any activation stays there. So that its other identities need not wait, it sends
+// A member withholds its barrier while any of its activations is deferred. So that its other identities need not wait, it sends
 // a deferred list instead, which is a barrier with exceptions: "I have installed this view, and of the identities that it assigns to
 // other members, I hold at most these." Like a barrier, that remains true forever, and counts only in the view that it names.
 
 // newDeferredList returns the deferred list of a member that has installed view. All other activations that view assigns
 // elsewhere must have stopped.
-func newDeferredList(view sealedview.Stamp, staying []identity) *clusterpb.ReleaseRequest {
+func newDeferredList(view sealedview.Stamp, deferred []identity) *clusterpb.ReleaseRequest {
 	var grains []string
-	for _, id := range staying {
+	for _, id := range deferred {
 		grains = append(grains, id.Grain())
 	}
 	return peermsg.DeferredList(view, grains)
@@ -31,39 +31,39 @@ func stampOf(m *clusterpb.ReleaseRequest) sealedview.Stamp {
 // deferredLists holds the deferred lists that other members have sent for the newest view. It does no I/O. The zero value is
 // empty, and it is safe for concurrent use.
 type deferredLists struct {
-	mu      sync.Mutex
-	view    sealedview.Stamp
-	staying map[string]map[identity]bool // by member ID
+	mu       sync.Mutex
+	view     sealedview.Stamp
+	deferred map[string]map[identity]bool // by member ID
 }
 
 // add records the deferred list of a member.
 func (l *deferredLists) add(member string, list *clusterpb.ReleaseRequest) {
-	staying := make(map[identity]bool)
+	deferred := make(map[identity]bool)
 	for _, grain := range list.GetStaying() {
 		id, _ := activation.ParseGrain(grain)
-		staying[id] = true
+		deferred[id] = true
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	view := stampOf(list)
 	if view.Epoch > l.view.Epoch {
-		l.view, l.staying = view, make(map[string]map[identity]bool)
+		l.view, l.deferred = view, make(map[string]map[identity]bool)
 	}
 	if view == l.view {
-		l.staying[member] = staying
+		l.deferred[member] = deferred
 	}
 }
 
 // releases returns the releases of id that the lists imply.
-func (l *deferredLists) releases(id identity) (answers []membership.Release) {
+func (l *deferredLists) releases(id identity) (implied []membership.Release) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for member, staying := range l.staying {
-		if !staying[id] {
-			answers = append(answers, membership.Release{View: l.view, Member: member})
+	for member, deferred := range l.deferred {
+		if !deferred[id] {
+			implied = append(implied, membership.Release{View: l.view, Member: member})
 		}
 	}
-	return answers
+	return implied
 }
 
 // forgetBefore frees the lists of views that precede the given one.
@@ -71,6 +71,6 @@ func (l *deferredLists) forgetBefore(view sealedview.Stamp) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.view.Epoch < view.Epoch {
-		l.view, l.staying = view, make(map[string]map[identity]bool)
+		l.view, l.deferred = view, make(map[string]map[identity]bool)
 	}
 }

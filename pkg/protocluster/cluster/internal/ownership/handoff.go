@@ -22,6 +22,9 @@ import (
 
 // This file is the new owner's side of a strict handoff. A lookup asks each previous owner to release its identity, and waits for their
 // replies. release.go has the other side.
+//
+// A membership.Release names a member and a view. One that is called wanted is only being asked for. It becomes proof once that member
+// has confirmed it, and only then enters handoff.releases.
 
 const (
 	// handoffTimeout is how long a lookup waits for previous owners to release an
@@ -41,8 +44,8 @@ var errHandoffTimeout = errors.New("the handoff timed out")
 // handoffs tracks the lookups on this node that are waiting for a handoff. It is safe
 // for concurrent use.
 type handoffs struct {
-	tasks *background.Tasks // runs one task per release request
-	ask   askToRelease
+	tasks   *background.Tasks // runs one task per release request
+	askOnce askToRelease
 
 	mu      sync.Mutex
 	waiting map[identity]int
@@ -61,11 +64,11 @@ type releaseResult struct {
 type memberResult struct {
 	releaseResult
 
-	from membership.Release // valid as a release only if released is set
+	from membership.Release // the release that was wanted; it is confirmed only if released is set
 }
 
 func newHandoffs(tasks *background.Tasks, ask askToRelease) *handoffs {
-	return &handoffs{tasks: tasks, ask: ask, waiting: make(map[identity]int)}
+	return &handoffs{tasks: tasks, askOnce: ask, waiting: make(map[identity]int)}
 }
 
 // begin starts a wait for id, which the caller must close. It returns nil if too many
@@ -132,7 +135,7 @@ func (h *handoff) wait(ctx context.Context, blocked membership.AcquireResult) er
 	for _, member := range blocked.PendingReleases {
 		if !h.asked[member] {
 			h.asked[member] = true
-			h.send(membership.Release{View: h.stamp, Member: member})
+			h.startAsking(membership.Release{View: h.stamp, Member: member})
 		}
 	}
 
@@ -153,31 +156,31 @@ func (h *handoff) wait(ctx context.Context, blocked membership.AcquireResult) er
 	return nil
 }
 
-// send asks one member to release the identity. If it refuses, the lookup falls back to waiting for that member's barrier. If
-// it is slow to answer, the link to it may be down, so send also asks it through another member.
-func (h *handoff) send(wanted membership.Release) {
+// startAsking starts a task that asks one member to release the identity. If it refuses, the lookup falls back to waiting for that member's
+// barrier. If it is slow to answer, the link to it may be down, so it is also asked through another member.
+func (h *handoff) startAsking(wanted membership.Release) {
 	h.all.tasks.Go("handoff", func(ctx context.Context) {
 		ctx, cancel := context.WithDeadline(ctx, h.deadline)
 		var asking sync.WaitGroup
 		defer asking.Wait()
 		defer cancel()
 		asking.Go(func() {
-			if background.Sleep(ctx, relayAfter) && h.ask(ctx, wanted, true) {
+			if background.Sleep(ctx, relayAfter) && h.askAndReport(ctx, wanted, true) {
 				cancel()
 			}
 		})
-		h.ask(ctx, wanted, false)
+		h.askAndReport(ctx, wanted, false)
 	})
 }
 
-// ask passes a member's reply to wait, and reports whether there was one.
-func (h *handoff) ask(ctx context.Context, wanted membership.Release, indirect bool) bool {
+// askAndReport asks a member until it replies, and passes the result to wait. It returns false after a refusal, or if no reply came.
+func (h *handoff) askAndReport(ctx context.Context, wanted membership.Release, indirect bool) bool {
 	result, _ := retry(ctx, func() (releaseResult, error) {
 		select {
 		case <-h.closed:
 			return releaseResult{}, nil
 		default:
-			return h.all.ask(ctx, h.id, wanted, indirect)
+			return h.all.askOnce(ctx, h.id, wanted, indirect)
 		}
 	})
 	if result == (releaseResult{}) {
@@ -236,8 +239,9 @@ func (s *strict) requestRelease(ctx context.Context, id identity, wanted members
 		to = relays[rand.IntN(len(relays))]
 		request = peermsg.RelayStrict(id.Grain(), wanted.View, &clusterpb.Neighbour{Id: m.ID, Address: m.Address})
 	}
-	reply, err := s.send(ctx, to, request)
-	if indirect && !slices.Contains(reply.GetAlso(), m.ID) { // the reply is the relay's own, so it proves nothing about m
+	reply, err := s.roundTrip(ctx, to, request)
+	relayedFrom := reply.GetAlso()                       // a relay lists the member whose reply it passes on
+	if indirect && !slices.Contains(relayedFrom, m.ID) { // the reply is the relay's own, so it proves nothing about m
 		return releaseResult{}, err
 	}
 	if !reply.GetStaying() {
@@ -249,6 +253,7 @@ func (s *strict) requestRelease(ctx context.Context, id identity, wanted members
 	return releaseResult{deferredAt: activation.PID(id, m.Address)}, nil
 }
 
-func (s *strict) send(ctx context.Context, to roster.Member, m *clusterpb.ReleaseRequest) (*clusterpb.ReleaseReply, error) {
+// roundTrip sends m to a member once, and waits for its reply.
+func (s *strict) roundTrip(ctx context.Context, to roster.Member, m *clusterpb.ReleaseRequest) (*clusterpb.ReleaseReply, error) {
 	return actor.Ask[*clusterpb.ReleaseReply](ctx, s.System, roster.Endpoint(to.Address), m)
 }

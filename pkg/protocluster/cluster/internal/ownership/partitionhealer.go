@@ -34,7 +34,7 @@ type PartitionHealer struct {
 	reset   func() []*activation.Activation
 
 	reconciling atomic.Bool // a task is reconciling with returning members
-	renewal     sync.Mutex  // held while deciding whether to reset the activations, and while resetting them
+	resetMu     sync.Mutex  // held while deciding whether to reset the activations, and while resetting them
 }
 
 // Hear records that a message arrived from another member or a client.
@@ -97,28 +97,34 @@ func (s *PartitionHealer) reconcile(ctx context.Context, back []string) {
 	answers := make(map[string]*actor.Future)
 	for _, id := range back {
 		if m, in := s.Roster.View().Member(id); in {
-			of := s.tracker.Of(id)
-			message := &clusterpb.Missed{Microseconds: uint64(of.Missing.Microseconds()), Side: of.Side, Heard: of.Heard || s.Roster.Client}
+			notice := s.tracker.NoticeFor(id)
+			message := &clusterpb.Missed{
+				Microseconds: uint64(notice.Missing.Microseconds()),
+				Side:         notice.Side,
+				Heard:        notice.HeardOthers || s.Roster.Client,
+			}
 			answers[id] = s.System.RequestFuture(roster.Endpoint(m.Address), message, reconcileTimeout)
 		}
 	}
-	settled := make(map[string]bool)
+	hasLost := make(map[string]bool) // for each member that has replied, whether it lost to this node's side
 	for id, f := range answers {
 		reply, _ := f.Wait(ctx)
 		if m, ok := reply.(*clusterpb.MissedReply); ok {
-			settled[id] = m.GetBeaten()
-			s.resetIfDue(ctx, func() bool { return !m.GetAnew() && s.tracker.Concede(id) })
+			hasLost[id] = m.GetBeaten()
+			hasReset := m.GetAnew() // if it has not, its side has won
+			s.resetIfDue(ctx, func() bool { return !hasReset && s.tracker.Concede(id) })
 		}
 	}
-	for id, lost := range settled {
+	for id, lost := range hasLost {
 		s.tracker.Resolve(id, lost)
 	}
-	if len(settled) < len(back) {
+	if len(hasLost) < len(back) {
 		background.Sleep(ctx, reconcileTimeout/10)
 	}
 }
 
-// Missed handles a notice that this member was missing from the sender's view.
+// Missed handles a notice that this member was missing from the sender's view. The reply is this member's verdict,
+// whose Reset and Lost are called Anew and Beaten in the wire protocol.
 func (s *PartitionHealer) Missed(ctx context.Context, m *clusterpb.Missed) *clusterpb.MissedReply {
 	if s.sealed() {
 		return &clusterpb.MissedReply{} // with sealed views, only the view decides that a member was absent
@@ -126,7 +132,7 @@ func (s *PartitionHealer) Missed(ctx context.Context, m *clusterpb.Missed) *clus
 	var v verdict
 	missing := time.Duration(min(m.GetMicroseconds(), 1<<50)) * time.Microsecond
 	s.resetIfDue(ctx, func() bool {
-		v = s.tracker.Judge(absence{Missing: missing, Side: m.GetSide(), Heard: m.GetHeard()})
+		v = s.tracker.Judge(absenceNotice{Missing: missing, Side: m.GetSide(), HeardOthers: m.GetHeard()})
 		return v.Now
 	})
 	return &clusterpb.MissedReply{Anew: v.Reset, Beaten: v.Lost}
@@ -136,13 +142,13 @@ func (s *PartitionHealer) Missed(ctx context.Context, m *clusterpb.Missed) *clus
 // their handlers to return.
 func (s *PartitionHealer) resetIfDue(ctx context.Context, due func() bool) {
 	var list []*activation.Activation
-	s.renewal.Lock()
+	s.resetMu.Lock()
 	if !s.Roster.Client && due() {
 		s.System.Logger().Warn("cluster: this member was missing from other members' views; dropping its activations without "+
 			"saving", "cluster", s.Name)
 		list = s.reset()
 	}
-	s.renewal.Unlock()
+	s.resetMu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, resetTimeout)
 	defer cancel()
 	activation.AwaitStop(ctx, list)

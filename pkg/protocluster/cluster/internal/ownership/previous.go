@@ -11,7 +11,7 @@ import (
 // previousOwners is the set of members that may still host identities that this node now
 // owns. The zero value is ready to use, and it is safe for concurrent use.
 type previousOwners struct {
-	some     atomic.Bool   // whether since has any entries
+	nonEmpty atomic.Bool   // whether since has any entries
 	handoffs atomic.Uint64 // the number of calls to add; it changes only while mu is held
 
 	mu    sync.Mutex
@@ -26,36 +26,36 @@ type addition struct {
 }
 
 // add adds members to the set, and reports whether it was empty before.
-func (f *previousOwners) add(members []string) (first bool) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	first = len(f.since) == 0
-	if f.since == nil {
-		f.since = make(map[string]addition)
+func (p *previousOwners) add(members []string) (first bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	first = len(p.since) == 0
+	if p.since == nil {
+		p.since = make(map[string]addition)
 	}
-	added := addition{at: time.Now(), handoff: f.latest() + 1, expires: time.Now().Add(releaseGiveUp)}
+	added := addition{at: time.Now(), handoff: p.latest() + 1, expires: time.Now().Add(releaseGiveUp)}
 	for _, id := range members {
-		f.since[id] = added
+		p.since[id] = added
 	}
-	f.some.Store(len(f.since) > 0)
-	f.handoffs.Store(added.handoff) // last, so that a caller that has read it finds the members
+	p.nonEmpty.Store(len(p.since) > 0)
+	p.handoffs.Store(added.handoff) // last, so that a caller that has read it finds the members
 	return first
 }
 
 // latest returns the number of the latest handoff. Each call of add begins one, and the first is 1.
-func (f *previousOwners) latest() uint64 { return f.handoffs.Load() }
+func (p *previousOwners) latest() uint64 { return p.handoffs.Load() }
 
 // pendingAfter reports whether the set has members, unless the given handoff is still the latest.
-func (f *previousOwners) pendingAfter(handoff uint64) bool {
-	return len(f.left()) > 0 && f.latest() != handoff
+func (p *previousOwners) pendingAfter(handoff uint64) bool {
+	return len(p.remaining()) > 0 && p.latest() != handoff
 }
 
 // upTo returns the members that were last added in the given handoff or an earlier one.
-func (f *previousOwners) upTo(handoff uint64) map[string]bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
+func (p *previousOwners) upTo(handoff uint64) map[string]bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	members := make(map[string]bool)
-	for id, added := range f.since {
+	for id, added := range p.since {
 		if added.handoff <= handoff {
 			members[id] = true
 		}
@@ -65,50 +65,50 @@ func (f *previousOwners) upTo(handoff uint64) map[string]bool {
 
 // released removes the members that confirmed a request sent in the given handoff. It keeps
 // any that were added again later, since the request did not cover the newer handoff.
-func (f *previousOwners) released(list map[string]bool, handoff uint64) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	maps.DeleteFunc(f.since, func(id string, added addition) bool { return list[id] && added.handoff <= handoff })
-	f.some.Store(len(f.since) > 0)
+func (p *previousOwners) released(list map[string]bool, handoff uint64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	maps.DeleteFunc(p.since, func(id string, added addition) bool { return list[id] && added.handoff <= handoff })
+	p.nonEmpty.Store(len(p.since) > 0)
 }
 
 // renew postpones the expiry of member's entry, if it has one.
-func (f *previousOwners) renew(member string) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if added, ok := f.since[member]; ok {
+func (p *previousOwners) renew(member string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if added, ok := p.since[member]; ok {
 		added.expires = time.Now().Add(releaseGiveUp)
-		f.since[member] = added
+		p.since[member] = added
 	}
 }
 
 // late reports whether member has been in the set for longer than endTimeout.
-func (f *previousOwners) late(member string) bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	added, counts := f.since[member]
+func (p *previousOwners) late(member string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	added, counts := p.since[member]
 	return counts && time.Since(added.at) > endTimeout
 }
 
 // drop removes the members that satisfy the predicate, and those whose entries have
 // expired.
-func (f *previousOwners) drop(is func(member string) bool) {
-	if !f.some.Load() {
+func (p *previousOwners) drop(shouldDrop func(member string) bool) {
+	if !p.nonEmpty.Load() {
 		return
 	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	maps.DeleteFunc(f.since, func(id string, added addition) bool { return is(id) || time.Now().After(added.expires) })
-	f.some.Store(len(f.since) > 0)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	maps.DeleteFunc(p.since, func(id string, added addition) bool { return shouldDrop(id) || time.Now().After(added.expires) })
+	p.nonEmpty.Store(len(p.since) > 0)
 }
 
-// left returns the sorted IDs of the members in the set.
-func (f *previousOwners) left() []string {
-	if !f.some.Load() {
+// remaining returns the sorted IDs of the members in the set.
+func (p *previousOwners) remaining() []string {
+	if !p.nonEmpty.Load() {
 		return nil // the common case
 	}
-	f.drop(func(string) bool { return false })
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return slices.Sorted(maps.Keys(f.since))
+	p.drop(func(string) bool { return false })
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Sorted(maps.Keys(p.since))
 }

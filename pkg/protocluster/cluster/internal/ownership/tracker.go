@@ -21,42 +21,44 @@ const grace = 200 * time.Millisecond
 // under the same ID.
 const maxTracked = 1000
 
-// A absenceTracker records the absences that one node has observed. Create one with newAbsenceTracker. It is
+// An absenceTracker records the absences that one node has observed. Create one with newAbsenceTracker. It is
 // safe for concurrent use.
 type absenceTracker struct {
 	quiet time.Duration
 
 	mu           sync.Mutex
-	up           map[string]bool      // members that counted as up in the last report
-	missingSince map[string]time.Time // when members in their grace period went missing
-	away         map[string]*absent   // members that were up and are now absent
-	lost         map[string]time.Time // when other members reset because this node's side won
-	reset        time.Time            // when this node last reset
-	winners      []string             // the side that won at that time
-	heard        time.Time            // when this node last heard from another
-	cut          time.Time            // when the last silence longer than quiet ended
+	up           map[string]bool           // members that counted as up in the last report
+	missingSince map[string]time.Time      // when members in their grace period went missing
+	absences     map[string]*absenceRecord // members that were up and are now absent
+	lostAt       map[string]time.Time      // when other members reset because this node's side won
+	lastReset    time.Time                 // when this node last reset
+	winners      []string                  // the side that won at that time
+	lastHeard    time.Time                 // when this node last heard from another
+	silenceEnded time.Time                 // when the last silence longer than quiet ended
 }
 
-// absent describes the absence of one member.
-type absent struct {
+// An absenceRecord is this node's record of another member's absence.
+type absenceRecord struct {
 	since      time.Time
 	firstHeard time.Time // when this node first heard from any other node during the absence
 	side       []string  // sorted IDs of the members that were up in the meantime
 	back       time.Time // when the member returned; zero if it has not
 }
 
-// An absence describes one node's absence from another's view, as observed by the latter.
-type absence struct {
-	Missing time.Duration
-	Side    []string // the members that were up in the observer's view
-	Heard   bool     // the observer heard from other nodes in the meantime
+// An absenceNotice is what an observer tells a member that is back about its absence.
+type absenceNotice struct {
+	Missing     time.Duration
+	Side        []string // the members that were up in the observer's view
+	HeardOthers bool     // the observer heard from other nodes in the meantime
 }
 
 // reportLag is how long a returning member's messages may precede its reappearance in a
 // report.
 const reportLag = 300 * time.Millisecond
 
-func (s *absent) heard() bool {
+// heardOthers reports whether this node heard from others during the absence, so that it was not cut off itself. The last reportLag
+// doesn't count, because those messages may be the returning member's.
+func (s *absenceRecord) heardOthers() bool {
 	end := s.back
 	if end.IsZero() {
 		end = time.Now()
@@ -68,67 +70,68 @@ func (s *absent) heard() bool {
 // from no other node for longer than quiet.
 func newAbsenceTracker(quiet time.Duration) *absenceTracker {
 	return &absenceTracker{
-		quiet: quiet, heard: time.Now(), up: make(map[string]bool), missingSince: make(map[string]time.Time),
-		away: make(map[string]*absent), lost: make(map[string]time.Time),
+		quiet: quiet, lastHeard: time.Now(), up: make(map[string]bool), missingSince: make(map[string]time.Time),
+		absences: make(map[string]*absenceRecord), lostAt: make(map[string]time.Time),
 	}
 }
 
 // Observe processes a report, which maps each member's ID to whether it is up. It returns
-// the members that are back, which do not count as up until Settle is called, and those
+// the members that are back, which do not count as up until Resolve is called, and those
 // that are missing but still in their grace period. If any are missing, call Observe again
 // after grace.
-func (b *absenceTracker) Observe(report map[string]bool) (back, missing []string) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	missing = b.miss(report)
-	clear(b.up)
+func (t *absenceTracker) Observe(report map[string]bool) (back, missing []string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	missing = t.trackMissing(report)
+	clear(t.up)
 	for _, id := range missing {
-		b.up[id] = true
+		t.up[id] = true
 	}
 	for id, up := range report {
 		switch {
-		case up && b.away[id] != nil:
-			if back = append(back, id); b.away[id].back.IsZero() {
-				b.away[id].back = time.Now()
+		case up && t.absences[id] != nil:
+			back = append(back, id)
+			if t.absences[id].back.IsZero() {
+				t.absences[id].back = time.Now()
 			}
 		case up:
-			b.up[id] = true
+			t.up[id] = true
 		}
 	}
-	side := slices.Sorted(maps.Keys(b.up))
-	for id, s := range b.away {
+	side := slices.Sorted(maps.Keys(t.up))
+	for id, s := range t.absences {
 		if _, in := report[id]; !in {
 			s.side, s.back = side, time.Time{}
 		}
 	}
-	forget(b.away, func(s *absent) time.Time { return s.since })
+	trimOldest(t.absences, func(s *absenceRecord) time.Time { return s.since })
 	return back, missing
 }
 
-// miss marks members as absent once they have been missing for grace, and returns those
+// trackMissing marks members as absent once they have been missing for grace, and returns those
 // that have been missing for less.
-func (b *absenceTracker) miss(report map[string]bool) (missing []string) {
+func (t *absenceTracker) trackMissing(report map[string]bool) (missing []string) {
 	now := time.Now()
-	for id := range b.up {
-		since, doubted := b.missingSince[id]
+	for id := range t.up {
+		since, inGrace := t.missingSince[id]
 		switch _, in := report[id]; {
 		case in:
-			delete(b.missingSince, id)
-		case !doubted:
-			b.missingSince[id] = now
+			delete(t.missingSince, id)
+		case !inGrace:
+			t.missingSince[id] = now
 			missing = append(missing, id)
 		case now.Sub(since) < grace:
 			missing = append(missing, id)
 		default:
-			delete(b.missingSince, id)
-			b.away[id] = &absent{since: now}
+			delete(t.missingSince, id)
+			t.absences[id] = &absenceRecord{since: now}
 		}
 	}
 	return missing
 }
 
-// forget removes the oldest entries of m until it is within the limit.
-func forget[V any](m map[string]V, age func(V) time.Time) {
+// trimOldest removes the oldest entries of m until it is within the limit.
+func trimOldest[V any](m map[string]V, age func(V) time.Time) {
 	for len(m) > maxTracked {
 		oldest := ""
 		for id, v := range m {
@@ -141,29 +144,29 @@ func forget[V any](m map[string]V, age func(V) time.Time) {
 }
 
 // Hear records that a message arrived from another member or a client.
-func (b *absenceTracker) Hear() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
+func (t *absenceTracker) Hear() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	now := time.Now()
-	if now.Sub(b.heard) > b.quiet {
-		b.cut = now
+	if now.Sub(t.lastHeard) > t.quiet {
+		t.silenceEnded = now
 	}
-	b.heard = now
-	for _, s := range b.away {
+	t.lastHeard = now
+	for _, s := range t.absences {
 		if s.firstHeard.IsZero() {
 			s.firstHeard = now
 		}
 	}
 }
 
-// Of returns the absence of a member that is back.
-func (b *absenceTracker) Of(id string) absence {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if s := b.away[id]; s != nil {
-		return absence{time.Since(s.since), s.side, s.heard()}
+// NoticeFor returns the notice for a member that is back.
+func (t *absenceTracker) NoticeFor(id string) absenceNotice {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if s := t.absences[id]; s != nil {
+		return absenceNotice{time.Since(s.since), s.side, s.heardOthers()}
 	}
-	return absence{}
+	return absenceNotice{}
 }
 
 // A verdict is the consequence of an absence for the node that was missing.
@@ -181,30 +184,37 @@ type verdict struct {
 // the observer was the one cut off. If each node missed the other, the larger side wins.
 // Ties go to the side that heard from other nodes, and then to the side with the smallest
 // ID.
-func (b *absenceTracker) Judge(s absence) verdict {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	began := time.Now().Add(-s.Missing)
+func (t *absenceTracker) Judge(notice absenceNotice) verdict {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	began := time.Now().Add(-notice.Missing)
+	wonLastReset := func(id string) bool { return slices.Contains(t.winners, id) }
+	lostToThisSide := func(id string) bool { return t.lostAt[id].After(began) }
 	switch {
-	case len(s.Side) == 0:
+	case len(notice.Side) == 0:
 		return verdict{} // the observer saw no members and hosts nothing
-	case !b.reset.Before(began):
-		return verdict{Reset: true, Lost: slices.ContainsFunc(s.Side, func(id string) bool { return slices.Contains(b.winners, id) })}
-	case slices.ContainsFunc(s.Side, func(id string) bool { return b.lost[id].After(began) }), !b.loses(began, s):
-		return verdict{}
+	case !t.lastReset.Before(began): // this node has already reset since the absence began
+		return verdict{Reset: true, Lost: slices.ContainsFunc(notice.Side, wonLastReset)}
+	case slices.ContainsFunc(notice.Side, lostToThisSide), !t.loses(began, notice):
+		return verdict{} // this node's side has already won, or wins now
 	}
-	b.reset, b.winners = time.Now(), s.Side
+	t.lastReset, t.winners = time.Now(), notice.Side
 	return verdict{Reset: true, Lost: true, Now: true}
 }
 
 // loses reports whether this node's side loses to the other.
-func (b *absenceTracker) loses(began time.Time, other absence) bool {
-	if i := slices.IndexFunc(other.Side, func(id string) bool { return b.away[id] != nil }); i >= 0 {
-		own := b.away[other.Side[i]]
-		return beats(without(other.Side, own.side), other.Heard, without(own.side, other.Side), own.heard())
+func (t *absenceTracker) loses(began time.Time, other absenceNotice) bool {
+	isAbsent := func(id string) bool { return t.absences[id] != nil }
+	if i := slices.IndexFunc(other.Side, isAbsent); i >= 0 { // each side has missed the other
+		own := t.absences[other.Side[i]]
+		onlyTheirs := without(other.Side, own.side)
+		onlyOurs := without(own.side, other.Side)
+		return beats(onlyTheirs, other.HeardOthers, onlyOurs, own.heardOthers())
 	}
-	cut := b.cut.After(began) || time.Since(b.heard) > b.quiet
-	return cut || len(other.Side) >= len(without(slices.Sorted(maps.Keys(b.up)), other.Side))
+
+	// The absence was one-sided. This node loses if it heard from no one for a while, or if its side is no larger.
+	wasCutOff := t.silenceEnded.After(began) || time.Since(t.lastHeard) > t.quiet
+	return wasCutOff || len(other.Side) >= len(without(slices.Sorted(maps.Keys(t.up)), other.Side))
 }
 
 // beats reports whether side a wins against side b, given whether each heard from other
@@ -231,25 +241,25 @@ func without(a, b []string) (rest []string) {
 
 // Concede records that the side of a returning member has won. It reports whether this node
 // must reset now.
-func (b *absenceTracker) Concede(id string) (now bool) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	s := b.away[id]
-	if s == nil || !b.reset.Before(s.since) {
+func (t *absenceTracker) Concede(id string) (now bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s := t.absences[id]
+	if s == nil || !t.lastReset.Before(s.since) {
 		return false
 	}
-	b.reset, b.winners = time.Now(), []string{id}
+	t.lastReset, t.winners = time.Now(), []string{id}
 	return true
 }
 
 // Resolve makes a returning member count as up from the next Observe. The argument lost
 // records whether it lost to this node's side.
-func (b *absenceTracker) Resolve(id string, lost bool) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if _, away := b.away[id]; away && lost {
-		b.lost[id] = time.Now()
-		forget(b.lost, func(t time.Time) time.Time { return t })
+func (t *absenceTracker) Resolve(id string, lost bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if _, away := t.absences[id]; away && lost {
+		t.lostAt[id] = time.Now()
+		trimOldest(t.lostAt, func(at time.Time) time.Time { return at })
 	}
-	delete(b.away, id)
+	delete(t.absences, id)
 }

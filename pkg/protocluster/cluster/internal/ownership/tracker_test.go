@@ -55,7 +55,7 @@ func (ns nodes) meet(t *testing.T) (reset []string) {
 	for observer, tracker := range ns {
 		back, _ := tracker.Observe(report)
 		for _, asked := range back {
-			v := ns[asked].Judge(tracker.Of(asked))
+			v := ns[asked].Judge(tracker.NoticeFor(asked))
 			if v.Now {
 				reset = append(reset, asked)
 			}
@@ -164,7 +164,7 @@ func TestTracker_OfAClient(t *testing.T) {
 			t.Errorf("%v are back, want both", back)
 		}
 		for _, id := range back {
-			if v := all[id].Judge(client.Of(id)); v.Reset {
+			if v := all[id].Judge(client.NoticeFor(id)); v.Reset {
 				t.Errorf("%s reset because a client was partitioned", id)
 			}
 			client.Resolve(id, false)
@@ -173,7 +173,7 @@ func TestTracker_OfAClient(t *testing.T) {
 		look(client, "b")
 		<-time.After(time.Second)
 		look(client, "a", "b")
-		if v := all["a"].Judge(client.Of("a")); !v.Now {
+		if v := all["a"].Judge(client.NoticeFor("a")); !v.Now {
 			t.Error("a did not reset although the client saw b take over")
 		}
 	})

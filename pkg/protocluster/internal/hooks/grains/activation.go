@@ -19,11 +19,11 @@ type Activation interface {
 	// End returns why the activation is ending.
 	End() End
 
-	// BeginCall makes a move wait for c until EndCall or EndCalls. If c is not admitted, its method should not run.
+	// BeginCall makes a move wait for c until EndCall or EndAllCalls. If c is not admitted, its method should not run.
 	BeginCall(c *LongCall) (admitted bool)
 	EndCall(c *LongCall)
-	// EndCalls ends all slow calls, because the actor is stopping or restarting. It reports whether they have delayed a move.
-	EndCalls() (stayed bool)
+	// EndAllCalls ends all slow calls, because the actor is stopping or restarting. It reports whether they have delayed a move.
+	EndAllCalls() (stayed bool)
 	// CountLimitedWork is like Awaiting.Working, for work that holds a place in a limit.
 	CountLimitedWork(delta int)
 

@@ -329,7 +329,7 @@ func (a *activation) end(ctx actor.Context, next actor.ReceiveFunc) {
 	if a.signalEnd != nil {
 		a.signalEnd()
 	}
-	if moveWasDelayed := a.moveDelayer().EndCalls(); moveWasDelayed {
+	if moveWasDelayed := a.moveDelayer().EndAllCalls(); moveWasDelayed {
 		defer a.inbox.HandOff()
 	}
 	defer a.inbox.CancelContexts()

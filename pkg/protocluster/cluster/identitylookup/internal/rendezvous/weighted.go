@@ -44,7 +44,7 @@ type bid struct {
 	index  int
 	weight uint64
 	score  uint64
-	cost   uint64 // cost(score); the highest weight/cost wins
+	cost   uint64 // cost(score), or a lower bound until weightedOwner needs the exact value; the highest weight/cost wins
 }
 
 // weightedOwner implements Owner for unequal weights. Treating the score as a number u
@@ -57,11 +57,11 @@ func (t Table) weightedOwner(key Key) int {
 	best, hash := bid{index: -1}, keyHash(key)
 	for _, m := range t.members {
 		b := bid{index: m.index, weight: m.weight, score: score(m.hash, hash)}
-		b.cost = leastCost(b.score)
+		b.cost = leastCost(b.score) // a bid that loses even at this cost can't win
 		if best.index >= 0 && !b.beats(&best) {
 			continue // most members are ruled out without computing a logarithm
 		}
-		b.cost = cost(b.score)
+		b.cost = cost(b.score) // the bid may win, so replace the bound
 		if best.index < 0 || b.beats(&best) {
 			best = b
 		}
@@ -69,6 +69,7 @@ func (t Table) weightedOwner(key Key) int {
 	return best.index
 }
 
+// beats reports whether b has the higher weight/cost. It compares the 128-bit cross products, which avoids a division.
 func (b *bid) beats(c *bid) bool {
 	bHigh, bLow := bits.Mul64(b.weight, c.cost)
 	cHigh, cLow := bits.Mul64(c.weight, b.cost)
@@ -93,9 +94,12 @@ func cost(score uint64) uint64 {
 	log := uint64(0)
 	for range costDigits {
 		high, low := bits.Mul64(x, x)
-		small := high>>63 ^ 1 // 0 if x² ≥ 2 and must be halved; a branch would be mispredicted half the time
-		log = log<<1 | small ^ 1
-		x = high<<(small&1) | low>>63&small
+		// If x² ≥ 2, the next bit of the logarithm is 1, and x becomes x²/2, which is high. Otherwise the bit is 0, and x
+		// becomes x², which is high shifted left with the top bit of low. A branch would be mispredicted half the time.
+		belowTwo := (high >> 63) ^ 1 // 1 if x² < 2, and otherwise 0
+		log = ((log << 1) | belowTwo) ^ 1
+		carry := (low >> 63) & belowTwo
+		x = (high << (belowTwo & 1)) | carry
 	}
 	return uint64(zeros+1)<<costDigits - log
 }
