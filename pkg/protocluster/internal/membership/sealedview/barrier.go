@@ -13,9 +13,10 @@ type barrierExchange struct {
 
 // outgoing is a barrier that a peer has not yet acknowledged. The zero value means none.
 type outgoing struct {
-	due, all bool
-	sent     time.Duration
-	pause    time.Duration // delay before retransmission; 0 if not sent yet
+	unacknowledged bool
+	toAll          bool // see Barrier.ToAll
+	sentAt         time.Duration
+	pause          time.Duration // delay before retransmission; 0 if not sent yet
 }
 
 // install moves the handoff tracker to a newly installed view. A monitor also schedules the
@@ -24,7 +25,7 @@ func (x *barrierExchange) install() {
 	x.handoffs.install(x.view)
 	for _, p := range x.peers.others {
 		if x.peers.isMonitor && !p.isMonitor {
-			p.relay = outgoing{due: true, all: true, sent: x.now, pause: x.retransmitDelay()}
+			p.relay = outgoing{unacknowledged: true, toAll: true, sentAt: x.now, pause: x.retransmitDelay()}
 		}
 	}
 }
@@ -38,13 +39,13 @@ func (x *barrierExchange) release(e Released) {
 	if x.view == nil || e.View != x.view.Stamp {
 		return // the view has been superseded
 	}
-	all := e.To == ""
-	if all {
+	toAll := e.To == ""
+	if toAll {
 		x.gather(x.self, e.View)
 	}
 	for _, p := range x.peers.others {
-		if e.To == p.ID || all && p.isMonitor {
-			p.barrier = outgoing{due: true, all: all}
+		if e.To == p.ID || toAll && p.isMonitor {
+			p.barrier = outgoing{unacknowledged: true, toAll: toAll}
 		}
 	}
 }
@@ -53,14 +54,14 @@ func (x *barrierExchange) release(e Released) {
 // monitor, gather schedules the relay and returns true. The oldest monitor relays
 // immediately, and the others follow in turn unless the recipients have acknowledged.
 func (x *barrierExchange) gather(from string, view Stamp) bool {
-	before := x.handoffs.allReleased()
+	wasComplete := x.handoffs.allReleased()
 	x.handoffs.Barrier(from, view, true)
-	if before || !x.peers.isMonitor || !x.handoffs.allReleased() {
+	if wasComplete || !x.peers.isMonitor || !x.handoffs.allReleased() {
 		return false
 	}
 	staggerDelay := x.peers.staggerDelay()
 	for _, p := range x.peers.others {
-		p.relay.sent, p.relay.pause = x.now, staggerDelay
+		p.relay.sentAt, p.relay.pause = x.now, staggerDelay
 	}
 	return true
 }
@@ -77,26 +78,26 @@ func (x *barrierExchange) retransmitDelay() time.Duration {
 // retransmit retransmits barriers until they are acknowledged, with exponential
 // backoff up to the renewal interval.
 func (x *barrierExchange) retransmit() {
-	of := ""
+	bitmap := "" // computed when the first relay needs it
 	for _, p := range x.peers.others {
 		if x.dueToSend(&p.barrier) {
-			x.do(Send{p.Member, Barrier{View: x.view.Stamp, All: p.barrier.all}})
+			x.do(Send{p.Member, Barrier{View: x.view.Stamp, ToAll: p.barrier.toAll}})
 		}
 		if x.dueToSend(&p.relay) {
-			if of == "" {
-				of = x.handoffs.barrierBitmap()
+			if bitmap == "" {
+				bitmap = x.handoffs.barrierBitmap()
 			}
-			x.do(Send{p.Member, Barrier{View: x.view.Stamp, All: true, Of: of}})
+			x.do(Send{p.Member, Barrier{View: x.view.Stamp, ToAll: true, RelayedBitmap: bitmap}})
 		}
 	}
 }
 
 // dueToSend reports whether o is due to be sent, and if so schedules its retransmission.
 func (x *barrierExchange) dueToSend(o *outgoing) bool {
-	if !o.due || x.now-o.sent < o.pause {
+	if !o.unacknowledged || x.now-o.sentAt < o.pause {
 		return false
 	}
-	o.sent = x.now
+	o.sentAt = x.now
 	o.pause = min(max(2*o.pause, x.retransmitDelay()), x.p.Renew)
 	return true
 }
@@ -104,7 +105,7 @@ func (x *barrierExchange) dueToSend(o *outgoing) bool {
 // pending reports whether any barrier is unacknowledged.
 func (x *barrierExchange) pending() bool {
 	for _, p := range x.peers.others {
-		if p.barrier.due || p.relay.due {
+		if p.barrier.unacknowledged || p.relay.unacknowledged {
 			return true
 		}
 	}
@@ -112,16 +113,16 @@ func (x *barrierExchange) pending() bool {
 }
 
 // receive handles and acknowledges a barrier. A relayed set of barriers is acknowledged
-// only when it is complete.
+// only when it is complete. The result reports whether a relay has become due.
 func (x *barrierExchange) receive(p *peer, b Barrier) bool {
 	switch {
-	case b.Of != "":
+	case b.RelayedBitmap != "":
 		if b.View == x.view.Stamp && p.isMonitor {
 			x.receiveRelayed(p, b)
 		}
 	case b.View.Epoch >= x.view.Epoch:
-		x.do(Send{p.Member, BarrierAck{b.View, b.All}})
-		if b.All {
+		x.do(Send{p.Member, BarrierAck{b.View, b.ToAll}})
+		if b.ToAll {
 			return x.gather(p.ID, b.View)
 		}
 		x.handoffs.Barrier(p.ID, b.View, false)
@@ -132,20 +133,20 @@ func (x *barrierExchange) receive(p *peer, b Barrier) bool {
 // receiveRelayed handles barriers relayed by a monitor. The first complete set is acknowledged
 // to every monitor, so that they all stop relaying.
 func (x *barrierExchange) receiveRelayed(p *peer, b Barrier) {
-	before := x.handoffs.allReleased()
-	if !x.handoffs.recordBitmap(b.Of) {
+	wasComplete := x.handoffs.allReleased()
+	if !x.handoffs.recordBitmap(b.RelayedBitmap) {
 		return
 	}
-	for _, c := range x.peers.monitors {
-		if c == p || !before {
-			x.do(Send{c.Member, BarrierAck{b.View, true}})
+	for _, monitor := range x.peers.monitors {
+		if monitor == p || !wasComplete {
+			x.do(Send{monitor.Member, BarrierAck{b.View, true}})
 		}
 	}
 }
 
-// acknowledge clears o if h acknowledges it.
-func (o *outgoing) acknowledge(view Stamp, h BarrierAck) {
-	if o.due && h.View == view && (h.All || !o.all) {
+// acknowledge clears o if ack covers it. The argument view is the installed view.
+func (o *outgoing) acknowledge(view Stamp, ack BarrierAck) {
+	if o.unacknowledged && ack.View == view && (ack.ToAll || !o.toAll) {
 		*o = outgoing{}
 	}
 }

@@ -98,7 +98,7 @@ func (fd *failureDetector) startRemoval(target string) {
 	r.recordStoreVote(fd.p, since, excluded)
 	fd.removals = append(fd.removals, r)
 	fd.lastAsked = never // so that the voters are asked at once
-	fd.store.wanted = true
+	fd.store.readWanted = true
 }
 
 func (fd *failureDetector) removing(id string) bool {
@@ -138,13 +138,13 @@ func (fd *failureDetector) confirmBeforeExcluding(r *removal) {
 	if r.viewConfirmed {
 		return
 	}
-	readSinceAccusation := fd.store.contact >= r.since
+	readSinceAccusation := fd.store.lastContact >= r.since
 	holdsView := fd.store.stored != nil && fd.store.stored.Stamp == fd.view.Stamp
 	if readSinceAccusation && holdsView {
 		r.viewConfirmed = true
 		fd.lastAsked = never // so that the voters are asked at once
 	} else {
-		fd.store.wanted = true
+		fd.store.readWanted = true
 	}
 }
 

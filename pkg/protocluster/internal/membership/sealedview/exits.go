@@ -42,13 +42,13 @@ func (t *peerTable) checkExits(stored *View) {
 	}
 	switch {
 	case t.view != nil:
-		gone := func(p *peer) bool { return t.silent(p) >= 2*t.p.Renew }
-		those := t.others
-		if !t.isMonitor && !slices.ContainsFunc(t.monitors, gone) {
-			those = nil
+		seemsGone := func(p *peer) bool { return t.silent(p) >= 2*t.p.Renew }
+		candidates := t.others
+		if !t.isMonitor && !slices.ContainsFunc(t.monitors, seemsGone) {
+			candidates = nil
 		}
-		for _, p := range those {
-			if gone(p) {
+		for _, p := range candidates {
+			if seemsGone(p) {
 				ask(p.Member)
 			}
 		}

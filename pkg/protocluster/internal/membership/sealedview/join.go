@@ -17,18 +17,18 @@ type joinQueue struct {
 	peers *peerTable
 	lease *leaseHolder
 
-	byID  map[string]*joiner
-	retry time.Duration // while the view is full, the earliest time for the next admission
+	byID    map[string]*joiner
+	retryAt time.Duration // while the view is full, the earliest time for the next admission
 }
 
 // joiner is a node that has requested to join.
 type joiner struct {
 	Member
-	since    time.Duration
-	knocked  time.Duration
-	answered time.Duration // when it last answered a Ping
-	rejected time.Duration // when a view that included it was last too large for the store
-	clashes  bool          // it disagrees with a member about a kind; the joiner detects and reports that itself
+	since      time.Duration
+	pingedAt   time.Duration
+	answeredAt time.Duration // when it last answered a Ping
+	rejectedAt time.Duration // when a view that included it was last too large for the store
+	clashes    bool          // it disagrees with a member about a kind; the joiner detects and reports that itself
 }
 
 // admitted returns j's entry in a view.
@@ -41,7 +41,7 @@ func (j *joiner) admitted() Member {
 // install drops the joiners that a newly installed view has admitted, and checks the
 // others against its members.
 func (q *joinQueue) install() {
-	q.retry = q.now + q.p.Batch // the new view may have room
+	q.retryAt = q.now + q.p.Batch // the new view may have room
 	maps.DeleteFunc(q.byID, func(id string, _ *joiner) bool { return q.view.Has(id) })
 	for _, j := range q.byID {
 		j.clashes = clashes(&j.Member, q.view.Members)
@@ -62,7 +62,7 @@ func (q *joinQueue) update(announced []Member) {
 		}
 		if q.byID[m.ID] == nil && !q.view.Has(m.ID) {
 			q.byID[m.ID] = &joiner{
-				Member: m, since: q.now, knocked: never, answered: never, rejected: never, clashes: clashes(&m, q.view.Members),
+				Member: m, since: q.now, pingedAt: never, answeredAt: never, rejectedAt: never, clashes: clashes(&m, q.view.Members),
 			}
 		}
 	}
@@ -84,13 +84,14 @@ func (q *joinQueue) hasAddress(address string) bool {
 	return false
 }
 
-// pingJoiners pings on the joiners, and reports whether a batch of them is ready to be admitted.
+// pingJoiners pings the joiners, and reports whether a batch of them is ready to be admitted.
 func (q *joinQueue) pingJoiners() bool {
-	staggerDelay, ready := q.peers.staggerDelay(), false
+	staggerDelay := q.peers.staggerDelay()
+	ready := false
 	for _, id := range slices.Sorted(maps.Keys(q.byID)) {
 		j := q.byID[id]
-		if q.now-j.knocked >= q.p.Renew {
-			j.knocked = q.now
+		if q.now-j.pingedAt >= q.p.Renew {
+			j.pingedAt = q.now
 			q.do(Send{&j.Member, Ping{}})
 		}
 		ready = ready || q.fits(j, len(q.view.Members)) && q.now-j.since >= q.p.Batch+staggerDelay
@@ -98,7 +99,7 @@ func (q *joinQueue) pingJoiners() bool {
 	return ready
 }
 
-func (q *joinQueue) reaches(j *joiner) bool { return q.now-j.answered < 2*q.p.Renew }
+func (q *joinQueue) reaches(j *joiner) bool { return q.now-j.answeredAt < 2*q.p.Renew }
 
 // fits reports whether j may be added to a view with that many members.
 func (q *joinQueue) fits(j *joiner, members int) bool {
@@ -128,11 +129,11 @@ func (q *joinQueue) appendTo(members []Member) []Member {
 // recordTooLarge records that the store has rejected v because of its size.
 func (q *joinQueue) recordTooLarge(v *View) {
 	if q.full() { // otherwise v added a batch, part of which may fit
-		q.retry = q.now + q.p.Lease
+		q.retryAt = q.now + q.p.Lease
 	}
 	for i := range v.Members {
 		if j := q.byID[v.Members[i].ID]; j != nil {
-			j.rejected = q.now
+			j.rejectedAt = q.now
 		}
 	}
 }
@@ -140,7 +141,7 @@ func (q *joinQueue) recordTooLarge(v *View) {
 // full reports whether a joiner for which the store had no room is still waiting.
 func (q *joinQueue) full() bool {
 	for _, j := range q.byID {
-		if j.rejected != never {
+		if j.rejectedAt != never {
 			return true
 		}
 	}
@@ -150,13 +151,13 @@ func (q *joinQueue) full() bool {
 // nextInTurn returns the joiner to add to a full view, or nil if none is due. The joiners take
 // turns, so that a large one cannot keep out a smaller one.
 func (q *joinQueue) nextInTurn() *joiner {
-	if q.now < q.retry+q.peers.staggerDelay() {
+	if q.now < q.retryAt+q.peers.staggerDelay() {
 		return nil
 	}
 	var next *joiner
 	for _, id := range slices.Sorted(maps.Keys(q.byID)) {
 		j := q.byID[id]
-		waitedLonger := next == nil || j.rejected < next.rejected
+		waitedLonger := next == nil || j.rejectedAt < next.rejectedAt
 		if waitedLonger && q.fits(j, len(q.view.Members)) {
 			next = j
 		}

@@ -21,9 +21,9 @@ type leaseHolder struct {
 	lastLeased  time.Duration // when leasing was last true, or the view was installed
 	inherited   time.Duration // when the last lease from an earlier view expires
 
-	// current is when the node last had a lease in any view, or learned a view from the store itself.
-	// It is never at first, and after a suspension.
-	current time.Duration
+	// upToDateAt is when the node last had a lease in any view, or learned a view from the store itself.
+	// It has the value never at first, and after a suspension.
+	upToDateAt time.Duration
 }
 
 // expiry returns when the lease expires. A drained node does not serve, but still
@@ -104,12 +104,13 @@ func (h *leaseHolder) check() {
 	h.countExited()
 	leasing := h.leased()
 	if leasing && !h.leasing {
-		h.gainedAt, h.warned = h.now, ""
+		h.gainedAt = h.now
+		h.warned = "" // so that the last warning is repeated if its cause returns
 	}
 	if leasing {
-		h.lastLeased, h.current = h.now, h.now
+		h.lastLeased, h.upToDateAt = h.now, h.now
 	}
-	if h.now-h.current > h.p.Settle { // another cluster may have started in that time
+	if h.now-h.upToDateAt > h.p.Settle { // another cluster may have started in that time
 		h.Renounce(h.now - h.p.Term())
 	}
 	h.leasing = leasing
@@ -124,12 +125,13 @@ func (h *leaseHolder) confirm(sent time.Duration) {
 	if h.store.rolledBack && !h.store.repairsRollback(sent, h.view.Stamp) {
 		return // other members may be using a view that the store lost
 	}
-	h.store.rolledBack, h.doubt = false, maxTime
+	h.store.rolledBack = false
+	h.doubt = maxTime
 	h.Confirmation(sent)
 	// If the store takes longer than a term to answer, every confirmation is renounced before it arrives. A cluster in which
 	// no member has a lease then recovers only through the answer that brings a new view.
 	if bringsView := h.installedAt == h.now; bringsView && h.now-sent < h.p.StoreTimeout() {
-		h.current = h.now
+		h.upToDateAt = h.now
 	}
 	if h.store.settled(sent) && !slices.Contains(h.view.Excluded, h.self) {
 		h.Grant(StoreVoter, sent)
@@ -140,7 +142,9 @@ func (h *leaseHolder) confirm(sent time.Duration) {
 func (h *leaseHolder) clockStopped() {
 	sealed := h.sealed
 	h.Lease = newLease(h.view)
-	h.sealed, h.inherited, h.current = sealed, never, never
+	h.sealed = sealed
+	h.inherited = never
+	h.upToDateAt = never
 }
 
 // undisputed reports whether the store holds the installed view and is not known to have
@@ -170,7 +174,7 @@ func (h *leaseHolder) quorumSatisfies(fit func(*peer) bool) bool {
 		p := h.peers.byID[id]
 		switch {
 		case id == h.self,
-			id == StoreVoter && h.now-h.store.contact < h.p.Suspect,
+			id == StoreVoter && h.now-h.store.lastContact < h.p.Suspect,
 			p != nil && h.peers.responsive(p) && fit(p):
 			heard++
 		}

@@ -7,10 +7,10 @@ type (
 	// Renew asks a voter to renew the sender's lease. It is also the heartbeat, so
 	// monitors receive it even if they are not voters.
 	Renew struct {
-		View   Stamp // the sender's installed view
-		Seq    uint64
-		Leased bool // the sender has a lease in that view
-		Idle   bool // no reply is needed
+		View          Stamp // the sender's installed view
+		Seq           uint64
+		Leased        bool // the sender has a lease in that view
+		HeartbeatOnly bool // the sender is not asking for a lease, so it gets no Grant
 	}
 	// Grant is the reply to a Renew.
 	Grant struct {
@@ -35,18 +35,21 @@ type (
 	}
 	// ViewUpdate forwards a view that the sender has installed, or that has removed the sender.
 	ViewUpdate struct{ View *View }
-	// Barrier carries a barrier, as described on HandoffTracker. It is retransmitted until a BarrierAck
-	// arrives.
+	// Barrier announces that the sender has installed View, and has released the identities that View assigns to the recipient.
+	// The recipient may then activate them; see HandoffTracker. It is retransmitted until a BarrierAck arrives.
 	Barrier struct {
-		View Stamp
-		All  bool
-		Of   string // if relayed, the bitmap from HandoffTracker.barrierBitmap; "" for the sender's own barrier
+		View  Stamp
+		ToAll bool // the sender has released what View assigns to any other member, not only to the recipient
+
+		// RelayedBitmap is empty in the sender's own barrier. Otherwise a monitor is relaying the barriers that it has collected, and this
+		// has a bit for each member of View; see HandoffTracker.barrierBitmap. As a string, it is immutable and comparable.
+		RelayedBitmap string
 	}
 	// BarrierAck acknowledges a Barrier. A relayed Barrier is acknowledged only if it covers
 	// every member.
 	BarrierAck struct {
-		View Stamp
-		All  bool
+		View  Stamp
+		ToAll bool // as in the Barrier
 	}
 	// Ping is a connectivity probe. A monitor uses it to check that a joiner is
 	// reachable in both directions, and a joiner uses it to attract the monitors'

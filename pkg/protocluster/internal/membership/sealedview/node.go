@@ -43,10 +43,10 @@ func NewNode(config Config) *Node {
 	n := &Node{config: config, self: config.Self.ID, wake: maxTime}
 	en := &n.env
 	en.p = &en.config.Params
-	n.store = &storeClient{env: en, wanted: true, contact: never}
+	n.store = &storeClient{env: en, readWanted: true, lastContact: never}
 	n.peers = &peerTable{env: en, exits: exits{ids: make(map[string]bool), lastAdded: never, lastAsked: never}}
 	n.barriers = &barrierExchange{env: en, peers: n.peers, handoffs: newHandoffTracker(en.self, en.p)}
-	n.lease = &leaseHolder{env: en, store: n.store, peers: n.peers, inherited: never, current: never}
+	n.lease = &leaseHolder{env: en, store: n.store, peers: n.peers, inherited: never, upToDateAt: never}
 	n.renewer = &renewer{env: en, store: n.store, peers: n.peers, lease: n.lease, voter: &n.voter}
 	n.joiners = &joinQueue{env: en, peers: n.peers, lease: n.lease, byID: make(map[string]*joiner)}
 	n.detector = &failureDetector{env: en, store: n.store, peers: n.peers, lease: n.lease, voter: &n.voter}
@@ -115,7 +115,7 @@ func (n *Node) Takeover(now time.Duration) time.Duration {
 	if n.view != nil || n.evicted || n.overrider.intent == "" {
 		return 0
 	}
-	return max(n.overrider.left()-(now-n.now), 1)
+	return max(n.overrider.remainingWait()-(now-n.now), 1)
 }
 
 // Next returns when the next Tick is due.
@@ -156,9 +156,9 @@ func (n *Node) handle(e Event) bool {
 	case Received:
 		return n.receive(e.From, e.Message)
 	case Read:
-		n.read(e)
+		n.onRead(e)
 	case StoreChanged:
-		n.store.wanted = n.store.wanted || n.store.changed(e.View) || n.joiners.hasNew(e.Joiners)
+		n.store.readWanted = n.store.readWanted || n.store.changed(e.View) || n.joiners.hasNew(e.Joiners)
 	case WriteResult:
 		n.onWriteResult(e)
 	case Released:
@@ -213,8 +213,8 @@ func (n *Node) next() time.Duration {
 	case len(n.joiners.byID) > 0 || n.proposer.leave != staying || n.view == nil || n.barriers.pending():
 		next = min(next, n.now+n.p.Renew/10)
 	}
-	if n.store.wanted && !n.store.busy() {
-		next = min(next, n.store.retry)
+	if n.store.readWanted && !n.store.busy() {
+		next = min(next, n.store.nextReadAt)
 	}
 	if n.peers.isMonitor {
 		next = min(next, n.peers.nextSuspicion())

@@ -19,28 +19,32 @@ type overrider struct {
 
 	intent          string        // the pending intent, or ""
 	pendingSince    time.Duration // pending at least since this time, including time that other nodes observed
-	met             time.Duration // when this node first saw the intent
+	intentSeenAt    time.Duration // when this node first saw the intent
 	lastRecoverable time.Duration // when canRecover was last true
-	since           time.Duration // for a joiner, the last sign of a live member
-	nonce           string        // the nonce of the last record seen
-	changed         time.Duration // when that record was first seen
+	lastSignOfLife  time.Duration // for a joiner, the last sign of a live member
+	recordNonce     string        // the nonce of the last record seen
+	recordSeenAt    time.Duration // when that record was first seen
 	attempts        int           // intents declared without success, for backoff
-	reported        time.Duration // when progress was last reported
-	own             string        // the last intent that this node declared
+	reportedAt      time.Duration // when progress was last reported
+	ownIntent       string        // the last intent that this node declared
 }
 
 // observe records the pending intent, if any. An intent that is canceled and declared
 // again counts as a new one.
 func (o *overrider) observe(v *View) {
-	if v.Override != "" && v.Override != o.intent && (o.p.enforces(sameIntent) || o.pendingSince == 0) {
-		o.pendingSince, o.met = o.now, o.now
+	isNewIntent := v.Override != "" && v.Override != o.intent
+	if isNewIntent && (o.p.enforces(sameIntent) || o.pendingSince == 0) {
+		o.pendingSince = o.now
+		o.intentSeenAt = o.now
 	}
 	if v.Override != "" {
 		o.pendingSince = min(o.pendingSince, o.now-v.Stood)
 	}
 	o.intent = v.Override
-	if v.Nonce != o.nonce {
-		o.nonce, o.changed, o.since = v.Nonce, o.now, o.now
+	if v.Nonce != o.recordNonce {
+		o.recordNonce = v.Nonce
+		o.recordSeenAt = o.now
+		o.lastSignOfLife = o.now
 	}
 }
 
@@ -56,7 +60,7 @@ func (o *overrider) run(hasDrained bool) {
 	switch {
 	case o.view != nil && o.lease.canRecover() && o.intent == "":
 		o.lastRecoverable = o.now
-	case o.store.busy() || o.store.stale || abstains || o.now-o.store.contact > o.p.Lease:
+	case o.store.busy() || o.store.stale || abstains || o.now-o.store.lastContact > o.p.Lease: // write nothing for now
 	case o.unopposed():
 		if v := o.store.stored; o.view == nil {
 			o.warn("the processes of all %d members of epoch %d have exited; taking over", len(v.Members), v.Epoch)
@@ -96,9 +100,9 @@ func (o *overrider) unopposed() bool {
 	if !o.lease.undisputed() || !o.lease.Sealed() {
 		return false
 	}
-	left := slices.ContainsFunc(o.peers.others, func(p *peer) bool { return alive(p.ID) && !o.peers.responsive(p) })
-	voting := len(slices.DeleteFunc(v.Voters(), func(id string) bool { return !alive(id) }))
-	return (!left || !o.p.enforces(allExited)) && voting < Quorum(len(v.Voters()))
+	dropsLiveMember := slices.ContainsFunc(o.peers.others, func(p *peer) bool { return alive(p.ID) && !o.peers.responsive(p) })
+	liveVoters := len(slices.DeleteFunc(v.Voters(), func(id string) bool { return !alive(id) }))
+	return (!dropsLiveMember || !o.p.enforces(allExited)) && liveVoters < Quorum(len(v.Voters()))
 }
 
 // declare writes an intent once normal recovery has been impossible for long enough.
@@ -121,8 +125,8 @@ func (o *overrider) declare() {
 			v.Voters(), v.Epoch, (o.now - o.lease.lastLeased).Round(time.Second), o.p.Stale().Round(time.Second))
 	}
 	o.attempts++
-	o.own = o.store.nonce()
-	o.store.write(v.amended(o.own, func(v *View) { v.Override, v.Stood = o.own, 0 }))
+	o.ownIntent = o.store.nonce()
+	o.store.write(v.amended(o.ownIntent, func(v *View) { v.Override, v.Stood = o.ownIntent, 0 }))
 }
 
 // stopsWaiting reports whether a joiner has waited long enough for the members of v to admit
@@ -132,10 +136,10 @@ func (o *overrider) declare() {
 func (o *overrider) stopsWaiting(v *View, timeout time.Duration) bool {
 	wait := o.p.Stale().Round(time.Second)
 	switch {
-	case o.now-o.since >= timeout:
+	case o.now-o.lastSignOfLife >= timeout:
 		o.warn("no member of epoch %d is responding; taking over in %v unless one responds; "+
 			"if they are running but cannot reach the view store, restart them once this node is ready", v.Epoch, wait)
-	case o.now-max(o.changed, o.store.since) >= 2*timeout:
+	case o.now-max(o.recordSeenAt, o.store.observedSince) >= 2*timeout:
 		o.warn("no member of epoch %d has admitted this node, although some respond; they probably cannot reach the view store; "+
 			"taking over in %v unless one reaches it; check their credentials, and restart them once this node is ready", v.Epoch, wait)
 	default:
@@ -150,27 +154,27 @@ func (o *overrider) execute() {
 	if v == nil || v.Override == "" || v.Override != o.intent {
 		return
 	}
-	if left := o.left(); left > 0 {
-		o.progress(left)
+	if left := o.remainingWait(); left > 0 {
+		o.reportProgress(left)
 		o.saveIntentAge()
 		return
 	}
 	o.force("a majority of the voters was lost")
 }
 
-// left returns how much longer the intent must remain pending. Time observed by other
+// remainingWait returns how much longer the intent must remain pending. Time observed by other
 // nodes counts, but this node must observe the final part itself. A restored backup may
 // contain an intent that was canceled long ago, and the members need time to cancel it
 // again. A joiner waits slightly longer for another node's intent than for its own.
-func (o *overrider) left() time.Duration {
+func (o *overrider) remainingWait() time.Duration {
 	wait := o.p.Stale()
 	if !o.p.enforces(overrideWait) {
 		wait = 0
 	}
-	end := max(o.pendingSince+wait, o.met+min(wait, o.p.recoveryTimeout()))
+	end := max(o.pendingSince+wait, o.intentSeenAt+min(wait, o.p.recoveryTimeout()))
 	if o.view != nil {
 		end += o.peers.staggerDelay()
-	} else if o.intent != o.own {
+	} else if o.intent != o.ownIntent {
 		end += o.p.Lease
 	}
 	return end - o.now
@@ -218,10 +222,10 @@ func (o *overrider) survivors(v *View) []Member {
 	return o.joiners.appendTo(v.without(gone...))
 }
 
-// progress periodically reports the remaining override wait.
-func (o *overrider) progress(left time.Duration) {
-	if o.now-o.reported >= 10*time.Second {
-		o.reported = o.now
+// reportProgress periodically reports the remaining override wait.
+func (o *overrider) reportProgress(left time.Duration) {
+	if o.now-o.reportedAt >= 10*time.Second {
+		o.reportedAt = o.now
 		o.warn("an override of epoch %d is pending; taking over in %v", o.store.stored.Epoch, left.Round(time.Second))
 	}
 }

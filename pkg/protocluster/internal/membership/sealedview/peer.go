@@ -27,8 +27,8 @@ type peer struct {
 	relay      outgoing // other members' barriers to relay to it
 
 	chosen    bool          // it is a voter to ask in this round
-	asked     time.Duration // when it last requested a grant
-	pushed    time.Duration // when the installed view was last pushed to it
+	askedAt   time.Duration // when it last requested a grant
+	pushedAt  time.Duration // when the installed view was last pushed to it
 	behind    bool          // its last message named an older view, or a joiner has had none from it
 	isMonitor bool
 }
@@ -44,7 +44,7 @@ func (t *peerTable) install() {
 			t.rank, t.isMonitor = i, i < maxMonitors
 			continue
 		}
-		p := &peer{Member: m, lastHeard: t.now, lastLeased: t.now, asked: never, pushed: never, isMonitor: i < maxMonitors}
+		p := &peer{Member: m, lastHeard: t.now, lastLeased: t.now, askedAt: never, pushedAt: never, isMonitor: i < maxMonitors}
 		if old, ok := known[m.ID]; ok {
 			p.lastHeard = old.lastHeard
 		}

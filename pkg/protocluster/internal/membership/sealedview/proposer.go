@@ -107,7 +107,7 @@ func (pr *proposer) clearExclusions() {
 // mean being locked out.
 func (pr *proposer) storeCouldGrantSince() time.Duration {
 	if len(pr.view.Members) <= 2 {
-		return pr.store.since + pr.p.Outlast(pr.p.Settle)
+		return pr.store.observedSince + pr.p.Outlast(pr.p.Settle)
 	}
 	return never
 }

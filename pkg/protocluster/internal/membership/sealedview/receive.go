@@ -9,13 +9,14 @@ func (n *Node) receive(from *Member, m Message) bool {
 		return n.onPing(from)
 	}
 	if n.view == nil { // the sender knows this node, which may therefore have been admitted
-		n.store.wanted, n.overrider.since = true, n.now
+		n.store.readWanted = true
+		n.overrider.lastSignOfLife = n.now
 		return false
 	}
 	switch m := m.(type) {
 	case Pong:
 		if j := n.joiners.byID[from.ID]; j != nil {
-			j.answered = n.now
+			j.answeredAt = n.now
 		}
 		return true
 	case ViewUpdate:
@@ -27,7 +28,7 @@ func (n *Node) receive(from *Member, m Message) bool {
 		if r, ok := m.(Renew); ok && r.View.Epoch < n.view.Epoch {
 			n.sendViewTo(from) // the sender has not learned of its removal yet
 		} else {
-			n.store.wanted = true
+			n.store.readWanted = true
 		}
 		return false
 	}
@@ -45,9 +46,10 @@ func (n *Node) onPing(from *Member) bool {
 	n.do(Send{from, Pong{}})
 	switch {
 	case n.view == nil:
-		n.store.wanted, n.overrider.since = true, n.now
+		n.store.readWanted = true
+		n.overrider.lastSignOfLife = n.now
 	case n.peers.isMonitor && n.peers.byID[from.ID] == nil && n.joiners.byID[from.ID] == nil:
-		n.store.wanted = true
+		n.store.readWanted = true
 	}
 	return false
 }
@@ -59,11 +61,11 @@ func (n *Node) receiveFromMember(p *peer, m Message) bool {
 		if m.Leased {
 			p.lastLeased = n.now
 		} else if n.now-n.lease.confirmed > n.p.Renew {
-			n.store.wanted = true // the peer may need a newer confirmation and be unable to reach the store
+			n.store.readWanted = true // the peer may need a newer confirmation and be unable to reach the store
 		}
 		n.renewer.syncView(p, m.View)
-		if !m.Idle {
-			p.asked = n.now
+		if !m.HeartbeatOnly {
+			p.askedAt = n.now
 			n.do(Send{p.Member, n.renewer.grant(p.ID, m)})
 		}
 	case Grant:
@@ -98,13 +100,13 @@ func (n *Node) onViewUpdate(from *Member, v *View) {
 		}
 		n.lease.recordMoved(from.ID) // a removed voter also counts toward sealing
 	case v == nil || !n.view.Has(from.ID) || v.Cluster != n.view.Cluster || v.Check() != nil:
-		n.store.wanted = true
+		n.store.readWanted = true
 	case n.mayInstall(v):
 		n.install(v)
 		if !n.evicted {
 			n.lease.recordMoved(from.ID)
 		}
 	case v.Epoch >= n.view.Epoch:
-		n.store.wanted = true
+		n.store.readWanted = true
 	}
 }

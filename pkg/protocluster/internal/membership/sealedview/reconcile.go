@@ -8,8 +8,8 @@ import (
 
 // This file reconciles the installed view with the record in the store.
 
-// read handles the result of a read.
-func (n *Node) read(e Read) {
+// onRead handles the result of a read.
+func (n *Node) onRead(e Read) {
 	if !n.store.finishRead(e, n.lease.doubt != maxTime) {
 		return
 	}
@@ -17,10 +17,10 @@ func (n *Node) read(e Read) {
 		n.lease.Doubt(e.Sent)
 	}
 	if e.View == nil {
-		n.overrider.intent = ""    // the intent was lost with the record
-		n.restorer.lost(e.Garbled) // only a stored view can evict the node
+		n.overrider.intent = ""            // the intent was lost with the record
+		n.restorer.onRecordLost(e.Garbled) // only a stored view can evict the node
 	} else {
-		n.shown(e.Sent, e.View)
+		n.onStoredView(e.Sent, e.View)
 	}
 	for i := range e.Joiners {
 		n.peers.recordExited(e.Joiners[i].Ended, n.store.stored)
@@ -36,27 +36,27 @@ func (n *Node) onWriteResult(e WriteResult) {
 		n.joiners.recordTooLarge(n.store.pending)
 	}
 	if v := n.store.finishWrite(e); v != nil {
-		n.shown(e.Sent, v)
+		n.onStoredView(e.Sent, v)
 	}
 }
 
-// shown handles a view that the store held at some time after sent.
-func (n *Node) shown(sent time.Duration, v *View) {
+// onStoredView handles a view that the store held at some time after sent.
+func (n *Node) onStoredView(sent time.Duration, v *View) {
 	n.overrider.observe(v)
 	evicted := false
 	switch {
 	case n.view == nil && v.Has(n.self):
 		n.adopt(sent, v)
 	case n.view == nil:
-		evicted = n.restorer.enter(v)
+		evicted = n.restorer.onNotListed(v)
 	case v.Cluster != n.view.Cluster:
-		evicted = n.restorer.lost(fmt.Errorf("the record belongs to another cluster (%s)", v.Cluster))
+		evicted = n.restorer.onRecordLost(fmt.Errorf("the record belongs to another cluster (%s)", v.Cluster))
 	case v.Stamp == n.view.Stamp:
 		n.confirm(sent, v)
 	case n.mayInstall(v):
 		n.adopt(sent, v)
 	default:
-		evicted = n.restorer.diverged(v)
+		evicted = n.restorer.onDiverged(v)
 	}
 	if evicted {
 		n.evict(v)
@@ -68,14 +68,14 @@ func (n *Node) shown(sent time.Duration, v *View) {
 func (n *Node) adopt(sent time.Duration, v *View) {
 	before := n.view
 	n.install(v)
-	if v.Seal == n.store.mine && before != nil {
+	if v.Seal == n.store.ownSeal && before != nil {
 		notified := map[string]bool{n.self: true}
 		for _, members := range [][]Member{v.Members, before.Members} {
 			for i := range members {
 				if m := &members[i]; !notified[m.ID] {
 					notified[m.ID] = true
 					if p := n.peers.byID[m.ID]; p != nil {
-						p.pushed = n.now
+						p.pushedAt = n.now
 					}
 					n.do(Send{m, ViewUpdate{v}})
 				}

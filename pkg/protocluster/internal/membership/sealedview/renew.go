@@ -30,7 +30,7 @@ func (rn *renewer) askToJoin() {
 		return
 	}
 	rn.renewAt = rn.now + rn.p.Renew
-	rn.store.wanted = true
+	rn.store.readWanted = true
 	if v := rn.store.stored; v != nil {
 		for i := range v.Members[:min(len(v.Members), maxMonitors)] {
 			rn.do(Send{&v.Members[i], Ping{}})
@@ -52,7 +52,7 @@ func (rn *renewer) renew() {
 		rn.lease.Grant(rn.self, rn.now)
 	}
 	if rn.needsStore() {
-		rn.store.wanted = true
+		rn.store.readWanted = true
 	}
 }
 
@@ -117,11 +117,11 @@ func (rn *renewer) syncView(p *peer, view Stamp) {
 	case view == rn.view.Stamp:
 		rn.caughtUp(p)
 	case view.Epoch >= rn.view.Epoch:
-		rn.store.wanted = true
+		rn.store.readWanted = true
 	default:
 		p.behind = true
-		if rn.now-p.pushed >= rn.p.Renew/2 { // an earlier push may be in flight
-			p.pushed = rn.now
+		if rn.now-p.pushedAt >= rn.p.Renew/2 { // an earlier push may be in flight
+			p.pushedAt = rn.now
 			rn.sendViewTo(p.Member)
 		}
 	}

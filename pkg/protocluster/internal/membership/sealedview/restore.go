@@ -13,16 +13,16 @@ type restorer struct {
 	overwritten *View // the record of another cluster that this node last tried to overwrite, or nil
 }
 
-// lost handles a store whose record is missing, is corrupt or belongs to another cluster.
-// why is nil if the record is missing. lost reports whether another cluster's view evicts
+// onRecordLost handles a store whose record is missing, is corrupt or belongs to another cluster.
+// why is nil if the record is missing. It reports whether another cluster's view evicts
 // the node.
-func (rs *restorer) lost(why error) bool {
+func (rs *restorer) onRecordLost(why error) bool {
 	switch {
 	case rs.view == nil && why != nil:
 		rs.warn("cannot join: %v; repair the record, or delete it to create a new cluster", why)
 	case rs.view == nil && !rs.store.busy():
-		rs.begin()
-	case rs.view == nil:
+		rs.createCluster()
+	case rs.view == nil: // wait for the store operation in flight
 	case rs.mayRestore():
 		rs.restore(why)
 	case rs.store.stored != nil: // another cluster has replaced this one
@@ -37,8 +37,8 @@ func (rs *restorer) lost(why error) bool {
 	return false
 }
 
-// begin writes the first view of a new cluster.
-func (rs *restorer) begin() {
+// createCluster writes the first view of a new cluster.
+func (rs *restorer) createCluster() {
 	nonce := rs.store.nonce()
 	rs.store.write(&View{
 		Cluster: rs.config.Cluster, Stamp: Stamp{max(1, rs.millis()), nonce}, Nonce: nonce,
@@ -46,9 +46,9 @@ func (rs *restorer) begin() {
 	})
 }
 
-// enter handles a stored view that does not list this joining node, and reports whether
+// onNotListed handles a stored view that does not list this joining node, and reports whether
 // the view evicts it.
-func (rs *restorer) enter(v *View) bool {
+func (rs *restorer) onNotListed(v *View) bool {
 	switch {
 	case slices.Contains(v.Previous, rs.self):
 		return true // it was admitted and removed unnoticed, and its vote may be needed to seal v
@@ -58,10 +58,10 @@ func (rs *restorer) enter(v *View) bool {
 	return false
 }
 
-// diverged handles a stored view that does not descend from the installed one. The store
-// was rolled back, for example to a backup, and may have advanced from there. diverged
+// onDiverged handles a stored view that does not descend from the installed one. The store
+// was rolled back, for example to a backup, and may have advanced from there. It
 // reports whether v evicts the node.
-func (rs *restorer) diverged(v *View) bool {
+func (rs *restorer) onDiverged(v *View) bool {
 	switch {
 	case rs.mayRestore():
 		rs.restore(nil)

@@ -9,14 +9,15 @@ import "slices"
 
 // sendRenewals sends this round's renewal to the monitors.
 func (rn *renewer) sendRenewals() {
-	rn.choose()
+	rn.chooseVoters()
 	for _, p := range rn.peers.monitors {
 		ask := Renew{View: rn.view.Stamp, Seq: rn.seq, Leased: rn.lease.leasing}
 		switch {
-		case !rn.steady || p.chosen:
+		case !rn.steady || p.chosen: // ask it for a grant
 		case !rn.peers.isMonitor:
-			ask.Idle, p.lastHeard = true, rn.now // no reply is expected
-		case rn.now-p.asked <= rn.p.Renew+rn.p.Renew/2:
+			ask.HeartbeatOnly = true
+			p.lastHeard = rn.now // no reply is expected, so its silence must not count
+		case rn.now-p.askedAt <= rn.p.Renew+rn.p.Renew/2:
 			continue // this node's grants serve as its heartbeat
 		}
 		rn.do(Send{p.Member, ask})
@@ -29,30 +30,31 @@ func (rn *renewer) sendRenewals() {
 // reach the store.
 func (rn *renewer) isSteady() bool {
 	last := rn.sent[rn.seq%uint64(len(rn.sent))]
-	missing := func(p *peer) bool { return p.chosen && rn.lease.granted(p.ID) < last.at }
+	hasNotGranted := func(p *peer) bool { return p.chosen && rn.lease.granted(p.ID) < last.at }
 	return len(rn.view.Members) > 2 && rn.lease.leasing && rn.lease.doubt == maxTime && !rn.store.rolledBack &&
-		rn.now-rn.lease.confirmed <= rn.p.refresh(maxMonitors) && !slices.ContainsFunc(rn.peers.monitors, missing)
+		rn.now-rn.lease.confirmed <= rn.p.refresh(maxMonitors) && !slices.ContainsFunc(rn.peers.monitors, hasNotGranted)
 }
 
-// choose picks the voters to ask in the steady state, which are the node's successors in
+// chooseVoters picks the voters to ask in the steady state, which are the node's successors in
 // the ring. A non-monitor rotates its choice every round, so that it soon notices an
 // unreachable voter. With four monitors, the youngest is not a voter and asks all three
 // voters.
-func (rn *renewer) choose() {
+func (rn *renewer) chooseVoters() {
 	for _, p := range rn.peers.monitors {
 		p.chosen = false
 	}
 	voters := rn.lease.voters
-	missing, first := Quorum(len(voters)), rn.peers.rank+1
+	needed := Quorum(len(voters))
+	first := rn.peers.rank + 1
 	switch {
 	case rn.lease.isVoter:
-		missing--
+		needed-- // it has its own vote
 	case rn.peers.isMonitor:
-		missing = len(voters)
+		needed = len(voters)
 	default:
-		first += int(rn.seq%uint64(len(voters))) * missing
+		first += int(rn.seq%uint64(len(voters))) * needed
 	}
-	for i := range missing {
+	for i := range needed {
 		if p := rn.peers.byID[voters[(first+i)%len(voters)]]; p != nil {
 			p.chosen = true
 		}

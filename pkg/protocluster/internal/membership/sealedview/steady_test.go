@@ -16,7 +16,7 @@ func (s *stage) asks() string {
 	s.sent = func(from string, effect sealedview.Send) {
 		if r, ok := effect.Message.(sealedview.Renew); ok {
 			sign := ">"
-			if r.Idle {
+			if r.HeartbeatOnly {
 				sign = "~>"
 			}
 			asks = append(asks, from+sign+effect.To.ID)

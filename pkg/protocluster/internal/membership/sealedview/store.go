@@ -10,37 +10,39 @@ import (
 type storeClient struct {
 	*env
 
-	stored       *View  // the view last seen in the store, or nil
-	garbled      bool   // the record was corrupt
-	hasRead      bool   // at least one read has succeeded
-	version      uint64 // the version last seen
-	stale        bool   // a failed write suggests that the record has changed
-	wanted       bool   // a read is needed as soon as possible
-	reading      bool
-	overtaken    bool          // a view has been installed since the last read began
-	pending      *View         // the write in flight
-	dated        bool          // the operation in flight began before a suspension
-	mine         string        // the seal of the last view that this node wrote
-	retry        time.Duration // earliest time for the next read
-	since        time.Duration // start of the current run of reads without a long gap or a rollback
-	rolledBack   bool          // the store has lost a write and has not been repaired yet
-	rolledBackTo Stamp         // the view that the store held after that loss
-	contact      time.Duration // when the last successful operation was sent
-	nonces       uint64
+	stored             *View  // the view last seen in the store, or nil
+	garbled            bool   // the record was corrupt
+	hasRead            bool   // at least one read has succeeded
+	version            uint64 // the version last seen
+	stale              bool   // a failed write suggests that the record has changed
+	readWanted         bool   // a read is needed as soon as possible
+	reading            bool
+	installedSinceRead bool          // a view has been installed since the last read began
+	pending            *View         // the write in flight
+	spansSuspension    bool          // the operation in flight began before a suspension
+	ownSeal            string        // the seal of the last view that this node wrote
+	nextReadAt         time.Duration // earliest time for the next read
+	observedSince      time.Duration // start of the current run of reads without a long gap or a rollback
+	rolledBack         bool          // the store has lost a write and has not been repaired yet
+	rolledBackTo       Stamp         // the view that the store held after that loss
+	lastContact        time.Duration // when the last successful operation was sent
+	nonces             uint64
 }
 
 // readIfNeeded reads the store if a read is needed.
 func (s *storeClient) readIfNeeded() {
-	if s.wanted && !s.busy() && s.now >= s.retry {
-		s.wanted, s.reading, s.dated = false, true, false
-		s.overtaken = false
-		s.retry = s.now + s.p.Renew/25 // rate-limit reads
+	if s.readWanted && !s.busy() && s.now >= s.nextReadAt {
+		s.readWanted = false
+		s.reading = true
+		s.spansSuspension = false
+		s.installedSinceRead = false
+		s.nextReadAt = s.now + s.p.Renew/25 // rate-limit reads
 		s.do(ReadStore{})
 	}
 }
 
 // install notes that a read in flight may predate the newly installed view. Their times cannot show that, because they may be equal.
-func (s *storeClient) install() { s.overtaken = true }
+func (s *storeClient) install() { s.installedSinceRead = true }
 
 func (s *storeClient) busy() bool { return s.reading || s.pending != nil }
 
@@ -54,22 +56,26 @@ func (s *storeClient) changed(v *View) bool {
 func (s *storeClient) finishRead(e Read, doubted bool) bool {
 	s.reading = false
 	if e.Err != nil {
-		s.retry, s.wanted = s.now+s.p.Renew, true
+		s.nextReadAt = s.now + s.p.Renew
+		s.readWanted = true
 		return false
 	}
 	if s.outdated() {
 		return false
 	}
 	s.recordContact(e.Sent)
-	if s.overtaken && (e.View == nil || !e.View.follows(s.view)) {
-		s.wanted = true // the read may predate the installed view
+	if s.installedSinceRead && (e.View == nil || !e.View.follows(s.view)) {
+		s.readWanted = true // the read may predate the installed view
 		return false
 	}
 	if s.hasRead && !s.continues(e, doubted) {
 		s.recordRollback(e.Sent, e.View)
 	}
-	s.stored, s.version, s.garbled = e.View, e.Version, e.Garbled != nil
-	s.hasRead, s.stale = true, false
+	s.stored = e.View
+	s.version = e.Version
+	s.garbled = e.Garbled != nil
+	s.hasRead = true
+	s.stale = false
 	return true
 }
 
@@ -83,8 +89,8 @@ func (s *storeClient) continues(e Read, doubted bool) bool {
 	case before != nil && e.View != nil:
 		// If the installed view reappears after being lost, the store has been rolled
 		// back again.
-		back := s.view != nil && doubted && before.Stamp != s.view.Stamp && e.View.Stamp == s.view.Stamp
-		return e.View.succeeds(before) && !back
+		reappeared := s.view != nil && doubted && before.Stamp != s.view.Stamp && e.View.Stamp == s.view.Stamp
+		return e.View.succeeds(before) && !reappeared
 	case before != nil:
 		return false
 	}
@@ -105,9 +111,9 @@ func (s *storeClient) finishWrite(e WriteResult) *View {
 	v := s.pending
 	s.pending = nil
 	if !e.Applied {
-		s.wanted, s.stale = true, true
+		s.readWanted, s.stale = true, true
 		if e.Err != nil {
-			s.retry = s.now + s.p.Renew/2
+			s.nextReadAt = s.now + s.p.Renew/2
 		}
 		return nil
 	}
@@ -116,40 +122,49 @@ func (s *storeClient) finishWrite(e WriteResult) *View {
 	}
 	s.recordContact(e.Sent)
 	amends := v.Nonce != v.Seal // otherwise v is a new view, which a peer may have pushed before the store responded
-	if b := s.stored; amends && s.view != nil && v.Stamp == s.view.Stamp && (b == nil || b.Stamp != v.Stamp) {
+	isInstalled := s.view != nil && v.Stamp == s.view.Stamp
+	wasMissing := s.stored == nil || s.stored.Stamp != v.Stamp
+	if amends && isInstalled && wasMissing {
 		s.recordRollback(e.Sent, v) // the view was lost, and this write restored it with an intent
 	}
-	s.stored, s.version, s.garbled = v, e.Version, false
+	s.stored = v
+	s.version = e.Version
+	s.garbled = false
 	if s.view != nil && v.Epoch < s.view.Epoch {
-		s.wanted = true // a newer view has been installed since
+		s.readWanted = true // a newer view has been installed since
 		return nil
 	}
 	return v
 }
 
 // clockStopped ends the current run of reads and invalidates the operation in flight.
-func (s *storeClient) clockStopped() { s.contact, s.dated = never, s.busy() }
+func (s *storeClient) clockStopped() {
+	s.lastContact = never
+	s.spansSuspension = s.busy()
+}
 
 // outdated reports whether a store response must be discarded because a suspension made
 // its age unknown. If so, it schedules a new read.
 func (s *storeClient) outdated() bool {
-	if s.dated {
-		s.wanted, s.stale = true, true
+	if s.spansSuspension {
+		s.readWanted, s.stale = true, true
 	}
-	return s.dated
+	return s.spansSuspension
 }
 
 // recordContact records a response to a store request that was sent at the given time.
 func (s *storeClient) recordContact(sent time.Duration) {
-	if sent-s.contact > s.p.Term() {
-		s.since = sent
+	if sent-s.lastContact > s.p.Term() {
+		s.observedSince = sent
 	}
-	s.contact = max(s.contact, sent)
+	s.lastContact = max(s.lastContact, sent)
 }
 
 // recordRollback records that the store has lost a write and now holds v.
 func (s *storeClient) recordRollback(sent time.Duration, v *View) {
-	s.since, s.rolledBack, s.rolledBackTo = sent, true, Stamp{}
+	s.observedSince = sent
+	s.rolledBack = true
+	s.rolledBackTo = Stamp{}
 	if v != nil {
 		s.rolledBackTo = v.Stamp
 	}
@@ -165,7 +180,7 @@ func (s *storeClient) repairsRollback(now time.Duration, v Stamp) bool {
 // settled reports whether the node has observed the store continuously for long enough to
 // rely on it.
 func (s *storeClient) settled(now time.Duration) bool {
-	return now-s.contact < s.p.Term() && s.contact-s.since >= s.p.Outlast(s.p.Settle) || !s.p.enforces(settling)
+	return now-s.lastContact < s.p.Term() && s.lastContact-s.observedSince >= s.p.Outlast(s.p.Settle) || !s.p.enforces(settling)
 }
 
 // write starts a compare-and-swap of the record, unless another operation is in flight.
@@ -173,10 +188,10 @@ func (s *storeClient) write(v *View) {
 	if s.busy() {
 		return
 	}
-	if v.Seal == v.Nonce {
-		s.mine = v.Seal
+	if v.Seal == v.Nonce { // v is a new view, not an amendment
+		s.ownSeal = v.Seal
 	}
-	s.pending, s.dated = v, false
+	s.pending, s.spansSuspension = v, false
 	s.do(WriteStore{v, s.version, s.padding(v)})
 }
 
@@ -202,7 +217,7 @@ func (s *storeClient) padding(v *View) int {
 // date.
 func (s *storeClient) mayWrite() bool {
 	if s.stale || s.stored == nil || s.stored.Nonce != s.view.Nonce {
-		s.wanted = true
+		s.readWanted = true
 		return false
 	}
 	return !s.busy() && s.view.Override == ""

@@ -26,8 +26,11 @@ const (
 // hosts its receiver.
 func (s *sweeper) observeLag(ctx context.Context, h scan.Head, hosted bool) {
 	isFirstAttempt := h.Attempts == 0
+
+	// Due is when the message was meant to run, and Wake is the earliest time of its next attempt. A failure postpones Wake, so the wait
+	// normally counts from Due. But a schedule may post a call long after it was due, so a first attempt counts from the later of the two.
 	waited := s.now().Sub(h.Due)
-	if isFirstAttempt { // a schedule may have posted it long after its time
+	if isFirstAttempt {
 		waited = min(waited, s.now().Sub(h.Wake))
 	}
 	lag := waited
@@ -36,7 +39,8 @@ func (s *sweeper) observeLag(ctx context.Context, h scan.Head, hosted bool) {
 	}
 	inspect.Of(s.node).OutboxAge.Observe(h.To.Kind, lag)
 
-	overdue := lag > inspect.StuckAfter || !hosted && lag > overdueAfter
+	// A hosted receiver may be running the message, so it gets until StuckAfter, which is much longer. Any other cannot have begun.
+	overdue := lag > inspect.StuckAfter || !hosted && lag > unhostedOverdueAfter
 	if overdue && isFirstAttempt {
 		s.warn("state: a posted message is overdue; its receiver must be hosted, keep its state in the sender's database"+
 			" and finish handling it",

@@ -65,7 +65,8 @@ func (r *request) markAnswered() {
 // deferAndUnlock leaves the answer o for the actor to record. The actor may be busy for a long time, so the answer is
 // also sent now if the request's key is already stored, which keeps a repeat from running. rp.mu must be locked.
 func (rp *replier) deferAndUnlock(o pendingAnswer) {
-	r, early := o.answerTo, o
+	r := o.answerTo
+	original := o // if the answer is sent now, the caller gets this one, and the actor a copy
 	keyStored := r.HasStoredKey() && r.unsavedSteps == 0
 	waiting := r.Unanswered() && !r.repliedEarly
 	answer := o.classify()
@@ -83,7 +84,7 @@ func (rp *replier) deferAndUnlock(o pendingAnswer) {
 	}
 	rp.mu.Unlock()
 	if sendNow {
-		early.respond(r.ctx, early.reply(commit.Send))
+		original.respond(r.ctx, original.reply(commit.Send))
 	}
 }
 

@@ -31,8 +31,9 @@ func (k *Kind) Await(ctx context.Context) (grains.Awaiting, error) {
 	s.calledAwait = true
 	a := activationOf(ctx)
 	w := &a.workingCopy
-	e, err := w.encode()
-	if hasSaved := !s.HasStoredNothing(); hasSaved || err != nil || w.changedDataSince(&s.savepoint, w.ignoreByteOrder(e)) {
+	current, err := w.encode()
+	hasSaved := !s.HasStoredNothing()
+	if hasSaved || err != nil || w.changedDataSince(&s.savepoint, w.ignoreByteOrder(current)) {
 		s.invalidErr = cmp.Or(s.invalidErr, errChangedBeforeAwait)
 	}
 

@@ -23,20 +23,21 @@ const (
 // A doubt holds the one-way messages and publications of a save whose outcome is unknown, until a later read of the record shows
 // whether the store has applied it. They can be neither sent nor dropped before: a caller's retry runs the handler again only if it hasn't.
 type doubt struct {
-	from, writer uint64 // those of the driver.Change
-	cause        error
-	sends        []grains.HeldSend
-	published    []grains.Publication
+	versionBefore uint64 // the version of the record that the save was to replace
+	writer        uint64 // the Writer that the record has if the save was applied
+	cause         error
+	sends         []grains.HeldSend
+	published     []grains.Publication
 
-	resolved sync.Once
-	done     atomic.Bool // set by resolved
+	resolveOnce sync.Once
+	isResolved  atomic.Bool // set within resolveOnce
 }
 
 // resolve sends what d holds if the save is the latest one in stored, and otherwise reports it as lost.
 func (d *doubt) resolve(stored driver.Record) {
-	d.resolved.Do(func() {
-		d.done.Store(true)
-		applied := stored.Version > d.from && stored.Writer == d.writer
+	d.resolveOnce.Do(func() {
+		d.isResolved.Store(true)
+		applied := stored.Version > d.versionBefore && stored.Writer == d.writer
 		for _, m := range d.sends {
 			if applied {
 				m.Send()
@@ -56,7 +57,7 @@ func (d *doubt) resolve(stored driver.Record) {
 
 // keepInDoubt takes the messages and publications of steps, whose save has failed with cause and may have been applied.
 func (b *batch) keepInDoubt(steps []*pendingCommit, cause error) {
-	d := &doubt{from: b.saver.version, writer: b.saver.lastWriter, cause: cause}
+	d := &doubt{versionBefore: b.saver.version, writer: b.saver.lastWriter, cause: cause}
 	for _, e := range steps {
 		b.replier.endSends(e.sends, func(m grains.HeldSend) { d.sends = append(d.sends, m) })
 		d.published = append(d.published, e.published...)
@@ -88,7 +89,7 @@ func (i *activationInfo) resolveDoubt(stored driver.Record) {
 // reread returns the record of the identity once its version has changed. It returns the zero Record if it gives up.
 func (k *Kind) reread(ctx context.Context, at nodeIdentity, d *doubt) driver.Record {
 	for answers := 0; answers < maxRereads && background.Sleep(ctx, rereadEvery); {
-		if d.done.Load() {
+		if d.isResolved.Load() {
 			break
 		}
 
@@ -98,7 +99,7 @@ func (k *Kind) reread(ctx context.Context, at nodeIdentity, d *doubt) driver.Rec
 		if err != nil {
 			continue
 		}
-		if stored.Version != d.from {
+		if stored.Version != d.versionBefore {
 			return stored
 		}
 		answers++

@@ -20,7 +20,7 @@ type handlerRun struct {
 	message         any
 	savepoint       savepoint
 	undoLog         undo.Log
-	outputsBefore   int  // number of the step's answers that precede the run
+	answersBefore   int  // number of the step's answers that precede the run
 	publishedBefore int  // number of the step's publications that precede the run
 	sendsBefore     int  // number of the step's one-way messages that precede the run
 	awaitCalls      int  // number of the run's calls of grain.Await
@@ -85,7 +85,7 @@ func (rn *runner) beginRun(s *step) {
 	run := s.lastHandlerRun
 	rn.workingCopy.setSavepointAfterChanges(&run.savepoint, &run.undoLog)
 	rn.workingCopy.runStart = &run.savepoint
-	run.outputsBefore, run.publishedBefore = rn.replier.countOutputs(s)
+	run.answersBefore, run.publishedBefore = rn.replier.countOutputs(s)
 	run.sendsBefore = rn.replier.countSends(s)
 }
 
@@ -110,7 +110,7 @@ func (rn *runner) undoRun(s *step) {
 	if changed && rn.outputGate != nil {
 		rn.outputGate.EndStep(false)
 	}
-	rn.replier.retractAnswers(s, run.outputsBefore, changed)
+	rn.replier.retractAnswers(s, run.answersBefore, changed)
 }
 
 // discardIfRunUndone returns a function that calls then, and discards its changes if run has been undone. It still

@@ -35,8 +35,8 @@ func (r *request) method() methodKey {
 
 // mayRunLong reports whether m is long-running, or is untried and could call grain.Await.
 func (k *Kind) mayRunLong(m methodKey) bool {
-	if slow, known := k.longMethods.Load(m); known {
-		return slow.(bool)
+	if isLong, known := k.longMethods.Load(m); known {
+		return isLong.(bool)
 	}
 	return k.hasService && !k.savesManually
 }

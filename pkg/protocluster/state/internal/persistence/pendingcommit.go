@@ -35,18 +35,18 @@ type pendingCommit struct {
 
 // newPendingCommit returns an empty pendingCommit, which recycle takes back once its results are reported.
 func (k *Kind) newPendingCommit(ctx actor.Context) *pendingCommit {
-	e, _ := k.commitPool.Get().(*pendingCommit)
-	if e == nil {
-		e = new(pendingCommit)
+	pc, _ := k.commitPool.Get().(*pendingCommit)
+	if pc == nil {
+		pc = new(pendingCommit)
 	}
-	e.ctx = ctx
-	return e
+	pc.ctx = ctx
+	return pc
 }
 
-func (k *Kind) recycle(e *pendingCommit) {
-	clear(e.results)
-	*e = pendingCommit{results: e.results[:0]}
-	k.commitPool.Put(e)
+func (k *Kind) recycle(pc *pendingCommit) {
+	clear(pc.results)
+	*pc = pendingCommit{results: pc.results[:0]}
+	k.commitPool.Put(pc)
 }
 
 // A result is an outcome that waits for a save.
@@ -85,7 +85,7 @@ func (r *result) replyToSender() any {
 
 // changes is what one or more steps add to a transaction. Its slices are only appended to, so a savepoint only needs a copy of the struct.
 //
-// A new kind of change is a field here, which the method countHandlerChanges must count, and the method add must merge. A handler
+// A new kind of change is a field here, which the methods countHandlerChanges and merge must both cover. A handler
 // appends it to workingCopy.pending, as Post does, and saver.prepare passes it to the store. It needs no code to be undone, because a
 // savepoint restores the whole struct. Erase drops it from the pending changes, unless workingCopy.eraseAll keeps it.
 type changes struct {

@@ -135,10 +135,10 @@ func (rp *replier) endStep(s *step, end commit.End) []pendingAnswer {
 }
 
 // recordProgress records that a step has brought r to the given state.
-func (rp *replier) recordProgress(r *request, now commit.MessageState) {
+func (rp *replier) recordProgress(r *request, state commit.MessageState) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	r.MessageState = now
+	r.MessageState = state
 }
 
 // noteErasure keeps the requests in progress, other than eraser, from storing a reply that could hold erased data.

@@ -144,7 +144,10 @@ func (sf *stepFinisher) maySkipJournalAudit() bool {
 	if sf.workingCopy.index != nil || !sf.succeeded() || sf.auditor.due(&sf.journalHandlers) {
 		return false
 	}
-	trial, facts := sf.step.MessageState, sf.facts // End changes its receiver
+
+	// Ask whether the step would be kept if it had changed something. End changes its receiver, so it gets a copy.
+	trial := sf.step.MessageState
+	facts := sf.facts
 	facts.Changed = true
 	return trial.End(facts).KeepChanges
 }
@@ -181,10 +184,10 @@ func (sf *stepFinisher) auditMaps() {
 	}
 
 	_, isLastStep := s.ctx.Message().(*actor.Stopping)
-	all := isLastStep || sf.keepsMapPointers.Load() || limiter.Due()
+	checksAll := isLastStep || sf.keepsMapPointers.Load() || limiter.Due()
 	began := time.Now()
-	size, err := w.maps.Audit(all, w.isInState)
-	if all {
+	size, err := w.maps.Audit(checksAll, w.isInState)
+	if checksAll {
 		limiter.Checked(began, size, &sf.auditBudget)
 	}
 	if err == nil {

@@ -106,9 +106,10 @@ func legacyRecordKey(name string) string { return digest.Of([]byte("\xff" + name
 func (a *activation) mergeLegacyRecord(ctx context.Context, rows *reminder.Rows) error {
 	stored, err := a.deduplicator.storedReplies.FindStored(ctx, legacyRecordKey(rows.Name))
 	var lastCall, lastCovered int64
-	if _, invalid := fmt.Sscanf(string(stored.Payload.Data), legacyRecordFormat, &lastCall, &lastCovered); invalid == nil {
+	if _, parseErr := fmt.Sscanf(string(stored.Payload.Data), legacyRecordFormat, &lastCall, &lastCovered); parseErr == nil {
 		record := *rows.Record
-		record.Repeated, record.Last = true, time.UnixMilli(max(lastCovered, record.Last.UnixMilli()))
+		record.Repeated = true
+		record.Last = time.UnixMilli(max(lastCovered, record.Last.UnixMilli()))
 		rows.Record = &record
 	}
 	return err

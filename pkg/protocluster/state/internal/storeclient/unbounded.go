@@ -33,8 +33,9 @@ func UntilAnswered(ctx context.Context) context.Context {
 	return context.WithValue(ctx, untilAnsweredKey{}, true)
 }
 
-// An unboundedRetry is one call that is retried until the store answers, or its activation's retry budget has run out. A rejection is
-// an answer too. [Client.WriteUntilAnswered] makes one for a save, and [Client.Read] for a context from [UntilAnswered].
+// An unboundedRetry is one call that is retried until the store answers, or its activation's retry budget has run out. It is
+// unbounded only in that neither a deadline nor a number of attempts limits it. A rejection is an answer too.
+// [Client.WriteUntilAnswered] makes one for a save, and [Client.Read] for a context from [UntilAnswered].
 type unboundedRetry struct {
 	*Client
 
@@ -52,13 +53,16 @@ func (c *Client) newUnboundedRetry(ctx context.Context, p Pacing, f func(ctx con
 
 // run begins like any other call, with the attempts of the policy first. If the store answers none, run reports the activation as
 // stalled, and goes on with one attempt at a time.
+//
+// It returns nil if an attempt succeeds. Otherwise it returns the first error after which the call may have taken effect, because a
+// later failure doesn't disprove that. If there is no such error, it returns the last one.
 func (r *unboundedRetry) run(ctx context.Context, first retryPolicy) error {
 	if r.queues.Breaker.Down() {
 		first = singleAttempt()
 	}
-	answered, result := r.try(ctx, first)
+	answered, overallErr := r.try(ctx, first)
 	if answered {
-		return result
+		return overallErr
 	}
 
 	endActorStall := r.node.System().Internal(hooks.Key{}).Stall(ctx, r.pacing.Bytes)
@@ -68,18 +72,18 @@ func (r *unboundedRetry) run(ctx context.Context, first retryPolicy) error {
 
 	for {
 		r.waitForNextAttempt(ctx)
-		if !r.keepTrying() {
-			return result
+		if !r.cancelEvictionAndCheckBudget() {
+			return overallErr
 		}
 
-		answered, err := r.try(ctx, retryPolicy{timeout: min(Timeout, r.activation.RetryBudget())})
-		mayHaveTakenEffect := !errors.Is(result, actor.ErrNotDelivered)
-		if err == nil || !mayHaveTakenEffect { // only a success resolves an unknown outcome
-			result = err
+		answered, attemptErr := r.try(ctx, retryPolicy{timeout: min(Timeout, r.activation.RetryBudget())})
+		mayHaveTakenEffect := !errors.Is(overallErr, actor.ErrNotDelivered)
+		if attemptErr == nil || !mayHaveTakenEffect { // only a success resolves an unknown outcome
+			overallErr = attemptErr
 		}
 		if answered {
 			r.queues.Breaker.Answered()
-			return result
+			return overallErr
 		}
 	}
 }
@@ -156,7 +160,7 @@ func (r *unboundedRetry) waitForNextAttempt(ctx context.Context) {
 		r.awaitRecovery(ctx)
 	}
 	if r.isSave() {
-		r.awaitPermit(ctx, r.pacing, func() bool { return limiter.Overloaded() && r.keepTrying() })
+		r.awaitPermit(ctx, r.pacing, func() bool { return limiter.Overloaded() && r.cancelEvictionAndCheckBudget() })
 	}
 }
 
@@ -191,8 +195,8 @@ func (r *unboundedRetry) ping(ctx context.Context) bool {
 	return false
 }
 
-// keepTrying cancels any eviction that has begun during a wait, and reports whether some of the retry budget is left.
-func (r *unboundedRetry) keepTrying() bool {
+// cancelEvictionAndCheckBudget cancels any eviction that has begun during a wait, and reports whether some of the retry budget is left.
+func (r *unboundedRetry) cancelEvictionAndCheckBudget() bool {
 	r.activation.CancelEviction()
 	return r.activation.RetryBudget() > 0
 }

@@ -185,9 +185,9 @@ func describe(m sealedview.Message) string {
 	case sealedview.ViewUpdate:
 		return "push " + viewText(m.View)
 	case sealedview.Barrier:
-		return fmt.Sprintf("barrier %s all=%t of=%x", stampText(m.View), m.All, m.Of)
+		return fmt.Sprintf("barrier %s all=%t of=%x", stampText(m.View), m.ToAll, m.RelayedBitmap)
 	case sealedview.BarrierAck:
-		return fmt.Sprintf("heard barrier %s all=%t", stampText(m.View), m.All)
+		return fmt.Sprintf("heard barrier %s all=%t", stampText(m.View), m.ToAll)
 	}
 	return fmt.Sprintf("%T", m)
 }

@@ -40,10 +40,10 @@ func (p *Planner) OnReceiverActive() { p.capacity.allowShortening() }
 
 // OnMethodAsync reports that an attempt has freed its receiver for other calls before ending.
 func (p *Planner) OnMethodAsync() {
-	if p.receivers.isAsync {
+	if p.receivers.methodAwaits {
 		return
 	}
-	p.receivers.isAsync = true
+	p.receivers.methodAwaits = true
 	for _, o := range p.offers {
 		p.queue.restoreReceiver(o.group.name, o.Receiver)
 	}

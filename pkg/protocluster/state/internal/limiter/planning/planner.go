@@ -101,7 +101,8 @@ func (p *Planner) chooseAction(now time.Time, paused bool) Action {
 		wakeAt = earlier(wakeAt, dueAt)
 	}
 	if hasCall {
-		return p.offerNext(now, next, min(free/2, maxCallsPerOffer))
+		maxCalls := min(free/2, maxCallsPerOffer) // half of the free permits stay for the following offers, which may go to others
+		return p.offerNext(now, next, maxCalls)
 	}
 	return p.waitOrStop(now, wakeAt)
 }
@@ -135,6 +136,7 @@ func (p *Planner) mayDelayOfferForRead(now time.Time) bool {
 
 // offerNext makes an offer for the first call of g. If its receiver has failed, that is only a probe, which needs no permit.
 // If the following offers would go to the same receiver, it gets them at once, up to maxCalls in all.
+// The first call is offered even if maxCalls is 0.
 func (p *Planner) offerNext(now time.Time, g *group, maxCalls int) Action {
 	first := p.beginOffer(now, g)
 	if first.needsProbe {
@@ -143,7 +145,8 @@ func (p *Planner) offerNext(now time.Time, g *group, maxCalls int) Action {
 	}
 
 	calls := []Call{first.Call}
-	takesSeveral := p.receivers.isAsync && first.lateAnswers == 0
+	// A receiver can run several calls at a time only if the method awaits. One that has answered late is probably still busy.
+	takesSeveral := p.receivers.methodAwaits && first.lateAnswers == 0
 	for takesSeveral && len(calls) < maxCalls {
 		g := p.nextGroupIfFor(now, first.Receiver)
 		if g == nil {
@@ -152,6 +155,8 @@ func (p *Planner) offerNext(now time.Time, g *group, maxCalls int) Action {
 		calls = append(calls, p.beginOffer(now, g).Call)
 	}
 	p.receivers.addOffers(first.Receiver, len(calls))
+
+	// Only maxShortened offers may expire early while their receivers might still be activating. The report lets another one do so.
 	return Offer{Calls: calls, ReportActivation: first.shortened}
 }
 

@@ -15,7 +15,7 @@ const (
 
 // receivers tells a Planner which receivers can take an offer. Its maps are by the receiver's identity.
 type receivers struct {
-	isAsync bool // the method has been seen to await, so a receiver can run several calls at a time
+	methodAwaits bool // the method has been seen to await, so a receiver can run several calls at a time
 
 	unanswered counts // offers without an answer
 	unstarted  counts // those of them whose calls are not known to have started
@@ -47,7 +47,7 @@ func newReceivers() receivers {
 // isAvailable reports whether a receiver may get another offer now.
 func (r *receivers) isAvailable(receiver string) bool {
 	_, backsOff := r.backoffs[receiver]
-	occupied := !r.isAsync && r.unanswered[receiver] > 0
+	occupied := !r.methodAwaits && r.unanswered[receiver] > 0
 	return !backsOff && !occupied && r.unstarted[receiver] == 0
 }
 
