@@ -72,6 +72,16 @@ func (r *Route) EarlyEnding() *Ending {
 	return r.ending(finishedWithoutDocker)
 }
 
+// lastMilestone returns the ID of the exercise that decides how the agenda ends.
+func (r *Route) lastMilestone() string {
+	exercises := r.Exercises()
+	last := exercises[len(exercises)-1].ID
+	if last == wallet && slices.Contains(r.learner.Agenda, wiring) { // other agendas end with Wallet too, but build no cluster
+		return wiring
+	}
+	return last
+}
+
 // ending returns the ending of the agenda. The heading is a format for the agenda's name.
 func (r *Route) ending(heading string) *Ending {
 	end := &Ending{Heading: fmt.Sprintf(heading, Slug(r.learner.AgendaName))}
@@ -87,12 +97,7 @@ func (r *Route) ending(heading string) *Ending {
 			end.Next = append(end.Next, s)
 		}
 	}
-	exercises := r.Exercises()
-	last := exercises[len(exercises)-1].ID
-	if last == wallet && slices.Contains(r.learner.Agenda, wiring) { // other agendas end with Wallet too, but build no cluster
-		last = wiring
-	}
-	switch last {
+	switch r.lastMilestone() {
 	case wholeCluster:
 		end.Built = "You built a cluster without a library. It starts actors on demand, routes calls to them and evicts the idle ones, " +
 			"and it keeps each on one member through joins, crashes and partitions."

@@ -78,7 +78,7 @@ func hardRetries() []func(*world) {
 			w.audit()
 		}
 	}
-	const almostAnHour = maxDelay - time.Minute
+	const almostMaxDelay = maxDelay - time.Minute
 
 	scenarios := []func(*world){
 		after("many others whose replies were lost too", func(w *world, _ int) { w.loseReply(w.send(d2, nil)) }),
@@ -88,14 +88,14 @@ func hardRetries() []func(*world) {
 		}),
 		after("both 50 other deposits and almost an hour", func(w *world, i int) {
 			if i == maxDistance/2 {
-				story.Advance(almostAnHour)
+				story.Advance(almostMaxDelay)
 			}
 			w.others(1)
 		}),
 		after("almost an hour and a takeover", func(w *world, i int) {
 			w.others(1)
 			if i == maxDistance-1 {
-				story.Advance(almostAnHour)
+				story.Advance(almostMaxDelay)
 				w.crash(w.owner, "")
 			}
 		}),

@@ -25,7 +25,7 @@ import (
 // A countedText counts how often it is decoded.
 type countedText string
 
-var decodedTexts atomic.Int64 //nolint:gochecknoglobals // an unmarshaler has no other place
+var decodedTexts atomic.Int64 // an unmarshaler has no other place
 
 func (c *countedText) UnmarshalText(text []byte) error {
 	decodedTexts.Add(1)

@@ -137,8 +137,8 @@ func (l *Live) confirmRetries(at time.Time) {
 }
 
 // noteAccepted counts a deposit that a wallet has accepted.
-func (book *ledger) noteAccepted(id string) {
-	for _, d := range slices.Concat(book.open, book.retried) { // the caller's report can arrive before the host's
+func (lg *ledger) noteAccepted(id string) {
+	for _, d := range slices.Concat(lg.open, lg.retried) { // the caller's report can arrive before the host's
 		if d.id() == id {
 			d.accepted++
 		}
@@ -146,13 +146,13 @@ func (book *ledger) noteAccepted(id string) {
 }
 
 // awaitsReplyToSave reports whether a wallet has accepted a deposit that is not yet acknowledged.
-func (book *ledger) awaitsReplyToSave() bool {
-	return slices.ContainsFunc(book.open, func(d *deposit) bool { return d.accepted > 0 })
+func (lg *ledger) awaitsReplyToSave() bool {
+	return slices.ContainsFunc(lg.open, func(d *deposit) bool { return d.accepted > 0 })
 }
 
 // abandon makes Ada retry the attempts of a member that has been killed.
-func (book *ledger) abandon(member string) {
-	for _, d := range book.open {
+func (lg *ledger) abandon(member string) {
+	for _, d := range lg.open {
 		if d.caller == member {
 			d.caller = ""
 		}

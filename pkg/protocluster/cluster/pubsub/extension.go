@@ -68,60 +68,60 @@ func extensionOf(c *cluster.Cluster) (*extension, error) {
 }
 
 // manager returns the PID of the node's subscription manager, which it starts on first use.
-func (ext *extension) manager() *actor.PID {
-	ext.spawn.Do(func() { ext.managerPID.Store(spawnManager(ext.node)) })
-	return ext.managerPID.Load()
+func (ex *extension) manager() *actor.PID {
+	ex.spawn.Do(func() { ex.managerPID.Store(spawnManager(ex.node)) })
+	return ex.managerPID.Load()
 }
 
 // isStranded reports whether this node is leaving, and no member is left to host kind.
-func (ext *extension) isStranded(kind string) bool {
-	return ext.leaving.Load() && !isHosted(ext.node, kind)
+func (ex *extension) isStranded(kind string) bool {
+	return ex.leaving.Load() && !isHosted(ex.node, kind)
 }
 
 // isRetired reports whether kind seems to be removed from the program, rather than stopped along with this member.
-func (ext *extension) isRetired(kind string) bool {
-	if kind == kindName || kindsIn(ext.node.View())[kind] {
+func (ex *extension) isRetired(kind string) bool {
+	if kind == kindName || kindsIn(ex.node.View())[kind] {
 		return false
 	}
-	last, ok := ext.lastHosted.Load(kind)
+	last, ok := ex.lastHosted.Load(kind)
 	return !ok || time.Since(last.(time.Time)) > retiredAfter
 }
 
 // warnOfUnhosted warns that the publications of a topic wait for a kind that has no host.
-func (ext *extension) warnOfUnhosted(kind, topic string) {
-	if warned, _ := ext.warnedOfKind.LoadOrStore(kind, new(logs.Throttle)); warned.(*logs.Throttle).Allow(warnEvery) {
-		ext.node.System().Logger().Warn("pubsub: publications are waiting for subscribers",
+func (ex *extension) warnOfUnhosted(kind, topic string) {
+	if warned, _ := ex.warnedOfKind.LoadOrStore(kind, new(logs.Throttle)); warned.(*logs.Throttle).Allow(warnEvery) {
+		ex.node.System().Logger().Warn("pubsub: publications are waiting for subscribers",
 			"kind", kind, "topic", topic, "error", errUnhosted)
 	}
 }
 
 // wakePumps makes the send queues look at the queues that wait for a host.
-func (ext *extension) wakePumps() {
-	for o := range ext.pumps.Range {
+func (ex *extension) wakePumps() {
+	for o := range ex.pumps.Range {
 		o.(*sendQueues).wake()
 	}
 }
 
 // run runs f in the background. If this node no longer starts work, it calls f at once, with a context that is done.
-func (ext *extension) run(what string, f func(ctx context.Context)) {
-	if ext.tasks.Go(what, f) == nil {
-		f(ext.ended)
+func (ex *extension) run(what string, f func(ctx context.Context)) {
+	if ex.tasks.Go(what, f) == nil {
+		f(ex.ended)
 	}
 }
 
 // handOff is like run, but makes the next activation of id wait for f.
-func (ext *extension) handOff(id cluster.Identity, f func(ctx context.Context)) {
-	release := ext.activeCounts.add(id)
-	ext.run("handover", func(ctx context.Context) {
+func (ex *extension) handOff(id cluster.Identity, f func(ctx context.Context)) {
+	release := ex.activeCounts.add(id)
+	ex.run("handover", func(ctx context.Context) {
 		defer release()
 		f(ctx)
 	})
 }
 
 // deliver sends a control message to id, and repeats it until it is answered or can't be.
-func (ext *extension) deliver(ctx context.Context, id cluster.Identity, message any) {
-	for ctx.Err() == nil && isHosted(ext.node, id.Kind) {
-		_, err := cluster.Request[any](ctx, ext.node, id, message, cluster.Idempotent())
+func (ex *extension) deliver(ctx context.Context, id cluster.Identity, message any) {
+	for ctx.Err() == nil && isHosted(ex.node, id.Kind) {
+		_, err := cluster.Request[any](ctx, ex.node, id, message, cluster.Idempotent())
 		if err == nil || isFinal(err) {
 			return
 		}
@@ -130,7 +130,7 @@ func (ext *extension) deliver(ctx context.Context, id cluster.Identity, message 
 }
 
 // Finish implements grains.Attachment. It uses at most half of the time that is left.
-func (ext *extension) Finish(ctx context.Context) {
+func (ex *extension) Finish(ctx context.Context) {
 	left := grains.LeaveTimeout
 	if deadline, ok := ctx.Deadline(); ok {
 		left = time.Until(deadline)
@@ -138,21 +138,21 @@ func (ext *extension) Finish(ctx context.Context) {
 	limited, cancel := context.WithTimeout(ctx, grains.TimeToSettle(left))
 	defer cancel()
 
-	ext.leaving.Store(true)
-	ext.wakePumps()
-	_ = ext.tasks.Finish(limited) // Stop reports what is lost
-	_ = ext.tasks.Stop(ctx)
-	if manager := ext.managerPID.Load(); manager != nil {
-		_, _ = ext.node.System().Ask(ctx, manager, withdraw{}) // otherwise the subscriptions expire
+	ex.leaving.Store(true)
+	ex.wakePumps()
+	_ = ex.tasks.Finish(limited) // Stop reports what is lost
+	_ = ex.tasks.Stop(ctx)
+	if manager := ex.managerPID.Load(); manager != nil {
+		_, _ = ex.node.System().Ask(ctx, manager, withdraw{}) // otherwise the subscriptions expire
 	}
 }
 
 // Stop implements grains.Attachment.
-func (ext *extension) Stop(ctx context.Context) error {
-	ext.leaving.Store(true)
-	ext.wakePumps()
-	err := ext.tasks.Stop(ctx)
-	if lost := ext.lost.Load(); lost > 0 {
+func (ex *extension) Stop(ctx context.Context) error {
+	ex.leaving.Store(true)
+	ex.wakePumps()
+	err := ex.tasks.Stop(ctx)
+	if lost := ex.lost.Load(); lost > 0 {
 		return fmt.Errorf("pubsub: lost %d one-way messages with publications, because no member took them in time; see the log", lost)
 	}
 	return err

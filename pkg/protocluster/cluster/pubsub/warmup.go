@@ -67,21 +67,21 @@ type warmedUp struct{ grains.Private }
 
 // warmUp registers the activation of ctx until release is called. If it may have moved, it is sent warmedUp once no earlier
 // activation has anything left for it, or after limit.
-func (ext *extension) warmUp(ctx actor.Context, mayHaveMoved bool, limit time.Duration) (release func()) {
+func (ex *extension) warmUp(ctx actor.Context, mayHaveMoved bool, limit time.Duration) (release func()) {
 	id, _ := cluster.IdentityOf(ctx)
 	self := ctx.Self()
-	remove := ext.activeCounts.add(id)
+	remove := ex.activeCounts.add(id)
 	if !mayHaveMoved {
 		return remove
 	}
 
-	cancel := ext.tasks.Go("settling", func(ctx context.Context) {
+	cancel := ex.tasks.Go("settling", func(ctx context.Context) {
 		limited, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
 		began := time.Now()
-		ext.awaitPredecessors(limited, id)
+		ex.awaitPredecessors(limited, id)
 		if background.Sleep(ctx, minWarmUp-time.Since(began)) && ctx.Err() == nil {
-			ext.node.System().Send(self, warmedUp{})
+			ex.node.System().Send(self, warmedUp{})
 		}
 	})
 	return func() {
@@ -94,11 +94,11 @@ func (ext *extension) warmUp(ctx actor.Context, mayHaveMoved bool, limit time.Du
 
 // awaitPredecessors waits until the caller is the only one that is active for id in the cluster, or until ctx is done. It gives up after
 // maxWarmUp on a member that has never answered, which usually has nothing.
-func (ext *extension) awaitPredecessors(ctx context.Context, id cluster.Identity) {
-	system := ext.node.System()
+func (ex *extension) awaitPredecessors(ctx context.Context, id cluster.Identity) {
+	system := ex.node.System()
 	began := time.Now()
 	answered := make(map[string]bool)
-	others := slices.DeleteFunc(slices.Clone(ext.node.View().Members), func(m cluster.Member) bool {
+	others := slices.DeleteFunc(slices.Clone(ex.node.View().Members), func(m cluster.Member) bool {
 		return !m.Hosts(subscriptions.RegistryKind) || m.Address == system.Address()
 	})
 	for {
@@ -108,12 +108,12 @@ func (ext *extension) awaitPredecessors(ctx context.Context, id cluster.Identity
 		}
 		others = slices.DeleteFunc(others, func(m cluster.Member) bool {
 			holds, err := answers[m.ID].Wait(ctx)
-			_, isMember := ext.node.View().Member(m.ID)
+			_, isMember := ex.node.View().Member(m.ID)
 			answered[m.ID] = answered[m.ID] || err == nil
 			isSilent := !answered[m.ID] && time.Since(began) >= maxWarmUp
 			return holds == false || errors.Is(err, actor.ErrNoActor) || !isMember || isSilent
 		})
-		if len(others) == 0 && ext.activeCounts.count(id) <= 1 || !background.Sleep(ctx, retryDelay) {
+		if len(others) == 0 && ex.activeCounts.count(id) <= 1 || !background.Sleep(ctx, retryDelay) {
 			return
 		}
 	}

@@ -54,7 +54,8 @@ func (mb *MessageBuffer) checkRoomToBuffer(id Identity, e actor.Envelope, ahead 
 		access = grains.Forwarded
 	}
 	policy, mailboxLimit := mb.limits(id.Kind)
-	return actors.CheckQuota(policy, grains.QuotaRequest{Access: access, Held: ahead.Bytes(), Queued: ahead.Len(), MailboxLimit: mailboxLimit})
+	request := grains.QuotaRequest{Access: access, Held: ahead.Bytes(), Queued: ahead.Len(), MailboxLimit: mailboxLimit}
+	return actors.CheckQuota(policy, request)
 }
 
 // weightOf returns the bytes that e counts while it is buffered for id. A request counts none.

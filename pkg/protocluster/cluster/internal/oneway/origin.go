@@ -44,42 +44,42 @@ func originOf(a *activation.Activation, k key, e actor.Envelope) *identity {
 }
 
 // add records that the grain from has sent the latest message to k, after which the window has the given Seq.
-func (all *origins) add(from identity, k key, seq uint64) {
-	a := all.byID[from]
+func (o *origins) add(from identity, k key, seq uint64) {
+	a := o.byID[from]
 	if a == nil {
 		a = &origin{id: from}
-		all.byID[from] = a
+		o.byID[from] = a
 	}
 	a.lastSent = time.Now()
 
-	spans := all.spans[k]
+	spans := o.spans[k]
 	if n := len(spans); n > 0 && spans[n-1].origin == a {
 		spans[n-1].end = seq
 		return
 	}
-	all.spans[k] = append(spans, span{a, seq})
+	o.spans[k] = append(spans, span{a, seq})
 	a.spans++
 }
 
 // trim removes the spans of k whose messages have left the window.
-func (all *origins) trim(k key, holds func(k key, seq uint64) bool) {
-	spans := all.spans[k]
+func (o *origins) trim(k key, holds func(k key, seq uint64) bool) {
+	spans := o.spans[k]
 	for ; len(spans) > 0 && !holds(k, spans[0].end); spans = spans[1:] {
-		all.release(spans[0].origin)
+		o.release(spans[0].origin)
 	}
 
 	if len(spans) == 0 {
-		delete(all.spans, k)
+		delete(o.spans, k)
 	} else {
-		all.spans[k] = spans
+		o.spans[k] = spans
 	}
 }
 
-func (all *origins) release(a *origin) {
+func (o *origins) release(a *origin) {
 	if a.spans--; a.spans > 0 {
 		return
 	}
-	delete(all.byID, a.id)
+	delete(o.byID, a.id)
 	if a.confirmed != nil {
 		close(a.confirmed)
 	}

@@ -1,3 +1,4 @@
+// Package statepb has the messages of persistent actors, and constructors for those that carry several requests.
 package statepb
 
 import "time"

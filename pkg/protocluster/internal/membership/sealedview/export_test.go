@@ -40,7 +40,7 @@ func NewLease(v *View) *Lease {
 func NewHandoffTracker(self string, p *Params) *HandoffTracker { return newHandoffTracker(self, p) }
 
 // Install installs a view in the handoff tracker.
-func (g *HandoffTracker) Install(v *View) { g.install(v) }
+func (t *HandoffTracker) Install(v *View) { t.install(v) }
 
 // Next returns the successor of v.
 func (v *View) Next(members []Member, nonce string) *View { return v.next(members, nonce, 0) }

@@ -87,13 +87,13 @@ type Outcome uint8
 const (
 	Wait Outcome = iota // nothing happens yet, or nothing more
 
-	// A request's caller receives the handler's answer:
+	// A request's caller receives the handler's answer, in one of these forms.
 
 	Send        // as it was given
 	SendAsError // as an ordinary error, because it is a rejection, and the request has had an effect after all
 	SendForward // from the actor to which the request is now forwarded; pass that answer to MessageState.Answer
 
-	// Or the caller receives an error of the library's:
+	// Or the caller receives an error of the library's.
 
 	ReportUnstorable         // the changes cannot be stored, so a retry would fail too
 	NotDelivered             // the request had no effect
@@ -101,12 +101,12 @@ const (
 	CallerRetriesInterrupted // the library has interrupted the handler, so the caller must retry
 	CallerRetriesTransient   // the handler's error was MaskedTransient and is not stored, so the caller must retry
 
-	// Nobody waits for a one-way message, or for a request that has been answered. If its changes are not saved:
+	// Nobody waits for a one-way message, or for a request that has been answered. These apply if its changes are not saved.
 
 	LogLoss       // they are lost
 	RequeueOneWay // the one-way message returns to the mailbox, and runs again in the next activation
 
-	// A posted message or a reminder stays in the store, and its attempt ends in one of these ways:
+	// A posted message or a reminder stays in the store, and its attempt ends in one of these ways.
 
 	Done              // it has succeeded
 	Drop              // it has failed with a Final error, and is not retried

@@ -57,14 +57,7 @@ func TestMaps(t testing.TB, s driver.Store) {
 		want(`{"x":3,"y":4}`, `{"":"b"}`, "A", "B")
 	}
 
-	must(t, errorOf(s.Load(t.Context(), id, actor.Token{Epoch: 2})))
-	fenced := change(4, []string{"B"}, mapEntry("A", "x", `5`), driver.MapEntry{Field: "A", Key: "y"})
-	fenced.Token = actor.Token{Epoch: 1}
-	for _, stale := range []*driver.Change{first, fenced} {
-		if err := s.Save(t.Context(), stale); !errors.Is(err, driver.ErrStale) {
-			t.Errorf("Save of an outdated change = %v, want ErrStale", err)
-		}
-	}
+	wantStale(t, s, first, change(4, []string{"B"}, mapEntry("A", "x", `5`), driver.MapEntry{Field: "A", Key: "y"}))
 	want(`{"x":3,"y":4}`, `{"":"b"}`, "A", "B")
 
 	large := `"` + strings.Repeat("é", 200_000) + `"` // PostgreSQL reads it as a stream
@@ -84,6 +77,18 @@ func TestMaps(t testing.TB, s driver.Store) {
 	}
 	if r, err := s.Load(t.Context(), namesake.ID, actor.Token{}); err != nil || !slices.Equal(r.Maps, []string{"A"}) {
 		t.Errorf("another kind's identity has the maps %q (error: %v), want A", r.Maps, err)
+	}
+}
+
+// wantStale checks that s rejects outdated, which builds on an old version, and fenced, to which it gives an old token.
+func wantStale(t testing.TB, s driver.Store, outdated, fenced *driver.Change) {
+	t.Helper()
+	must(t, errorOf(s.Load(t.Context(), fenced.ID, actor.Token{Epoch: 2})))
+	fenced.Token = actor.Token{Epoch: 1}
+	for _, stale := range []*driver.Change{outdated, fenced} {
+		if err := s.Save(t.Context(), stale); !errors.Is(err, driver.ErrStale) {
+			t.Errorf("Save of an outdated change = %v, want ErrStale", err)
+		}
 	}
 }
 
