@@ -25,8 +25,8 @@ func startTime(pid int) string {
 	return fmt.Sprintf("%d.%06d", p.Proc.P_starttime.Sec, p.Proc.P_starttime.Usec)
 }
 
-// hasEnded reports whether the process with the given PID and start time has exited.
-func hasEnded(pid int, start string) bool {
+// hasExited reports whether the process with the given PID and start time has exited.
+func hasExited(pid int, start string) bool {
 	if errors.Is(unix.Kill(pid, 0), unix.ESRCH) {
 		return true
 	}

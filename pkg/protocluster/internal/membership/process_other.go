@@ -7,4 +7,4 @@ func pidScope() string { return "" }
 
 func startTime(int) string { return "" }
 
-func hasEnded(int, string) bool { return false }
+func hasExited(int, string) bool { return false }
