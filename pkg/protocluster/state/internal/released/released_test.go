@@ -9,7 +9,7 @@
 // From the second dump, delete the comments, the session settings, the psql commands and "public.".
 // To the first, append the line "-- FILE-tables" and a dump of that file.
 //
-// Don't rename this package or its message types, because the dumps contain their names.
+// Don't move or rename this package or its message types, because the dumps contain their import paths and names.
 package released_test
 
 import (
