@@ -14,7 +14,6 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/window"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
 // This file keeps a handler from waiting for room that only it can make. It gets an overdraft instead, and sends although its receiver
@@ -115,8 +114,7 @@ func (s *Sender) grantOverdraft(e edge, bytes int) {
 
 // isCaller reports whether id is waiting for a reply from the handler of ctx.
 func isCaller(ctx context.Context, id identity) bool {
-	callers, _ := ctx.Value(grains.Waiting{}).(string)
-	return strings.Contains(callers+"\n", "/"+id.Grain()+"\n")
+	return strings.Contains(activation.CallersFrom(ctx)+"\n", "/"+id.Grain()+"\n")
 }
 
 // leadsBack reports whether w, and the waits that follow from it, lead to start.
@@ -150,7 +148,7 @@ func (s *Sender) askWaitOf(ctx context.Context, grain string) *clusterpb.Wait {
 }
 
 // WaitOf returns the backlog of a grain on this node, and whose room it is waiting for. The second is empty unless the grain is at least
-// half full. Otherwise whoever waits for it needs only time, even with the most unsaved messages that count; see [grains.Unsaved].
+// half full. Otherwise whoever waits for it needs only time, even with the most unsaved messages that count; see grains.Unsaved.
 func (s *Sender) WaitOf(grain string) *clusterpb.Wait {
 	id, _ := activation.ParseGrain(grain)
 	bytes, fill := s.Backlog(id)
