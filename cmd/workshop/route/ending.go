@@ -146,7 +146,7 @@ func (r *Route) ending(heading string) *Ending {
 	return end
 }
 
-// describeParts says what a learner has built who has finished the parts of the cluster day.
+// describeParts describes what a learner has built by finishing the parts of the cluster day.
 func (r *Route) describeParts() string {
 	text := "You built kinds, placement, lookup, a lease, failover and eviction"
 	if _, isWired := r.learner.Passes[wiring]; isWired {

@@ -72,7 +72,7 @@ func (r *Route) movesLabTo(e *Exercise) string {
 	return ""
 }
 
-// extensionOf returns the exercise that comes between e and its lab on r, or nil. A learner who has put that exercise behind them on
+// extensionOf returns the exercise that comes between e and its lab on r, or nil. A learner who has gone past that exercise on
 // another route runs the lab right after e.
 func (r *Route) extensionOf(e *Exercise) *Exercise {
 	i := slices.IndexFunc(e.Chapter().Exercises, func(later *Exercise) bool { return later.Extends == e.ID })

@@ -16,7 +16,7 @@ const (
 
 	// A start during which the lease lapses may be what causes the lapse, by keeping every processor busy, and then stalls the whole
 	// member. If it recurs, the next start waits firstLapsePause, and each further one four times as long, up to maxLapseBackoff.
-	// Buffered messages, which no caller waits for, go on to maxStartPause.
+	// If only buffered messages are waiting, the pause keeps growing up to maxStartPause, because they have no caller.
 	firstLapsePause = time.Second
 	maxLapseBackoff = 10 * time.Second
 

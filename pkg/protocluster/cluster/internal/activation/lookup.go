@@ -11,7 +11,7 @@ import (
 
 // This file is the owner's side of a lookup. Under one lock, a caller either finds the activation of an identity or records a new one.
 // Only the caller that has recorded it starts the actor, outside the lock, and every caller waits for that start. The activation
-// leaves the table once its actor has stopped or has failed to start, so that the next caller can try again.
+// leaves the table once its actor has stopped or has failed to start, so that the next caller can start a new one.
 
 // An Entry is an activation as a caller has found or recorded it in the table. The zero value means that there was none.
 type Entry struct {

@@ -29,7 +29,7 @@ const (
 // It compares the wall clock with the database's and those of up to panelSize other members with state, in a [vote]: when the member
 // joins, every compareEvery, and after a jump. Another member counts only if its own clock has won and has not
 // jumped since, so the members of one machine can't confirm each other's jump. With SQLite, which has no clock, they follow
-// their machine's, as they must after it has slept.
+// their machine's, as they must after it has slept. The database alone can't outvote a running member whose clock has not jumped.
 //
 // Handlers read the wall clock too, so a member that loses steps aside if the winners can take over its kinds.
 //
@@ -110,7 +110,7 @@ func (c *Clock) Now() time.Time {
 }
 
 // awaitsVote reports whether the wall clock has jumped since the last vote. The last winner may then be wrong too, because the
-// monotonic clock stands still while a machine sleeps.
+// monotonic clock stops while a machine sleeps.
 func (c *Clock) awaitsVote(s clockState, now time.Time) bool {
 	return !s.winner.IsZero() && (s.voteIsDue || c.hasJumped(s, now))
 }

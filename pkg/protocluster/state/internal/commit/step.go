@@ -79,8 +79,8 @@ const (
 	Consumed               // the deletion of the posted message, or of the placeholder if there is one
 )
 
-// An Outcome is what becomes of a message once its step is saved, or has failed to be. Which ones are possible depends on who waits
-// for the message.
+// An Outcome is what becomes of a message once its step is saved, or has failed to be. Which ones are possible depends on whether a
+// caller is waiting, and on the type of the message.
 type Outcome uint8
 
 // The outcomes.
@@ -101,7 +101,7 @@ const (
 	CallerRetriesInterrupted // the library has interrupted the handler, so the caller must retry
 	CallerRetriesTransient   // the handler's error was MaskedTransient and is not stored, so the caller must retry
 
-	// Nobody waits for a one-way message, or for a request that has been answered. These apply if its changes are not saved.
+	// No caller waits for a one-way message, or for a request that has been answered. These apply if its changes are not saved.
 
 	LogLoss       // they are lost
 	RequeueOneWay // the one-way message returns to the mailbox, and runs again in the next activation

@@ -227,7 +227,7 @@ func (pm *Permit) updateAndFreeIfDone(change func()) {
 	}
 }
 
-// NoteAsync tells the leader, the first time, that a call of this method can let its receiver go on with other calls.
+// NoteAsync tells the leader, the first time, that a call of this method can let its receiver handle other calls meanwhile.
 func (pm *Permit) NoteAsync() {
 	mp := pm.owner
 	mp.mu.Lock()

@@ -43,7 +43,7 @@ type Permits struct {
 	wake            chan struct{} // signals that there are claims to send
 	viewChanged     chan struct{} // signals that the view has changed
 	overdueWarnings logs.Throttle
-	methodIsAsync   atomic.Bool // an attempt has let its receiver go on with other calls, as grain.Await does
+	methodIsAsync   atomic.Bool // an attempt has let its receiver handle other calls meanwhile, as grain.Await does
 
 	mu            sync.Mutex // also held while sending an update, so that they arrive in order
 	count         semaphore.MemberCount
@@ -78,7 +78,7 @@ func newPermits(m *method) *Permits {
 		claimedAhead: make(map[string]*Permit)}
 }
 
-// IsAsync reports whether an attempt at the method has let its receiver go on with other calls, as grain.Await does.
+// IsAsync reports whether an attempt at the method has let its receiver handle other calls meanwhile, as grain.Await does.
 func (mp *Permits) IsAsync() bool { return mp.methodIsAsync.Load() }
 
 // HasRate reports whether the method's limit has a number of starts per second.

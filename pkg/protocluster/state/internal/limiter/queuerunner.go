@@ -43,7 +43,7 @@ type queueRunner struct {
 	mu      sync.Mutex
 	active  bool           // run has not returned
 	events  []plannerEvent // for run; empty unless active
-	isAsync bool           // an attempt at the method has let its receiver go on with other calls, as grain.Await does
+	isAsync bool           // an attempt at the method has let its receiver handle other calls meanwhile, as grain.Await does
 
 	openOffers sync.Map // the time of each open offer, by its *planning.Call
 

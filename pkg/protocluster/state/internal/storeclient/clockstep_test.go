@@ -231,7 +231,7 @@ func TestClock_LimitsAndRetriesFollowTheWinner_Slow(t *testing.T) {
 	}
 }
 
-// While a machine sleeps, the database's clock goes on, and the member's monotonic clock doesn't.
+// While a machine sleeps, the database's clock keeps running, and the member's monotonic clock doesn't.
 func TestClock_TellsTheNewTimeRightAfterASleep(t *testing.T) {
 	for _, newStore := range []func() driver.Store{withClock, withoutClock} {
 		runSite(t, newStore, func(t *testing.T, s site) {

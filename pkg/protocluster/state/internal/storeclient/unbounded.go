@@ -15,8 +15,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// This file retries a store call until the store answers. That is for messages without a caller, such as a timer's tick: nobody would
-// repeat them, so their changes would otherwise be lost. Before the next attempt, a call waits in a way that depends on its failure:
+// This file retries a store call until the store answers. That is for messages without a caller, such as a timer's tick. They are never
+// sent again, so their changes would otherwise be lost. Before the next attempt, a call waits in a way that depends on its failure:
 //
 //   - If its row is locked, it pauses.
 //   - If the store is down, it waits at the member's circuit breaker, which pings the store on behalf of all such calls.
@@ -52,7 +52,7 @@ func (c *Client) newUnboundedRetry(ctx context.Context, p Pacing, f func(ctx con
 }
 
 // run begins like any other call, with the attempts of the policy first. If the store answers none, run reports the activation as
-// stalled, and goes on with one attempt at a time.
+// stalled, and continues with one attempt at a time.
 //
 // It returns nil if an attempt succeeds. Otherwise it returns the first error after which the call may have taken effect, because a
 // later failure doesn't disprove that. If there is no such error, it returns the last one.
@@ -170,7 +170,7 @@ func (r *unboundedRetry) pause(ctx context.Context) {
 	background.Sleep(ctx, min(backoff.Half(maxLockPause), r.activation.RetryBudget()))
 }
 
-// awaitRecovery waits until the circuit breaker lets the call try again.
+// awaitRecovery waits until the circuit breaker allows another attempt.
 func (r *unboundedRetry) awaitRecovery(ctx context.Context) {
 	defer r.node.System().Internal(hooks.Key{}).Yield(ctx)()
 	ping := func() bool { return r.ping(ctx) }

@@ -18,7 +18,7 @@ type host struct {
 	epochs  [maxIdentities]uint64 // by identity, the last view that assigned it here
 	counter uint64
 
-	// These start anew in each view. A pull asks a previous owner to release one identity; see pull.go.
+	// These are reset in each view. A pull asks a previous owner to release one identity; see pull.go.
 	barrierSent map[string]bool       // by recipient, or allMembers
 	answers     map[string]identities // by member, the identities for which it has answered a pull
 	answered    identities            // those with at least one answer
