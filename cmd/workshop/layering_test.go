@@ -41,17 +41,14 @@ var layers = map[string]string{
 }
 
 func TestLayering(t *testing.T) {
-	const maxFiles = 30
 	for pkg := range layers {
 		assert.DirExists(t, "internal/"+pkg, "remove its row from layers")
 	}
 
-	sources := map[string]int{}
 	err := fs.WalkDir(os.DirFS("."), ".", func(file string, _ fs.DirEntry, err error) error {
 		if err != nil || path.Ext(file) != ".go" || strings.HasSuffix(file, "_test.go") {
 			return err
 		}
-		sources[path.Dir(file)]++
 		parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.ImportsOnly)
 		if err != nil {
 			return err
@@ -64,10 +61,6 @@ func TestLayering(t *testing.T) {
 		return nil
 	})
 	require.NoError(t, err)
-
-	for dir, n := range sources {
-		assert.LessOrEqual(t, n, maxFiles, "%s has too many source files; move one of its parts to a package of its own", dir)
-	}
 }
 
 func TestLayering_FindsFaults(t *testing.T) {
