@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/logs"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
@@ -200,8 +201,12 @@ func (rn *runner) release(s *step) {
 // fail the other calls in progress. The step then fails in auditMaps. As after a handler's error, the actor's own fields are not restored.
 func (rn *runner) callHandler(s *step, next actor.ReceiveFunc) {
 	defer func() {
-		if rn.workingCopy.unreadableEntry.Load() != nil {
-			_ = recover()
+		if rn.workingCopy.unreadableEntry.Load() == nil {
+			return
+		}
+		if v := recover(); v != nil {
+			logs.Panic(s.ctx.System().Logger(), "state: a handler used an entry of a state.Map that can't be decoded", v,
+				"identity", rn.client.ID().String())
 		}
 	}()
 	next(s.ctx)
