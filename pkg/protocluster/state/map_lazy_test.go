@@ -319,3 +319,62 @@ func TestMap_ContinuationKeepsAPointerIntoAReplacedValue(t *testing.T) {
 		})
 	}
 }
+
+// waitFor makes the call wait, and then runs f as its continuation.
+func waitFor(ctx actor.Context, d time.Duration, f func()) {
+	ctx.ReenterAfter(ctx.System().NewFuture(d), func(any, error) { f() })
+}
+
+func TestMap_WaitingCallsShareAnEntryUntilTheLastHasEnded(t *testing.T) {
+	withStock(t, func(s statefixture.Script, store *memory.Store) {
+		for _, wait := range []time.Duration{2 * time.Second, time.Second, 3 * time.Second} {
+			s.Do(func(ctx actor.Context) {
+				p := stockOf(ctx).Products.Get("c")
+				if p == nil {
+					p = new(product)
+					stockOf(ctx).Products.Set("c", p)
+				}
+				waitFor(ctx, wait, func() { p.Count++ })
+			})
+		}
+		testkit.Advance(4 * time.Second)
+		wantStock(s, store, `{"Products":{"a":{"Count":1},"b":{"Count":2},"c":{"Count":3}},"Retired":{}}`)
+	})
+}
+
+func TestMap_ContinuationKeepsWhatItReachesBeforeItWaitsAgain(t *testing.T) {
+	withStock(t, func(s statefixture.Script, store *memory.Store) {
+		s.Do(func(ctx actor.Context) {
+			p := stockOf(ctx).Products.Get("a")
+			later(ctx, func() {
+				tags := p.Tags
+				later(ctx, func() { tags[0] = "changed" })
+			})
+		})
+		s.Do(func(ctx actor.Context) { stockOf(ctx).Products.Get("a").Tags = []string{"new"} })
+		testkit.Advance(1500 * time.Millisecond)
+		s.Do(func(ctx actor.Context) { stockOf(ctx).Products.Get("a").Count++ })
+
+		testkit.Advance(time.Second)
+		wantStock(s, store, `{"Products":{"a":{"Count":2,"Tags":["changed"]},"b":{"Count":2}},"Retired":{}}`)
+	})
+}
+
+func TestMap_ContinuationKeepsAFieldThatHasMovedIntoTheMap(t *testing.T) {
+	withStock(t, func(s statefixture.Script, store *memory.Store) {
+		s.Do(func(ctx actor.Context) { stockOf(ctx).Featured = new(product) })
+		s.Do(func(ctx actor.Context) {
+			p := stockOf(ctx).Featured
+			waitFor(ctx, 2*time.Second, func() { p.Count = 7 })
+		})
+		s.Do(func(ctx actor.Context) {
+			st := stockOf(ctx)
+			st.Products.Set("a", st.Featured)
+			st.Featured = nil
+		})
+		s.Do(func(ctx actor.Context) { later(ctx, func() {}) })
+
+		testkit.Advance(3 * time.Second)
+		wantStock(s, store, `{"Products":{"a":{"Count":7},"b":{"Count":2}},"Retired":{}}`)
+	})
+}
