@@ -71,10 +71,8 @@ func backOff(ctx context.Context, until time.Time, tries int, limit time.Duratio
 	}
 	ctx, cancel := timers.Bound(ctx, until)
 	defer cancel()
-	over := time.NewTimer(pause)
-	defer over.Stop()
 	select {
-	case <-over.C:
+	case <-time.After(pause):
 	case <-sooner:
 	case <-ctx.Done():
 	}

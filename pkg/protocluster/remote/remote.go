@@ -158,12 +158,10 @@ func (r *Remote) close() error {
 		defer close(closed)
 		r.endpoint.Close()
 	}()
-	late := time.NewTimer(r.config.DeadAfter)
-	defer late.Stop()
 	select {
 	case <-closed:
 		return nil
-	case <-late.C:
+	case <-time.After(r.config.DeadAfter):
 		return errors.New("remote: stopped while a service handler is still running; handlers must return when their context is canceled")
 	}
 }

@@ -83,10 +83,8 @@ func printLine(out io.Writer, text string) {
 		defer close(done)
 		_, _ = io.WriteString(out, text+"\n") // there is nowhere to report a failure
 	}()
-	timer := time.NewTimer(writeTimeout)
-	defer timer.Stop()
 	select {
 	case <-done:
-	case <-timer.C:
+	case <-time.After(writeTimeout):
 	}
 }

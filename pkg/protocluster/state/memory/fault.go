@@ -73,10 +73,8 @@ func (f *faults) run(ctx context.Context, mayLoseAnswer bool, call func() error,
 	delay := f.delay
 	f.mu.Unlock()
 	if delay > 0 {
-		timer := time.NewTimer(delay)
-		defer timer.Stop()
 		select {
-		case <-timer.C:
+		case <-time.After(delay):
 		case <-ctx.Done():
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"net/netip"
 	"strings"
 	"time"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 )
 
 // seedCooldown is how long to skip a seed that responded but is not a member. Such a seed is a
@@ -46,10 +48,7 @@ func (s *session) enter(ctx context.Context) error {
 		case strangers > 0 && strangers == len(attempts), waited >= s.config.JoinTimeout:
 			return &JoinError{Cluster: s.node.ClusterName(), Waited: waited, Attempts: attempts}
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-		}
+		background.Sleep(ctx, pause)
 	}
 }
 
@@ -147,9 +146,7 @@ func (s *session) rejoin(ctx context.Context) {
 	called := map[netip.AddrPort]time.Time{}
 	for {
 		jitter := time.Duration(rand.Int64N(int64(s.config.JoinRetry)/4 + 1))
-		select {
-		case <-time.After(s.config.JoinRetry + jitter):
-		case <-ctx.Done():
+		if !background.Sleep(ctx, s.config.JoinRetry+jitter) {
 			return
 		}
 		targets, _ := s.absent(ctx)

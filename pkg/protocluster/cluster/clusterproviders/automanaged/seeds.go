@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/dialing"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
@@ -106,9 +107,7 @@ func toward(ctx context.Context, network remote.Network, c Config, listens bool)
 			}
 			failed.Attempts = append(failed.Attempts, Attempt{seed, err})
 		}
-		select {
-		case <-time.After(c.JoinRetry):
-		case <-ctx.Done():
+		if !background.Sleep(ctx, c.JoinRetry) {
 			failed.Waited = time.Since(start)
 			return netip.Addr{}, failed
 		}

@@ -75,9 +75,7 @@ func (s *store) wait(ctx context.Context, since uint64) error {
 	}
 	s.sweep(bounded, now.join)
 	for ended := 0; ended < 2 && s.record(now).Revision == since; {
-		untilExpiry := time.NewTimer(s.untilExpiry())
-		e, err := next(bounded, events, untilExpiry.C)
-		untilExpiry.Stop()
+		e, err := next(bounded, events, time.After(s.untilExpiry()))
 		if err == nil {
 			err = e.err
 		}

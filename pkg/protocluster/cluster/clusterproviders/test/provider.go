@@ -63,14 +63,12 @@ func (p *Provider) observe(ctx context.Context, node cluster.Node) error {
 		if !snapshot.next.IsZero() {
 			pause = min(pause, time.Until(snapshot.next))
 		}
-		timer := time.NewTimer(pause)
 		select {
 		case <-ctx.Done():
 		case <-turned:
 		case <-snapshot.changed:
-		case <-timer.C:
+		case <-time.After(pause):
 		}
-		timer.Stop()
 		if ctx.Err() != nil {
 			return nil
 		}

@@ -139,8 +139,6 @@ func (h *handoff) wait(ctx context.Context, blocked membership.AcquireResult) er
 		}
 	}
 
-	timeout := time.NewTimer(time.Until(h.deadline))
-	defer timeout.Stop()
 	select {
 	case result := <-h.results:
 		if result.released {
@@ -148,7 +146,7 @@ func (h *handoff) wait(ctx context.Context, blocked membership.AcquireResult) er
 		}
 		h.deferredAt = result.deferredAt
 	case <-blocked.Changed: // such as by a barrier or a new view
-	case <-timeout.C:
+	case <-time.After(time.Until(h.deadline)):
 		return errHandoffTimeout
 	case <-ctx.Done():
 		return ctx.Err()

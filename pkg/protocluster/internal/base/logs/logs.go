@@ -56,12 +56,10 @@ func (h *handler) Handle(ctx context.Context, r slog.Record) error {
 	if !h.queue.add(l) {
 		return nil
 	}
-	late := time.NewTimer(writeTimeout)
-	defer late.Stop()
 	select {
 	case <-l.written:
 		return l.err
-	case <-late.C:
+	case <-time.After(writeTimeout):
 		h.queue.markStuck()
 		return nil
 	}
