@@ -99,7 +99,7 @@ func NewKind[G any](
 ) cluster.Kind {
 	var props *actor.Props
 	if produce != nil {
-		k := &kind[G]{service: service, byRequest: map[reflect.Type]string{}}
+		k := &kind[G]{byRequest: map[reflect.Type]string{}}
 		var methods []string
 		for names, h := range handlers {
 			for name := range strings.SplitSeq(names, " ") {
@@ -124,7 +124,6 @@ func NewKind[G any](
 
 // kind holds the data shared by all grains of a kind.
 type kind[G any] struct {
-	service   protoreflect.ServiceDescriptor
 	methods   []named[G]
 	byRequest map[reflect.Type]string // maps request types to the names of unary methods; "" if ambiguous
 

@@ -47,14 +47,14 @@ type peers struct {
 	withholding  atomic.Bool              // send no renewals, so that this node is removed
 	obstacle     atomic.Pointer[obstacle] // why this node is not being admitted, if known
 
-	mu            sync.Mutex
-	run           func(*peer) // starts a peer's goroutine
-	ended         bool
-	parting       bool                 // new messages must be delivered before finish returns
-	open          map[string]*peer     // keyed by address
-	conflicts     map[string]time.Time // other IDs that advertise this node's address, and when first seen; zero once logged or dismissed
-	known         map[string]time.Time // when each address was last seen in the store
-	sent, dropped uint64
+	mu        sync.Mutex
+	run       func(*peer) // starts a peer's goroutine
+	ended     bool
+	parting   bool                 // new messages must be delivered before finish returns
+	open      map[string]*peer     // keyed by address
+	conflicts map[string]time.Time // other IDs that advertise this node's address, and when first seen; zero once logged or dismissed
+	known     map[string]time.Time // when each address was last seen in the store
+	dropped   uint64
 }
 
 // obstacle describes why this node cannot communicate with an address.
@@ -233,7 +233,6 @@ func (l *peers) take(n *peer, now time.Time, lastSender *string, fits func(*queu
 		}
 		f := &seatpb.Frame{To: p.to, Content: p.frame.Content} // a copy, since p.frame may be shared with other peers
 		n.queue = slices.Delete(n.queue, i, i+1)
-		l.sent++
 		return f
 	}
 	return nil
@@ -280,7 +279,7 @@ func (l *peers) finish() {
 func (l *peers) report(s *Stats) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	s.Connections, s.Sent, s.Dropped = len(l.open), l.sent, l.dropped
+	s.Connections, s.Dropped = len(l.open), l.dropped
 }
 
 func notify(wake chan struct{}) {

@@ -31,7 +31,6 @@ type Stats struct {
 	StoreOut time.Time
 
 	Connections int            // peers with a current or recent stream
-	Sent        uint64         // messages passed to a connection
 	Dropped     uint64         // messages that expired, overflowed a queue or had an unknown recipient
 	Received    uint64         // messages received
 	Rejected    map[string]int // protocol violations by other nodes, by reason

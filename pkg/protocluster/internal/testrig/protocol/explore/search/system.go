@@ -60,8 +60,5 @@ type Result[S comparable] struct {
 	Complete    bool // all states were visited
 }
 
-// Rate returns the number of new states found per second.
-func (r Result[S]) Rate() float64 { return float64(r.States) / max(r.Elapsed.Seconds(), 1e-9) }
-
 // Collision returns an upper bound on the probability of a hash collision among n states.
 func Collision(n int64) float64 { return math.Ldexp(float64(n)*float64(n), -65) }
