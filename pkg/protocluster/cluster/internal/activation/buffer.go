@@ -34,23 +34,17 @@ type MessageBuffer struct {
 	*Config
 	*queues
 
-	kinds    map[string]*Kind
-	foreign  *grains.Shedding               // the policy that the kinds share that this member doesn't host
-	failed   map[string]*grains.MemoryQuota // by hosted kind; counts the queues of the identities whose own start has failed
-	failures *Failures
-	shed     func(id Identity, e actor.Envelope) bool // see Table.Shed
-	starting func(id Identity) bool                   // see Table.starting
-	willTake func(id Identity) bool                   // see Table.willTakeBuffered
-	active   func(id Identity) bool                   // see Table.has
-	bypass   func(id Identity) *Activation            // see Table.bypass
-	dropped  atomic.Int64                             // one-way messages that have become dead letters here
+	table   *Table
+	foreign *grains.Shedding                         // the policy that the kinds share that this member doesn't host
+	failed  map[string]*grains.MemoryQuota           // by hosted kind; counts the queues of the identities whose own start has failed
+	shed    func(id Identity, e actor.Envelope) bool // see Table.Shed
+	dropped atomic.Int64                             // one-way messages that have become dead letters here
 
 	warnedFull, warnedWaiting, warnedDropped logs.Throttle
 }
 
 func newMessageBuffer(t *Table) *MessageBuffer {
-	p := &MessageBuffer{Config: &t.Config, kinds: t.Kinds, failures: &t.Failures, shed: t.Shed, starting: t.starting,
-		willTake: t.willTakeBuffered, active: t.has, bypass: t.bypass}
+	p := &MessageBuffer{Config: &t.Config, table: t, shed: t.Shed}
 	p.foreign = &grains.Shedding{Quota: &grains.MemoryQuota{MaxBytes: grains.DefaultMaxBytes}, Size: t.Size, Shed: func() {}}
 	p.failed = make(map[string]*grains.MemoryQuota)
 	for name := range t.Kinds {
@@ -65,7 +59,7 @@ func newMessageBuffer(t *Table) *MessageBuffer {
 
 // limits returns the overload policy of a kind, and its mailbox limit or zero.
 func (mb *MessageBuffer) limits(kind string) (policy *grains.Shedding, mailboxLimit int) {
-	if k := mb.kinds[kind]; k != nil {
+	if k := mb.table.Kinds[kind]; k != nil {
 		return actor.Internal(hooks.Key{}).Limits(k.Props)
 	}
 	return mb.foreign, 0
@@ -87,7 +81,7 @@ func (mb *MessageBuffer) precedesMailbox(grain string, e actor.Envelope) bool {
 		return false
 	}
 	id, ok := ParseGrain(grain)
-	return ok && mb.willTake(id)
+	return ok && mb.table.willTakeBuffered(id)
 }
 
 func isMissing(err error) bool {

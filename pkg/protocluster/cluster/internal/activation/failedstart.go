@@ -63,7 +63,7 @@ func (mb *MessageBuffer) keepForNextStart(id Identity, b messageQueue, cause err
 // refuseDuringBackoff rejects the buffered requests for id if its start is backing off. They could otherwise wait beyond their
 // deadlines, and their callers could not tell that they were never delivered.
 func (mb *MessageBuffer) refuseDuringBackoff(id Identity) {
-	if pause, cause := mb.failures.Last(id); pause > 0 {
+	if pause, cause := mb.table.Failures.Last(id); pause > 0 {
 		mb.refuse(id, mb.takeRequests(id), cause)
 	}
 }
@@ -84,7 +84,7 @@ func (t *Table) lazyStartFailed(a *Activation, unhandled messageQueue) {
 // rejectsRequest rejects the request e if id is backing off after a failed start, or this node is overloaded. Its caller can back off
 // and retry by itself.
 func (mb *MessageBuffer) rejectsRequest(id Identity, e actor.Envelope) bool {
-	if pause, cause := mb.failures.Last(id); pause > 0 {
+	if pause, cause := mb.table.Failures.Last(id); pause > 0 {
 		mb.refuse(id, []actor.Envelope{e}, cause)
 		return true
 	}

@@ -58,7 +58,7 @@ func (mb *MessageBuffer) awaitForwarding(ctx context.Context, receivers, authors
 		mb.Forwarder.AwaitForwarded(ctx, id)
 	}
 	for _, id := range authors {
-		if _, moved := mb.ownerElsewhere(id); moved && !mb.active(id) { // one that is staying keeps sending
+		if _, moved := mb.ownerElsewhere(id); moved && !mb.table.has(id) { // one that is staying keeps sending
 			mb.Forwarder.AwaitOrigin(ctx, id, maxForwardingWait)
 		}
 	}

@@ -137,7 +137,7 @@ func (mb *MessageBuffer) hopeless(id Identity, err error, waited time.Duration) 
 	if errors.Is(err, actor.ErrPermanent) || mb.Check(id) != nil {
 		return true
 	}
-	if mb.starting(id) || !mb.leaving() && slices.Contains(mb.Roster.Self().Kinds, id.Kind) {
+	if mb.table.starting(id) || !mb.leaving() && slices.Contains(mb.Roster.Self().Kinds, id.Kind) {
 		return false
 	}
 	_, routed := mb.ownerElsewhere(id)
@@ -177,7 +177,7 @@ func (mb *MessageBuffer) forwardEach(task, step context.Context, id Identity, pa
 	var oneWay bool
 	mb.with(id, func(w *queue) { oneWay = hasOneWay(&w.messages) })
 	if oneWay {
-		if a := mb.bypass(id); a != nil && task.Err() == nil {
+		if a := mb.table.bypass(id); a != nil && task.Err() == nil {
 			_ = a.ended.Wait(step) // the next step finds all messages buffered, or waits again
 			return
 		}
