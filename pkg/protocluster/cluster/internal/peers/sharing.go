@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -143,7 +142,8 @@ func (s *Sharing) compare(ctx context.Context, own grains.StoreIDs) error {
 		return m.Address == self.Address || !sharesKind
 	})
 
-	for i, theirs := range s.ask(ctx, hosts, peermsg.GetStoreIDs(s.asker())) {
+	for i, reply := range s.askAll(ctx, hosts, peermsg.GetStoreIDs(s.asker())) {
+		theirs := grains.StoreIDs(reply.GetStoreIds())
 		for _, kind := range slices.Sorted(maps.Keys(theirs)) {
 			if _, hosted := own[kind]; !hosted || own.Describe(kind) == theirs.Describe(kind) {
 				continue
@@ -202,24 +202,7 @@ func (s *Sharing) asker() string {
 	return s.Roster.Self().ID
 }
 
-// ask returns the stores of each of members, which it asks concurrently.
-func (s *Sharing) ask(ctx context.Context, members []roster.Member, request *peermsg.Query) []grains.StoreIDs {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-
-	answers := make([]grains.StoreIDs, len(members))
-	var asked sync.WaitGroup
-	for i, m := range members {
-		asked.Go(func() {
-			reply, _ := actor.Ask[*clusterpb.ContractReply](ctx, s.System, roster.Endpoint(m.Address), request)
-			answers[i] = reply.GetStoreIds()
-		})
-	}
-	asked.Wait()
-	return answers
-}
-
-// answer returns the reply to ask. A joining member can't be dialed until it is in this member's view too.
+// answer returns the reply to a request for store IDs. A joining member can't be dialed until it is in this member's view too.
 func (s *Sharing) answer(ctx context.Context, m *peermsg.Query) *clusterpb.ContractReply {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
@@ -252,8 +235,8 @@ func (s *Sharing) Survey(ctx context.Context) grains.StoreIDs {
 
 	ids := make(grains.StoreIDs)
 	if hosts := s.hostsOfOtherKinds(); len(hosts) > 0 || len(s.stores) > 1 {
-		for _, theirs := range s.ask(ctx, hosts, peermsg.GetCheckedStoreIDs(s.asker())) {
-			maps.Copy(ids, theirs)
+		for _, reply := range s.askAll(ctx, hosts, peermsg.GetCheckedStoreIDs(s.asker())) {
+			maps.Copy(ids, reply.GetStoreIds())
 		}
 		for _, kind := range s.Roster.Self().Kinds {
 			delete(ids, kind)

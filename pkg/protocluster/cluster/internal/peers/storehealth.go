@@ -166,30 +166,32 @@ func (c Config) canTakeOver(members []roster.Member) bool {
 	return len(members) > 0 && len(unhosted) == 0
 }
 
-// working returns the members that work. It asks them concurrently.
+// working returns those of members that answer that all of their kinds are servable.
 func (a *StoreHealth) working(ctx context.Context, members []roster.Member) (working []roster.Member) {
-	works := make([]bool, len(members))
-	var asked sync.WaitGroup
-	for i, m := range members {
-		asked.Go(func() { works[i] = a.works(ctx, m) })
-	}
-	asked.Wait()
-	for i, m := range members {
-		if works[i] {
-			working = append(working, m)
+	for i, reply := range a.askAll(ctx, members, peermsg.GetServableKinds()) {
+		servable := reply.GetServable()
+		cannotServe := func(kind string) bool { return !slices.Contains(servable, kind) }
+		if len(servable) > 0 && !slices.ContainsFunc(members[i].Kinds, cannotServe) {
+			working = append(working, members[i])
 		}
 	}
 	return working
 }
 
-// works reports whether m answers that all of its kinds are servable.
-func (a *StoreHealth) works(ctx context.Context, m roster.Member) bool {
+// askAll sends query to members concurrently, and returns their replies. That of a member is nil if it hasn't answered in askTimeout.
+func (c Config) askAll(ctx context.Context, members []roster.Member, query *peermsg.Query) []*clusterpb.ContractReply {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	request := peermsg.GetServableKinds()
-	reply, _ := actor.Ask[*clusterpb.ContractReply](ctx, a.System, roster.Endpoint(m.Address), request)
-	servable := reply.GetServable()
-	return len(servable) > 0 && !slices.ContainsFunc(m.Kinds, func(kind string) bool { return !slices.Contains(servable, kind) })
+
+	replies := make([]*clusterpb.ContractReply, len(members))
+	var asked sync.WaitGroup
+	for i, m := range members {
+		asked.Go(func() {
+			replies[i], _ = actor.Ask[*clusterpb.ContractReply](ctx, c.System, roster.Endpoint(m.Address), query)
+		})
+	}
+	asked.Wait()
+	return replies
 }
 
 // servable returns the kinds that this member could take over: those that have no store, or one that works. A voter that cannot read
