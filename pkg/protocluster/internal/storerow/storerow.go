@@ -1,5 +1,7 @@
 // Package storerow keeps a store's ID, and the claims of the clusters that use it, in an ordinary row of that store. A restored
 // database therefore keeps its ID, and a custom store needs no method for it. Package cluster/internal/peers has the rules.
+//
+// [Save] also writes the library's other rows of that sort, such as the record of an index.
 package storerow
 
 import (
@@ -71,6 +73,12 @@ func (r row) tryUpdate(ctx context.Context, change func(*grains.StoreRecord)) er
 	if err != nil {
 		return err
 	}
-	return r.store.Save(ctx, &driver.Change{ID: id, Writer: random.Uint64N(1 << 63), From: stored.Version, Version: stored.Version + 1,
+	return Save(ctx, r.store, id, stored.Version, data)
+}
+
+// Save replaces the given version of a row that the library keeps for itself, and that no member hosts. Version 0 creates the row.
+// Save returns [driver.ErrStale] if the row has another version.
+func Save(ctx context.Context, store driver.Store, id cluster.Identity, version uint64, data []byte) error {
+	return store.Save(ctx, &driver.Change{ID: id, Writer: random.Uint64N(1 << 63), From: version, Version: version + 1,
 		State: driver.Value{Type: 1, JSON: data}})
 }

@@ -4,11 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"math/rand/v2"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/storerow"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 )
 
@@ -35,9 +35,6 @@ type checkpoint struct {
 func (m *method) checkpointID() cluster.Identity {
 	return cluster.Identity{Kind: RecordKind, Identity: m.kind + "/" + m.name}
 }
-
-// randomWriter returns a value for driver.Change.Writer, which has 63 bits.
-func randomWriter() uint64 { return rand.Uint64() >> 1 }
 
 // loadCheckpoint returns an empty checkpoint if it fails. A wrapped store may know only the program's own kinds.
 func (m *method) loadCheckpoint(ctx context.Context) (r checkpoint) {
@@ -77,8 +74,7 @@ func (m *method) updateCheckpoint(ctx context.Context, r *checkpoint, lastStart 
 		if err != nil {
 			return err
 		}
-		return m.backend.Store.Save(ctx, &driver.Change{ID: m.checkpointID(), Writer: randomWriter(),
-			From: r.version, Version: r.version + 1, State: driver.Value{Type: 1, JSON: data}})
+		return storerow.Save(ctx, m.backend.Store, m.checkpointID(), r.version, data)
 	})
 	if err == nil {
 		r.version++

@@ -17,6 +17,7 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/storerow"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter/planning"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/limiter/semaphore"
@@ -335,8 +336,7 @@ func (w *semaphoreWriter) save(ctx context.Context, next semaphore.State) error 
 
 	began := time.Now()
 	err = w.callStore(ctx, func(ctx context.Context) error {
-		return w.backend.Store.Save(ctx, &driver.Change{ID: w.semaphoreID(), Writer: randomWriter(),
-			From: w.version, Version: w.version + 1, State: driver.Value{Type: 1, JSON: data}})
+		return storerow.Save(ctx, w.backend.Store, w.semaphoreID(), w.version, data)
 	})
 	if err == nil || errors.Is(err, driver.ErrStale) {
 		w.lastSaveTime.Store(int64(time.Since(began)))

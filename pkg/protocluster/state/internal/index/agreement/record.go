@@ -7,11 +7,11 @@ package agreement
 import (
 	"context"
 	"encoding/json"
-	"math/rand/v2"
 	"slices"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/storerow"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
@@ -56,8 +56,7 @@ func (r *Record) Save(ctx context.Context, store driver.Store, id driver.IndexID
 	if err != nil {
 		return err
 	}
-	err = store.Save(ctx, &driver.Change{ID: recordID(id), Writer: rand.Uint64N(1 << 63),
-		From: r.Version, Version: r.Version + 1, State: driver.Value{Type: 1, JSON: data}})
+	err = storerow.Save(ctx, store, recordID(id), r.Version, data)
 	if err == nil {
 		r.Version++
 	}
