@@ -4,6 +4,8 @@ import (
 	"reflect"
 
 	"google.golang.org/protobuf/proto"
+
+	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 )
 
 // Copy returns a copy of v, a *T, that shares no memory that can be modified. It reports false if T has no quick way to make one,
@@ -19,9 +21,7 @@ func (c *Codec) Copy(v any) (copied any, ok bool) {
 
 	switch {
 	case isFlat(held.Type()):
-		p := reflect.New(value.Type())
-		p.Elem().Set(value)
-		return p.Interface(), true
+		return pointerToCopy(value).Interface(), true
 	case c.hasMessages && isMessage(value.Type()):
 		return proto.Clone(v.(proto.Message)), true
 	}
@@ -29,7 +29,7 @@ func (c *Codec) Copy(v any) (copied any, ok bool) {
 }
 
 //nolint:gochecknoglobals // a cache
-var isFlat = perType(refersToNothing)
+var isFlat = stablejson.PerType(refersToNothing)
 
 // refersToNothing reports whether an assignment makes an independent copy of a value of type t.
 func refersToNothing(t reflect.Type) bool {

@@ -51,7 +51,7 @@ func omitsMap(v any) bool {
 // messageHasMap reports whether a message of the pointer type t can contain a map that addEmptyMaps would add.
 //
 //nolint:gochecknoglobals // a cache
-var messageHasMap = perType(func(t reflect.Type) bool {
+var messageHasMap = stablejson.PerType(func(t reflect.Type) bool {
 	m, _ := reflect.TypeAssert[proto.Message](reflect.Zero(t))
 	return declaresMap(m.ProtoReflect().Descriptor(), map[protoreflect.FullName]bool{})
 })

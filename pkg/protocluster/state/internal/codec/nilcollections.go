@@ -47,8 +47,7 @@ func (c *Codec) NilCollections(v any) (u NilCollections) {
 
 // EncodeWithNils is like EncodeWithMarkers, but treats the maps and slices in u as nil if they are empty.
 func (c *Codec) EncodeWithNils(v any, u NilCollections) ([]byte, error) {
-	copied := reflect.ValueOf(c.newValue())
-	copied.Elem().Set(reflect.ValueOf(v).Elem())
+	copied := pointerToCopy(reflect.ValueOf(v).Elem())
 	for i, path := range c.collectionPaths {
 		wasNil := u&(1<<i) != 0
 		if f := fieldAt(copied.Elem(), path); wasNil && f.Len() == 0 {

@@ -3,6 +3,7 @@ package codec
 import (
 	"reflect"
 
+	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/deepcopy"
 )
 
@@ -181,7 +182,7 @@ func copyOfMap(m reflect.Value) reflect.Value {
 // a field is an index into the state, which a copy would leave behind, so these structs count as the state's own memory.
 //
 //nolint:gochecknoglobals // a cache
-var typesBehindUnstoredFields = perType(func(t reflect.Type) map[reflect.Type]bool {
+var typesBehindUnstoredFields = stablejson.PerType(func(t reflect.Type) map[reflect.Type]bool {
 	type step struct {
 		reflect.Type
 

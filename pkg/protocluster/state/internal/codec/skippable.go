@@ -97,8 +97,7 @@ func (c *Codec) withoutLongCollections(v any, data []byte) partToDecode {
 		return partToDecode{value: v, data: data}
 	}
 
-	rest := reflect.New(whole.Type())
-	rest.Elem().Set(whole)
+	rest := pointerToCopy(whole)
 	for _, i := range omitted {
 		rest.Elem().Field(i).SetZero()
 	}

@@ -117,8 +117,11 @@ func (w *walker) walkEntries(m reflect.Value) error {
 }
 
 // addressable returns a shallow copy of v that can be set.
-func addressable(v reflect.Value) reflect.Value {
-	copied := reflect.New(v.Type()).Elem()
-	copied.Set(v)
-	return copied
+func addressable(v reflect.Value) reflect.Value { return pointerToCopy(v).Elem() }
+
+// pointerToCopy returns a pointer to a shallow copy of v.
+func pointerToCopy(v reflect.Value) reflect.Value {
+	p := reflect.New(v.Type())
+	p.Elem().Set(v)
+	return p
 }

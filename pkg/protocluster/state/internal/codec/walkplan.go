@@ -59,7 +59,7 @@ func newWalkPlan(t reflect.Type) *walkPlan {
 
 //nolint:gochecknoglobals // a cache and a constant
 var (
-	walkPlanOf = perType(newWalkPlan)
+	walkPlanOf = stablejson.PerType(newWalkPlan)
 	timeType   = reflect.TypeFor[time.Time]()
 )
 
