@@ -81,15 +81,19 @@ func (s *Sender) Overdraw(ctx context.Context, from, to identity, size int, bega
 		return isOverdue, nil
 	}
 
-	switch window.BreakDeadlock(senderFill, receiver.GetFill()) {
-	case window.Overdraw:
-		s.grantOverdraft(e, int(min(own.GetBytes(), receiver.GetBytes()))/overdraftPart-size)
-		return true, nil
-	case window.GiveUp:
-		return false, ErrCycleGrows
-	default:
+	move := window.BreakDeadlock(senderFill, receiver.GetFill())
+	switch {
+	case move == window.KeepWaiting:
 		return isOverdue, nil
+	case activation.CallersFrom(ctx) == "":
+		// The caller is not on the actor's goroutine. The handler may be waiting for it, but after actor.Reenter the grain goes on
+		// making room. So the caller sends one message at a time, and waits instead of failing.
+		return move == window.Overdraw, nil
+	case move == window.GiveUp:
+		return false, ErrCycleGrows
 	}
+	s.grantOverdraft(e, int(min(own.GetBytes(), receiver.GetBytes()))/overdraftPart-size)
+	return true, nil
 }
 
 // EndWait records that from is no longer waiting.

@@ -1,6 +1,7 @@
 package oneway_test
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"sync"
@@ -317,4 +318,30 @@ func TestCycle_CalleeSendsToItsFullCaller(t *testing.T) {
 			assert.EqualValues(t, orders, told.Load())
 		})
 	}
+}
+
+// The grain keeps handling messages while its goroutine waits for room, so that is no deadlock.
+func TestCycle_GoroutineThatFeedsItsGrainIsSlowedDown(t *testing.T) {
+	const pages = 450
+	w := &web{delay: map[cluster.Identity]time.Duration{}}
+	id := cluster.Identity{Kind: "importer", Identity: "a"}
+	w.delay[id] = time.Second // so slow that an overdraft of many messages would outlast the deadline of the next send
+	feed := func(ctx context.Context) (_ any, err error) {
+		for i := 0; i < pages && err == nil; i++ {
+			err = cluster.Send(ctx, cluster.FromContext(ctx), id, page(0))
+		}
+		return nil, err
+	}
+	kind := cluster.NewKind(id.Kind, actor.PropsFromFunc(func(ctx actor.Context) {
+		if ctx.Message() == "import" {
+			actor.Reenter(ctx, feed, func(_ any, err error) { assert.NoError(t, err) })
+		}
+		w.receive(ctx)
+	}, actor.WithMailboxLimit(200)))
+
+	run(t, 1, []cluster.Kind{kind}, func(t *testing.T, c *testkit.Cluster) {
+		require.NoError(t, cluster.Send(t.Context(), c.Node(0).Cluster, id, "import"))
+		testkit.Advance((pages + 10) * time.Second)
+		assert.EqualValues(t, pages, w.handled.Load())
+	})
 }
