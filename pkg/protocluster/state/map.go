@@ -43,8 +43,8 @@ func (m Map[K, V]) Get(key K) *V {
 	return value
 }
 
-// Set makes value the value of key. Until the handler has ended, it is part of the state, like a pointer from [Map.Get]. A nil value
-// deletes the key.
+// Set makes value the value of key. Until the handler and its continuations have ended, it is part of the state, like a pointer from
+// [Map.Get]. A nil value deletes the key.
 func (m *Map[K, V]) Set(key K, value *V) {
 	if value == nil {
 		m.Delete(key)

@@ -325,6 +325,50 @@ func waitFor(ctx actor.Context, d time.Duration, f func()) {
 	ctx.ReenterAfter(ctx.System().NewFuture(d), func(any, error) { f() })
 }
 
+func TestMap_EntrySharesNothingWithAnEndedCallWhileOthersWait(t *testing.T) {
+	for name, steps := range map[string]func(sword *product) []statefixture.Step{
+		"Set before a wait": func(sword *product) []statefixture.Step {
+			return []statefixture.Step{
+				func(ctx actor.Context) { stockOf(ctx).Products.Set("a", sword); later(ctx, func() {}) },
+				func(ctx actor.Context) { waitFor(ctx, time.Minute, func() {}) },
+			}
+		},
+		"Set between two waits": func(sword *product) []statefixture.Step {
+			return []statefixture.Step{
+				func(ctx actor.Context) { waitFor(ctx, time.Minute, func() {}) },
+				func(ctx actor.Context) {
+					later(ctx, func() { stockOf(ctx).Products.Set("a", sword); later(ctx, func() {}) })
+				},
+			}
+		},
+		"a slice in an entry that a waiting call has": func(sword *product) []statefixture.Step {
+			return []statefixture.Step{
+				func(ctx actor.Context) { stockOf(ctx).Products.Get("a"); waitFor(ctx, time.Minute, func() {}) },
+				func(ctx actor.Context) { stockOf(ctx).Products.Get("a").Tags = sword.Tags },
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withStock(t, func(s statefixture.Script, store *memory.Store) {
+				sword := &product{Count: 1, Tags: []string{"sharp"}}
+				for _, step := range steps(sword) {
+					s.Do(step)
+				}
+				testkit.Advance(3 * time.Second)
+
+				s.Do(func(ctx actor.Context) {
+					p := stockOf(ctx).Products.Get("a")
+					p.Count++
+					p.Tags[0] = "worn"
+				})
+				assert.Equal(s, &product{Count: 1, Tags: []string{"sharp"}}, sword)
+				testkit.Advance(time.Minute)
+				wantStock(s, store, `{"Products":{"a":{"Count":2,"Tags":["worn"]},"b":{"Count":2}},"Retired":{}}`)
+			})
+		})
+	}
+}
+
 func TestMap_WaitingCallsShareAnEntryUntilTheLastHasEnded(t *testing.T) {
 	withStock(t, func(s statefixture.Script, store *memory.Store) {
 		for _, wait := range []time.Duration{2 * time.Second, time.Second, 3 * time.Second} {

@@ -19,6 +19,7 @@ type rewriter struct {
 	rewrittenInPlace map[reflect.Type]bool // see typesBehindUnstoredFields
 	held             *Borrowed             // the memory that is changed in place
 	mustCopy         bool                  // it is inside a reference that could not keep its memory, so it copies everything
+	keepsOnlyHeld    bool                  // each reference keeps its memory if that is held, and otherwise gets a copy
 }
 
 // setInPlace rewrites v, which is the state's own memory.
@@ -43,6 +44,9 @@ func (r rewriter) rewritten(v reflect.Value, at container) (reflect.Value, bool)
 		return v, false
 	}
 	r.mustCopy = r.mustCopy || !r.tryKeepMemory(referenceOf(v, at))
+	if r.keepsOnlyHeld && spanOf(v) != (memorySpan{}) {
+		r.mustCopy = !r.held.includes(v)
+	}
 
 	switch kind := v.Kind(); {
 	case plan.hasOwnMarshaler && r.mustCopy:

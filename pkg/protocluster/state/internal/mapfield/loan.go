@@ -43,6 +43,22 @@ func (tr *Tracker) OpenValues() (values []*any) {
 	return values
 }
 
+// ValuesByUse divides the result of OpenValues into the values that have been used since the last Close, and the others.
+func (tr *Tracker) ValuesByUse() (used, others []*any) {
+	for _, t := range tr.tables() {
+		for _, e := range t.open {
+			switch {
+			case e.Value == nil:
+			case e.isUsed:
+				used = append(used, &e.Value)
+			default:
+				others = append(others, &e.Value)
+			}
+		}
+	}
+	return used, others
+}
+
 // Close turns the values of the open entries into JSON, and closes those that have no changes left to accept. It skips each value that
 // isHeld reports a continuation may use, or that can't be stored. Call it between two steps, once the values share no memory.
 func (tr *Tracker) Close(isHeld func(value any) bool) {
@@ -51,6 +67,7 @@ func (tr *Tracker) Close(isHeld func(value any) bool) {
 			if e.Value != nil && !isHeld(e.Value) {
 				f.takeBack(t, e.entry)
 			}
+			e.isUsed = false
 			e.isOpen = e.Value != nil || e.JSON != e.accepted
 			if !e.isOpen && !e.Exists {
 				delete(t.entries, e.key)

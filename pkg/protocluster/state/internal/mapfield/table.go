@@ -52,6 +52,7 @@ type entry struct {
 	addition int // Table.additions when Set last added the key; a loop that began earlier skips it
 
 	isOpen       bool // it is in Table.open
+	isUsed       bool // the running step has got or replaced its value
 	isNormalized bool // accepted is what this release encodes, which the stored JSON need not be
 }
 
@@ -130,6 +131,7 @@ func (t *Table) lend(e *entry) (value any, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if e.Value != nil {
+		e.isUsed = true
 		return e.Value, nil
 	}
 
@@ -259,6 +261,7 @@ func (t *Table) replace(e *entry, c content) {
 
 // openEntry records that a handler may change e, which it has not done yet.
 func (t *Table) openEntry(e *entry) {
+	e.isUsed = true
 	if e.isOpen {
 		return
 	}

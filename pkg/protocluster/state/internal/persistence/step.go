@@ -224,8 +224,9 @@ func (rn *runner) normalizeAfter(s *step) {
 		w.normalize()
 	case w.history != nil: // only events share its references, and no message owns those
 	case s.pendingContinuations > 0:
-		w.borrowed.Add(s.request, w.value, w.maps.OpenValues()...)
-		w.maps.Close(func(any) bool { return true }) // only forgets the deleted steps
+		used, others := w.maps.ValuesByUse()
+		w.borrowed.Add(s.request, w.value, used, others)
+		w.maps.Close(func(any) bool { return true }) // only forgets the deleted entries, and which ones s has used
 	default:
 		w.borrowed.Release(s.request)
 		if w.needsNormalizing {

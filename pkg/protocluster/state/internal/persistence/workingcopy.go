@@ -413,11 +413,14 @@ func (w *workingCopy) separateReferences() {
 	w.needsNormalizing = false
 	w.storedUnknownFields = w.codec.UnaliasState(w.value, w.storedUnknownFields, w.borrowed, w.maps.OpenValues()...)
 	w.maps.Close(w.borrowed.SharesMemoryWith)
+	for _, value := range w.maps.OpenValues() {
+		w.borrowed.CopyTheRest(value)
+	}
 }
 
 // isInState reports whether value, which is a pointer, shares memory with the state.
 func (w *workingCopy) isInState(value any) bool {
 	var all codec.Borrowed
-	all.Add(nil, w.value, w.maps.OpenValues()...)
+	all.Add(nil, w.value, w.maps.OpenValues(), nil)
 	return all.SharesMemoryWith(value)
 }
