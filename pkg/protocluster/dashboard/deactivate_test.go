@@ -3,6 +3,7 @@ package dashboard_test
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"strings"
 	"sync"
 	"testing"
@@ -119,6 +120,23 @@ func TestAsk_ReportsAnIdentityThatCannotStart(t *testing.T) {
 		assert.Contains(t, g.text(members), "Healthy")
 		assert.NotContains(t, g.text(work), "blocked")
 	})
+}
+
+func TestFailures_NamesAnIdentityThatARequestCannotStart(t *testing.T) {
+	var logged strings.Builder
+	logging := testkit.WithClusterLogger(slog.New(slog.NewTextHandler(&logged, &slog.HandlerOptions{Level: slog.LevelWarn})))
+	inspecting(t, func(t *testing.T, g *fixture, store *memory.Store) {
+		save(t, store, &driver.Change{ID: user("bob"), State: value(`{"Rating":7}`)})
+		for range 3 {
+			_, err := cluster.Request[any](t.Context(), g.client.Cluster, user("bob"), "note a")
+			require.Error(t, err)
+			testkit.Advance(time.Second)
+		}
+
+		assert.Contains(t, g.text(&dashboardpb.AskRequest{Command: "members"}), "see the admin commands failures")
+		assert.Regexp(t, `an actor failed to start.* identity=user/bob .*Rating`, logged.String())
+		assert.Equal(t, 1, strings.Count(logged.String(), "an actor failed to start"))
+	}, func(c *fixtureConfig) { c.options = []testkit.ClusterOption{logging} })
 }
 
 func TestInspect_AbridgesALargeMap(t *testing.T) {

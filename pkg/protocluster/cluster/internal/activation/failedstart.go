@@ -16,13 +16,24 @@ func (t *Table) startFailed(a *Activation, waiting messageQueue, err error) {
 	if a.interrupted {
 		lapses = t.Failures.addLapse(a.ID, err)
 	}
+	if a.interrupted || t.Errors.IsFailed(err) {
+		t.logFailedStart(a.ID, err)
+	}
 	t.Buffer.keepForNextStart(a.ID, waiting, err, lapses)
+}
+
+// logFailedStart tells operators of a failure that only its callers would otherwise see.
+func (t *Table) logFailedStart(id Identity, cause error) {
+	if k := t.Kinds[id.Kind]; k != nil && k.startFailures.Allow(warnInterval) {
+		t.System.Logger().Warn("cluster: an actor failed to start", "identity", id.Text(), "error", cause)
+	}
 }
 
 // stoppedEarly records that the activation of id stopped itself before handling any message. It
 // rejects the waiting requests, which their callers may retry.
 func (t *Table) stoppedEarly(id Identity, requests []actor.Envelope) {
 	t.Failures.add(id, errStoppedEarly)
+	t.logFailedStart(id, errStoppedEarly)
 	t.Buffer.refuseDuringBackoff(id) // those that have arrived since the mailbox was closed
 	t.Buffer.refuse(id, requests, errStoppedEarly)
 }
