@@ -2,8 +2,16 @@
 // clocks or goroutines, and is not safe for concurrent use. Package oneway connects it to a node.
 //
 // A [Sender] keeps a queue for each grain, and sends numbered batches to each host without waiting for one to be confirmed. The
-// host's [Session] answers each batch with an [Ack]. It takes a grain's messages, or refuses them from some point on, and the
-// sender then keeps those. Batches and acks may be lost, late or repeated.
+// host's [Session] answers each batch with an [Ack]. Batches and acks may be lost, late or repeated.
+//
+// The host does one of three things with a message:
+//
+//   - It takes the message, and the sender forgets it.
+//   - It refuses the message for now, because the grain is full or elsewhere. The sender keeps that message and the grain's later ones.
+//   - It rejects the message for good, as when it can't decode it. The sender reports the message and forgets it.
+//
+// After a refusal or the end of a session, a queue is unrouted: it has no host until package oneway gives it one, which may be the same.
+// An overdraft is a message that a grain takes although it is full, so that full grains don't wait for each other forever.
 //
 // # Why a message is taken once, and in order
 //
@@ -12,8 +20,8 @@
 //     Each batch shows that by its oldest unacknowledged number.
 //  3. A queue changes its host only while none of its messages is in a batch.
 //  4. When the sender abandons a session, it gives up the messages that the host may have taken. It keeps the others.
-//  5. A host that leaves stops taking messages, and only then records its acks. A sender that settles the session with that
-//     record keeps exactly the messages that the host has not taken.
+//  5. A host that leaves stops taking messages, and only then records its acks. A sender that ends the session with these
+//     final acks keeps exactly the messages that the host has not taken.
 //
 // A session belongs to one process, and a host that doesn't recognize one takes nothing from it. The host may therefore forget
 // a session at any time. At worst, the sender can't learn what became of its latest batches.

@@ -3,16 +3,19 @@ package window
 import (
 	"errors"
 	"iter"
-	"slices"
 )
 
-// hostState is the sender's side of its session with one host.
+// A hostState is the sender's side of its session with one host. It packs the queues of that host into batches, and keeps each batch
+// until its ack is applied, so that the batch can be sent again unchanged.
+//
+// Package oneway has a goroutine for each host. That goroutine gets a batch from [Sender.Next], makes an attempt to send it, and ends
+// the attempt with [Sender.Confirm] or [Sender.Fail]. It ends the session with [Sender.ApplyFinalAcks] or [Sender.Abandon].
 type hostState[K comparable, M any] struct {
-	host          string
-	ready         []*queue[K, M] // includes every queue of this host that can add to a batch; they take turns
-	batches       []*Batch[K, M] // those whose acks have not been applied, from number oldestUnacked on
-	oldestUnacked uint64
-	size          int // of batches
+	address       string
+	ready         []*queue[K, M] // the queues that may have messages for the next batch; they take turns
+	batches       []*Batch[K, M] // the batches whose acks have not been applied, oldest first
+	oldestUnacked uint64         // the number of batches[0], or of the next batch if there is none
+	size          int            // the sum of the sizes of batches
 }
 
 // A Batch is a numbered set of messages for one host. Its header and messages never change, and another goroutine may
@@ -24,22 +27,23 @@ type Batch[K comparable, M any] struct {
 
 	stage   stage
 	reached bool // an attempt that has ended may have reached the host
-	ack     Ack  // set if it is answered
+	ack     Ack  // set once the batch is answered
 }
 
-// run is the part of a batch that is for one grain.
+// A run is the part of a batch that is for one grain. A batch has at most one for each grain.
 type run[K comparable, M any] struct {
 	queue     *queue[K, M]
 	entries   []entry[M]
-	overdrawn bool // its entries may exceed the grain's limits
+	overdrawn bool // the entries may exceed the grain's limits
 }
 
+// A stage says how far a batch has got.
 type stage uint8
 
 const (
-	due      stage = iota // it must be sent
+	due      stage = iota // an attempt has failed, so the batch must be sent again
 	sending               // an attempt is in progress
-	answered              // its ack waits for those of earlier batches
+	answered              // the ack has arrived, and is applied after those of the earlier batches
 )
 
 // All yields the messages of b with their grains.
@@ -66,24 +70,27 @@ func (b *Batch[K, M]) Overdrawn() iter.Seq2[K, M] {
 	}
 }
 
+// stateOf returns the state of host, and creates it if necessary.
 func (s *Sender[K, M]) stateOf(host string) *hostState[K, M] {
-	l := s.hosts[host]
-	if l == nil {
-		l = &hostState[K, M]{host: host}
-		s.hosts[host] = l
+	h := s.hosts[host]
+	if h == nil {
+		h = &hostState[K, M]{address: host}
+		s.hosts[host] = h
 	}
-	return l
+	return h
 }
 
-func (l *hostState[K, M]) list(q *queue[K, M]) {
-	if q.listed != l {
-		q.listed, l.ready = l, append(l.ready, q)
+// markReady adds q to the end of the ready list, unless it is already listed.
+func (h *hostState[K, M]) markReady(q *queue[K, M]) {
+	if q.listed != h {
+		q.listed = h
+		h.ready = append(h.ready, q)
 	}
 }
 
-// sendable returns the entries of q that may join a batch of l.
-func (l *hostState[K, M]) sendable(q *queue[K, M]) []entry[M] {
-	if q.host != l || q.refusal != nil {
+// sendable returns the entries of q that may join a batch of h. There are none if q was refused or rerouted since it was listed.
+func (h *hostState[K, M]) sendable(q *queue[K, M]) []entry[M] {
+	if q.host != h || q.refusal != nil {
 		return nil
 	}
 
@@ -91,60 +98,67 @@ func (l *hostState[K, M]) sendable(q *queue[K, M]) []entry[M] {
 	if q.credit > 0 {
 		end = min(end, q.credit)
 	}
-	if q.overdrafts > 0 { // a batch says so for all of a grain's messages or for none
+	if q.overdrafts > 0 { // a batch marks a whole run as overdrawn, so ordinary messages must not join that run
 		end = min(end, q.overdrafts)
 	}
 	return q.entries[q.inFlight:max(end, q.inFlight)]
 }
 
-// Next begins an attempt to send a batch to host, and returns that batch, or nil if there is none to send. Each attempt
-// must end with [Sender.Confirm] or [Sender.Fail].
+// Next begins an attempt to send a batch to host, and returns that batch, or nil if there is none to send. Batches that must be sent
+// again come before new ones. Each attempt must end with [Sender.Confirm] or [Sender.Fail].
 func (s *Sender[K, M]) Next(host string) *Batch[K, M] {
-	l := s.hosts[host]
-	if l == nil {
+	h := s.hosts[host]
+	if h == nil {
 		return nil
 	}
-	i := slices.IndexFunc(l.batches, func(b *Batch[K, M]) bool { return b.stage == due })
-	if i >= 0 {
-		l.batches[i].stage = sending
-		return l.batches[i]
+	for _, b := range h.batches {
+		if b.stage == due {
+			b.stage = sending
+			return b
+		}
 	}
-	if len(l.ready) == 0 || len(l.batches) == MaxBatches || l.size >= s.limits.Flight {
+
+	tooMuchInFlight := len(h.batches) == MaxBatches || h.size >= s.limits.Flight
+	if len(h.ready) == 0 || tooMuchInFlight {
 		return nil
 	}
 
-	b := &Batch[K, M]{Number: l.oldestUnacked + uint64(len(l.batches)), OldestUnacked: l.oldestUnacked, stage: sending}
-	l.fill(b, s.limits.Batch)
+	b := &Batch[K, M]{Number: h.oldestUnacked + uint64(len(h.batches)), OldestUnacked: h.oldestUnacked, stage: sending}
+	h.fill(b, s.limits.Batch)
 	if len(b.runs) == 0 {
 		return nil
 	}
-	l.batches = append(l.batches, b)
-	l.size += b.size
+	h.batches = append(h.batches, b)
+	h.size += b.size
 	return b
 }
 
-// fill adds messages to b from the ready queues, up to the given size.
-func (l *hostState[K, M]) fill(b *Batch[K, M], limit int) {
-	for len(l.ready) > 0 {
-		q := l.ready[0]
-		entries, n := l.sendable(q), 0
-		for ; n < len(entries) && (b.size == 0 || b.size+entries[n].size <= limit); n++ {
+// fill adds messages to b from the ready queues, until b has the size limit. The first message is added whatever its size.
+func (h *hostState[K, M]) fill(b *Batch[K, M], limit int) {
+	for len(h.ready) > 0 {
+		q := h.ready[0]
+		entries := h.sendable(q)
+		n := 0 // how many of them fit
+		for n < len(entries) && (b.size == 0 || b.size+entries[n].size <= limit) {
 			b.size += entries[n].size
+			n++
 		}
 		if n == 0 && len(entries) > 0 {
-			return // q goes first in the next batch
+			return // b is full, and q goes first in the next batch
 		}
 
-		l.ready[0], l.ready = nil, l.ready[1:]
-		if q.listed == l {
+		h.ready[0] = nil // so that the array doesn't keep q alive
+		h.ready = h.ready[1:]
+		if q.listed == h {
 			q.listed = nil
 		}
+
 		if n > 0 {
 			b.runs = append(b.runs, run[K, M]{q, entries[:n], q.overdrafts > 0})
 			q.inFlight += n
 		}
 		if n < len(entries) {
-			l.list(q)
+			h.markReady(q) // b is full, and the rest of q waits behind the other queues
 			return
 		}
 	}
@@ -153,42 +167,57 @@ func (l *hostState[K, M]) fill(b *Batch[K, M], limit int) {
 // Fail ends an attempt without an ack, so that b is sent again. The argument reached reports whether the host may
 // have taken b in this attempt, or may yet do so.
 func (s *Sender[K, M]) Fail(b *Batch[K, M], reached bool) {
-	b.stage, b.reached = due, b.reached || reached
+	b.stage = due
+	b.reached = b.reached || reached
 }
 
-// Confirm ends an attempt with the ack of host on b.
-func (s *Sender[K, M]) Confirm(host string, b *Batch[K, M], verdict Ack) (report Report[K, M]) {
-	b.stage, b.reached, b.ack = answered, true, verdict
-	l := s.hosts[host]
-	for len(l.batches) > 0 && l.batches[0].stage == answered {
-		s.apply(l.batches[0], &report)
-		l.size -= l.batches[0].size
-		l.batches[0], l.batches = nil, l.batches[1:]
-		l.oldestUnacked++
+// Confirm ends an attempt with the ack that host has returned for b. Acks are applied in the order of their batches, so this one may
+// have to wait for a later call.
+func (s *Sender[K, M]) Confirm(host string, b *Batch[K, M], ack Ack) (report Report[K, M]) {
+	b.stage = answered
+	b.reached = true
+	b.ack = ack
+
+	h := s.hosts[host]
+	for len(h.batches) > 0 && h.batches[0].stage == answered {
+		s.apply(h.batches[0], &report)
+		h.size -= h.batches[0].size
+		h.batches[0] = nil // so that the array doesn't keep the batch alive
+		h.batches = h.batches[1:]
+		h.oldestUnacked++
 	}
 	return report
 }
 
-// apply applies the ack on b, which is the oldest batch of its host.
+// apply applies the ack of b, which is the oldest batch of its host, to the queue of each run.
+//
+// Suppose that b holds a1, a2, a3 for one grain and b1 for another, and the ack has a refusal at index 1. Then a1 and b1 leave their
+// queues, and a2 and a3 stay. Their queue becomes unrouted once no later batch holds any of its messages.
 func (s *Sender[K, M]) apply(b *Batch[K, M], report *Report[K, M]) {
-	verdict, first := b.ack, 0
+	nacks := b.ack // those that are left
+	first := 0     // the index in b of the run's first message
 	for _, r := range b.runs {
-		q, taken := r.queue, len(r.entries)
+		q := r.queue
+		done := len(r.entries) // how many of them the host has taken or rejected
 		var refusal error
-		for ; len(verdict) > 0 && verdict[0].Index < first+len(r.entries); verdict = verdict[1:] {
-			switch e := verdict[0]; {
-			case e.Index < first, refusal != nil, q.refusal != nil: // it says nothing new
-			case e.isRefusal():
-				taken, refusal = e.Index-first, e.Err
+		for len(nacks) > 0 && nacks[0].Index < first+len(r.entries) {
+			nack := nacks[0]
+			nacks = nacks[1:]
+			switch {
+			case nack.Index < first: // it is out of order
+			case refusal != nil, q.refusal != nil: // an earlier refusal, in this batch or a previous one, covers its message
+			case nack.isRefusal():
+				done = nack.Index - first
+				refusal = nack.Err
 			default:
-				report.Rejected = append(report.Rejected, Rejection[M]{r.entries[e.Index-first].message, e.Err})
+				report.Rejected = append(report.Rejected, Rejection[M]{r.entries[nack.Index-first].message, nack.Err})
 			}
 		}
 		first += len(r.entries)
 
 		q.inFlight -= len(r.entries)
-		if q.refusal == nil {
-			s.advance(q, taken, refusal, report)
+		if q.refusal == nil { // otherwise the host has refused the whole run, to keep the order
+			s.advance(q, done, refusal, report)
 		}
 		if q.refusal != nil && q.inFlight == 0 {
 			q.unroute(report)
@@ -196,7 +225,7 @@ func (s *Sender[K, M]) apply(b *Batch[K, M], report *Report[K, M]) {
 	}
 }
 
-// advance records that the host of q has taken n messages, and refused the next one unless refusal is nil.
+// advance records that the host has taken or rejected the first n messages of q, and has refused the next one unless refusal is nil.
 func (s *Sender[K, M]) advance(q *queue[K, M], n int, refusal error, report *Report[K, M]) {
 	if n > 0 {
 		s.remove(q, n, report)
@@ -204,7 +233,8 @@ func (s *Sender[K, M]) advance(q *queue[K, M], n int, refusal error, report *Rep
 	}
 
 	s.noteRoom(q)
-	q.refusal, q.full = refusal, errors.Is(refusal, ErrFull)
+	q.refusal = refusal
+	q.full = errors.Is(refusal, ErrFull)
 	if q.full {
 		q.credit = 1
 	} else if q.credit > 0 {
@@ -214,12 +244,14 @@ func (s *Sender[K, M]) advance(q *queue[K, M], n int, refusal error, report *Rep
 	if refusal != nil {
 		q.refusals++
 	} else if len(q.entries) > q.inFlight {
-		q.host.list(q)
+		q.host.markReady(q)
 	}
 }
 
+// unroute takes q from its host, and adds it to report, so that package oneway finds it a host again.
 func (q *queue[K, M]) unroute(report *Report[K, M]) {
-	q.host, q.inFlight = nil, 0
+	q.host = nil
+	q.inFlight = 0
 	report.Unrouted = append(report.Unrouted, Unrouted[K]{q.grain, q.refusal, q.refusals})
 }
 
@@ -227,44 +259,45 @@ func (b *Batch[K, M]) mayBeTaken() bool { return b.reached || b.stage == sending
 
 // InDoubt reports whether host may have taken a batch whose ack has not been applied.
 func (s *Sender[K, M]) InDoubt(host string) bool {
-	l := s.hosts[host]
-	return l != nil && len(l.batches) > 0 && l.batches[0].mayBeTaken()
+	h := s.hosts[host]
+	return h != nil && len(h.batches) > 0 && h.batches[0].mayBeTaken()
 }
 
-// ApplyFinalAcks is like [Sender.Abandon], but gives up no message. The host must have stopped taking messages, and judged must return
-// the ack that it had reached on a batch by then, or false if it had none.
-func (s *Sender[K, M]) ApplyFinalAcks(host string, judged func(*Batch[K, M]) (Ack, bool)) (report Report[K, M]) {
-	l := s.hosts[host]
-	if l == nil {
+// ApplyFinalAcks ends the session with a host that has stopped taking messages, and has left a record of its acks. The function ackOf
+// returns the recorded ack of a batch, or false if there is none. The sender keeps the messages that the host has not taken.
+func (s *Sender[K, M]) ApplyFinalAcks(host string, ackOf func(*Batch[K, M]) (Ack, bool)) (report Report[K, M]) {
+	h := s.hosts[host]
+	if h == nil {
 		return report
 	}
 
-	for _, b := range l.batches {
-		verdict, ok := judged(b)
+	for _, b := range h.batches {
+		ack, ok := ackOf(b)
 		if !ok {
-			break
+			break // the host has taken no later batch either
 		}
-		b.ack = verdict
+		b.ack = ack
 		s.apply(b, &report)
 	}
-	s.closeHost(l, &report)
+	s.closeHost(h, &report)
 	return report
 }
 
-// Abandon ends the session with host, along with its attempts. A later batch for host needs a new session.
+// Abandon ends the session with host and its attempts, without final acks, as after a crash. The messages that the host may have taken
+// are reported as unknown, and the sender keeps the others. A later batch for host needs a new session.
 func (s *Sender[K, M]) Abandon(host string) (report Report[K, M]) {
-	l := s.hosts[host]
-	if l == nil {
+	h := s.hosts[host]
+	if h == nil {
 		return report
 	}
 
-	for _, b := range l.batches {
+	for _, b := range h.batches {
 		if !b.mayBeTaken() {
 			break // the host has taken no later batch either
 		}
 		for _, r := range b.runs {
 			if r.queue.refusal != nil {
-				continue
+				continue // the host has refused the grain in an earlier batch, so it can't have taken this run
 			}
 			for _, e := range r.entries {
 				report.Unknown = append(report.Unknown, e.message)
@@ -272,15 +305,15 @@ func (s *Sender[K, M]) Abandon(host string) (report Report[K, M]) {
 			s.remove(r.queue, len(r.entries), &report)
 		}
 	}
-	s.closeHost(l, &report)
+	s.closeHost(h, &report)
 	return report
 }
 
-// closeHost removes l, and unroutes its queues.
-func (s *Sender[K, M]) closeHost(l *hostState[K, M], report *Report[K, M]) {
-	delete(s.hosts, l.host)
+// closeHost removes h, and unroutes its queues.
+func (s *Sender[K, M]) closeHost(h *hostState[K, M], report *Report[K, M]) {
+	delete(s.hosts, h.address)
 	for _, q := range s.queues {
-		if q.host == l {
+		if q.host == h {
 			q.unroute(report)
 		}
 	}

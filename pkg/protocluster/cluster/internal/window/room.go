@@ -2,33 +2,36 @@ package window
 
 import "container/list"
 
-// This file decides which messages a [Sender] has room for, and keeps the others' senders waiting in order.
+// This file bounds the memory of a [Sender]. Before package oneway adds a message, it asks [Sender.HasRoom]. If there is no room, the
+// goroutine that called cluster.Send becomes a [Waiter], and waiters are admitted in order as acks make room.
 
 // A Request describes a message that needs room.
 type Request[K comparable] struct {
 	Grain K
-	To    Destination // matters only if the grain has no queue
+	To    Destination // matters only if the grain has no queue yet
 	Size  int
 
-	Overdraft bool // it has no room, and lets one message exceed the grain's limits on its host too
-	// Unsaved is the size of its sender's earlier messages for the grain, which have found room but have yet to be added. They
-	// count for up to half of the grain's share, because they can't leave while their sender waits.
+	Overdraft bool // the message is added without room, and one message may then exceed the grain's limits on its host too
+
+	// Unsaved is the size of the messages that the same handler has already sent to the grain, and that wait for the handler's save
+	// outside the Sender. They count for at most half of the queue's limit, or the handler could wait for its own messages forever.
 	Unsaved int
 }
 
-// HasRoom reports whether there is room for c, behind any waiters.
-func (s *Sender[K, M]) HasRoom(c Request[K]) bool {
-	othersWait := len(s.waiting) > 0 && s.waiting[s.positionOf(c)] != nil
-	return !othersWait && s.fits(c)
+// HasRoom reports whether r may be added now: it fits, and no waiter for the same room is ahead of it.
+func (s *Sender[K, M]) HasRoom(r Request[K]) bool {
+	othersWait := len(s.waiting) > 0 && s.waiting[s.waitKeyOf(r)] != nil
+	return !othersWait && s.fits(r)
 }
 
-func (s *Sender[K, M]) fits(c Request[K]) bool {
-	q := s.queues[c.Grain]
+// fits reports whether the limits allow r. Its own size doesn't count, so a message of any size fits sooner or later.
+func (s *Sender[K, M]) fits(r Request[K]) bool {
+	q := s.queues[r.Grain]
 	if q == nil {
-		return s.poolSize(c.To) < s.limits.Pool
+		return s.poolSize(r.To) < s.limits.Pool
 	}
-	share := s.limits.share(q.pool.size)
-	return !q.full && q.size+min(c.Unsaved, share/2) < share
+	limit := s.limits.queueLimit(q.pool.size)
+	return !q.full && q.size+min(r.Unsaved, limit/2) < limit
 }
 
 // IsOverdrawn reports whether the host of grain has yet to take an overdraft.
@@ -44,19 +47,24 @@ func (s *Sender[K, M]) poolSize(to Destination) int {
 	return 0
 }
 
-// shareParts divides what is left of a crowded pool, so that grains that are full leave room for those that keep up.
+// In a crowded pool, a queue may hold 1/shareParts of the room that is left for growth.
 const shareParts = 64
 
-// share returns the size below which a queue may grow in a pool of the given size. In the pool's third quarter, that is a small part of
-// what is left there. The last quarter is for the first messages of queues.
-func (l Limits) share(pool int) int {
-	if pool < l.Pool/2 {
+// queueLimit returns the size below which a queue may grow, in a pool of the given size. The limit shrinks as the pool fills, so that
+// grains that are full leave room for those that keep up. With a Queue of 4 MiB and a Pool of 64 MiB, it is:
+//
+//   - 4 MiB while the pool holds less than 32 MiB.
+//   - 256 KiB at 32 MiB, falling to zero at 48 MiB.
+//   - Below zero after that, which keeps the last quarter for the first messages of new queues.
+func (l Limits) queueLimit(poolSize int) int {
+	if poolSize < l.Pool/2 {
 		return l.Queue
 	}
-	return min((l.Pool*3/4-pool)/shareParts, l.Queue)
+	return min((l.Pool*3/4-poolSize)/shareParts, l.Queue)
 }
 
-// MarkFailing moves the queue of grain, which can't start, to a pool for all such grains of its kind. It leaves its room to the others.
+// MarkFailing moves the queue of grain, whose start has failed, to a separate pool for all such grains of its kind. The queue may
+// stay for a long time, and would otherwise take room from healthy grains.
 func (s *Sender[K, M]) MarkFailing(grain K) {
 	q := s.queues[grain]
 	s.noteRoom(q)
@@ -64,43 +72,43 @@ func (s *Sender[K, M]) MarkFailing(grain K) {
 	s.joinPool(q, Destination{Kind: q.pool.key.Kind, failing: true})
 }
 
-// Failing returns the size of that pool.
+// Failing returns the size of the pool to which MarkFailing moves the queues of kind.
 func (s *Sender[K, M]) Failing(kind string) int {
 	return s.poolSize(Destination{Kind: kind, failing: true})
 }
 
-// A Waiter is a sender that has found no room.
+// A Waiter is a request that has found no room, and whose caller is blocked.
 type Waiter[K comparable] struct {
 	Request[K]
-	// Admit is called once there is room, unless the waiter is canceled first. It may call Add.
+	// Admit is called by [Sender.Wake] once there is room, unless the waiter is canceled first. It may call Add.
 	Admit func()
 
-	position position[K]
-	element  *list.Element // nil unless it is waiting
+	key     waitKey[K]    // names the list that the waiter is in
+	element *list.Element // its place in that list; nil unless it is waiting
 }
 
-// A position is what a waiter needs room in: a pool, if that is too full for a new queue, and otherwise its grain. Waiters take turns
-// in each position, so one for a full grain holds up no other.
-type position[K comparable] struct {
-	grain  K
-	pool   Destination
+// A waitKey names what a waiter needs room in: a pool, if that is too full for a new queue, and otherwise the queue of a grain.
+// Each key has its own list of waiters, so those for a full grain don't delay those for other grains.
+type waitKey[K comparable] struct {
+	grain  K           // unless isPool is set
+	pool   Destination // if isPool is set
 	isPool bool
 }
 
-func (s *Sender[K, M]) positionOf(c Request[K]) position[K] {
-	if s.queues[c.Grain] == nil && s.poolSize(c.To) >= s.limits.Pool {
-		return position[K]{pool: c.To, isPool: true}
+func (s *Sender[K, M]) waitKeyOf(r Request[K]) waitKey[K] {
+	if s.queues[r.Grain] == nil && s.poolSize(r.To) >= s.limits.Pool {
+		return waitKey[K]{pool: r.To, isPool: true}
 	}
-	return position[K]{grain: c.Grain}
+	return waitKey[K]{grain: r.Grain}
 }
 
-// Wait makes w wait behind the earlier waiters.
+// Wait puts w behind the earlier waiters for the same room. It doesn't block.
 func (s *Sender[K, M]) Wait(w *Waiter[K]) {
-	w.position = s.positionOf(w.Request)
-	if s.waiting[w.position] == nil {
-		s.waiting[w.position] = list.New()
+	w.key = s.waitKeyOf(w.Request)
+	if s.waiting[w.key] == nil {
+		s.waiting[w.key] = list.New()
 	}
-	w.element = s.waiting[w.position].PushBack(w)
+	w.element = s.waiting[w.key].PushBack(w)
 }
 
 // Cancel ends the wait of w, and reports whether it was still waiting.
@@ -109,34 +117,36 @@ func (s *Sender[K, M]) Cancel(w *Waiter[K]) bool {
 		return false
 	}
 	s.dequeue(w)
-	s.noteChange(w.position)
+	s.noteChange(w.key)
 	return true
 }
 
 func (s *Sender[K, M]) dequeue(w *Waiter[K]) {
-	waiters := s.waiting[w.position]
+	waiters := s.waiting[w.key]
 	waiters.Remove(w.element)
 	w.element = nil
 	if waiters.Len() == 0 {
-		delete(s.waiting, w.position)
+		delete(s.waiting, w.key)
 	}
 }
 
 // Wake admits the waiters that now have room. Call it after any other method that changes the sender, except for Add and Next.
-// It looks at no more than one waiter in each position that it doesn't admit or move.
+// It visits only the lists that have changed, and stops at the first waiter in each that must stay, so it is cheap with many waiters.
 func (s *Sender[K, M]) Wake() {
-	for len(s.changed) > 0 { // moving a waiter can add a position
-		p := s.changed[0]
+	for len(s.changed) > 0 {
+		key := s.changed[0]
 		s.changed = s.changed[1:]
-		s.wakeAt(p)
+		s.wakeList(key)
 	}
 }
 
-func (s *Sender[K, M]) wakeAt(p position[K]) {
-	for s.waiting[p] != nil {
-		w := s.waiting[p].Front().Value.(*Waiter[K])
+// wakeList admits waiters from the front of one list. It moves those that now need other room to another list. For example, once the
+// first waiter for a pool has opened a queue for its grain, a second one for the same grain needs room in that queue.
+func (s *Sender[K, M]) wakeList(key waitKey[K]) {
+	for s.waiting[key] != nil {
+		w := s.waiting[key].Front().Value.(*Waiter[K])
 		fits := s.fits(w.Request)
-		if !fits && s.positionOf(w.Request) == p {
+		if !fits && s.waitKeyOf(w.Request) == key {
 			return
 		}
 
@@ -149,14 +159,16 @@ func (s *Sender[K, M]) wakeAt(p position[K]) {
 	}
 }
 
-// noteRoom records that q and its pool may have got room. The pool comes first, so that a queue that has emptied waits its turn.
+// noteRoom tells the next Wake that q and its pool may have got room. The pool's waiters come first. Otherwise a busy grain, whose
+// queue has just emptied, would take the pool's room again before any other grain could.
 func (s *Sender[K, M]) noteRoom(q *queue[K, M]) {
-	s.noteChange(position[K]{pool: q.pool.key, isPool: true})
-	s.noteChange(position[K]{grain: q.grain})
+	s.noteChange(waitKey[K]{pool: q.pool.key, isPool: true})
+	s.noteChange(waitKey[K]{grain: q.grain})
 }
 
-func (s *Sender[K, M]) noteChange(p position[K]) {
-	if len(s.waiting) > 0 && s.waiting[p] != nil {
-		s.changed = append(s.changed, p)
+// noteChange makes the next Wake visit the list of key, if it has waiters.
+func (s *Sender[K, M]) noteChange(key waitKey[K]) {
+	if len(s.waiting) > 0 && s.waiting[key] != nil {
+		s.changed = append(s.changed, key)
 	}
 }

@@ -102,7 +102,7 @@ func (c *crowd) enter(i int) {
 		if earlier == i {
 			break
 		}
-		if c.claim(earlier).Grain == claim.Grain && (c.waiters[i] == nil || c.waiters[i].position == c.waiters[earlier].position) {
+		if c.claim(earlier).Grain == claim.Grain && (c.waiters[i] == nil || c.waiters[i].key == c.waiters[earlier].key) {
 			c.problem = fmt.Sprintf("sender %d has overtaken %d", i, earlier)
 		}
 	}
@@ -191,7 +191,7 @@ func (c *crowd) String() string {
 	var s strings.Builder
 	fmt.Fprintf(&s, "%s %v %v %v %d", c.states, c.overdrawn, c.queue, c.strays, c.faults)
 	for _, i := range c.queue {
-		fmt.Fprint(&s, c.waiters[i].position, c.waiters[i].element.Prev() == nil)
+		fmt.Fprint(&s, c.waiters[i].key, c.waiters[i].element.Prev() == nil)
 	}
 	for _, g := range slices.Sorted(maps.Keys(c.sender.queues)) {
 		q := c.sender.queues[g]

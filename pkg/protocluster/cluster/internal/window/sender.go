@@ -6,37 +6,43 @@ import (
 	"maps"
 )
 
-// Limits bounds what a [Sender] holds. Sizes are in the unit of the sizes that are passed to [Sender.Add].
-type Limits struct {
-	Queue     int // a queue of this size admits no more
-	Pool      int // a pool of this size admits no more, and one of half this size admits only to short queues
-	QueueCost int // what a queue counts for in its pool, besides its messages
-	Batch     int // only a batch with a single message may be larger
-	Flight    int // no batch is made while those for its host add up to this size
+// A Sender holds messages of type M for grains of type K until their hosts have taken them, so that a message can be sent again after
+// a broken connection, or follow its grain to another host. Each node has one, which package oneway drives under a mutex:
+//
+//  1. A call of cluster.Send checks [Sender.HasRoom], and passes its message to [Sender.Add].
+//  2. The goroutine for the grain's host gets a batch from [Sender.Next], and sends it.
+//  3. That goroutine passes the host's ack to [Sender.Confirm], and acts on the resulting [Report].
+type Sender[K comparable, M any] struct {
+	limits Limits
+	queues map[K]*queue[K, M]          // by grain; none is empty
+	hosts  map[string]*hostState[K, M] // by address
+	pools  map[Destination]*pool       // none is empty
+	seq    uint64                      // the sequence number of the latest message, counted across all queues
+
+	waiting map[waitKey[K]]*list.List // lists of *Waiter[K], oldest first; none is empty
+	changed []waitKey[K]              // the lists whose first waiter may have got room since the last Wake
 }
 
-// A Destination says where a new queue begins. The queues with equal destinations form a pool, which they stay in unless they are
-// failing. A kind that is stalled or a host that is unreachable therefore can't use up the room of others.
+// Limits bounds what a [Sender] holds. Sizes are in the unit of [Request.Size].
+type Limits struct {
+	Queue     int // a queue of this size admits no more messages
+	Pool      int // a pool of this size admits no new queue; from half of this size on, only its short queues may grow
+	QueueCost int // the size that a queue adds to its pool, besides that of its messages
+	Batch     int // the size of a batch; only one with a single message may be larger
+	Flight    int // no new batch is made for a host whose unacknowledged batches add up to this size
+}
+
+// A Destination says where the messages of a new queue are going. It selects the queue's first host, and its pool.
 type Destination struct {
 	Kind      string
-	Forwarded bool   // the messages were left behind by a move, for which the others may be waiting
-	Host      string // empty if it is unknown, which makes the queue an unrouted queue
+	Forwarded bool   // a move has left the messages behind; they need room of their own, because newer messages may be waiting for them
+	Host      string // empty if the host is unknown, in which case the queue begins unrouted
 
 	failing bool // see Sender.MarkFailing
 }
 
-// A Sender holds messages of type M for grains of type K, until their hosts have taken them.
-type Sender[K comparable, M any] struct {
-	limits Limits
-	queues map[K]*queue[K, M]          // none is empty
-	hosts  map[string]*hostState[K, M] // by host
-	pools  map[Destination]*pool       // none is empty
-	seq    uint64                      // of the latest message
-
-	waiting map[position[K]]*list.List // of *Waiter[K]; none is empty
-	changed []position[K]              // those that have waiters, and may have got room since the last Wake
-}
-
+// A pool is the memory that the queues with one destination share. A stalled kind or an unreachable host therefore fills only its own
+// pools. A queue stays in its first pool even if its host changes, unless [Sender.MarkFailing] moves it.
 type pool struct {
 	key  Destination
 	size int
@@ -46,43 +52,46 @@ type pool struct {
 type queue[K comparable, M any] struct {
 	grain   K
 	pool    *pool
-	entries []entry[M]
-	size    int
+	entries []entry[M] // oldest first
+	size    int        // the sum of their sizes
 
-	host     *hostState[K, M] // nil while the queue is an unrouted queue
+	host     *hostState[K, M] // nil while the queue is unrouted
 	listed   *hostState[K, M] // the host that has the queue in its ready list, if any
 	inFlight int              // how many entries are in batches; they are the first ones, unless refusal is set
 	refusal  error            // set from a refusal until the queue is routed again; no entry joins a batch meanwhile
-	refusals int              // since a message was last taken
-	full     bool             // the last news is that the grain has no room, so no message is admitted
+	refusals int              // the number of refusals since a host last took a message
+	full     bool             // the latest ack has said that the grain is full, so the queue admits no messages
+
 	// credit limits inFlight once the grain has been full, and is zero until then. It starts at one and grows by the messages
 	// that are taken, like TCP's slow start, so the host refuses hardly more than it takes.
 	credit int
-	// overdrafts is the number of entries that may exceed the grain's limits. Each message that is added as an overdraft gives that
-	// right to the first entry without it, so the messages keep their order. It is at most len(entries).
+
+	// overdrafts is how many entries at the front may exceed the grain's limits on its host. If the queue holds a and b, and c is added
+	// as an overdraft, a gets that right, because c must not overtake a. The count is at most len(entries).
 	overdrafts int
 }
 
+// An entry is one message in a queue.
 type entry[M any] struct {
 	message M
 	size    int
 	seq     uint64
 }
 
-// A Report lists the effects of an ack, of abandoning a session, or of dropping a queue.
+// A Report tells package oneway what has changed by an ack, by the end of a session, or by dropping a queue.
 type Report[K comparable, M any] struct {
-	Advanced []K           // the grains whose queues have become shorter
-	Emptied  []K           // those of them whose queues are gone, once each
-	Unrouted []Unrouted[K] // each needs a call of [Sender.Route] or [Sender.Drop]
-	Rejected []Rejection[M]
-	Unknown  []M // given up, because the host may have taken them
+	Advanced []K            // the grains whose queues have become shorter
+	Emptied  []K            // the grains whose queues have become empty and are gone, once each
+	Unrouted []Unrouted[K]  // the queues that have lost their hosts; each needs a call of [Sender.Route] or [Sender.Drop]
+	Rejected []Rejection[M] // the messages that will never be delivered
+	Unknown  []M            // the messages that a host may have taken; they are given up, because a repeat could deliver them twice
 }
 
-// An Unrouted is a queue without a host.
+// An Unrouted describes a queue that has no host.
 type Unrouted[K comparable] struct {
 	Grain    K
-	Refusal  error // nil if its session was abandoned
-	Refusals int   // in a row
+	Refusal  error // why its last host has refused it; nil if it has only lost its session
+	Refusals int   // the number of refusals in a row
 }
 
 // A Rejection is a message that no host has taken, or ever will.
@@ -93,33 +102,40 @@ type Rejection[M any] struct {
 
 // NewSender returns a sender that holds nothing.
 func NewSender[K comparable, M any](limits Limits) *Sender[K, M] {
-	return &Sender[K, M]{limits: limits, queues: make(map[K]*queue[K, M]), hosts: make(map[string]*hostState[K, M]),
-		pools: make(map[Destination]*pool), waiting: make(map[position[K]]*list.List)}
+	return &Sender[K, M]{
+		limits:  limits,
+		queues:  make(map[K]*queue[K, M]),
+		hosts:   make(map[string]*hostState[K, M]),
+		pools:   make(map[Destination]*pool),
+		waiting: make(map[waitKey[K]]*list.List),
+	}
 }
 
-// Add appends m to the queue of its grain, whatever the limits are.
-// Add reports whether it has opened that queue, and returns the queue's host, which is empty for an unrouted queue.
-func (s *Sender[K, M]) Add(c Request[K], m M) (opened bool, host string) {
-	q := s.queues[c.Grain]
-	if opened = q == nil; opened {
-		q = s.open(c.Grain, c.To)
+// Add appends m, which r describes, to the queue of its grain. It ignores the limits, which the caller has checked.
+// It reports whether the queue is new, and returns the address of the queue's host, or "" if the queue is unrouted.
+func (s *Sender[K, M]) Add(r Request[K], m M) (opened bool, host string) {
+	q := s.queues[r.Grain]
+	opened = q == nil
+	if opened {
+		q = s.open(r.Grain, r.To)
 	}
 
 	s.seq++
-	q.entries = append(q.entries, entry[M]{m, c.Size, s.seq})
-	q.size += c.Size
-	q.pool.size += c.Size
-	if c.Overdraft {
+	q.entries = append(q.entries, entry[M]{m, r.Size, s.seq})
+	q.size += r.Size
+	q.pool.size += r.Size
+	if r.Overdraft {
 		q.overdrafts++
 	}
 
 	if q.host == nil {
 		return opened, ""
 	}
-	q.host.list(q)
-	return opened, q.host.host
+	q.host.markReady(q)
+	return opened, q.host.address
 }
 
+// open creates an empty queue for grain.
 func (s *Sender[K, M]) open(grain K, to Destination) *queue[K, M] {
 	q := &queue[K, M]{grain: grain}
 	s.joinPool(q, to)
@@ -145,7 +161,7 @@ func (s *Sender[K, M]) leavePool(q *queue[K, M]) {
 	}
 }
 
-// remove removes the first n entries of q, and q itself if that leaves none.
+// remove removes the first n entries of q, and q itself if that leaves none. It adds both changes to report.
 func (s *Sender[K, M]) remove(q *queue[K, M], n int, report *Report[K, M]) {
 	report.Advanced = append(report.Advanced, q.grain)
 	s.noteRoom(q)
@@ -155,7 +171,8 @@ func (s *Sender[K, M]) remove(q *queue[K, M], n int, report *Report[K, M]) {
 		q.pool.size -= e.size
 	}
 	clear(q.entries[:n])
-	if q.entries = q.entries[n:]; len(q.entries) > 0 {
+	q.entries = q.entries[n:]
+	if len(q.entries) > 0 {
 		return
 	}
 
@@ -167,8 +184,9 @@ func (s *Sender[K, M]) remove(q *queue[K, M], n int, report *Report[K, M]) {
 // Route gives a host to the unrouted queue of grain.
 func (s *Sender[K, M]) Route(grain K, host string) {
 	q := s.queues[grain]
-	q.host, q.refusal = s.stateOf(host), nil
-	q.host.list(q)
+	q.host = s.stateOf(host)
+	q.refusal = nil
+	q.host.markReady(q)
 }
 
 // Drop removes the unrouted queue of grain, and reports its messages as rejected for the given reason.
@@ -181,13 +199,14 @@ func (s *Sender[K, M]) Drop(grain K, why error) (report Report[K, M]) {
 	return report
 }
 
-// Seq returns the present moment in the sequence of added messages.
+// Seq returns the sequence number of the latest message. A caller that must wait for the messages so far, but not for later ones,
+// passes it to [Sender.HasUnacked].
 func (s *Sender[K, M]) Seq() uint64 { return s.seq }
 
-// HasUnacked reports whether the sender still has a message for grain that was added before mark was taken.
-func (s *Sender[K, M]) HasUnacked(grain K, mark uint64) bool {
+// HasUnacked reports whether the sender still has a message for grain whose sequence number is at most seq.
+func (s *Sender[K, M]) HasUnacked(grain K, seq uint64) bool {
 	q := s.queues[grain]
-	return q != nil && q.entries[0].seq <= mark
+	return q != nil && q.entries[0].seq <= seq
 }
 
 // Grains yields the grains for which the sender holds messages.

@@ -262,7 +262,7 @@ func (w *world) abandon(h int) {
 func (w *world) leave(h int) {
 	host := &w.hosts[h]
 	host.left = true
-	host.floor, host.verdicts = host.Acks()
+	host.oldestUnacked, host.acks = host.Acks()
 }
 
 func (w *world) hasLeft(h int) bool { return w.open[h] && w.hosts[h].left }
@@ -272,8 +272,8 @@ func (w *world) settle(h int) {
 	w.endSession(h)
 	host := &w.hosts[h]
 	report := w.sender.ApplyFinalAcks(hostName(h), func(b *Batch[string, int]) (Ack, bool) {
-		if i := b.Number - host.floor; i < uint64(len(host.verdicts)) {
-			return host.verdicts[i], true
+		if i := b.Number - host.oldestUnacked; i < uint64(len(host.acks)) {
+			return host.acks[i], true
 		}
 		return nil, false
 	})
@@ -398,5 +398,5 @@ func hostOf(l *hostState[string, int]) string {
 	if l == nil {
 		return "-"
 	}
-	return l.host
+	return l.address
 }
