@@ -11,35 +11,42 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
-// A heldSend is a one-way message that waits for its handler's changes to be saved. It implements [grains.HeldSend]. The handler has
-// done whatever can block or fail, and has found room where the message would have gone then. No limit applies to it anymore.
+// A heldSend is a one-way message that waits for its handler's changes to be saved. If it left at once, a handler that sends a credit
+// and then fails to save would send that credit again when its request is retried.
+//
+// cluster.Send does whatever can block or fail while the handler is still running, including the wait for room. Through delivery.steps,
+// it then adds the heldSend to the running step, which is one run of a handler or continuation. Package state calls heldSend.Send once
+// that step is saved, and otherwise heldSend.Drop. No limit applies to the message by then, so heldSend.Send never blocks.
+//
+// A heldSend implements [grains.HeldSend].
 type heldSend struct {
 	node *node
-	ctx  context.Context //nolint:containedctx // the handler's, of which only the values are used
-	id   activation.Identity
+	ctx  context.Context     //nolint:containedctx // the handler's, of which only the values are used
+	id   activation.Identity // the receiver
 
-	local    bool           // its receiver was on this member
-	envelope actor.Envelope // if local is set
-	packed   oneway.Message // otherwise
+	local    bool           // the receiver belonged on this member when the handler sent the message
+	envelope actor.Envelope // the message, if local is set
+	packed   oneway.Message // the encoded message, if it goes through the oneway.Sender
 
-	ended sync.Once
+	ended sync.Once // only the first call of Send or Drop has an effect
 }
 
-// waitsForSave reports whether a handler with state would hold c until its save.
+// waitsForSave reports whether a handler with state would hold c until its save. That is so for a one-way message, unless the message
+// has already waited for a save, or is periodic work of the library.
 func (c *Call) waitsForSave() bool { return c.OneWay && !c.resumed && !isTick(c.Message) }
 
-// checkRoomAfterSave returns an error if the receiver on this member is full, counting the sender's unsaved messages. It lets those
-// of earlier steps leave first, if that may help.
-func (d *delivery) checkRoomAfterSave(ctx context.Context) error {
+// checkLocalRoom returns an error if the receiver on this member is full, counting the messages that the sender already holds for
+// it. Some of those may belong to earlier steps, which wait for a shared commit. It then waits for that commit, and checks again.
+func (d *delivery) checkLocalRoom(ctx context.Context) error {
 	unsaved := d.unsaved(ctx)
-	full := d.node.table.Buffer.CheckRoom(d.id.internal(), unsaved)
-	if full == nil || !unsaved.Earlier {
-		return full
+	errFull := d.node.table.Buffer.CheckRoom(d.id.internal(), unsaved)
+	if errFull == nil || !unsaved.Earlier {
+		return errFull
 	}
 	if err := d.steps.AwaitEarlierSends(ctx, d.until, d.id.Kind, d.id.Identity); err != nil {
 		return err
 	}
-	return d.checkRoomAfterSave(ctx)
+	return d.checkLocalRoom(ctx)
 }
 
 // unsaved counts the messages that the sender holds for the call's receiver.
@@ -52,13 +59,16 @@ func (d *delivery) holdLocal(ctx context.Context, e actor.Envelope) error {
 	return d.steps.HoldSend(ctx, &heldSend{node: d.node, ctx: ctx, id: d.id.internal(), local: true, envelope: e})
 }
 
-// holdRemote waits until the node's sender has room for e, and passes e to the running step.
+// holdRemote encodes e, waits until the node's oneway.Sender has room for it, and passes it to the running step.
 func (d *delivery) holdRemote(ctx context.Context, to *actor.PID, e actor.Envelope) (err error) {
-	sends, h := d.node.sends, &heldSend{node: d.node, ctx: ctx, id: d.id.internal()}
-	if h.packed, err = sends.Pack(ctx, h.id, to, e); err != nil {
+	sends := d.node.sends
+	h := &heldSend{node: d.node, ctx: ctx, id: d.id.internal()}
+	h.packed, err = sends.Pack(ctx, h.id, to, e)
+	if err != nil {
 		return err
 	}
 
+	// As in checkLocalRoom, if room is short, first let the messages of earlier steps be saved and leave.
 	unsaved := d.unsaved(ctx)
 	if unsaved.Earlier && !sends.HasRoom(&h.packed, unsaved.Bytes) {
 		if err := d.steps.AwaitEarlierSends(ctx, d.until, d.id.Kind, d.id.Identity); err != nil {
@@ -72,7 +82,8 @@ func (d *delivery) holdRemote(ctx context.Context, to *actor.PID, e actor.Envelo
 	return d.steps.HoldSend(ctx, h)
 }
 
-// releaseSends makes sure that the grain of ctx holds no earlier message for the call's receiver.
+// releaseSends keeps a call that leaves at once, such as a request, from overtaking the held messages of the calling grain. It waits
+// until the messages of earlier steps have left for the call's receiver. A handler's call also sends those of the running step, unsaved.
 func (d *delivery) releaseSends(ctx context.Context) error {
 	steps := grains.PersistenceOf(ctx)
 	if steps == nil {
@@ -101,22 +112,27 @@ func (h *heldSend) Send() {
 	})
 }
 
+// send hands the message to the oneway.Sender or to the receiver's queue on this member, whatever their limits.
 func (h *heldSend) send() (err error) {
 	n := h.node
 	if !h.local {
 		return n.sends.Add(&h.packed)
 	}
 
+	// The receiver may have moved during the save.
 	pid, located := n.directory.Destination(h.ctx, h.id)
-	if moved := pid.Address != n.system.Address() || !n.queuesLocally(h.id, located); moved {
-		if h.packed, err = n.sends.Pack(h.ctx, h.id, pid, h.envelope); err == nil { // otherwise it can only wait here
+	stillLocal := pid.Address == n.system.Address() && n.queuesLocally(h.id, located)
+	if !stillLocal {
+		h.packed, err = n.sends.Pack(h.ctx, h.id, pid, h.envelope)
+		if err == nil {
 			return n.sends.Add(&h.packed)
 		}
+		// The message can't be encoded, so it can only wait on this member.
 	}
 	return n.table.Buffer.AcceptPromised(pid.ID, h.envelope)
 }
 
-// Drop implements [grains.HeldSend].
+// Drop implements [grains.HeldSend]. It reports a loss only if the save may have been applied, in which case unknown is that save's error.
 func (h *heldSend) Drop(unknown error) {
 	h.ended.Do(func() {
 		if unknown != nil {
@@ -126,6 +142,7 @@ func (h *heldSend) Drop(unknown error) {
 	})
 }
 
+// reportLoss counts the message in sends_unknown_total, and logs a warning unless the node has recently logged one.
 func (h *heldSend) reportLoss(text string, cause error) {
 	h.node.stats.UnknownSends.Add(1)
 	if h.node.warnedHeldSend.Allow(10 * time.Second) {

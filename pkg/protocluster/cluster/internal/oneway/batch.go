@@ -26,38 +26,38 @@ func (k key) target(p *wire.EncodedMessage) string {
 }
 
 // encodeBatch returns the encoding of b.
-func (c *hostSender) encodeBatch(b *batch) []byte {
-	defer c.encoder.Reset()
+func (hs *hostSender) encodeBatch(b *batch) []byte {
+	defer hs.encoder.Reset()
 	for k, p := range b.All() {
-		if p.Size() > c.limit || c.isRevoked(p) {
-			p = c.placeholder(p)
+		if p.Size() > hs.limit || hs.isRevoked(p) {
+			p = hs.placeholder(p)
 		}
 		own := *p // Add may take the payload from its argument
 		own.Target = k.target(p)
-		c.encoder.Add(&own)
+		hs.encoder.Add(&own)
 	}
-	c.encoder.Seal()
-	encoded, _ := wire.BatchOf(c.encoder.AppendFrame(make([]byte, 0, c.encoder.FrameSize())))
+	hs.encoder.Seal()
+	encoded, _ := wire.BatchOf(hs.encoder.AppendFrame(make([]byte, 0, hs.encoder.FrameSize())))
 	return encoded
 }
 
 // placeholder stands in for a message that is revoked, or is too large for the member and would keep its batch from arriving.
 // It has no type, so the member rejects it when its turn comes.
-func (c *hostSender) placeholder(p *wire.EncodedMessage) *wire.EncodedMessage {
+func (hs *hostSender) placeholder(p *wire.EncodedMessage) *wire.EncodedMessage {
 	empty := &wire.EncodedMessage{Target: p.Target}
-	_ = empty.Pack(c.Remote.Types(), new([]byte), new(wire.Raw), c.limit) // an identity is far shorter than any limit
+	_ = empty.Pack(hs.Remote.Types(), new([]byte), new(wire.Raw), hs.limit) // an identity is far shorter than any limit
 	return empty
 }
 
 // decodeAck returns the ack on b that reply holds.
-func (c *hostSender) decodeAck(b *batch, reply *clusterpb.SendsReply) (ack window.Ack) {
+func (hs *hostSender) decodeAck(b *batch, reply *clusterpb.SendsReply) (ack window.Ack) {
 	for _, nack := range reply.GetExceptions() {
 		err := window.ErrElsewhere
 		switch nack.GetReason() {
 		case clusterpb.SendsReply_Exception_FULL:
 			err = window.ErrFull
 		case clusterpb.SendsReply_Exception_REJECTED:
-			err = c.rejection(b, nack)
+			err = hs.rejection(b, nack)
 		case clusterpb.SendsReply_Exception_ELSEWHERE:
 		}
 		ack = append(ack, window.Nack{Index: int(nack.GetIndex()), Err: err})
@@ -66,19 +66,19 @@ func (c *hostSender) decodeAck(b *batch, reply *clusterpb.SendsReply) (ack windo
 }
 
 // rejection returns why the member has rejected a message of b.
-func (c *hostSender) rejection(b *batch, nack *clusterpb.SendsReply_Exception) error {
+func (hs *hostSender) rejection(b *batch, nack *clusterpb.SendsReply_Exception) error {
 	// Check only the first message, because one that is too large is alone in its batch. All is an iterator, so that takes a loop.
 	for _, p := range b.All() {
-		if p.Size() > c.limit {
+		if p.Size() > hs.limit {
 			return wire.Fault(wire.ErrTooLarge, "message of %d bytes exceeds the limit of %d on %s; raise WithMaxMessageBytes there",
-				p.Size(), c.limit, c.address)
+				p.Size(), hs.limit, hs.address)
 		}
 		break
 	}
-	if err := c.Remote.Types().UnpackReason(nack.GetFailure()); err != nil {
+	if err := hs.Remote.Types().UnpackReason(nack.GetFailure()); err != nil {
 		return err
 	}
-	return fmt.Errorf("cluster: %s rejected the message: %w", c.address, actor.ErrPermanent)
+	return fmt.Errorf("cluster: %s rejected the message: %w", hs.address, actor.ErrPermanent)
 }
 
 // encodeAck is the inverse of hostSender.decodeAck.

@@ -16,39 +16,46 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 )
 
-// This file keeps a handler from waiting for room that only it can make. It gets an overdraft instead, and sends although its receiver
-// is full. There are two ways to get one:
+// cycles finds and breaks deadlocks between full grains. Suppose that A and B are both full, and each one's handler sends to the other.
+// Neither handler can return, so neither grain makes room. One of them therefore gets an overdraft: it sends although its receiver
+// is full. A handler that finds no room keeps calling [Sender.Overdraw], which grants an overdraft in two cases:
 //
-//   - The handler asks whose room its receiver is waiting for, and so on. If the answers lead back to it, those grains are deadlocked,
-//     and it may pass a part of its backlog to a receiver that is no fuller. That only evens out their backlogs, and no other sender
-//     adds to a full one, so they stay near their limits unless the cycle itself multiplies its messages.
-//   - The handler has waited for maxWait, and may send one message. That covers the waits that no search can follow: for the memory
-//     of a whole kind, for a reply, or in a long cycle. If its receiver is waiting too, the two count as deadlocked.
+//   - The handler is in a deadlock. It asks which grain its receiver is waiting for, then asks that grain, and finds that the
+//     answers lead back to its own grain. It may then pass a part of its backlog to a receiver that is no fuller. That only evens out
+//     the two backlogs, so they stay near their limits unless the cycle multiplies its messages.
+//   - The handler is overdue, which means that it has waited for maxWait. It may then send one message. That covers the waits that the
+//     search can't follow: for the memory of a whole kind, for a reply, or in a long cycle. If the receiver is waiting too, the handler
+//     assumes a deadlock.
+//
+// A grain's fill is its backlog as a fraction of its limit, so the grain is full at 1. Sender.mu guards cycles.
+type cycles struct {
+	waits      map[identity]identity // for each grain of this node that has found no room, the receiver that it is waiting for
+	overdrafts map[edge]int          // the bytes that a sender may still send to a full receiver without another search
+}
+
+// An edge is a sending grain and its receiver.
+type edge struct{ from, to identity }
 
 const (
-	maxCycle     = 8           // the most grains that a search visits, because every waiting handler repeats it
-	queryTimeout = time.Second // for each answer
-	maxWait      = 2 * time.Second
+	maxCycle     = 8               // the most grains that a search visits; it is small, because every waiting handler repeats the search
+	queryTimeout = time.Second     // how long a search waits for each answer from another member
+	maxWait      = 2 * time.Second // a handler is overdue once it has waited this long
 
-	maxOverdueFill = 1.5         // the rest, up to window.MaxFill, is for deadlocks, which other senders must not turn into failures
-	overdraftPart  = 16          // in a deadlock, an overdraft is this part of the smaller backlog, or one message
-	overdraftFor   = time.Second // what is left of it then expires
+	// maxOverdueFill is the receiver's fill from which being overdue earns no overdraft. If overdue handlers could raise the fill to
+	// window.MaxFill, a cycle through that receiver would seem to be growing, and its sends would fail.
+	maxOverdueFill = 1.5
+
+	overdraftPart = 16          // in a deadlock, a handler may send 1/overdraftPart of the smaller backlog, and at least one message
+	overdraftFor  = time.Second // the unused part of that allowance expires after at most this time
 )
 
 // ErrCycleGrows is the error of a send for which no wait can make room.
 var ErrCycleGrows = fmt.Errorf("%w: the receiver is full, and is waiting for the sender, which is full too; "+
 	"send fewer messages for each one that is handled, or use state.Post", actor.ErrOverloaded)
 
-// cycles records the grains of this node that have found no room. Sender.mu guards it.
-type cycles struct {
-	waits      map[identity]identity // the receiver that each is waiting for
-	overdrafts map[edge]int          // the bytes that are left
-}
-
-type edge struct{ from, to identity }
-
-// Overdraw reports whether a handler of from, which has found no room in to since began, may send its message of the given size anyway.
-// Otherwise the handler counts as waiting until [Sender.EndWait], and must call Overdraw again now and then. The error is [ErrCycleGrows].
+// Overdraw reports whether the grain from may send a message of the given size to the full grain to. The sender has been waiting since
+// began. If the result is false, the sender must call Overdraw again now and then. Either way, it must call [Sender.EndWait] once it
+// stops waiting. The only error is [ErrCycleGrows].
 func (s *Sender) Overdraw(ctx context.Context, from, to identity, size int, began time.Time) (bool, error) {
 	e := edge{from, to}
 	s.mu.Lock()
@@ -58,41 +65,44 @@ func (s *Sender) Overdraw(ctx context.Context, from, to identity, size int, bega
 		return true, nil
 	}
 	s.cycles.waits[from] = to
-	onItsWay := s.window.IsOverdrawn(key{id: to}) // the receiver's backlog doesn't show the last overdraft yet
+	overdraftInFlight := s.window.IsOverdrawn(key{id: to})
 	s.mu.Unlock()
-	if onItsWay {
-		return false, nil
+	if overdraftInFlight {
+		return false, nil // the receiver's fill doesn't include that overdraft yet, so it is too early to judge
 	}
 
-	own := s.WaitOf(from.Grain())
+	sender := s.WaitOf(from.Grain())
 	receiver := s.askWaitOf(ctx, to.Grain())
 	isOverdue := time.Since(began) >= maxWait && receiver != nil && receiver.GetFill() < maxOverdueFill
 
-	senderFill, deadlocked := own.GetFill(), true
+	senderFill := sender.GetFill()
+	var deadlocked bool
 	switch {
 	case isCaller(ctx, to):
-		senderFill = math.Inf(1) // a caller can't break the deadlock
+		// The receiver can't make room before this handler returns, so only this handler can break the deadlock. Its grain
+		// therefore counts as the fuller of the two.
+		deadlocked = true
+		senderFill = math.Inf(1)
 	case isOverdue:
-		deadlocked = receiver.GetReceiver() != ""
+		deadlocked = receiver.GetReceiver() != "" // the receiver is waiting for room too
 	default:
 		deadlocked = s.leadsBack(ctx, receiver, from)
-	}
-	if !deadlocked {
-		return isOverdue, nil
 	}
 
 	move := window.BreakDeadlock(senderFill, receiver.GetFill())
 	switch {
-	case move == window.KeepWaiting:
+	case !deadlocked, move == window.KeepWaiting:
 		return isOverdue, nil
 	case activation.CallersFrom(ctx) == "":
-		// The caller is not on the actor's goroutine. The handler may be waiting for it, but after actor.Reenter the grain goes on
-		// making room. So the caller sends one message at a time, and waits instead of failing.
+		// Only the actor's own goroutine has callers, so this is another one. The handler may be waiting for this goroutine, but after
+		// actor.Reenter the grain keeps making room. The goroutine therefore sends one message at a time, and waits instead of failing.
 		return move == window.Overdraw, nil
 	case move == window.GiveUp:
 		return false, ErrCycleGrows
 	}
-	s.grantOverdraft(e, int(min(own.GetBytes(), receiver.GetBytes()))/overdraftPart-size)
+
+	allowance := int(min(sender.GetBytes(), receiver.GetBytes())) / overdraftPart
+	s.grantOverdraft(e, allowance-size)
 	return true, nil
 }
 
@@ -103,10 +113,12 @@ func (s *Sender) EndWait(from identity) {
 	delete(s.cycles.waits, from)
 }
 
+// grantOverdraft lets the sender of e send the given bytes without another search, until they expire.
 func (s *Sender) grantOverdraft(e edge, bytes int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if _, expires := s.cycles.overdrafts[e]; !expires {
+	_, hasTimer := s.cycles.overdrafts[e]
+	if !hasTimer {
 		time.AfterFunc(overdraftFor, func() {
 			s.mu.Lock()
 			defer s.mu.Unlock()
@@ -116,15 +128,18 @@ func (s *Sender) grantOverdraft(e edge, bytes int) {
 	s.cycles.overdrafts[e] = bytes
 }
 
-// isCaller reports whether id is waiting for a reply from the handler of ctx.
+// isCaller reports whether id is the grain whose handler is running with ctx, or is waiting for that handler's reply. The list of
+// callers has a line "address/actor ID" for each such actor.
 func isCaller(ctx context.Context, id identity) bool {
 	return strings.Contains(activation.CallersFrom(ctx)+"\n", "/"+id.Grain()+"\n")
 }
 
-// leadsBack reports whether w, and the waits that follow from it, lead to start.
+// leadsBack reports whether the chain of waits that begins with w reaches the grain start. It gives up after maxCycle grains, or if the
+// chain runs into a cycle that start is not part of.
 func (s *Sender) leadsBack(ctx context.Context, w *clusterpb.Wait, start identity) bool {
 	var path []string
-	for next := w.GetReceiver(); next != "" && len(path) < maxCycle && !slices.Contains(path, next); {
+	next := w.GetReceiver()
+	for next != "" && len(path) < maxCycle && !slices.Contains(path, next) {
 		if next == start.Grain() {
 			return true
 		}
@@ -151,8 +166,10 @@ func (s *Sender) askWaitOf(ctx context.Context, grain string) *clusterpb.Wait {
 	return reply.GetWait()
 }
 
-// WaitOf returns the backlog of a grain on this node, and whose room it is waiting for. The second is empty unless the grain is at least
-// half full. Otherwise whoever waits for it needs only time, even with the most unsaved messages that count; see grains.Unsaved.
+// WaitOf returns the backlog and fill of a grain on this node, and the receiver that the grain is waiting for, if any.
+//
+// A grain that is less than half full names no receiver, because no handler has to wait for that grain to make room. The threshold is
+// a half and not 1, because a handler's own unsaved messages can count for the other half; see grains.Unsaved.
 func (s *Sender) WaitOf(grain string) *clusterpb.Wait {
 	id, _ := activation.ParseGrain(grain)
 	bytes, fill := s.Backlog(id)
@@ -160,7 +177,8 @@ func (s *Sender) WaitOf(grain string) *clusterpb.Wait {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if to, waits := s.cycles.waits[id]; waits && fill >= 0.5 {
+	to, waits := s.cycles.waits[id]
+	if waits && fill >= 0.5 {
 		w.Receiver = to.Grain()
 	}
 	return w

@@ -15,23 +15,32 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
-// This file lets a session outlive its host. A member that leaves can't wait for a sender that is cut off, which may be dead. It gives
-// the other members a receipt for each session instead, from which the sender later learns which of its batches were taken.
+// This file saves the messages whose acks were lost while their host was leaving. For example:
+//
+//  1. A client sends batches 7 and 8 to member n2, and its connection breaks. It can't tell whether n2 has taken them.
+//  2. n2 leaves. It can't wait for the client, which may be dead. Instead, [Receiver.Close] gives the other members a receipt for each
+//     session, which holds that session's final acks. They store it with [Receiver.Keep].
+//  3. The client sees that n2 is gone, and hostSender.findReceipt asks the members for the receipt.
+//  4. The receipt has an ack for batch 7 only. The client sends the messages of batch 8 to their new hosts.
+//
+// Without the receipt, the client would have to give up both batches, because a message must never be delivered twice.
 
 const (
-	// receiptTimeout is how long a sender waits for the other members before it concludes that a host has left no receipt.
+	// receiptTimeout is how long a node waits for the other members to answer a request that stores or fetches a receipt.
 	receiptTimeout = 2 * time.Second
-	// maxSearch replaces it while none of them answers. The node's calls to the grains concerned wait meanwhile.
+	// maxSearch is how long a sender keeps asking for a receipt while no other member answers. The node's calls to the grains with
+	// unconfirmed messages wait meanwhile.
 	maxSearch = 30 * time.Second
 )
 
+// A keptReceipt is a receipt that this member keeps for one that has left.
 type keptReceipt struct {
 	*clusterpb.Receipt
 	since time.Time
 }
 
-// Close makes r take no more messages, and sends the receipts of its sessions to the other members. It waits until one of them has
-// those, for at most grains.HandOnFor, or until ctx is done.
+// Close makes r take no more messages, and sends the receipts of its sessions to the members that aren't leaving. It waits until one
+// member has confirmed them, for at most grains.HandOnFor, or until ctx is done.
 func (r *Receiver) Close(ctx context.Context) {
 	notice := &clusterpb.Retiring{Member: r.Roster.Self().ID, Receipts: r.closeSessions()}
 	if len(notice.GetReceipts()) == 0 {
@@ -41,11 +50,11 @@ func (r *Receiver) Close(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, grains.HandOnFor)
 	defer cancel()
 	for failures := 1; ; failures++ {
-		heirs := slices.DeleteFunc(slices.Clone(r.Roster.View().Members), func(m roster.Member) bool {
+		staying := slices.DeleteFunc(slices.Clone(r.Roster.View().Members), func(m roster.Member) bool {
 			return m.ID == notice.GetMember() || m.Status > roster.Up
 		})
-		kept := anyReply(ctx, r.System, heirs, notice, func(*clusterpb.Retiring) bool { return true })
-		if kept || len(heirs) == 0 || !pause(ctx, failures, maxPause) {
+		kept := anyReply(ctx, r.System, staying, notice, func(*clusterpb.Retiring) bool { return true })
+		if kept || len(staying) == 0 || !pause(ctx, failures, maxPause) {
 			return
 		}
 	}
@@ -59,13 +68,13 @@ func (r *Receiver) closeSessions() (receipts []*clusterpb.Receipt) {
 	r.mu.Unlock()
 
 	for _, s := range sessions {
-		s.mu.Lock() // a batch that is being handled may have been taken in part
-		floor, acks := s.Acks()
+		s.mu.Lock() // wait for any batch in progress, because some of its messages may already be taken
+		first, acks := s.Acks()
 		s.mu.Unlock()
 
-		receipt := &clusterpb.Receipt{Session: s.id, Floor: floor}
-		for _, v := range acks {
-			receipt.Verdicts = append(receipt.Verdicts, encodeAck(r.Remote.Types(), v))
+		receipt := &clusterpb.Receipt{Session: s.id, Floor: first}
+		for _, ack := range acks {
+			receipt.Verdicts = append(receipt.Verdicts, encodeAck(r.Remote.Types(), ack))
 		}
 		receipts = append(receipts, receipt)
 	}
@@ -93,51 +102,53 @@ func (r *Receiver) Receipt(session uint64) *clusterpb.Receipt {
 	return r.receipts[session].Receipt
 }
 
-// findReceipt asks all members for the receipt of the session, if any of its batches is in doubt. It returns nil if they have none, as
-// after a crash. It keeps asking for up to maxSearch while this node is cut off from all the others.
-func (c *hostSender) findReceipt(ctx context.Context) (receipt *clusterpb.Receipt) {
-	c.mu.Lock()
-	inDoubt := c.window.InDoubt(c.address)
-	c.mu.Unlock()
+// findReceipt asks all members for the receipt of the session, if the host may have taken a batch whose ack is missing. It returns nil
+// if no member has the receipt, as after a crash. While this node is cut off from all the others, it keeps asking for up to maxSearch.
+func (hs *hostSender) findReceipt(ctx context.Context) (receipt *clusterpb.Receipt) {
+	hs.mu.Lock()
+	inDoubt := hs.window.InDoubt(hs.address)
+	hs.mu.Unlock()
 	if !inDoubt {
 		return nil
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, maxSearch)
 	defer cancel()
-	request := peermsg.GetFinalAcks(c.session)
+	request := peermsg.GetFinalAcks(hs.session)
 	for failures := 0; pause(ctx, failures, maxPause); failures++ {
-		view, replies := c.Roster.View(), 0
-		found := anyReply(ctx, c.System, view.Members, request, func(reply *clusterpb.ContractReply) bool {
+		view := hs.Roster.View()
+		replies := 0
+		found := anyReply(ctx, hs.System, view.Members, request, func(reply *clusterpb.ContractReply) bool {
 			replies++
 			receipt = reply.GetReceipt()
 			return receipt != nil
 		})
 
 		ownReplies := 0 // a member also asks itself, which proves nothing about its links
-		if view.Has(c.Roster.Self().ID) {
+		if view.Has(hs.Roster.Self().ID) {
 			ownReplies = 1
 		}
-		if isolated := replies <= ownReplies && len(view.Members) > ownReplies; found || !isolated {
+		isCutOff := replies <= ownReplies && len(view.Members) > ownReplies
+		if found || !isCutOff {
 			break
 		}
 	}
 	return receipt
 }
 
-// applyReceipt ends the session by its receipt. c.mu must be held.
-func (c *hostSender) applyReceipt(receipt *clusterpb.Receipt) report {
-	return c.window.ApplyFinalAcks(c.address, func(b *batch) (window.Ack, bool) {
-		i := b.Number - receipt.GetFloor()
+// applyReceipt ends the session with the final acks in receipt. hs.mu must be held.
+func (hs *hostSender) applyReceipt(receipt *clusterpb.Receipt) report {
+	return hs.window.ApplyFinalAcks(hs.address, func(b *batch) (window.Ack, bool) {
+		i := b.Number - receipt.GetFloor() // Verdicts holds the acks, beginning with that of batch number Floor
 		if i >= uint64(len(receipt.GetVerdicts())) {
 			return nil, false
 		}
-		return c.decodeAck(b, receipt.GetVerdicts()[i]), true
+		return hs.decodeAck(b, receipt.GetVerdicts()[i]), true
 	})
 }
 
-// anyReply sends request to all members at once, and calls accept with each reply as it arrives, until that returns true. It returns
-// false if none is accepted within receiptTimeout, or before ctx is done.
+// anyReply sends request to all members at once, and calls accept with each reply as it arrives, until accept returns true. It returns
+// false if no reply is accepted within receiptTimeout, or before ctx is done.
 func anyReply[R any](ctx context.Context, system *actor.System, members []roster.Member, request any, accept func(R) bool) bool {
 	var waiting sync.WaitGroup
 	defer waiting.Wait()

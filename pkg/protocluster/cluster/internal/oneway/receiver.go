@@ -20,6 +20,28 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/remote"
 )
 
+// A Receiver queues and confirms the one-way messages that other nodes send to a member. Each member has one.
+//
+// A sending node first asks for a session, and the member's endpoint calls [Receiver.Open]. The actor system then passes each of that
+// node's batches to [Receiver.Receive], which puts the messages in their grains' mailboxes or buffers, and replies with an ack.
+// A member that leaves calls [Receiver.Close]. A Receiver is safe for concurrent use.
+type Receiver struct {
+	System *actor.System
+	Remote *remote.Remote
+	Roster *roster.Roster
+	Table  *activation.Table
+	// Accepts reports whether id belongs on this member, so that the member may queue a message for id. The argument forwarded
+	// reports whether a move has left that message behind on another member. Accepts does not block.
+	Accepts func(id identity, forwarded bool) bool
+
+	closed atomic.Bool // the Receiver takes no more messages, and opens no sessions; set with mu held
+
+	mu       sync.Mutex
+	receipts map[uint64]keptReceipt // of other members, by session
+	sessions map[string]*session    // by the sender's address
+	swept    time.Time              // when old sessions were last forgotten
+}
+
 // ReceiverID is the actor ID to which batches are sent. It is part of the wire protocol.
 const ReceiverID = roster.EndpointName + "/sends"
 
@@ -30,28 +52,12 @@ const (
 	keptSessions = 1024
 )
 
-// A Receiver queues and confirms the one-way messages that other nodes send to a member. It is safe for concurrent use.
-type Receiver struct {
-	System *actor.System
-	Remote *remote.Remote
-	Roster *roster.Roster
-	Table  *activation.Table
-	// Accepts reports whether id belongs on this member, so that it should queue a message for it. It does not block.
-	Accepts func(id identity, forwarded bool) bool
-
-	closed atomic.Bool // it takes no more messages, and opens no sessions; set with mu held
-
-	mu       sync.Mutex
-	receipts map[uint64]keptReceipt // of other members, by session
-	sessions map[string]*session    // by the sender's address
-	swept    time.Time
-}
-
+// A session holds the acks and refusals for one sending node.
 type session struct {
 	id   uint64
-	used time.Time // guarded by Receiver.mu
+	used time.Time // when it was opened or last got a batch; guarded by Receiver.mu
 
-	mu sync.Mutex // held while a batch is judged, because its repeat can arrive on another connection
+	mu sync.Mutex // held while a batch is handled, because a repeat of that batch can arrive on another connection
 	window.Session[arrival]
 }
 
@@ -79,7 +85,7 @@ func (r *Receiver) Open(from string) *clusterpb.ContractReply {
 		r.swept = now
 	}
 
-	s := &session{id: rand.Uint64() | 1, used: now} // random, so that no other process at this address recognizes it
+	s := &session{id: rand.Uint64() | 1, used: now} // random, so that a restarted member doesn't recognize the ID; never zero
 	r.sessions[from] = s
 	return &clusterpb.ContractReply{Session: s.id, MaxMessageBytes: uint64(r.Remote.Internal(hooks.Key{}).MaxPacked())}
 }
@@ -103,7 +109,8 @@ func (r *Receiver) find(from string, id uint64) *session {
 	return s
 }
 
-// Receive answers a batch that was sent to [ReceiverID]. It does not block, and returns false for any other message.
+// Receive answers e if it is a batch that was sent to [ReceiverID], and otherwise returns false. No actor has that ID, so the actor
+// system calls Receive in place of one. It does not block.
 func (r *Receiver) Receive(id string, e actor.Envelope) bool {
 	sends, ok := e.Message.(*clusterpb.Sends)
 	if !ok || id != ReceiverID || e.Sender == nil {
@@ -113,10 +120,14 @@ func (r *Receiver) Receive(id string, e actor.Envelope) bool {
 	if reader.Read(sends.GetBatch()) != nil {
 		return false
 	}
-	_ = r.System.TrySend(e.Sender, r.answer(e.Sender.Address, sends, reader)) // if the reply is lost, the sender repeats the batch
+
+	reply := r.answer(e.Sender.Address, sends, reader)
+	_ = r.System.TrySend(e.Sender, reply) // if the reply is lost, the sender repeats the batch
 	return true
 }
 
+// answer passes a batch from the node at the given address to its session, and returns the reply. The batch's header is in sends, and
+// reader yields its messages.
 func (r *Receiver) answer(from string, sends *clusterpb.Sends, reader *wire.Reader) *clusterpb.SendsReply {
 	s := r.find(from, sends.GetSession())
 	if s == nil {
@@ -133,35 +144,36 @@ func (r *Receiver) answer(from string, sends *clusterpb.Sends, reader *wire.Read
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	in := batchHandler{Receiver: r, from: from, overdrawn: sends.GetOverdrawn(), removed: r.Roster.Excludes(sends.GetMember())}
-	verdict, ok := s.Receive(window.Header{Number: sends.GetNumber(), OldestUnacked: sends.GetFloor()}, arrivals, in.take)
+	h := batchHandler{Receiver: r, from: from, overdrawn: sends.GetOverdrawn(), senderExcluded: r.Roster.Excludes(sends.GetMember())}
+	ack, ok := s.Receive(window.Header{Number: sends.GetNumber(), OldestUnacked: sends.GetFloor()}, arrivals, h.take)
 	if !ok {
 		return &clusterpb.SendsReply{Outcome: clusterpb.SendsReply_OUT_OF_ORDER}
 	}
-	return encodeAck(r.Remote.Types(), verdict)
+	return encodeAck(r.Remote.Types(), ack)
 }
 
-// batchHandler queues the messages of one batch.
+// A batchHandler queues the messages of one batch.
 type batchHandler struct {
 	*Receiver
-	from      string
-	removed   bool     // the sender has lost its topics, or has only just joined
-	overdrawn []string // the targets whose limits it may exceed
-	admitted  string   // the target of the previous message, if Takes has allowed it
+	from           string   // the sender's address
+	senderExcluded bool     // the view lacks the sending member, which has been removed or has only just joined
+	overdrawn      []string // the targets whose limits the batch may exceed
+	lastAccepted   string   // the latest target that has passed the checks, which its further messages skip
 }
 
-// take queues a message. It returns nil, one of the window's refusals, or a permanent error.
-func (in *batchHandler) take(a arrival) error {
-	if in.closed.Load() {
+// take queues a message for window.Session.Receive. It returns nil, one of the window's refusals, or a permanent error, which rejects
+// the message.
+func (h *batchHandler) take(a arrival) error {
+	if h.closed.Load() {
 		return window.ErrElsewhere
 	}
 
-	err := in.queue(a)
+	err := h.queue(a)
 	switch {
 	case err == nil:
 		return nil
 	case errors.Is(err, actor.ErrPermanent):
-		in.Remote.Internal(hooks.Key{}).CountRejected(a.Message, err)
+		h.Remote.Internal(hooks.Key{}).CountRejected(a.Message, err)
 		return err
 	case errors.Is(err, actor.ErrMailboxFull):
 		return window.ErrFull
@@ -169,31 +181,36 @@ func (in *batchHandler) take(a arrival) error {
 	return window.ErrElsewhere
 }
 
-func (in *batchHandler) queue(a arrival) error {
+// queue checks that the message's grain belongs on this member, and puts the message in that grain's mailbox or buffer.
+func (h *batchHandler) queue(a arrival) error {
 	if a.err != nil {
 		return a.err
 	}
 	grain, forwarded := strings.CutPrefix(a.To, forwardedPrefix)
-	if in.removed && !forwarded && isPublication(a.Envelope) {
-		return window.ErrElsewhere
+	if h.senderExcluded && !forwarded && isPublication(a.Envelope) {
+		return window.ErrElsewhere // the topic may have published newer messages from another member; see publication.go
 	}
-	if a.To != in.admitted {
+
+	if a.To != h.lastAccepted {
 		id, ok := activation.ParseGrain(grain)
 		if !ok {
 			return wire.Fault(wire.ErrMalformed, "%.100q is not the ID of a virtual actor", a.To)
 		}
-		if !in.Accepts(id, forwarded) || !forwarded && in.Table.NeedsStart(id) { // the sender then looks it up, which starts it
+		if !h.Accepts(id, forwarded) {
 			return window.ErrElsewhere
 		}
-		in.admitted = a.To
+		if !forwarded && h.Table.NeedsStart(id) {
+			return window.ErrElsewhere // this makes the sender look the grain up, which starts it
+		}
+		h.lastAccepted = a.To
 	}
 
 	a.To = grain
-	if wire.IsStop(a.Envelope.Message) {
-		return in.Remote.Internal(hooks.Key{}).Receive(in.from, a.Message)
+	if wire.IsStop(a.Envelope.Message) { // the transport checks whether the sender may stop actors
+		return h.Remote.Internal(hooks.Key{}).Receive(h.from, a.Message)
 	}
-	if slices.Contains(in.overdrawn, grain) {
-		return in.Table.Buffer.AcceptPromised(grain, a.Envelope)
+	if slices.Contains(h.overdrawn, grain) {
+		return h.Table.Buffer.AcceptPromised(grain, a.Envelope) // ignores the limits
 	}
-	return in.Table.Buffer.Accept(grain, a.Envelope)
+	return h.Table.Buffer.Accept(grain, a.Envelope)
 }
