@@ -1,6 +1,7 @@
 package activation
 
 import (
+	"context"
 	"errors"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -79,6 +80,15 @@ func (t *Table) NeedsStart(id Identity) bool {
 	}
 	a := t.get(id)
 	return a == nil || !a.hasStarted()
+}
+
+// ReplaceMessage reports whether this is the first call for the message that the handler of ctx is handling. One message that the
+// handler sends then only takes the place of that one, and adds nothing to the number that are waiting.
+func (a *Activation) ReplaceMessage(ctx context.Context) bool {
+	number, _ := ctx.Value(grains.MessageNumber{}).(uint64)
+	isFirst := a.replaced != uint32(number)
+	a.replaced = uint32(number)
+	return isFirst
 }
 
 // InTransition reports whether a is starting or ending. Its handler must then wait for no start, which may in turn be waiting for a.
