@@ -5,13 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/oneway"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
@@ -260,51 +258,4 @@ func (n *node) newSender(ctx context.Context) *oneway.Sender {
 		IsOwnFault: func(err error) bool { return n.table.IsOwnFault(err) },
 		Backlog:    func(id activation.Identity) (int64, float64) { return n.table.Buffer.Backlog(id) },
 	})
-}
-
-// leave implements the graceful part of Leave. It ends by waiting for the confirmation of this node's one-way messages.
-func (n *node) leave(ctx context.Context) error {
-	n.sends.BeginShutdown()
-	if !n.roster.Client {
-		n.deliverBeforeLeaving(ctx)
-	}
-	return n.handOff(ctx)
-}
-
-// deliverBeforeLeaving waits until the one-way messages that this member has sent or accepted have reached their grains. It runs while
-// this member can still start grains, because the other members may be leaving too.
-func (n *node) deliverBeforeLeaving(ctx context.Context) {
-	left := grains.LeaveTimeout
-	if deadline, ok := ctx.Deadline(); ok {
-		left = time.Until(deadline)
-	}
-	ctx, cancel := context.WithTimeout(ctx, grains.TimeToSettle(left))
-	defer cancel()
-
-	if slices.ContainsFunc(n.kinds, func(k Kind) bool { return !n.roster.HostedElsewhere(k.Name) }) {
-		background.Sleep(ctx, grains.ArriveFor) // this is the last host of a kind, so no other could take the messages in flight
-	}
-	n.sends.AwaitSent(ctx) // first, because what other members refuse comes back to this one
-	n.table.AwaitStarts(ctx)
-}
-
-// boundWait limits a leaving node's wait for other members to take its messages, unless ctx has a deadline. The wait needs
-// a limit, because a receiver can be full forever.
-func boundWait(ctx context.Context) (context.Context, context.CancelFunc) {
-	return timers.Bound(ctx, timers.FallbackDeadline(ctx, time.Now().Add(grains.LeaveTimeout)))
-}
-
-// stopSends gives the node's one-way messages a last chance, and returns an error if its shutdown has lost any.
-func (n *node) stopSends(ctx context.Context) error {
-	if n.sends == nil {
-		return nil
-	}
-	n.sends.BeginShutdown()
-	briefly, cancel := context.WithTimeout(ctx, grains.FlushFor)
-	defer cancel()
-	n.sends.Flush(briefly)
-
-	ctx, cancel = context.WithTimeout(ctx, grains.CloseTimeout)
-	defer cancel()
-	return n.sends.Stop(ctx)
 }
