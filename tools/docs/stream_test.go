@@ -10,7 +10,7 @@ import (
 )
 
 // announcement is the code for which the presence recipe has only a comment.
-const announcement = "\nif err := announceDeparture(); err != nil { ctx.Respond(err); return }"
+const announcement = "\nif err := announceDeparture(); err != nil { return err }"
 
 // TestStreamReader runs testdata/stream_test.go against the follow function and the presence recipe in the streams guide.
 func TestStreamReader(t *testing.T) {
