@@ -422,3 +422,57 @@ func TestMap_ContinuationKeepsAFieldThatHasMovedIntoTheMap(t *testing.T) {
 		wantStock(s, store, `{"Products":{"a":{"Count":7},"b":{"Count":2}},"Retired":{}}`)
 	})
 }
+
+func TestMap_CopyLeavesAWaitingCallItsOriginal(t *testing.T) {
+	type shop struct {
+		First, Second state.Map[int, product]
+		Current       *product
+		List          [2]*product
+		ByID          map[int]*product
+	}
+	type place struct {
+		get func(*shop) *product
+		set func(*shop, *product)
+	}
+	places := map[string]place{
+		"First[0]":  {func(s *shop) *product { return s.First.Get(0) }, func(s *shop, p *product) { s.First.Set(0, p) }},
+		"First[1]":  {func(s *shop) *product { return s.First.Get(1) }, func(s *shop, p *product) { s.First.Set(1, p) }},
+		"Second[0]": {func(s *shop) *product { return s.Second.Get(0) }, func(s *shop, p *product) { s.Second.Set(0, p) }},
+		"Current":   {func(s *shop) *product { return s.Current }, func(s *shop, p *product) { s.Current = p }},
+		"List[0]":   {func(s *shop) *product { return s.List[0] }, func(s *shop, p *product) { s.List[0] = p }},
+		"List[1]":   {func(s *shop) *product { return s.List[1] }, func(s *shop, p *product) { s.List[1] = p }},
+		"ByID[0]":   {func(s *shop) *product { return s.ByID[0] }, func(s *shop, p *product) { s.ByID[0] = p }},
+		"ByID[1]":   {func(s *shop) *product { return s.ByID[1] }, func(s *shop, p *product) { s.ByID[1] = p }},
+	}
+
+	statefixture.RunScript(t, func(s statefixture.Script) {
+		check := func(name string, from, to place, copyOf func(*product) *product) {
+			s.Do(func(ctx actor.Context) {
+				*state.Of[shop](ctx) = shop{ByID: map[int]*product{}}
+				from.set(state.Of[shop](ctx), &product{Tags: []string{"old"}})
+				to.set(state.Of[shop](ctx), new(product))
+			})
+			s.Do(func(ctx actor.Context) { to.get(state.Of[shop](ctx)); later(ctx, func() {}) })
+			s.Do(func(ctx actor.Context) {
+				p := from.get(state.Of[shop](ctx))
+				tags := p.Tags
+				later(ctx, func() { p.Count, tags[0] = 7, "new" })
+			})
+			s.Do(func(ctx actor.Context) { sh := state.Of[shop](ctx); to.set(sh, copyOf(from.get(sh))) })
+			testkit.Advance(time.Second)
+
+			s.Do(func(ctx actor.Context) {
+				assert.Equal(s, &product{Count: 7, Tags: []string{"new"}}, from.get(state.Of[shop](ctx)), name)
+				assert.Equal(s, &product{Tags: []string{"old"}}, to.get(state.Of[shop](ctx)), name)
+			})
+		}
+		for from := range places {
+			for to := range places {
+				if from != to {
+					check(to+" = "+from, places[from], places[to], func(p *product) *product { return p })
+					check(to+" = a shallow copy of "+from, places[from], places[to], func(p *product) *product { return new(*p) })
+				}
+			}
+		}
+	}, statefixture.Scripted(nil, state.Keep(memory.New(), state.Type[shop]{})))
+}

@@ -16,6 +16,8 @@ type Borrowed struct {
 	used    memory         // the union of usedBy
 	// sharedBy has the memory to which several references lead, and the waiting message that has made them. They stay shared until it ends.
 	sharedBy map[memorySpan]any
+	// owners has the path of the reference that led to each part of that memory first. It keeps the part if another gets it too.
+	owners map[memorySpan]pathHash
 }
 
 // Add records that message waits for a continuation. It may hold any part of the state v, and the map values that its latest step has
@@ -59,6 +61,32 @@ func (h *Borrowed) setUsed(message any, m memory) {
 		h.usedBy[message] = m
 	}
 	h.used = memoryOf(slices.Concat(slices.Collect(maps.Values(h.usedBy))...))
+}
+
+// FindOwners records which reference owns each part of the memory that is held. Call it after a step, with the arguments of Unalias.
+//
+// It skips a state with an index into itself, whose collections must keep their elements; see reference.
+func (h *Borrowed) FindOwners(v any, mapValues []*any) {
+	root := reflect.ValueOf(v).Elem()
+	if len(typesBehindUnstoredFields(root.Type())) > 0 {
+		return
+	}
+
+	before := h.owners
+	h.owners = make(map[memorySpan]pathHash, len(before))
+	r := rewriter{held: h, onHeld: func(span memorySpan, path pathHash) {
+		if owner, isShared := h.owners[span]; !isShared || path == before[span] {
+			h.owners[span] = path
+		} else if owner != before[span] {
+			h.owners[span] = 0 // both references are new
+		}
+	}}
+	_ = withReferences(v, mapValues, func([]reference) { // only if there is no cycle
+		for _, value := range mapValues {
+			r.setInPlace(reflect.ValueOf(value).Elem(), inElement)
+		}
+		r.setInPlace(root, inRoot)
+	})
 }
 
 // IsZero reports whether Add has never been called.

@@ -1,6 +1,7 @@
 package codec
 
 import (
+	"hash/maphash"
 	"reflect"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
@@ -20,10 +21,28 @@ type rewriter struct {
 	held             *Borrowed             // the memory that is changed in place
 	mustCopy         bool                  // it is inside a reference that could not keep its memory, so it copies everything
 	keepsOnlyHeld    bool                  // each reference keeps its memory if that is held, and otherwise gets a copy
+
+	path   pathHash                   // of the value that it is rewriting
+	onHeld func(memorySpan, pathHash) // if not nil, it is called for each reference to memory that is held
+}
+
+// A pathHash identifies a place in a state: the address of the root or of a map's value, and the fields, indexes and keys from there.
+type pathHash uint64
+
+var pathSeed = maphash.MakeSeed() //nolint:gochecknoglobals // a constant
+
+// into returns the rewriter for the field or element with the given index or key.
+func (r rewriter) into[K comparable](key K) rewriter {
+	r.path = pathHash(maphash.Comparable(pathSeed, r.path) + 3*maphash.Comparable(pathSeed, key))
+	return r
 }
 
 // setInPlace rewrites v, which is the state's own memory.
 func (r rewriter) setInPlace(v reflect.Value, at container) {
+	if r.path == 0 {
+		r.path = pathHash(v.UnsafeAddr())
+	}
+
 	plan := walkPlanOf(v.Type())
 	if v.Kind() != reflect.Struct || plan.hasOwnMarshaler {
 		if replacement, ok := r.rewritten(v, at); ok {
@@ -33,7 +52,7 @@ func (r rewriter) setInPlace(v reflect.Value, at container) {
 	}
 
 	for _, i := range plan.fieldsToVisit {
-		r.setInPlace(deepcopy.Field(v, i), at.ofFields())
+		r.into(i).setInPlace(deepcopy.Field(v, i), at.ofFields())
 	}
 }
 
@@ -42,6 +61,9 @@ func (r rewriter) rewritten(v reflect.Value, at container) (reflect.Value, bool)
 	plan := walkPlanOf(v.Type())
 	if plan.nothingToVisit || plan.isTime {
 		return v, false
+	}
+	if r.onHeld != nil && r.held.includes(v) {
+		r.onHeld(spanOf(v), r.path)
 	}
 	r.mustCopy = r.mustCopy || !r.tryKeepMemory(referenceOf(v, at))
 	if r.keepsOnlyHeld && spanOf(v) != (memorySpan{}) {
@@ -73,11 +95,18 @@ func (r rewriter) rewritten(v reflect.Value, at container) (reflect.Value, bool)
 // tryKeepMemory reports whether a reference may keep the memory that it leads to, if any. If it may, no later reference can.
 func (r rewriter) tryKeepMemory(ref reference) bool {
 	needed, isShared := r.priorityToKeep[ref.memorySpan]
-	if isShared && ref.priority >= needed {
-		r.priorityToKeep[ref.memorySpan] = rootPriority
+	if !isShared {
 		return true
 	}
-	return !isShared
+
+	mayKeep := ref.priority >= needed
+	if owner := r.held.owners[ref.memorySpan]; owner != 0 && needed != rootPriority {
+		mayKeep = r.path == owner // a continuation's changes must go to the place from which it has its pointer
+	}
+	if mayKeep {
+		r.priorityToKeep[ref.memorySpan] = rootPriority
+	}
+	return mayKeep
 }
 
 // The next four methods implement rewritten for a pointer, a struct, a slice or array, and a map.
@@ -106,7 +135,7 @@ func (r rewriter) rewriteFields(v reflect.Value, plan *walkPlan, at container) (
 		result = copyOfStruct(v, plan)
 	}
 	for _, i := range plan.fieldsToVisit {
-		if f, ok := r.rewritten(deepcopy.Field(v, i), at.ofFields()); ok {
+		if f, ok := r.into(i).rewritten(deepcopy.Field(v, i), at.ofFields()); ok {
 			if !changed {
 				result, changed = copyOfStruct(v, plan), true
 			}
@@ -134,8 +163,8 @@ func (r rewriter) rewriteElements(v reflect.Value) (result reflect.Value, change
 	inPlace := r.rewrittenInPlace[elem] && !r.mustCopy && v.Kind() == reflect.Slice
 	for i := 0; !nothingToVisit && i < v.Len(); i++ {
 		if inPlace {
-			r.setInPlace(v.Index(i), inElement)
-		} else if e, ok := r.rewritten(v.Index(i), inElement); ok {
+			r.into(i).setInPlace(v.Index(i), inElement)
+		} else if e, ok := r.into(i).rewritten(v.Index(i), inElement); ok {
 			if !changed && !r.held.includes(v) {
 				result, changed = copyOfList(v), true
 			}
@@ -164,7 +193,7 @@ func (r rewriter) rewriteEntries(m reflect.Value) (result reflect.Value, changed
 	value := reflect.New(m.Type().Elem()).Elem()
 	for each := m.MapRange(); each.Next(); {
 		value.SetIterValue(each)
-		if e, ok := r.rewritten(value, inElement); ok {
+		if e, ok := r.into(each.Key().Interface()).rewritten(value, inElement); ok {
 			if !changed && !r.held.includes(m) {
 				result, changed = copyOfMap(m), true
 			}

@@ -226,10 +226,12 @@ func (rn *runner) normalizeAfter(s *step) {
 	case s.pendingContinuations > 0:
 		used, others := w.maps.ValuesByUse()
 		w.borrowed.Add(s.request, w.value, used, others)
+		w.borrowed.FindOwners(w.value, w.maps.OpenValues())
 		w.maps.Close(func(any) bool { return true }) // only forgets the deleted entries, and which ones s has used
 	default:
 		w.borrowed.Release(s.request)
 		if w.needsNormalizing {
+			w.borrowed.FindOwners(w.value, w.maps.OpenValues())
 			w.separateReferences()
 		}
 	}
