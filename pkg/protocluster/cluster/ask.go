@@ -25,7 +25,7 @@ func (d *delivery) ask(ctx context.Context) (any, error) {
 	}
 	if d.failed.Tries == 0 {
 		end, _, _ := timers.EffectiveDeadline(ctx, d.until)
-		d.direct = end.Sub(d.failed.began) >= directory.MinDirectTimeout
+		d.mayGoDirect = end.Sub(d.failed.began) >= directory.MinDirectTimeout
 	}
 	d.key.Own, d.key.Unneeded = d.call.Header(grains.Key) != "", d.call.Idempotent || skipsOutgoing(d.call.Message)
 	message, meta := d.call.outbound(), &actor.Meta{Header: d.call.headers(), Method: d.call.Method}
@@ -49,14 +49,14 @@ func (d *delivery) awaitSends(ctx context.Context) error {
 		err = d.node.sends.Await(ctx, d.until, d.id.internal())
 	}
 	if err != nil {
-		d.failed.note(d.node.cluster.View(), nil, err)
+		d.failed.recordAttempt(d.node.cluster.View(), nil, err)
 		return d.failed.final()
 	}
 	return nil
 }
 
-// track makes the call one of those of a keyed request. Call the result with the call's error, and the last value of d.key.Honored.
-func (d *delivery) track(calls grains.Calls) (ended func(err error, keyHonored bool)) {
+// trackNested makes the call one of those of a keyed request. Call the result with the call's error, and the last value of d.key.Honored.
+func (d *delivery) trackNested(calls grains.Calls) (ended func(err error, keyHonored bool)) {
 	id, call := d.id, d.call // the functions don't refer to d, which can therefore stay on the stack
 	keyedEnded := func(error) {}
 	if call.Header(grains.Key) != "" {

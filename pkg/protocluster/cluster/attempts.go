@@ -21,8 +21,8 @@ const (
 	retryInterval = 100 * time.Millisecond
 )
 
-// note records a failed attempt.
-func (e *RequestError) note(view *View, pid *actor.PID, err error) {
+// recordAttempt records a failed attempt.
+func (e *RequestError) recordAttempt(view *View, pid *actor.PID, err error) {
 	e.Tries++
 	e.After = time.Since(e.began)
 	e.Err = err

@@ -27,14 +27,14 @@ type Call struct {
 	Tries int
 
 	// These are pointers so that Call is comparable.
-	header *map[string]string // the map is never modified
-	passes *[]string          // keys to copy from the caller's current message; "" means all
+	header        *map[string]string // the map is never modified
+	headersToPass *[]string          // keys to copy from the caller's current message; "" means all
 
 	carrier any  // delivered in place of Message if not nil; see node.unwrap
 	noWait  bool // a one-way call fails instead of waiting
 	resumed bool // it has already waited for a save; see internals.Resume
 
-	keep *func(ctx context.Context, ready *Call) error // takes the call in place of its delivery; see internals.Prepare
+	onPrepared *func(ctx context.Context, ready *Call) error // takes the call in place of its delivery; see internals.Prepare
 }
 
 // Header returns the value of the header key, or "" if it is not set. The handler reads
@@ -101,10 +101,10 @@ func PassHeaders(keys ...string) CallOption {
 		if len(keys) == 0 {
 			keys = []string{""}
 		}
-		if c.passes != nil {
-			keys = slices.Concat(*c.passes, keys)
+		if c.headersToPass != nil {
+			keys = slices.Concat(*c.headersToPass, keys)
 		}
-		c.passes = &keys
+		c.headersToPass = &keys
 	}
 }
 
@@ -115,17 +115,17 @@ func newCall(ctx context.Context, id Identity, message any, opts []CallOption) *
 			opt(c)
 		}
 	}
-	c.pass(ctx)
+	c.copyPassedHeaders(ctx)
 	return c
 }
 
-// pass copies the headers selected by PassHeaders.
-func (c *Call) pass(ctx context.Context) {
-	if c.passes == nil {
+// copyPassedHeaders copies the headers selected by PassHeaders.
+func (c *Call) copyPassedHeaders(ctx context.Context) {
+	if c.headersToPass == nil {
 		return
 	}
-	passes := *c.passes
-	c.passes = nil
+	passes := *c.headersToPass
+	c.headersToPass = nil
 	from, ok := actor.FromContext(ctx)
 	if !ok || from.Envelope().Meta == nil {
 		return

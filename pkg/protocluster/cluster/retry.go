@@ -32,11 +32,11 @@ func (d *delivery) givesUpOnOverload(ctx context.Context, err error) bool {
 	return isTooLate || !d.node.retries.Take(retryBurst, retryInterval)
 }
 
-// pause waits until a retry after err is worthwhile, or returns an error if there should
+// waitBeforeRetry waits until a retry after err is worthwhile, or returns an error if there should
 // be none. If no member hosts the kind, it waits for one, unless this node is leaving and
 // no host is joining. Otherwise it backs off, but retries early when the view changes,
 // since the identity may have moved.
-func (d *delivery) pause(ctx context.Context, err error) error {
+func (d *delivery) waitBeforeRetry(ctx context.Context, err error) error {
 	if d.position != nil && errors.Is(err, actor.ErrMailboxFull) {
 		return d.node.lines.pause(ctx, d)
 	}

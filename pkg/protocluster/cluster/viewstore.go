@@ -74,7 +74,7 @@ func Keep(ctx context.Context, self Node, store Store) error {
 	n := p.n
 	inspect.Of(n.cluster).Sealed.Store(&inspect.Sealed{Serves: n.owners.Leased.ServesKind})
 	err := n.owners.Leased.Keep(ctx, ownership.Transport{
-		Store: store, Service: n.service, Remote: n.remote, Network: p.Network(),
+		Store: store, Service: n.membershipService, Remote: n.remote, Network: p.Network(),
 		Show: func(ctx context.Context, m roster.Member) error { return store.Show(ctx, exportMember(m)) },
 	})
 	// any entries left behind expire on their own

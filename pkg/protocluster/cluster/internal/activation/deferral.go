@@ -108,9 +108,9 @@ func (t *Table) DeferHandoff(list []*Activation) (deferred, others []*Activation
 	}
 	t.mu.Unlock()
 	if len(newlyDeferred) > 0 {
-		t.deferrals.Add(1)
+		t.deferralTimers.Add(1)
 		t.Tasks.Go("stay", func(ctx context.Context) {
-			defer t.deferrals.Add(-1)
+			defer t.deferralTimers.Add(-1)
 			t.EndDeferrals(runningAt(ctx, until, newlyDeferred))
 		})
 	}
@@ -135,7 +135,7 @@ func (t *Table) EndDeferrals(list []*Activation) {
 
 // DeferredPID returns the PID of id's activation if that is deferred on this member, and otherwise nil.
 func (t *Table) DeferredPID(id Identity) *actor.PID {
-	if t.deferrals.Load() == 0 {
+	if t.deferralTimers.Load() == 0 {
 		return nil
 	}
 	t.mu.Lock()

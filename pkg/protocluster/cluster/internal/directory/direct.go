@@ -21,9 +21,9 @@ import (
 // if the request is bounced late.
 const MinDirectTimeout = 2 * activation.MaxStartDelay
 
-// direct returns the destination of a direct request for id, or nil if the owner is
+// directTarget returns the destination of a direct request for id, or nil if the owner is
 // unknown or the call needs a lookup first.
-func (d *Directory) direct(id identity, key *CallKey) *actor.PID {
+func (d *Directory) directTarget(id identity, key *CallKey) *actor.PID {
 	if owner, ok := d.Owners.Route(id); ok && d.mayGoDirect(key, id.Kind, owner.Address) {
 		return actor.NewPID(owner.Address, grains.Direct+id.Grain())
 	}
@@ -112,8 +112,8 @@ type BouncedError struct {
 
 func (*BouncedError) Error() string { return activation.ErrBounced.Error() }
 
-// In returns a context that carries e, or ctx itself if e does not say which starts had failed by then.
-func (e *BouncedError) In(ctx context.Context) context.Context {
+// AddTo returns a context that carries e, or ctx itself if e does not say which starts had failed by then.
+func (e *BouncedError) AddTo(ctx context.Context) context.Context {
 	if e.failures == 0 {
 		return ctx
 	}

@@ -40,10 +40,10 @@ const maxBytes = 1 << 20
 type batcher struct {
 	*Settings
 
-	execute func(ctx context.Context, batch []*call) error
+	execute func(ctx context.Context, batch []*untypedCall) error
 
 	mu               sync.Mutex
-	waiting          []*call
+	waiting          []*untypedCall
 	reducedLimit     int             // maximum size of the next batch, if that is less than MaxBatch; otherwise 0
 	pacedLimit       int             // how many calls would take twice slowBatch at the last pace; 0 if unknown
 	fastest          time.Duration   // the shortest time that a successful batch has taken, which stands for the round trip
@@ -60,11 +60,11 @@ type batcher struct {
 	nextCleanupAt time.Time                 // when to forget the isolation sets that have expired
 }
 
-// A call is the part of a [Call] that the batcher uses.
-type call struct {
+// An untypedCall is the part of a [Call] that the batcher uses.
+type untypedCall struct {
 	Err error
 
-	outer any // the *Call that embeds it
+	typed any // the *Call that embeds it
 	key   keyHash
 
 	size      int           // see Group.Size
@@ -78,7 +78,7 @@ type call struct {
 type keyHash uint64
 
 // do implements [Group.Do]. It reports whether a batch has answered c. Otherwise one may still be using it.
-func (b *batcher) do(ctx context.Context, c *call) (answered bool, err error) {
+func (b *batcher) do(ctx context.Context, c *untypedCall) (answered bool, err error) {
 	answered, err = b.doOnce(ctx, c)
 	if !errors.Is(err, errInterrupted) {
 		return answered, err
@@ -95,7 +95,7 @@ func (b *batcher) do(ctx context.Context, c *call) (answered bool, err error) {
 }
 
 // doOnce is like do, but doesn't repeat a call that was interrupted.
-func (b *batcher) doOnce(ctx context.Context, c *call) (answered bool, err error) {
+func (b *batcher) doOnce(ctx context.Context, c *untypedCall) (answered bool, err error) {
 	if ctx.Err() != nil {
 		return false, errQueued(ctx)
 	}
@@ -123,7 +123,7 @@ func errQueued(ctx context.Context) error {
 }
 
 // add queues c, and starts a goroutine if another batch may be in flight. It returns false if b is closed.
-func (b *batcher) add(ctx context.Context, c *call) bool {
+func (b *batcher) add(ctx context.Context, c *untypedCall) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.closed {
@@ -139,7 +139,7 @@ func (b *batcher) add(ctx context.Context, c *call) bool {
 }
 
 // withdraw removes c from the queue. It returns false if c has already started.
-func (b *batcher) withdraw(c *call) bool {
+func (b *batcher) withdraw(c *untypedCall) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if !c.started {
@@ -178,7 +178,7 @@ func (b *batcher) serve(ctx context.Context) {
 }
 
 // startBatch waits until a batch may start, and returns it. Without a batch, the calling goroutine must exit.
-func (b *batcher) startBatch(ctx context.Context) ([]*call, *runningBatch) {
+func (b *batcher) startBatch(ctx context.Context) ([]*untypedCall, *runningBatch) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.waitUntilBatchMayStart(ctx)
@@ -187,7 +187,7 @@ func (b *batcher) startBatch(ctx context.Context) ([]*call, *runningBatch) {
 		b.waitUntilBatchMayStart(ctx) // another goroutine may have started a batch
 	}
 
-	var batch []*call
+	var batch []*untypedCall
 	var from *isolationSet
 	isHedged := len(b.inFlight) >= b.Parallel
 	switch {
@@ -246,7 +246,7 @@ func (b *batcher) removeInFlight(f *runningBatch) {
 
 // answerCalls answers the calls of a batch that has ended with err. If one call may be at fault, it bisects
 // the batch, and answers each half as soon as it has a result.
-func (b *batcher) answerCalls(ctx context.Context, batch []*call, err error) {
+func (b *batcher) answerCalls(ctx context.Context, batch []*untypedCall, err error) {
 	if err != nil && len(batch) > 1 && b.ShouldBisect != nil && b.ShouldBisect(err) {
 		for half := range slices.Chunk(batch, (len(batch)+1)/2) {
 			b.answerCalls(ctx, half, b.run(ctx, half))
@@ -290,8 +290,8 @@ func (b *batcher) adaptBatchSize(n int, took time.Duration, err error) {
 
 // takeBatch dequeues the oldest calls of an isolation set, or those that are not isolated if from is nil, at most one per key. The
 // remaining calls keep their order. The caller holds b.mu.
-func (b *batcher) takeBatch(from *isolationSet) []*call {
-	var batch, leftBehind []*call
+func (b *batcher) takeBatch(from *isolationSet) []*untypedCall {
+	var batch, leftBehind []*untypedCall
 	limit := min(cmp.Or(b.reducedLimit, b.MaxBatch), cmp.Or(b.pacedLimit, b.MaxBatch))
 	rest := b.waiting
 	keysInBatch := make(map[keyHash]bool, min(len(rest), limit))
@@ -311,7 +311,7 @@ func (b *batcher) takeBatch(from *isolationSet) []*call {
 	return batch
 }
 
-func (b *batcher) run(ctx context.Context, batch []*call) error {
+func (b *batcher) run(ctx context.Context, batch []*untypedCall) error {
 	timeout := b.Timeout
 	for _, c := range batch {
 		timeout += c.extraTime
@@ -326,7 +326,7 @@ func (b *batcher) run(ctx context.Context, batch []*call) error {
 }
 
 // failAll gives each call of batch the error err, and returns it.
-func failAll(batch []*call, err error) error {
+func failAll(batch []*untypedCall, err error) error {
 	for _, c := range batch {
 		c.Err = err
 	}

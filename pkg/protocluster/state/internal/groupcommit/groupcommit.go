@@ -36,7 +36,7 @@ type Group[K comparable, In, Out any] struct {
 
 // A Call is one call in a batch. Run reads Key and In, and sets Out, or Err if only this call has failed.
 type Call[K comparable, In, Out any] struct {
-	call // has Err
+	untypedCall // has Err
 
 	Key K
 	In  In
@@ -49,7 +49,7 @@ func (g *Group[K, In, Out]) Do(ctx context.Context, key K, in In) (out Out, err 
 	g.once.Do(g.setUp)
 	c := g.newCall(key, in)
 
-	answered, err := g.batcher.do(ctx, &c.call)
+	answered, err := g.batcher.do(ctx, &c.untypedCall)
 	if answered {
 		return c.Out, err
 	}
@@ -62,7 +62,7 @@ func (g *Group[K, In, Out]) Do(ctx context.Context, key K, in In) (out Out, err 
 
 func (g *Group[K, In, Out]) newCall(key K, in In) *Call[K, In, Out] {
 	c := &Call[K, In, Out]{Key: key, In: in}
-	c.outer = c
+	c.typed = c
 	c.key = keyHash(maphash.Comparable(g.seed, key))
 	if g.Size != nil {
 		c.size = g.Size(in)
@@ -80,11 +80,11 @@ func (g *Group[K, In, Out]) setUp() {
 }
 
 // execute passes the calls of a batch to Run, without the results of an earlier attempt.
-func (g *Group[K, In, Out]) execute(ctx context.Context, calls []*call) error {
+func (g *Group[K, In, Out]) execute(ctx context.Context, calls []*untypedCall) error {
 	var noResult Out
 	batch := make([]*Call[K, In, Out], len(calls))
 	for i, c := range calls {
-		batch[i] = c.outer.(*Call[K, In, Out])
+		batch[i] = c.typed.(*Call[K, In, Out])
 		batch[i].Out = noResult
 		batch[i].Err = nil
 	}

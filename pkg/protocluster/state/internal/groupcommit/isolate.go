@@ -42,7 +42,7 @@ func (p *isolationSet) isSlow() bool { return p != nil && p.slow }
 // A runningBatch is a batch that has started. Its mutable fields are guarded by batcher.mu.
 type runningBatch struct {
 	began          time.Time
-	calls          []*call
+	calls          []*untypedCall
 	hasIsolatedKey bool // it is a hedged batch with an isolated key, so it must soon make room for the others
 
 	isSlowCall bool          // it is the one slow call that may run
@@ -62,14 +62,14 @@ func (b *batcher) maxInFlight() int {
 // takeHedgedBatch dequeues the call of a hedged batch, if there is one, and returns its isolation set. It prefers a key that is not
 // isolated, and avoids large calls and the keys in flight, whose rows may be locked. The caller holds b.mu, as it does for the next
 // six methods.
-func (b *batcher) takeHedgedBatch() ([]*call, *isolationSet) {
+func (b *batcher) takeHedgedBatch() ([]*untypedCall, *isolationSet) {
 	inFlight := make(map[keyHash]bool)
 	for _, f := range b.inFlight {
 		for _, c := range f.calls {
 			inFlight[c.key] = true
 		}
 	}
-	eligible := func(c *call) bool {
+	eligible := func(c *untypedCall) bool {
 		if c.withdrawn || inFlight[c.key] || b.isolated[c.key].isSlow() {
 			return false
 		}
@@ -89,7 +89,7 @@ func (b *batcher) takeHedgedBatch() ([]*call, *isolationSet) {
 	c := b.waiting[i]
 	c.started = true
 	b.waiting = slices.Delete(b.waiting, i, i+1)
-	return []*call{c}, b.isolated[c.key]
+	return []*untypedCall{c}, b.isolated[c.key]
 }
 
 // nextIsolationSet returns the set that the next regular batch is taken from. A slow key goes first, unless one is running.
@@ -163,7 +163,7 @@ func (b *batcher) markOvertaken(f *runningBatch) {
 }
 
 // splitIntoIsolationSets assigns the keys of batch to new isolation sets.
-func (b *batcher) splitIntoIsolationSets(batch []*call, timeLimit time.Duration) {
+func (b *batcher) splitIntoIsolationSets(batch []*untypedCall, timeLimit time.Duration) {
 	if b.isolated == nil {
 		b.isolated = make(map[keyHash]*isolationSet)
 	}

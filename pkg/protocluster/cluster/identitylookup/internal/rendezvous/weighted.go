@@ -23,28 +23,28 @@ func NewWeightedTable(names []string, weights []float64) Table {
 		m := &t.members[i]
 		m.weight = weightUnit
 		if m.index < len(weights) {
-			m.weight = units(weights[m.index])
+			m.weight = toFixedPoint(weights[m.index])
 		}
 		t.weighted = t.weighted || m.weight != t.members[0].weight
 	}
 	return t
 }
 
-// units converts w to fixed point, rounding to nearest. Multiplying by a power of two is
+// toFixedPoint converts w to fixed point, rounding to nearest. Multiplying by a power of two is
 // exact.
-func units(w float64) uint64 {
+func toFixedPoint(w float64) uint64 {
 	if w == 0 || math.IsNaN(w) {
 		w = 1
 	}
 	return uint64(min(max(w, minWeight), maxWeight)*weightUnit + 0.5)
 }
 
-// bid is a member's weighted score for a key.
-type bid struct {
+// candidate is a member's weighted score for a key.
+type candidate struct {
 	index  int
 	weight uint64
 	score  uint64
-	cost   uint64 // cost(score), or a lower bound until weightedOwner needs the exact value; the highest weight/cost wins
+	negLog uint64 // negLog(score), or a lower bound until weightedOwner needs the exact value; the highest weight/negLog wins
 }
 
 // weightedOwner implements Owner for unequal weights. Treating the score as a number u
@@ -54,14 +54,14 @@ type bid struct {
 // Weighted rendezvous hashing; Thaler & Ravishankar, IEEE/ACM ToN 6(1), 1998, in the
 // logarithmic form of Schindelhauer & Schomaker, SPAA 2005.
 func (t Table) weightedOwner(key Key) int {
-	best, hash := bid{index: -1}, keyHash(key)
+	best, hash := candidate{index: -1}, keyHash(key)
 	for _, m := range t.members {
-		b := bid{index: m.index, weight: m.weight, score: score(m.hash, hash)}
-		b.cost = leastCost(b.score) // a bid that loses even at this cost can't win
+		b := candidate{index: m.index, weight: m.weight, score: score(m.hash, hash)}
+		b.negLog = negLogLowerBound(b.score) // a bid that loses even at this negLog can't win
 		if best.index >= 0 && !b.beats(&best) {
 			continue // most members are ruled out without computing a logarithm
 		}
-		b.cost = cost(b.score) // the bid may win, so replace the bound
+		b.negLog = negLog(b.score) // the bid may win, so replace the bound
 		if best.index < 0 || b.beats(&best) {
 			best = b
 		}
@@ -69,10 +69,10 @@ func (t Table) weightedOwner(key Key) int {
 	return best.index
 }
 
-// beats reports whether b has the higher weight/cost. It compares the 128-bit cross products, which avoids a division.
-func (b *bid) beats(c *bid) bool {
-	bHigh, bLow := bits.Mul64(b.weight, c.cost)
-	cHigh, cLow := bits.Mul64(c.weight, b.cost)
+// beats reports whether b has the higher weight/negLog. It compares the 128-bit cross products, which avoids a division.
+func (b *candidate) beats(c *candidate) bool {
+	bHigh, bLow := bits.Mul64(b.weight, c.negLog)
+	cHigh, cLow := bits.Mul64(c.weight, b.negLog)
 	switch {
 	case bHigh != cHigh:
 		return bHigh > cHigh
@@ -82,17 +82,17 @@ func (b *bid) beats(c *bid) bool {
 	return b.score > c.score
 }
 
-// costDigits is the number of fractional bits in a cost.
-const costDigits = 32
+// logFractionBits is the number of fractional bits in a negLog.
+const logFractionBits = 32
 
-// cost returns −log₂ u, rounded up, where u = score/2⁶⁴. Each bit comes from squaring the
-// remainder and rounding down, so the cost never increases with the score.
-func cost(score uint64) uint64 {
+// negLog returns −log₂ u, rounded up, where u = score/2⁶⁴. Each bit comes from squaring the
+// remainder and rounding down, so the negLog never increases with the score.
+func negLog(score uint64) uint64 {
 	score |= 1 // 0 has no logarithm
 	zeros := bits.LeadingZeros64(score)
 	x := score << zeros // a fixed-point number in [1, 2)
 	log := uint64(0)
-	for range costDigits {
+	for range logFractionBits {
 		high, low := bits.Mul64(x, x)
 		// If x² ≥ 2, the next bit of the logarithm is 1, and x becomes x²/2, which is high. Otherwise the bit is 0, and x
 		// becomes x², which is high shifted left with the top bit of low. A branch would be mispredicted half the time.
@@ -101,13 +101,13 @@ func cost(score uint64) uint64 {
 		carry := (low >> 63) & belowTwo
 		x = (high << (belowTwo & 1)) | carry
 	}
-	return uint64(zeros+1)<<costDigits - log
+	return uint64(zeros+1)<<logFractionBits - log
 }
 
-// leastCost returns a cheap lower bound on cost, using −log₂ u ≥ (1−u)·log₂ e. The bound
+// negLogLowerBound returns a cheap lower bound on negLog, using −log₂ u ≥ (1−u)·log₂ e. The bound
 // rules out all but the best scores.
-func leastCost(score uint64) uint64 {
-	const log2e = 6196328018 // rounded down to costDigits fractional bits
+func negLogLowerBound(score uint64) uint64 {
+	const log2e = 6196328018 // rounded down to logFractionBits fractional bits
 	least, _ := bits.Mul64(-(score | 1), log2e)
 	return least
 }

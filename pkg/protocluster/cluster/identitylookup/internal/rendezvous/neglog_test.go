@@ -21,56 +21,56 @@ func scores() []uint64 {
 	return all
 }
 
-func TestCost_IsTheLogarithm(t *testing.T) {
+func TestNegLog_IsTheLogarithm(t *testing.T) {
 	for _, s := range scores() {
 		want := 64 - math.Log2(float64(s|1)) // float64 rounds s to 53 bits
-		if got := float64(cost(s)) / (1 << costDigits); math.Abs(got-want) > 1e-9 {
-			t.Errorf("cost(%#x) = %v, want %v", s, got, want)
+		if got := float64(negLog(s)) / (1 << logFractionBits); math.Abs(got-want) > 1e-9 {
+			t.Errorf("negLog(%#x) = %v, want %v", s, got, want)
 		}
 	}
 }
 
-func TestCost_IsMonotonic(t *testing.T) {
+func TestNegLog_IsMonotonic(t *testing.T) {
 	for _, s := range scores() {
 		for _, higher := range []uint64{s + 1, s + 1000, s + s>>40, s + s>>10} {
-			if higher > s && cost(higher) > cost(s) {
-				t.Errorf("cost(%#x) = %#x, want at most %#x, the cost of %#x", higher, cost(higher), cost(s), s)
+			if higher > s && negLog(higher) > negLog(s) {
+				t.Errorf("negLog(%#x) = %#x, want at most %#x, the negLog of %#x", higher, negLog(higher), negLog(s), s)
 			}
 		}
 	}
 }
 
-func TestLeastCost_IsLowerBound(t *testing.T) {
+func TestNegLogLowerBound_IsLowerBound(t *testing.T) {
 	near := 0
 	for _, s := range scores() {
-		least, c := leastCost(s), cost(s)
+		least, c := negLogLowerBound(s), negLog(s)
 		if least > c {
-			t.Errorf("leastCost(%#x) = %#x, want at most %#x", s, least, c)
+			t.Errorf("negLogLowerBound(%#x) = %#x, want at most %#x", s, least, c)
 		}
 		if bits.LeadingZeros64(^s) > 5 && least > c-c/20-1 {
 			near++
 		}
 	}
 	if near == 0 {
-		t.Error("leastCost is never close to cost for high scores, so it prunes nothing")
+		t.Error("negLogLowerBound is never close to negLog for high scores, so it prunes nothing")
 	}
 }
 
-// With equal weights, rounding in cost must not let the lower score win.
-func TestBid_HigherScoreWinsAtEqualWeight(t *testing.T) {
+// With equal weights, rounding in negLog must not let the lower score win.
+func TestCandidate_HigherScoreWinsAtEqualWeight(t *testing.T) {
 	const weight = 3 * weightUnit
 	for _, s := range scores() {
 		if s == math.MaxUint64 {
 			continue
 		}
-		low, high := bid{weight: weight, score: s, cost: cost(s)}, bid{weight: weight, score: s + 1, cost: cost(s + 1)}
+		low, high := candidate{weight: weight, score: s, negLog: negLog(s)}, candidate{weight: weight, score: s + 1, negLog: negLog(s + 1)}
 		if !high.beats(&low) || low.beats(&high) || low.beats(&low) {
 			t.Errorf("score %#x does not beat score %#x", s+1, s)
 		}
 	}
 }
 
-func TestUnits(t *testing.T) {
+func TestToFixedPoint(t *testing.T) {
 	rows := []struct {
 		weight float64
 		want   uint64
@@ -79,8 +79,8 @@ func TestUnits(t *testing.T) {
 		{math.Inf(1), 1_000_000 * weightUnit}, {1e300, 1_000_000 * weightUnit}, {-1, 4295}, {1e-300, 4295}, {1e-6, 4295},
 	}
 	for _, row := range rows {
-		if got := units(row.weight); got != row.want {
-			t.Errorf("units(%v) = %d, want %d", row.weight, got, row.want)
+		if got := toFixedPoint(row.weight); got != row.want {
+			t.Errorf("toFixedPoint(%v) = %d, want %d", row.weight, got, row.want)
 		}
 	}
 }
