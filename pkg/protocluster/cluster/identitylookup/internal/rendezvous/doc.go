@@ -10,6 +10,6 @@
 // The package starts no goroutines, never blocks and returns no errors. A [Table] is
 // immutable and safe for concurrent use, and lookups do not allocate.
 //
-// Read placement.go, and then weighted.go. The package example shows which keys
+// Read placement.go, and then weighted.go, whose arithmetic is in neglog.go. The package example shows which keys
 // move when a member leaves.
 package rendezvous

@@ -5,109 +5,100 @@ import (
 	"math/bits"
 )
 
-// Weights and all calculations on them use fixed-point integers, because the logarithms
-// in package math differ in their last digits between architectures.
+// This file gives each member a share of the keys that is proportional to its weight, so that a member of weight 2 owns twice as many
+// as one of weight 1.
+//
+// As without weights, each member has a score for the key, which is a 64-bit hash. Read as a fraction u between 0 and 1, that score is
+// uniformly distributed. The owner is the member with the highest value of
+//
+//	weight / −log₂ u
+//
+// To see why, think of a race in which each member takes the time −log₂ u / weight. Such times are exponentially distributed, at a rate
+// that is proportional to the weight. In that kind of race, a member's chance to finish first is its share of the total rate.
+//
+// All nodes must compute the same owner, but the logarithms of package math differ in their last digits between architectures. Weights
+// and logarithms are therefore fixed-point numbers: integers whose lowest 32 bits are the fraction.
+//
+// Weighted rendezvous hashing; Thaler & Ravishankar, IEEE/ACM ToN 6(1), 1998, in the logarithmic form of Schindelhauer & Schomaker,
+// SPAA 2005.
+
 const (
-	weightUnit = 1 << 32
+	weightUnit = 1 << 32 // the weight 1 as a fixed-point number
 	minWeight  = 1e-6
 	maxWeight  = 1e6
 )
 
-// NewWeightedTable is like NewTable, but gives names[i] a share proportional to
-// weights[i]. A zero or missing weight means 1, and weights are clamped to the range from
-// 1e-6 to 1e6. With equal weights, the owners are the same as with NewTable. Changing one
-// member's weight moves keys only to or from that member.
+// NewWeightedTable is like NewTable, but gives the member names[i] a share that is proportional to weights[i]. A weight that is zero or
+// missing means 1, and the others are limited to the range from minWeight to maxWeight.
+//
+// With equal weights, the owners are the same as with NewTable. Changing one member's weight moves keys only to or from that member.
 func NewWeightedTable(names []string, weights []float64) Table {
-	t := NewTable(names)
-	for i := range t.members {
-		m := &t.members[i]
+	table := NewTable(names)
+	for i := range table.members {
+		m := &table.members[i]
 		m.weight = weightUnit
-		if m.index < len(weights) {
+		if m.index < len(weights) { // the table has sorted its members, and m.index is the position in the arguments
 			m.weight = toFixedPoint(weights[m.index])
 		}
-		t.weighted = t.weighted || m.weight != t.members[0].weight
+
+		if m.weight != table.members[0].weight {
+			table.weighted = true
+		}
 	}
-	return t
+	return table
 }
 
-// toFixedPoint converts w to fixed point, rounding to nearest. Multiplying by a power of two is
-// exact.
-func toFixedPoint(w float64) uint64 {
-	if w == 0 || math.IsNaN(w) {
-		w = 1
+// toFixedPoint returns the fixed-point number that is nearest to weight, after applying the default and the limits. It multiplies only by
+// a power of two, which is exact, so the result is the same on every architecture.
+func toFixedPoint(weight float64) uint64 {
+	if weight == 0 || math.IsNaN(weight) {
+		weight = 1
 	}
-	return uint64(min(max(w, minWeight), maxWeight)*weightUnit + 0.5)
+	weight = min(max(weight, minWeight), maxWeight)
+	return uint64(weight*weightUnit + 0.5)
 }
 
-// candidate is a member's weighted score for a key.
+// A candidate is one member in the race for one key. The candidate with the highest weight/negLog wins.
 type candidate struct {
-	index  int
+	index  int // the member's index in the names that the table was built from
 	weight uint64
 	score  uint64
-	negLog uint64 // negLog(score), or a lower bound until weightedOwner needs the exact value; the highest weight/negLog wins
+	negLog uint64 // −log₂ u, where u is the score as a fraction
 }
 
-// weightedOwner implements Owner for unequal weights. Treating the score as a number u
-// between 0 and 1, the highest −weight/ln u wins. Using log₂ instead of ln gives the same
-// order. Ties go to the higher score, and then to the name that sorts first.
-//
-// Weighted rendezvous hashing; Thaler & Ravishankar, IEEE/ACM ToN 6(1), 1998, in the
-// logarithmic form of Schindelhauer & Schomaker, SPAA 2005.
+// weightedOwner implements Table.Owner for a table whose weights differ.
 func (t Table) weightedOwner(key Key) int {
-	best, hash := candidate{index: -1}, keyHash(key)
-	for _, m := range t.members {
-		b := candidate{index: m.index, weight: m.weight, score: score(m.hash, hash)}
-		b.negLog = negLogLowerBound(b.score) // a bid that loses even at this negLog can't win
-		if best.index >= 0 && !b.beats(&best) {
-			continue // most members are ruled out without computing a logarithm
+	hashedKey := keyHash(key)
+	best := candidate{index: -1}
+	for i, m := range t.members {
+		c := candidate{index: m.index, weight: m.weight, score: score(m.hash, hashedKey)}
+
+		// A logarithm is slow to compute, so first try a quick estimate. The estimate is never too high, so it can only favor
+		// the candidate. Most candidates lose even so.
+		c.negLog = negLogLowerBound(c.score)
+		if i > 0 && !c.beats(&best) {
+			continue
 		}
-		b.negLog = negLog(b.score) // the bid may win, so replace the bound
-		if best.index < 0 || b.beats(&best) {
-			best = b
+
+		c.negLog = negLog(c.score)
+		if i == 0 || c.beats(&best) {
+			best = c
 		}
 	}
 	return best.index
 }
 
-// beats reports whether b has the higher weight/negLog. It compares the 128-bit cross products, which avoids a division.
-func (b *candidate) beats(c *candidate) bool {
-	bHigh, bLow := bits.Mul64(b.weight, c.negLog)
-	cHigh, cLow := bits.Mul64(c.weight, b.negLog)
+// beats reports whether c has a higher weight/negLog than other. If those are equal, the higher score wins. If the scores are equal
+// too, neither beats the other, and weightedOwner keeps the member whose name sorts first.
+func (c *candidate) beats(other *candidate) bool {
+	// To avoid a division, compare c.weight × other.negLog with other.weight × c.negLog. Each product has a high and a low 64 bits.
+	high, low := bits.Mul64(c.weight, other.negLog)
+	otherHigh, otherLow := bits.Mul64(other.weight, c.negLog)
 	switch {
-	case bHigh != cHigh:
-		return bHigh > cHigh
-	case bLow != cLow:
-		return bLow > cLow
+	case high != otherHigh:
+		return high > otherHigh
+	case low != otherLow:
+		return low > otherLow
 	}
-	return b.score > c.score
-}
-
-// logFractionBits is the number of fractional bits in a negLog.
-const logFractionBits = 32
-
-// negLog returns −log₂ u, rounded up, where u = score/2⁶⁴. Each bit comes from squaring the
-// remainder and rounding down, so the negLog never increases with the score.
-func negLog(score uint64) uint64 {
-	score |= 1 // 0 has no logarithm
-	zeros := bits.LeadingZeros64(score)
-	x := score << zeros // a fixed-point number in [1, 2)
-	log := uint64(0)
-	for range logFractionBits {
-		high, low := bits.Mul64(x, x)
-		// If x² ≥ 2, the next bit of the logarithm is 1, and x becomes x²/2, which is high. Otherwise the bit is 0, and x
-		// becomes x², which is high shifted left with the top bit of low. A branch would be mispredicted half the time.
-		belowTwo := (high >> 63) ^ 1 // 1 if x² < 2, and otherwise 0
-		log = ((log << 1) | belowTwo) ^ 1
-		carry := (low >> 63) & belowTwo
-		x = (high << (belowTwo & 1)) | carry
-	}
-	return uint64(zeros+1)<<logFractionBits - log
-}
-
-// negLogLowerBound returns a cheap lower bound on negLog, using −log₂ u ≥ (1−u)·log₂ e. The bound
-// rules out all but the best scores.
-func negLogLowerBound(score uint64) uint64 {
-	const log2e = 6196328018 // rounded down to logFractionBits fractional bits
-	least, _ := bits.Mul64(-(score | 1), log2e)
-	return least
+	return c.score > other.score
 }
