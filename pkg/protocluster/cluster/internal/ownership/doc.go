@@ -8,8 +8,8 @@
 //
 // Read the files in this order:
 //
-//   - owners.go: the entry point, and the interface of the two protocols.
-//   - strict.go, handoff.go: strict kinds, on the new owner. docs/protocol.md explains why they are safe.
+//   - owners.go, config.go: the entry point, the interface of the two protocols, and what they need from the node.
+//   - strict.go, handoff.go, releaserequest.go: strict kinds, on the new owner. docs/protocol.md explains why they are safe.
 //   - eventual.go, previous.go: eventual kinds.
 //   - partitionhealer.go, tracker.go: members that return after a pause or a partition.
 //   - leased.go, incarnation.go, host.go: sealed views and leases, as package membership provides them.

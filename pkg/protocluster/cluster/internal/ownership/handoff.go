@@ -4,119 +4,178 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
-	"slices"
 	"sync"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/activation"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/peermsg"
-	"github.com/protocluster/workshop/pkg/protocluster/cluster/internal/roster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/backoff"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/clusterpb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/membership/sealedview"
 )
 
-// This file is the new owner's side of a strict handoff. A lookup asks each previous owner to release its identity, and waits for their
-// replies. release.go has the other side.
+// A handoff is one lookup's wait for the previous owners of a strict identity to release it. It runs on the new owner.
 //
-// A membership.Release names a member and a view. One that is called wanted is only being asked for. It becomes proof once that member
-// has confirmed it, and only then enters handoff.releases.
+// A previous owner eventually releases all the identities that a view has moved, with one message called a barrier. That has to wait
+// for its slowest activation, so a lookup asks for just the identity that it needs:
+//
+//  1. strict.acquire finds that a previous owner has not released the identity, and the lookup begins a handoff.
+//  2. The method wait sends that member a release request, and waits for news.
+//  3. The member stops its activation, and confirms the release. Then wait records the release, and returns.
+//  4. The lookup calls strict.acquire again, with the releases so far. If one is still missing, it returns to step 2.
+//
+// Only the lookup's goroutine changes a handoff. The tasks that send the requests report to it through a channel.
+type handoff struct {
+	all      *handoffs // counts this handoff among those of the node
+	id       identity
+	deadline time.Time // when the lookup gives up
+
+	// A release is valid only in the view for which it was given, so these start over with each new view.
+	view     sealedview.Stamp     // identifies that view
+	asked    map[string]bool      // the IDs of the members that have been asked
+	releases []membership.Release // the releases that members have confirmed
+
+	results chan releaseResult // carries the members' replies, other than refusals
+	closed  chan struct{}      // is closed once the lookup has stopped waiting
+}
+
+// A releaseResult is a previous owner's reply to a release request. The zero value is a refusal.
+type releaseResult struct {
+	release    membership.Release // which member has released the identity, and in which view; zero unless it has
+	deferredAt *actor.PID         // the member's activation, if it defers the handoff and keeps serving; otherwise nil
+}
 
 const (
-	// handoffTimeout is how long a lookup waits for previous owners to release an
-	// identity.
+	// handoffTimeout is how long a lookup waits for previous owners to release an identity.
 	handoffTimeout = 5 * time.Second
+	// relayAfter is how long a lookup waits for a previous owner's reply before it also asks through another member.
+	relayAfter = 500 * time.Millisecond
 	// maxHandoffWaiters is the maximum number of lookups that may wait for one identity.
 	maxHandoffWaiters = 64
-	// relayAfter is how long a lookup waits for a previous owner before it also asks through another member.
-	relayAfter = 500 * time.Millisecond
-	// minResend and maxResend bound the backoff after a message was lost.
-	minResend, maxResend = 10 * time.Millisecond, 250 * time.Millisecond
 )
 
-// errHandoffTimeout reports that handoffTimeout has passed.
 var errHandoffTimeout = errors.New("the handoff timed out")
 
-// handoffs tracks the lookups on this node that are waiting for a handoff. It is safe
-// for concurrent use.
+// handoffs begins the handoffs of one node, and limits how many wait for each identity. It is safe for concurrent use.
 type handoffs struct {
-	tasks   *background.Tasks // runs one task per release request
-	askOnce askToRelease
+	tasks          *background.Tasks // runs one task for each member that a handoff asks
+	requestRelease releaseRequester
 
 	mu      sync.Mutex
-	waiting map[identity]int
+	waiting map[identity]int // the number of handoffs in progress for each identity
 }
 
-// askToRelease asks a member to release id in a view, directly or through another member. It returns an error if no answer came.
-type askToRelease func(ctx context.Context, id identity, wanted membership.Release, indirect bool) (releaseResult, error)
+// A releaseRequester sends one request for the release that is wanted, which names a member and a view. If viaRelay is true, it sends
+// the request through another member. It returns an error if no reply came. Except in tests, it is strict.requestRelease.
+type releaseRequester func(ctx context.Context, id identity, wanted membership.Release, viaRelay bool) (releaseResult, error)
 
-// A releaseResult is what a member has replied to a release request. The zero value is a refusal.
-type releaseResult struct {
-	released   bool
-	deferredAt *actor.PID // the activation, if it keeps running on that member, which has deferred its handoff
+func newHandoffs(tasks *background.Tasks, requestRelease releaseRequester) *handoffs {
+	return &handoffs{tasks: tasks, requestRelease: requestRelease, waiting: make(map[identity]int)}
 }
 
-// A memberResult is a releaseResult, with the member and view that it is from.
-type memberResult struct {
-	releaseResult
-
-	from membership.Release // the release that was wanted; it is confirmed only if released is set
-}
-
-func newHandoffs(tasks *background.Tasks, ask askToRelease) *handoffs {
-	return &handoffs{tasks: tasks, askOnce: ask, waiting: make(map[identity]int)}
-}
-
-// begin starts a wait for id, which the caller must close. It returns nil if too many
-// lookups are already waiting for id.
-func (hs *handoffs) begin(id identity) *handoff {
+// begin returns a new handoff for id, which the caller must close. It fails if too many lookups are already waiting for id.
+func (hs *handoffs) begin(id identity) (*handoff, error) {
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
 	if hs.waiting[id] >= maxHandoffWaiters {
-		return nil
+		return nil, &actor.RejectedError{Reason: fmt.Errorf("cluster: %d lookups are already waiting for the handoff of %s: %w",
+			maxHandoffWaiters, id.Text(), actor.ErrNotDelivered)}
 	}
+
 	hs.waiting[id]++
 	return &handoff{
-		all: hs, id: id, deadline: time.Now().Add(handoffTimeout), results: make(chan memberResult), closed: make(chan struct{}),
+		all:      hs,
+		id:       id,
+		deadline: time.Now().Add(handoffTimeout),
+		results:  make(chan releaseResult),
+		closed:   make(chan struct{}),
+	}, nil
+}
+
+// wait asks each previous owner that unreleased names, unless it has already done so in this view, and waits for the next piece of news.
+// It returns one of these:
+//
+//   - Two nils, if another attempt to acquire the identity may succeed.
+//   - The PID of the activation on a previous owner, if that member defers the handoff. The lookup's caller should use that PID.
+//   - An error, if the handoff times out or ctx is done.
+func (h *handoff) wait(ctx context.Context, unreleased *unreleasedError) (*actor.PID, error) {
+	attempt := unreleased.result // of the latest attempt to acquire the identity
+	if attempt.Stamp != h.view {
+		h.view = attempt.Stamp
+		h.asked = make(map[string]bool)
+		h.releases = nil
 	}
-}
 
-func (hs *handoffs) end(id identity) {
-	hs.mu.Lock()
-	defer hs.mu.Unlock()
-	hs.waiting[id]--
-	if hs.waiting[id] == 0 {
-		delete(hs.waiting, id)
+	for _, member := range attempt.PendingReleases {
+		if !h.asked[member] {
+			h.asked[member] = true
+			h.startAsking(membership.Release{View: h.view, Member: member})
+		}
 	}
-}
 
-// handoff is one lookup's wait for one identity. It is not safe for concurrent use. A
-// nil value means that the wait has not started.
-type handoff struct {
-	all        *handoffs
-	id         identity
-	deadline   time.Time
-	stamp      sealedview.Stamp     // the view that the next two fields refer to
-	asked      map[string]bool      // members that have been asked
-	releases   []membership.Release // those received so far
-	deferredAt *actor.PID           // set once a member has replied that it has deferred the handoff
-	results    chan memberResult
-	closed     chan struct{}
-}
-
-// close ends the wait.
-func (h *handoff) close() {
-	if h != nil {
-		close(h.closed)
-		h.all.end(h.id)
+	var cause error
+	select {
+	case result := <-h.results:
+		if result.deferredAt == nil {
+			h.releases = append(h.releases, result.release)
+		}
+		return result.deferredAt, nil
+	case <-attempt.Changed: // the membership has changed, as when a barrier or a new view arrives
+		return nil, nil
+	case <-time.After(time.Until(h.deadline)):
+		cause = errHandoffTimeout
+	case <-ctx.Done():
+		cause = ctx.Err()
 	}
+	return nil, fmt.Errorf("%w: %w", unreleased.error, cause)
 }
 
-// releasesSoFar returns the releases received so far.
+// startAsking starts a task that asks one member for the wanted release. If the member is slow to reply, the connection between the
+// two members may be broken, so the task also asks through a third member, called a relay. If the member refuses, the lookup is left
+// to wait for its barrier.
+func (h *handoff) startAsking(wanted membership.Release) {
+	const directly, viaRelay = false, true
+	h.all.tasks.Go("handoff", func(ctx context.Context) {
+		// When the direct request has ended, the task cancels the relayed one, and then waits for it.
+		var relaying sync.WaitGroup
+		defer relaying.Wait()
+		ctx, cancel := context.WithDeadline(ctx, h.deadline)
+		defer cancel()
+
+		relaying.Go(func() {
+			isSlow := background.Sleep(ctx, relayAfter)
+			if isSlow && h.askAndReport(ctx, wanted, viaRelay) {
+				cancel() // the direct request is no longer needed
+			}
+		})
+		h.askAndReport(ctx, wanted, directly)
+	})
+}
+
+// askAndReport repeats a release request until a reply comes, and passes the reply to the method wait. It returns false, and passes
+// nothing, if the reply is a refusal or none came.
+func (h *handoff) askAndReport(ctx context.Context, wanted membership.Release, viaRelay bool) bool {
+	var refusal releaseResult
+	result, _ := retry(ctx, func() (releaseResult, error) {
+		select {
+		case <-h.closed: // the lookup no longer needs a reply, so stop retrying
+			return refusal, nil
+		default:
+			return h.all.requestRelease(ctx, h.id, wanted, viaRelay)
+		}
+	})
+	if result == refusal {
+		return false
+	}
+
+	select {
+	case h.results <- result:
+	case <-h.closed:
+	case <-ctx.Done():
+	}
+	return true
+}
+
+// releasesSoFar returns the releases that members have confirmed. A nil handoff, which has not begun, has none.
 func (h *handoff) releasesSoFar() []membership.Release {
 	if h == nil {
 		return nil
@@ -124,134 +183,18 @@ func (h *handoff) releasesSoFar() []membership.Release {
 	return h.releases
 }
 
-// wait sends a release request to each member that blocked is waiting for, unless it has already. It returns nil once another attempt
-// to acquire the identity may succeed, or h.deferredAt is set. It returns an error if the handoff times out or ctx is done.
-func (h *handoff) wait(ctx context.Context, blocked membership.AcquireResult) error {
-	if isNewView := h.stamp != blocked.Stamp; isNewView { // a release counts only in its own view
-		h.stamp = blocked.Stamp
-		h.asked = make(map[string]bool)
-		h.releases = nil
+// close ends the handoff, so that its tasks send no further requests. It does nothing if h is nil.
+func (h *handoff) close() {
+	if h == nil {
+		return
 	}
-	for _, member := range blocked.PendingReleases {
-		if !h.asked[member] {
-			h.asked[member] = true
-			h.startAsking(membership.Release{View: h.stamp, Member: member})
-		}
-	}
+	close(h.closed)
 
-	select {
-	case result := <-h.results:
-		if result.released {
-			h.releases = append(h.releases, result.from)
-		}
-		h.deferredAt = result.deferredAt
-	case <-blocked.Changed: // such as by a barrier or a new view
-	case <-time.After(time.Until(h.deadline)):
-		return errHandoffTimeout
-	case <-ctx.Done():
-		return ctx.Err()
+	hs := h.all
+	hs.mu.Lock()
+	defer hs.mu.Unlock()
+	hs.waiting[h.id]--
+	if hs.waiting[h.id] == 0 {
+		delete(hs.waiting, h.id)
 	}
-	return nil
-}
-
-// startAsking starts a task that asks one member to release the identity. If it refuses, the lookup falls back to waiting for that member's
-// barrier. If it is slow to answer, the link to it may be down, so it is also asked through another member.
-func (h *handoff) startAsking(wanted membership.Release) {
-	h.all.tasks.Go("handoff", func(ctx context.Context) {
-		ctx, cancel := context.WithDeadline(ctx, h.deadline)
-		var asking sync.WaitGroup
-		defer asking.Wait()
-		defer cancel()
-		asking.Go(func() {
-			if background.Sleep(ctx, relayAfter) && h.askAndReport(ctx, wanted, true) {
-				cancel()
-			}
-		})
-		h.askAndReport(ctx, wanted, false)
-	})
-}
-
-// askAndReport asks a member until it replies, and passes the result to wait. It returns false after a refusal, or if no reply came.
-func (h *handoff) askAndReport(ctx context.Context, wanted membership.Release, indirect bool) bool {
-	result, _ := retry(ctx, func() (releaseResult, error) {
-		select {
-		case <-h.closed:
-			return releaseResult{}, nil
-		default:
-			return h.all.askOnce(ctx, h.id, wanted, indirect)
-		}
-	})
-	if result == (releaseResult{}) {
-		return false
-	}
-	select {
-	case h.results <- memberResult{result, wanted}:
-	case <-h.closed:
-	case <-ctx.Done():
-	}
-	return true
-}
-
-// retry calls try until it succeeds, it fails permanently or ctx is done. A barrier is no fallback for a lost
-// message, because a deferral may withhold it for long.
-func retry[T any](ctx context.Context, try func() (T, error)) (T, error) {
-	for tries := 1; ; tries++ {
-		result, err := try()
-		if err == nil || errors.Is(err, actor.ErrPermanent) || !background.Sleep(ctx, backoff.Delay(tries, minResend, maxResend)) {
-			return result, err
-		}
-	}
-}
-
-// awaitHandoff asks the previous owners to release an identity, and waits until another
-// attempt to acquire it may succeed. If w is nil, it starts a new wait, which the caller must close.
-func (s *strict) awaitHandoff(ctx context.Context, w *handoff, id identity, cause *unreleasedError) (*handoff, error) {
-	if w == nil {
-		w = s.handoffs.begin(id)
-	}
-	if w == nil {
-		return nil, &actor.RejectedError{Reason: fmt.Errorf("cluster: %d lookups are already waiting for the handoff of %s: %w",
-			maxHandoffWaiters, id.Text(), actor.ErrNotDelivered)}
-	}
-	if err := w.wait(ctx, cause.result); err != nil {
-		return w, fmt.Errorf("%w: %w", cause.error, err)
-	}
-	return w, nil
-}
-
-// requestRelease implements askToRelease with a message.
-func (s *strict) requestRelease(ctx context.Context, id identity, wanted membership.Release, indirect bool) (releaseResult, error) {
-	installed := s.leased.installed()
-	m, ok := installed.Member(wanted.Member)
-	if !ok || installed.Stamp != wanted.View {
-		return releaseResult{}, nil
-	}
-	to := m
-	request := peermsg.ReleaseStrict(id.Grain(), wanted.View)
-	if indirect {
-		self := s.Roster.Self().ID
-		relays := slices.DeleteFunc(slices.Clone(installed.Members), func(o roster.Member) bool { return o.ID == m.ID || o.ID == self })
-		if len(relays) == 0 {
-			return releaseResult{}, nil
-		}
-		to = relays[rand.IntN(len(relays))]
-		request = peermsg.RelayStrict(id.Grain(), wanted.View, &clusterpb.Neighbour{Id: m.ID, Address: m.Address})
-	}
-	reply, err := s.roundTrip(ctx, to, request)
-	relayedFrom := reply.GetAlso()                       // a relay lists the member whose reply it passes on
-	if indirect && !slices.Contains(relayedFrom, m.ID) { // the reply is the relay's own, so it proves nothing about m
-		return releaseResult{}, err
-	}
-	if !reply.GetStaying() {
-		return releaseResult{released: reply.GetReleased()}, err
-	}
-	if reply.GetDeduplicates() { // otherwise callers would send their requests there without keys
-		s.NoteDeduplicates(id.Kind, m.Address)
-	}
-	return releaseResult{deferredAt: activation.PID(id, m.Address)}, nil
-}
-
-// roundTrip sends m to a member once, and waits for its reply.
-func (s *strict) roundTrip(ctx context.Context, to roster.Member, m *clusterpb.ReleaseRequest) (*clusterpb.ReleaseReply, error) {
-	return actor.Ask[*clusterpb.ReleaseReply](ctx, s.System, roster.Endpoint(to.Address), m)
 }
