@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
+	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 )
 
@@ -141,4 +142,28 @@ func (t *Table) Status(id inspect.Identity) inspect.Status {
 		s.Queued = t.System.Internal(hooks.Key{}).Queued(a.pid)
 	}
 	return s
+}
+
+// Counts returns the number of activations of each of the application's kinds.
+func (t *Table) Counts() map[string]uint64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	counts := make(map[string]uint64, len(t.Kinds))
+	for name, k := range t.Kinds {
+		if !grains.IsDelivery(name) {
+			counts[name] = uint64(k.active)
+		}
+	}
+	return counts
+}
+
+// Hottest returns up to limit activations that have queued messages, longest queue first.
+func (t *Table) Hottest(_ context.Context, limit int) (hot []inspect.QueueDepth) {
+	for _, a := range t.Filter(func(a *Activation) bool { return a.hasStarted() && !a.kind.private.Load() }) {
+		if queued := t.System.Internal(hooks.Key{}).Queued(a.pid); queued > 0 {
+			hot = append(hot, inspect.QueueDepth{Kind: a.ID.Kind, Identity: a.ID.Identity, Queued: queued})
+		}
+	}
+	slices.SortFunc(hot, func(a, b inspect.QueueDepth) int { return cmp.Compare(b.Queued, a.Queued) })
+	return hot[:min(len(hot), max(limit, 0))]
 }

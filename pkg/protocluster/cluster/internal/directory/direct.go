@@ -1,7 +1,6 @@
 package directory
 
 import (
-	"context"
 	"errors"
 	"strings"
 
@@ -12,82 +11,107 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
-// A direct request saves a round trip when the PID is not cached. It goes straight to the
-// identity's owner, which activates the identity and delivers the message. If the owner
-// cannot do that promptly, it bounces the request unhandled, and the caller falls back to
-// a lookup. All long waits therefore happen in lookups.
+// This file has both sides of a direct request, which saves the round trip of a lookup when the caller has no cached PID:
+//
+//  1. The caller computes the identity's owner, and sends the request itself there (directTarget).
+//  2. The owner activates the identity if necessary, and delivers the request (TakeDirect).
+//  3. The caller gets the actor's reply, and caches the PID (DirectReply).
+//
+// If the owner cannot activate the identity promptly, it bounces the request: it returns it unhandled. The caller then makes a lookup,
+// and sends the request again. All long waits, such as for a handoff, therefore happen in lookups.
 
-// MinDirectTimeout is the minimum timeout for a direct request. It leaves time for a lookup
-// if the request is bounced late.
+// MinDirectTimeout is the shortest timeout with which a request may be direct. The owner can keep the request for up to
+// activation.MaxStartDelay before it bounces it, and the lookup that follows needs time too.
 const MinDirectTimeout = 2 * activation.MaxStartDelay
 
-// directTarget returns the destination of a direct request for id, or nil if the owner is
-// unknown or the call needs a lookup first.
+// directTarget runs on the caller. It returns the PID to which to send a direct request for id. That PID has the owner's address, and
+// the actor's ID behind the prefix grains.Direct. No actor has such a name, so the owner passes the request to TakeDirect.
+//
+// It returns nil if the owner is unknown, or if the caller has yet to learn from a lookup whether the owner honors idempotency keys.
 func (d *Directory) directTarget(id identity, key *CallKey) *actor.PID {
-	if owner, ok := d.Owners.Route(id); ok && d.mayGoDirect(key, id.Kind, owner.Address) {
-		return actor.NewPID(owner.Address, grains.Direct+id.Grain())
+	owner, isKnown := d.Owners.Route(id)
+	if !isKnown || !d.mayGoDirect(key, id.Kind, owner.Address) {
+		return nil
 	}
-	return nil
+	return actor.NewPID(owner.Address, grains.Direct+id.Grain())
 }
 
-// TakeDirect runs on the owner. It accepts or bounces an incoming direct request for the actor with the given
-// name. It returns false if that is not the name of a virtual actor.
-func (d *Directory) TakeDirect(name string, e actor.Envelope) (taken bool) {
-	grain := name[len(grains.Direct):]
-	id, ok := activation.ParseGrain(grain)
+// TakeDirect runs on the owner, for a request that has arrived for a name with the prefix grains.Direct. It delivers, rejects or bounces
+// the request. It returns false, and does none of those, if the rest of the name is not the ID of a virtual actor.
+func (d *Directory) TakeDirect(name string, request actor.Envelope) (taken bool) {
+	actorID := name[len(grains.Direct):]
+	id, ok := activation.ParseGrain(actorID)
 	if !ok {
 		return false
 	}
-	since := d.Table.Failures.Seq()
-	needsKey := !activation.HasKey(e) && d.Deduplicates(id.Kind, d.System.Address()) // the lookup will tell the caller to add one
-	if !needsKey && d.Table.Shed(id, e) {                                            // rejected because of overload
-		return true
-	}
-	if needsKey || !d.attach(id, grain, since, e) {
-		d.Table.Buffer.Bounce(id, []actor.Envelope{e}, activation.ErrBounced, since)
+
+	// This marks the moment at which the caller began to wait, and a bounce carries it back. If a start fails from now on, the
+	// caller's lookup gets the error of that start, instead of starting the actor again.
+	waitingSince := d.Table.Failures.Seq()
+
+	if !d.serveDirect(id, actorID, waitingSince, request) {
+		d.Table.Buffer.Bounce(id, []actor.Envelope{request}, activation.ErrBounced, waitingSince)
 	}
 	return true
 }
 
-// attach delivers e to the activation of id, creating it if necessary. The argument grain
-// is the actor ID as the message spells it. attach returns false if it would have to wait.
-func (d *Directory) attach(id identity, grain string, since activation.FailureSeq, e actor.Envelope) bool {
-	entry, ok := d.Owners.TryAcquire(id, since)
-	if !ok {
+// serveDirect passes request to the activation of id, which it creates if necessary, or rejects the request because of overload.
+// It returns false if it has done neither, and the request must be bounced.
+func (d *Directory) serveDirect(id identity, actorID string, waitingSince activation.FailureSeq, request actor.Envelope) bool {
+	// A request to a kind that deduplicates needs an idempotency key. The reply to a lookup tells the caller to add one.
+	if !activation.HasKey(request) && d.Deduplicates(id.Kind, d.System.Address()) {
 		return false
 	}
-	taken := entry.Activation.Attach(e) // attach before spawning, so that the caller is notified if the start fails
+
+	// An overloaded member rejects a request that would start another activation.
+	if rejected := d.Table.Shed(id, request); rejected {
+		return true
+	}
+
+	entry, ok := d.Owners.TryAcquire(id, waitingSince)
+	if !ok { // the identity belongs elsewhere, or its activation would have to wait
+		return false
+	}
+
+	// The request is attached before a new actor is spawned, so that its caller is told if the start fails.
+	attached := entry.Activation.Attach(request)
 	if entry.New {
-		entry.Activation.Spawn(grain)
+		entry.Activation.Spawn(actorID)
 		if entry.Activation.Eventual() {
-			d.Owners.Confirm(id) // which ends it if the identity has moved meanwhile
+			d.Owners.Confirm(id) // stops the new activation if a view has moved the identity meanwhile
 		}
 	}
-	return taken
+	return attached
 }
 
-// DirectReply runs on the caller. It interprets the result of a direct request that was sent to the given PID.
-// It also returns the PID of the activation, if the request reached one.
-func (d *Directory) DirectReply(id identity, to *actor.PID, reply any, err error) (*actor.PID, any, error) {
-	var failures activation.FailureSeq
-	if refusal, ok := reply.(*clusterpb.LocateReply); ok { // the owner has replied instead of the actor
+// DirectReply runs on the caller. It takes the reply and the error of a direct request that was sent to target, and returns them in
+// the form that they would have after a lookup. Its first result is the PID that the request has gone to, or nil if the request was
+// bounced or the actor failed to start. After a bounce, the error is a [*BouncedError].
+func (d *Directory) DirectReply(id identity, target *actor.PID, reply any, err error) (*actor.PID, any, error) {
+	// If the request has reached no actor, the owner itself replies with the reason, in the form of a reply to a lookup.
+	var waitingSince activation.FailureSeq
+	if refusal, ok := reply.(*clusterpb.LocateReply); ok {
 		reply = nil
-		failures = activation.FailureSeq(refusal.GetFailures())
-		_, err = d.decode(roster.Member{Address: to.Address}, id, refusal)
+		waitingSince = activation.FailureSeq(refusal.GetFailures())
+		_, err = d.decode(roster.Member{Address: target.Address}, id, refusal)
 	}
 
 	switch {
 	case err != nil && d.Errors.IsFailed(err): // the actor failed to start
 		d.Counters.Misses.Add(1)
 		return nil, nil, err
-	case errors.Is(err, actor.ErrPermanent):
-		return to, nil, err
-	case isBounce(err):
-		return nil, nil, &BouncedError{by: to.Address, failures: failures}
+	case errors.Is(err, actor.ErrPermanent): // a lookup would not help, as when the message is too large to send
+		return target, nil, err
+	case isBounce(err): // the lookup that follows counts the miss in the PID cache
+		return nil, nil, &BouncedError{by: target.Address, waitingSince: waitingSince}
 	}
 
+	// The request has reached the activation, or may have. Its PID is target without the prefix.
 	d.Counters.Misses.Add(1)
-	pid := actor.NewPID(to.Address, strings.TrimPrefix(to.ID, grains.Direct))
+	pid := actor.NewPID(target.Address, strings.TrimPrefix(target.ID, grains.Direct))
+
+	// A cached PID is valid for one view. The epoch is read before the owner, so that a view which moves the identity in between
+	// invalidates the entry.
 	epoch := d.Roster.View().Epoch
 	if owner, ok := d.Owners.Route(id); ok && owner.Address == pid.Address {
 		d.cache.Put(id, pid, epoch)
@@ -95,43 +119,10 @@ func (d *Directory) DirectReply(id identity, to *actor.PID, reply any, err error
 	return pid, reply, err
 }
 
-// isBounce reports whether err means that a direct request reached no activation.
+// isBounce reports whether the caller should follow err, the error of a direct request, with a lookup. That is so whenever the request
+// was not delivered, unless it was rejected, as in an overload, or would cause a deadlock.
 func isBounce(err error) bool {
-	_, rejectedByActor := errors.AsType[*actor.RejectedError](err)
+	_, rejected := errors.AsType[*actor.RejectedError](err)
 	_, wouldDeadlock := errors.AsType[*actor.CycleError](err)
-	return errors.Is(err, actor.ErrNotDelivered) && !rejectedByActor && !wouldDeadlock
-}
-
-// BouncedError is [activation.ErrBounced] as the caller receives it. The lookup that follows
-// carries it in its context, so that the lookup observes the failure of a start that was
-// already in progress.
-type BouncedError struct {
-	by       string                // address of the member that bounced the request
-	failures activation.FailureSeq // that member's activation.Failures.Seq at the time; 0 if unknown
-}
-
-func (*BouncedError) Error() string { return activation.ErrBounced.Error() }
-
-// AddTo returns a context that carries e, or ctx itself if e does not say which starts had failed by then.
-func (e *BouncedError) AddTo(ctx context.Context) context.Context {
-	if e.failures == 0 {
-		return ctx
-	}
-	return context.WithValue(ctx, bouncedKey{}, e)
-}
-
-type bouncedKey struct{}
-
-func bouncedFrom(ctx context.Context) *BouncedError {
-	e, _ := ctx.Value(bouncedKey{}).(*BouncedError)
-	return e
-}
-
-// WaitingSince returns the moment at which the caller began
-// waiting for an activation on this node.
-func (d *Directory) WaitingSince(ctx context.Context) activation.FailureSeq {
-	if bounced := bouncedFrom(ctx); bounced != nil && bounced.by == d.System.Address() {
-		return bounced.failures
-	}
-	return d.Table.Failures.Seq()
+	return errors.Is(err, actor.ErrNotDelivered) && !rejected && !wouldDeadlock
 }

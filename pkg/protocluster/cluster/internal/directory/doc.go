@@ -9,6 +9,6 @@
 //
 //   - directory.go: the order of the routes, and both sides of a lookup.
 //   - cache.go, singleflight.go: the cache and the sharing of lookups.
-//   - direct.go: both sides of a direct request.
+//   - direct.go, bounce.go: both sides of a direct request, and what the lookup after a bounce knows of it.
 //   - keys.go: idempotency keys, and which members honor them.
 package directory
