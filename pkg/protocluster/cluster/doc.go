@@ -134,7 +134,7 @@ package cluster
 // Source layout
 //
 //   - Basic types: identity.go, kind.go, view.go, hosting.go.
-//   - The path of a call: request.go, call.go, filter.go, delivery.go, attempts.go.
+//   - The path of a call: request.go, call.go, filter.go, delivery.go, attempts.go, locate.go.
 //   - The lifecycle of a node: cluster.go, node.go, wiring.go, ready.go, shutdown.go.
 //   - Extension points: provider.go, lookup.go, viewstore.go.
 //

@@ -78,6 +78,15 @@ func filtered(filters []Filter, last CallFunc) CallFunc {
 	return last
 }
 
+// filterOutgoing passes call through the outgoing filters, the last of which delivers it.
+func (n *node) filterOutgoing(ctx context.Context, call *Call) (any, error) {
+	call.copyPassedHeaders(ctx)
+	if err := n.unwrap(call); err != nil {
+		return nil, err
+	}
+	return n.outgoing(grains.WithInFilter(ctx, true), call)
+}
+
 // filterIncoming returns the options that wrap an actor's handler in the incoming filters.
 func (n *node) filterIncoming() []actor.PropsOption {
 	through := filtered(n.config.Incoming, func(ctx context.Context, call *Call) (any, error) {
