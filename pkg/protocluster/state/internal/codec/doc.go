@@ -31,7 +31,8 @@
 //
 // # Files
 //
-//   - codec.go saves and loads a value, and new.go makes a Codec. fields.go refuses the types that would lose a field.
+//   - codec.go encodes and loads a value, and prepare.go checks one for a save.
+//   - new.go makes a Codec, and fields.go refuses the types that would lose a field.
 //   - unknown.go and keepable.go implement the rule above.
 //   - roundtrip.go checks that a value will load as it was saved. risk.go and skippable.go decide which values need that check, and
 //     compare.go and times.go find the differences.

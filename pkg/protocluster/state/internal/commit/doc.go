@@ -10,7 +10,7 @@
 // message. A key is a request's idempotency key, which the caller has chosen or the library has generated, and a repeat is a later
 // request with the same key. A posted message or a reminder stays in the store, and is retried until it is done.
 //
-// Read step.go first, for the inputs and outputs, and then message.go.
+// Read step.go for the inputs, plan.go for the outputs, and then message.go.
 //
 // The package does no I/O, reads no clock and starts no goroutines. It has no notion of a batch: a plan depends only on
 // its own message, which is why sharing a transaction cannot change it.

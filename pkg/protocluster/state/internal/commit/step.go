@@ -1,28 +1,36 @@
 package commit
 
-// This file has the inputs and outputs of the state machine in message.go. For example, a deposit with an idempotency key changes the
-// balance and replies, which is the step
+// A Step describes one run of a message's handler, or of one of its continuations. It is the input of the state machine: when the run
+// has ended, package persistence fills in a Step and passes it to [MessageState.End]. That returns a [Plan], which says what to save and
+// what to tell the message's sender.
+//
+// For example, the handler of a deposit changes the balance, replies, and returns. That is the step
 //
 //	Step{End: Returned, Answer: Reply, Changed: true}
 //
-// The machine plans to save the changes together with the key and the reply, and then to send the reply:
-//
-//	Plan{KeepChanges: true, Store: KeyAndAnswer, Outcome: Send}
-//
-// If that save fails, the machine is given the Failure, and returns another Outcome.
-
-// A Step is what package persistence has observed of a step, up to its end or a call to Save.
+// If the deposit has an idempotency key, the plan is to save the balance together with the key and the reply, and then to send the reply.
+// Had the handler answered with an error instead, the plan would normally be to discard the change of the balance.
 type Step struct {
-	End              End
-	Answer           Answer // the message's answer, if the step gave one
-	Changed          bool   // it changed the state, events, reminders or outbox
-	HasContinuations bool   // continuations of the message have yet to run
-	// Interrupted is set if the library has given up on this run of the message, which must be one that is retried. The step
-	// was skipped or canceled, and does not end with CalledSave.
+	End    End    // how the run has ended
+	Answer Answer // what it has answered to the message; None if it has not
+
+	// Changed is set if the run has changed anything that is stored: the state, events, reminders or posted messages.
+	Changed bool
+
+	// HasContinuations is set if further steps of the message will follow, as when the handler is waiting in grain.Await.
+	HasContinuations bool
+
+	// Interrupted is set if the library has canceled or skipped the run, as when the activation has to move. The library does that only
+	// to a message that will be retried. An interrupted step never ends with CalledSave.
 	Interrupted bool
 
-	SafeToRepeat bool // running it again would have no further effect outside the store
-	MadeCalls    bool // the message has a key, and has made calls that may have had an effect
+	// SafeToRepeat is set if running the handler again would have no further effect outside the store. That is so for a read-only
+	// method, and for a kind that has declared it.
+	SafeToRepeat bool
+
+	// MadeCalls is set if the handler has made calls to other actors, which may have had an effect there. It is tracked only for a
+	// request with an idempotency key.
+	MadeCalls bool
 }
 
 // An End is the way in which a step ends.
@@ -30,98 +38,51 @@ type End uint8
 
 // The ends of a step.
 const (
-	Returned   End = iota
-	CalledSave     // the handler called Save, and continues with another step
-	Stashed        // the handler returned after it had set the message aside
-	Panicked
-	Invalid // its changes cannot be stored
+	Returned   End = iota // the handler or continuation has returned
+	CalledSave            // the handler has called state.Save, and is still running; the rest of its run is another step
+	Stashed               // the handler has returned after it has set the message aside, to receive it again later
+	Panicked              // the handler or continuation has panicked
+	Invalid               // its changes cannot be stored, as when the state has grown too large
 )
 
-// An Answer classifies the response to a message.
+// An Answer classifies what a step has answered to its message. The class decides whether the step's changes are saved, and whether
+// the answer is stored under the request's idempotency key. A repeat of the request gets the stored answer if there is one. If
+// nothing is stored, the handler runs again.
 type Answer uint8
 
 // The answers. Those from Error on are failures.
 const (
+	// None means that the step has not answered.
 	None Answer = iota
+	// Reply is an ordinary result.
 	Reply
-	Forward         // another actor will answer
-	Error           // any error that is not listed below
-	Final           // an error that must not be retried
-	Temporary       // the handler's own error, which says that a repeat of the request may succeed
-	Transient       // an error that the library caused, such as by canceling the handler
-	MaskedTransient // like Transient, but it looks like the handler's own error
-	Filtered        // an incoming filter's error, before the handler ran
-	Rejection       // an actor.RejectedError, which tells the caller that the message was not executed
-	Unknown         // a report that the outcome is unknown
+	// Forward means that the handler has passed the message to another actor, which will answer it.
+	Forward
+
+	// Error is an error that none of the classes below describes, such as "insufficient funds". It is stored like a Reply.
+	Error
+	// Final is an error that the handler has marked with state.Final, so that a posted message or a reminder is not retried.
+	Final
+
+	// The next four are errors after which a repeat may succeed, so they are usually not stored. They differ in their cause.
+
+	// Temporary is caused by something that the handler depends on, as when an outside service returns the gRPC status Unavailable.
+	Temporary
+	// Transient is caused by the library, as when it cancels the handler's context, and the caller can tell that from the error.
+	Transient
+	// MaskedTransient is caused by the library too, but the handler has hidden that. For example, its context is canceled, and it
+	// answers "out of stock". The caller would take that error for the final result.
+	MaskedTransient
+	// Filtered is caused by an incoming filter, which has returned an error before the handler could run.
+	Filtered
+
+	// The last two are an *actor.RejectedError, which tells the caller whether the message was executed.
+
+	// Rejection says that the message was not executed.
+	Rejection
+	// Unknown says that the message may have been executed.
+	Unknown
 )
 
-// Failure reports whether a is an error of any kind.
+// Failure reports whether a is an error of any class.
 func (a Answer) Failure() bool { return a >= Error }
-
-// A Plan says what to do with a step.
-type Plan struct {
-	KeepChanges bool    // save its changes; otherwise discard them
-	Store       Record  // what to store in the same transaction
-	Outcome     Outcome // what to do once that and all earlier steps are saved
-}
-
-// A Record is what a plan stores about the message itself.
-type Record uint8
-
-// The records.
-const (
-	Nothing         Record = iota
-	KeyOnly                // the key without an answer, so that the handler does not run again
-	KeyAndAnswer           // the key and the answer
-	KeyAndRejection        // the key and a rejection: a repeat runs the handler again, and its calls get new keys
-	KeyDeleted             // the deletion of the key: a repeat runs the handler again, and its calls get the same keys
-	InProgress             // a placeholder for a posted message or reminder that has changed the state, so that it does not run again
-	Consumed               // the deletion of the posted message, or of the placeholder if there is one
-)
-
-// An Outcome is what becomes of a message once its step is saved, or has failed to be. Which ones are possible depends on whether a
-// caller is waiting, and on the type of the message.
-type Outcome uint8
-
-// The outcomes.
-const (
-	Wait Outcome = iota // nothing happens yet, or nothing more
-
-	// A request's caller receives the handler's answer, in one of these forms.
-
-	Send        // as it was given
-	SendAsError // as an ordinary error, because it is a rejection, and the request has had an effect after all
-	SendForward // from the actor to which the request is now forwarded; pass that answer to MessageState.Answer
-
-	// Or the caller receives an error of the library's.
-
-	ReportUnstorable         // the changes cannot be stored, so a retry would fail too
-	NotDelivered             // the request had no effect
-	Uncertain                // the outcome is unknown
-	CallerRetriesInterrupted // the library has interrupted the handler, so the caller must retry
-	CallerRetriesTransient   // the handler's error was MaskedTransient and is not stored, so the caller must retry
-
-	// No caller waits for a one-way message, or for a request that has been answered. These apply if its changes are not saved.
-
-	LogLoss       // they are lost
-	RequeueOneWay // the one-way message returns to the mailbox, and runs again in the next activation
-
-	// A posted message or a reminder stays in the store, and its attempt ends in one of these ways.
-
-	Done              // it has succeeded
-	Drop              // it has failed with a Final error, and is not retried
-	RetryAfterFailure // it has failed, and is retried after a delay
-	RetryUncounted    // it was interrupted through no fault of the message, so it is retried without counting as a failure
-	Park              // it has failed after saving changes, so only an operator may retry it
-)
-
-// A Failure is the reason that a save failed.
-type Failure uint8
-
-// The failures.
-const (
-	NotWritten   Failure = iota // nothing was written
-	MaybeWritten                // the store did not say
-	Refused                     // nothing was written, and a retry would fail too
-	Skipped                     // like NotWritten, but it was not attempted, because the step may have seen changes that were not saved
-)

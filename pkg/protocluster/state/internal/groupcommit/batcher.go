@@ -64,8 +64,8 @@ type batcher struct {
 type untypedCall struct {
 	Err error
 
-	typed any // the *Call that embeds it
-	key   keyHash
+	typed   any // the *Call that embeds it
+	keyHash keyHash
 
 	size      int           // see Group.Size
 	extraTime time.Duration // see Group.ExtraTime
@@ -298,10 +298,10 @@ func (b *batcher) takeBatch(from *isolationSet) []*untypedCall {
 	for size := 0; len(rest) > 0 && len(batch) < limit && size < maxBytes; rest = rest[1:] {
 		switch c := rest[0]; {
 		case c.withdrawn:
-		case keysInBatch[c.key], b.isolated[c.key] != from:
+		case keysInBatch[c.keyHash], b.isolated[c.keyHash] != from:
 			leftBehind = append(leftBehind, c)
 		default:
-			keysInBatch[c.key] = true
+			keysInBatch[c.keyHash] = true
 			c.started = true
 			batch = append(batch, c)
 			size += c.size

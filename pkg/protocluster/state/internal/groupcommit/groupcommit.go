@@ -10,86 +10,107 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// ErrClosed is returned by calls made after Close.
-var ErrClosed = fmt.Errorf("%w: the store is closed", actor.ErrNotDelivered)
-
-// A Group runs calls in batches. A store has one for each kind of operation, such as loading or saving. The store's method calls Do for
-// one identity, and the group calls Run with the calls of many.
+// A Group combines concurrent calls to a store into batches, so that they share one transaction. A store has a Group for each of its
+// operations that it batches, such as loading or saving.
 //
-// K is the key of a call, such as its identity. In and Out are its argument and its result. Set the exported fields before first use.
-// The methods are safe for concurrent use.
+// Suppose that 100 activations save at about the same time. The store's Save method calls Do for each of them, and each call blocks. The
+// group passes the first call to Run, which writes it to the database. The other 99 arrive meanwhile, so the group passes them to Run
+// together. Each Do returns when Run has finished its batch.
+//
+// In is the argument of a call, and Out is its result. K is its key, such as the identity that it saves. Two calls with the same key are
+// never in the same batch.
+//
+// Set the exported fields before first use. The methods are safe for concurrent use.
 type Group[K comparable, In, Out any] struct {
-	Settings
+	Settings // the size, timeout and timing of batches
 
-	// Run executes a batch and sets the result of each call. The keys in a batch are
-	// distinct. If Run returns an error, every call fails with it.
+	// Run executes a batch, and sets the result of each call in it. If Run returns an error, that is the error of every call.
 	Run func(ctx context.Context, batch []*Call[K, In, Out]) error
-	// Size returns the number of bytes that a call writes. A batch ends once it has maxBytes. It may be nil.
+	// Size returns the number of bytes that a call writes, so that the group can limit the bytes in a batch. It may be nil.
 	Size func(In) int
-	// ExtraTime returns how much a call adds to the timeout of its batch. It may be nil.
+	// ExtraTime returns how much an unusually long call adds to the timeout of its batch. It may be nil.
 	ExtraTime func(In) time.Duration
 
-	once    sync.Once
-	seed    maphash.Seed
-	batcher batcher // does the work, without the type parameters
+	// The batcher queues the calls, and decides when to run which of them. It has no type parameters, so that it is compiled only once.
+	// A Group merely converts between its own typed calls and the batcher's untyped ones.
+	batcher batcher
+	seed    maphash.Seed // for hashing the keys
+	once    sync.Once    // runs setUp
 }
 
-// A Call is one call in a batch. Run reads Key and In, and sets Out, or Err if only this call has failed.
+// A Call is one call in a batch. Run reads Key and In, and sets Out. If only this call has failed, Run sets Err instead.
 type Call[K comparable, In, Out any] struct {
-	untypedCall // has Err
+	untypedCall // the part that the batcher sees, which includes the field Err
 
 	Key K
 	In  In
 	Out Out
 }
 
-// Do queues a call and waits for its result. If ctx is done before the call has started,
-// the call is dropped and the error wraps [actor.ErrNotDelivered]. If ctx is done later, the outcome is unknown.
-func (g *Group[K, In, Out]) Do(ctx context.Context, key K, in In) (out Out, err error) {
+// Do queues a call, and waits until a batch has run it. If ctx is done first, Do returns an error at once:
+//
+//   - If the call was still in the queue, it never runs, and the error matches [actor.ErrNotDelivered].
+//   - If its batch had started, the call may still take effect, and the error doesn't match that.
+func (g *Group[K, In, Out]) Do(ctx context.Context, key K, in In) (Out, error) {
 	g.once.Do(g.setUp)
-	c := g.newCall(key, in)
+	call := g.newCall(key, in)
 
-	answered, err := g.batcher.do(ctx, &c.untypedCall)
-	if answered {
-		return c.Out, err
+	finished, err := g.batcher.do(ctx, &call.untypedCall)
+	if finished {
+		return call.Out, err
 	}
-	if c.withdrawn {
-		var none In
-		c.In = none // frees its memory, because c stays in the queue until the next batch
+
+	// A call that was withdrawn before it ran stays in the queue until the next batch skips it. Its argument may be large, so drop that.
+	if call.withdrawn {
+		var noArgument In
+		call.In = noArgument
 	}
-	return out, err // a batch may still be writing to c.Out
+
+	// Run may still be writing to call.Out, so that must not be read.
+	var noResult Out
+	return noResult, err
 }
 
-func (g *Group[K, In, Out]) newCall(key K, in In) *Call[K, In, Out] {
-	c := &Call[K, In, Out]{Key: key, In: in}
-	c.typed = c
-	c.key = keyHash(maphash.Comparable(g.seed, key))
-	if g.Size != nil {
-		c.size = g.Size(in)
-	}
-	if g.ExtraTime != nil {
-		c.extraTime = g.ExtraTime(in)
-	}
-	return c
-}
+// Close makes further calls fail with [ErrClosed], and waits for the queued ones to finish.
+func (g *Group[K, In, Out]) Close() { g.batcher.close() }
 
+// ErrClosed is the error of a call that is made after Close.
+var ErrClosed = fmt.Errorf("%w: the store is closed", actor.ErrNotDelivered)
+
+// setUp connects the batcher to g. The first call of Do runs it, so a Group needs no constructor.
 func (g *Group[K, In, Out]) setUp() {
 	g.seed = maphash.MakeSeed()
 	g.batcher.Settings = &g.Settings
 	g.batcher.execute = g.execute
 }
 
-// execute passes the calls of a batch to Run, without the results of an earlier attempt.
-func (g *Group[K, In, Out]) execute(ctx context.Context, calls []*untypedCall) error {
+// newCall returns a call whose untyped part has all that the batcher needs to know about it.
+func (g *Group[K, In, Out]) newCall(key K, in In) *Call[K, In, Out] {
+	call := &Call[K, In, Out]{Key: key, In: in}
+	call.typed = call // lets execute get from the untyped part back to the whole call
+
+	// The batcher can't hold a K, so it compares hashes. If two keys have the same hash, their calls merely run in different batches.
+	call.keyHash = keyHash(maphash.Comparable(g.seed, key))
+
+	if g.Size != nil {
+		call.size = g.Size(in)
+	}
+	if g.ExtraTime != nil {
+		call.extraTime = g.ExtraTime(in)
+	}
+	return call
+}
+
+// execute passes a batch from the batcher to Run. The batcher may run a call again, as when it retries each half of a batch that has
+// failed, so execute first clears any earlier result.
+func (g *Group[K, In, Out]) execute(ctx context.Context, untyped []*untypedCall) error {
 	var noResult Out
-	batch := make([]*Call[K, In, Out], len(calls))
-	for i, c := range calls {
-		batch[i] = c.typed.(*Call[K, In, Out])
-		batch[i].Out = noResult
-		batch[i].Err = nil
+	batch := make([]*Call[K, In, Out], len(untyped))
+	for i, u := range untyped {
+		call := u.typed.(*Call[K, In, Out])
+		call.Out = noResult
+		call.Err = nil
+		batch[i] = call
 	}
 	return g.Run(ctx, batch)
 }
-
-// Close rejects new calls and waits for the queued ones to finish.
-func (g *Group[K, In, Out]) Close() { g.batcher.close() }

@@ -66,11 +66,11 @@ func (b *batcher) takeHedgedBatch() ([]*untypedCall, *isolationSet) {
 	inFlight := make(map[keyHash]bool)
 	for _, f := range b.inFlight {
 		for _, c := range f.calls {
-			inFlight[c.key] = true
+			inFlight[c.keyHash] = true
 		}
 	}
 	eligible := func(c *untypedCall) bool {
-		if c.withdrawn || inFlight[c.key] || b.isolated[c.key].isSlow() {
+		if c.withdrawn || inFlight[c.keyHash] || b.isolated[c.keyHash].isSlow() {
 			return false
 		}
 		return c.size < maxBytes
@@ -78,7 +78,7 @@ func (b *batcher) takeHedgedBatch() ([]*untypedCall, *isolationSet) {
 
 	i := slices.IndexFunc(b.waiting, eligible)
 	for newest, c := range slices.Backward(b.waiting) { // the oldest have arrived with the slow calls, and may be like them
-		if eligible(c) && b.isolated[c.key] == nil {
+		if eligible(c) && b.isolated[c.keyHash] == nil {
 			i = newest
 			break
 		}
@@ -89,7 +89,7 @@ func (b *batcher) takeHedgedBatch() ([]*untypedCall, *isolationSet) {
 	c := b.waiting[i]
 	c.started = true
 	b.waiting = slices.Delete(b.waiting, i, i+1)
-	return []*untypedCall{c}, b.isolated[c.key]
+	return []*untypedCall{c}, b.isolated[c.keyHash]
 }
 
 // nextIsolationSet returns the set that the next regular batch is taken from. A slow key goes first, unless one is running.
@@ -106,7 +106,7 @@ func (b *batcher) nextIsolationSet() *isolationSet {
 	var others []*isolationSet // in the order of the queue
 	var slow *isolationSet     // the one that has gone longest without running
 	for _, c := range b.waiting {
-		switch p := b.isolated[c.key]; {
+		switch p := b.isolated[c.keyHash]; {
 		case c.withdrawn:
 		case !p.isSlow():
 			others = append(others, p)
@@ -170,8 +170,8 @@ func (b *batcher) splitIntoIsolationSets(batch []*untypedCall, timeLimit time.Du
 	for calls := range slices.Chunk(batch, (len(batch)+maxIsolationSets-1)/maxIsolationSets) {
 		p := &isolationSet{slow: len(batch) == 1, lastRunAt: time.Now(), lastSeenAt: time.Now(), timeLimit: timeLimit}
 		for _, c := range calls {
-			if p.slow || !b.isolated[c.key].isSlow() {
-				b.isolated[c.key] = p
+			if p.slow || !b.isolated[c.keyHash].isSlow() {
+				b.isolated[c.keyHash] = p
 			}
 		}
 	}
@@ -222,9 +222,9 @@ func (b *batcher) updateIsolationSets(f *runningBatch, err error) {
 			return
 		}
 		for _, c := range f.calls {
-			mayClear := f.isSlowCall || !b.isolated[c.key].isSlow() // a slow key is cleared only by a quick call of its own
+			mayClear := f.isSlowCall || !b.isolated[c.keyHash].isSlow() // a slow key is cleared only by a quick call of its own
 			if c.Err == nil && mayClear {
-				delete(b.isolated, c.key)
+				delete(b.isolated, c.keyHash)
 			}
 		}
 	}

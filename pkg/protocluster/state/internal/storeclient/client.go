@@ -83,10 +83,18 @@ func (c *Client) Read(ctx context.Context, f func(ctx context.Context) error) er
 		defer c.onRead(time.Now())
 	}
 	if ctx.Value(untilAnsweredKey{}) != nil {
-		return c.newUnboundedRetry(ctx, Pacing{}, f).run(ctx, withRetries())
+		return c.retryUntilAnswered(ctx, Pacing{}, withRetries(), f)
 	}
 	return c.call(ctx, &c.queues.Reads, withRetries(), f)
 }
+
+// UntilAnswered returns a context in which [Client.Read] keeps retrying until the store answers. It is for the reads of a message without
+// a caller, whose save is retried in the same way.
+func UntilAnswered(ctx context.Context) context.Context {
+	return context.WithValue(ctx, untilAnsweredKey{}, true)
+}
+
+type untilAnsweredKey struct{}
 
 // Write calls f, which writes to the store, with retries.
 func (c *Client) Write(ctx context.Context, f func(ctx context.Context) error) error {

@@ -47,7 +47,7 @@ func (c *Client) WriteUntilAnswered(ctx context.Context, p Pacing, f func(ctx co
 			first = withLongAttempts()
 		}
 	}
-	return c.newUnboundedRetry(ctx, p, f).run(ctx, first)
+	return c.retryUntilAnswered(ctx, p, first, f)
 }
 
 // AwaitPermit waits for a permit in the member's limiter, before a message runs. It returns without one if ctx is done,

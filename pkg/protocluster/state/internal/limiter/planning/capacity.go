@@ -50,7 +50,7 @@ type capacity struct {
 
 	nextOfferAt time.Time     // when the next offer is due at a fast rate
 	lastPaced   *offer        // the offer that has last moved nextOfferAt
-	lastStart   time.Time     // see Planner.LastStart
+	lastStart   time.Time     // the last start before this planner was created
 	startLag    time.Duration // from the last offer to its start
 
 	membersChangedAt time.Time     // when the members last changed

@@ -20,7 +20,8 @@
 // # Files
 //
 //   - action.go has the actions that a planner asks for, and their results. Read it first.
-//   - planner.go chooses the next action. answers.go follows each offer until it is answered, and events.go takes other news.
+//   - planner.go chooses the next action, and events.go takes the news that it depends on.
+//   - offers.go makes each offer, and answers.go follows it until it is answered.
 //   - receivers.go knows which receivers can take an offer, and running.go which calls need none.
 //   - capacity.go estimates how many claims could succeed, and decides when an offer expires.
 //   - reserve.go limits the cost of reservations.
