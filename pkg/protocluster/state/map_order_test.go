@@ -42,7 +42,8 @@ func wantOrder[K comparable](t *testing.T, keys ...K) (m state.Map[K, int]) {
 }
 
 func TestMap_OrdersItsKeys(t *testing.T) {
-	wantOrder(t, "", "10", "9", "Z", "a", "é")
+	texts := wantOrder(t, "", "10", "9", "Z", "a", "a b", "é")
+	assert.Equal(t, []string{"a b"}, keysFrom(texts, "a\x00", 1), "the page after the key a, as in the guide")
 	wantOrder(t, math.MinInt64, -10, -9, 0, 9, 10, int64(math.MaxInt64))
 	wantOrder(t, 0, 9, 10, uint64(math.MaxUint64))
 	wantOrder(t, netip.MustParseAddr("127.0.0.10"), netip.MustParseAddr("127.0.0.9"))
