@@ -100,7 +100,7 @@ func (c *cell) setsMailboxAside() bool { return c.draining() && c.extras.afterPi
 // setMailboxAside passes the queued messages of a draining actor to setAside.
 func (c *cell) setMailboxAside() {
 	for range turnBudget {
-		if !c.setsMailboxAside() || c.batch.Empty() && !c.fetch() {
+		if !c.setsMailboxAside() || c.batch.Empty() && !c.fillBatch() {
 			break
 		}
 		if c.limit > 0 {

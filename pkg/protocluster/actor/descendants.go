@@ -20,9 +20,9 @@ type descendants struct {
 	cells map[*cell]struct{}
 }
 
-// family returns the descendants to which a child of c belongs, or nil if neither c nor an ancestor is a virtual actor. Only c and
+// virtualDescendants returns the descendants to which a child of c belongs, or nil if neither c nor an ancestor is a virtual actor. Only c and
 // its children may call it, and c must do so first.
-func (c *cell) family() *descendants {
+func (c *cell) virtualDescendants() *descendants {
 	for c.parent != nil && !c.isVirtual() {
 		c = c.parent
 	}
@@ -36,7 +36,7 @@ func (c *cell) family() *descendants {
 }
 
 // isDescendant reports whether an ancestor of c is a virtual actor.
-func (c *cell) isDescendant() bool { return c.parent != nil && c.parent.family() != nil }
+func (c *cell) isDescendant() bool { return c.parent != nil && c.parent.virtualDescendants() != nil }
 
 // add, remove and all do nothing if d is nil.
 func (d *descendants) add(c *cell) {

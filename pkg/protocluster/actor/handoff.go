@@ -106,7 +106,7 @@ func (c *cell) disposeUndelivered(unhandled messageQueue) {
 		}
 	}()
 	if h := c.props.handoff; h != nil {
-		h.stopped(&c.pid, c.extras.reason, c.madeProgress(), unhandled)
+		h.stopped(&c.pid, c.extras.stopReason, c.madeProgress(), unhandled)
 		return
 	}
 	for unhandled.Len() > 0 {

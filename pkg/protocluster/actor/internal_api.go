@@ -148,7 +148,7 @@ func (i internals) ShuttingDown() bool {
 // Yield lets another worker take the place of the handler that ctx belongs to, until resume is called.
 func (i internals) Yield(ctx context.Context) (resume func()) {
 	if c, ok := ctx.Value(cellKey{}).(*cell); ok {
-		return c.Yield()
+		return c.ReleaseSlot()
 	}
 	return func() {}
 }

@@ -41,12 +41,12 @@ func (p *PID) originalSender() *PID {
 		if f == nil {
 			return p
 		}
-		r := f.requester.Load()
-		isProxy := r != nil && r.cell == nil // the requester of any other future is an actor
+		requester := f.requester.Load()
+		isProxy := requester != nil && requester.cell == nil // the requester of any other future is an actor
 		if !isProxy {
 			return p
 		}
-		p = r.sender
+		p = requester.sender
 	}
 }
 

@@ -199,7 +199,7 @@ func (c *cell) startFinishTimer() {
 // runLastContinuations runs the queued continuations and sets other messages aside as undelivered.
 func (c *cell) runLastContinuations() {
 	for c.phase == windingDown && c.unfinished() {
-		empty := c.batch.Empty() && !c.fetch()
+		empty := c.batch.Empty() && !c.fillBatch()
 		if empty && c.mayInterrupt() {
 			break
 		}

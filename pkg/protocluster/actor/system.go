@@ -213,14 +213,14 @@ func (s *System) spawn(p *Props, parent *cell, id string) (*cell, error) {
 	s.live++
 	s.mu.Unlock()
 	if !s.registry.Add(id, &c.pid) {
-		s.ended()
+		s.countStopped()
 		return nil, fmt.Errorf("actor: spawn %q: %w", id, ErrNameTaken)
 	}
 	return c, nil
 }
 
-// ended records that an actor has stopped.
-func (s *System) ended() {
+// countStopped records that an actor has stopped.
+func (s *System) countStopped() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.live--

@@ -66,7 +66,7 @@ func (c *cell) handleTerminated(m *Terminated) {
 // Watch is still queued. The parent is notified first, so that its own Watch does not
 // produce a duplicate.
 func (c *cell) notifyWatchers() {
-	terminated := &Terminated{Who: &c.pid, Reason: c.extras.reason}
+	terminated := &Terminated{Who: &c.pid, Reason: c.extras.stopReason}
 	if p := c.parent; p != nil {
 		p.postSystem(inTurn(func() { p.childEnded(c, terminated) }))
 	}

@@ -32,7 +32,7 @@ const largeMessage = 16 << 10
 
 const batchField protowire.Number = 4 // field number in Frame
 
-const headerCount = 64 // maximum number of header keys plus values
+const maxHeaderStrings = 64 // maximum number of header keys plus values
 
 // An EncodedMessage is a message for an actor on another node.
 type EncodedMessage struct {
@@ -43,9 +43,9 @@ type EncodedMessage struct {
 	Lend           func(n int) *[]byte // allocates buffers for large messages; may be nil
 	Term           uint64              // of the topic that sends it, or zero; see grains.TermKey
 
-	typ     string
-	payload []byte
-	size    int
+	typeName string
+	payload  []byte
+	size     int
 }
 
 // Pack encodes message into buf, and returns an error if the receiver would reject it. p
@@ -55,106 +55,106 @@ type EncodedMessage struct {
 // 0.6 KiB to every caller's stack, and the stacks of many callers would no longer fit in
 // the CPU cache. Together with reading the clock once per batch, this saves 4% of CPU
 // time with 512 concurrent callers.
-func (p *EncodedMessage) Pack(types *Types, buf *[]byte, message any, limit int) (err error) {
-	p.typ, p.payload, err = types.encode((*buf)[:0], p.Lend, message)
+func (m *EncodedMessage) Pack(types *Types, buf *[]byte, message any, limit int) (err error) {
+	m.typeName, m.payload, err = types.encode((*buf)[:0], m.Lend, message)
 	if err != nil {
 		return err
 	}
-	if cap(p.payload) <= BatchBytes {
-		*buf = p.payload
+	if cap(m.payload) <= BatchBytes {
+		*buf = m.payload
 	}
-	return p.measure(types, message, limit)
+	return m.checkSize(types, message, limit)
 }
 
 // Share is like Pack, but uses the payload of message instead of a copy. The copies of a publication would otherwise each have one.
-func (p *EncodedMessage) Share(types *Types, message *Raw, limit int) error {
-	p.typ, p.payload = message.Type, slices.Clip(message.Payload)
-	return p.measure(types, message, limit)
+func (m *EncodedMessage) Share(types *Types, message *Raw, limit int) error {
+	m.typeName, m.payload = message.Type, slices.Clip(message.Payload)
+	return m.checkSize(types, message, limit)
 }
 
-// measure sets the size of p, which holds the encoding of message, and returns an error if the receiver would reject it.
-func (p *EncodedMessage) measure(types *Types, message any, limit int) error {
-	valid := utf8.ValidString(p.Target) && utf8.ValidString(p.Sender)
-	p.size = Overhead + len(p.typ) + len(p.Target) + len(p.Sender) + len(p.payload)
-	headers := p.headers()
-	if headers > 0 || p.Meta != nil && p.Meta.Method != "" {
-		valid = p.addHeader() && valid
+// checkSize sets the size of p, which holds the encoding of message, and returns an error if the receiver would reject it.
+func (m *EncodedMessage) checkSize(types *Types, message any, limit int) error {
+	valid := utf8.ValidString(m.Target) && utf8.ValidString(m.Sender)
+	m.size = Overhead + len(m.typeName) + len(m.Target) + len(m.Sender) + len(m.payload)
+	headers := m.countedHeaders()
+	if headers > 0 || m.Meta != nil && m.Meta.Method != "" {
+		valid = m.addMetaSize() && valid
 	}
-	if !valid || p.size > limit || headers > headerCount/2 {
-		if valid && headers <= headerCount/2 && p.shrink(types, message, limit) {
+	if !valid || m.size > limit || headers > maxHeaderStrings/2 {
+		if valid && headers <= maxHeaderStrings/2 && m.shrink(types, message, limit) {
 			return nil
 		}
-		return p.fault(valid, limit)
+		return m.unsendableError(valid, limit)
 	}
 	return nil
 }
 
 // shrink tries to make an oversized p fit by encoding the message without redundancy.
-func (p *EncodedMessage) shrink(types *Types, message any, limit int) bool {
-	rest := p.size - len(p.payload)
+func (m *EncodedMessage) shrink(types *Types, message any, limit int) bool {
+	rest := m.size - len(m.payload)
 	payload := types.encodeCompact(message, limit-rest)
 	if payload == nil {
 		return false
 	}
-	p.payload, p.size = payload, rest+len(payload)
+	m.payload, m.size = payload, rest+len(payload)
 	return true
 }
 
-// addHeader adds the size of the header and method to p, and reports whether they are
+// addMetaSize adds the size of the header and method to p, and reports whether they are
 // valid UTF-8.
-func (p *EncodedMessage) addHeader() (valid bool) {
-	p.size += len(p.Meta.Method) + 4
-	valid = utf8.ValidString(p.Meta.Method)
-	for k, v := range p.Meta.Header {
-		p.size += len(k) + len(v) + 8
+func (m *EncodedMessage) addMetaSize() (valid bool) {
+	m.size += len(m.Meta.Method) + 4
+	valid = utf8.ValidString(m.Meta.Method)
+	for k, v := range m.Meta.Header {
+		m.size += len(k) + len(v) + 8
 		valid = valid && utf8.ValidString(k) && utf8.ValidString(v)
 	}
 	return valid
 }
 
-// headers returns the number of p's headers that count toward the limit.
-func (p *EncodedMessage) headers() int {
-	if p.Meta == nil {
+// countedHeaders returns the number of p's headers that count toward the limit.
+func (m *EncodedMessage) countedHeaders() int {
+	if m.Meta == nil {
 		return 0
 	}
-	if n := len(p.Meta.Header); n > headerCount/2 && p.Meta.Header[grains.TopicHeader] != "" {
+	if n := len(m.Meta.Header); n > maxHeaderStrings/2 && m.Meta.Header[grains.TopicHeader] != "" {
 		return n - 1 // see extraHeaderField
 	}
-	return len(p.Meta.Header)
+	return len(m.Meta.Header)
 }
 
-// fault returns the reason that p cannot be sent.
-func (p *EncodedMessage) fault(valid bool, limit int) error {
-	switch n := p.headers(); {
-	case n > headerCount/2:
-		return Fault(ErrTooLarge, "%d headers exceed the limit of %d; move the data into the message", n, headerCount/2)
+// unsendableError returns the reason that p cannot be sent.
+func (m *EncodedMessage) unsendableError(valid bool, limit int) error {
+	switch n := m.countedHeaders(); {
+	case n > maxHeaderStrings/2:
+		return Fault(ErrTooLarge, "%d headers exceed the limit of %d; move the data into the message", n, maxHeaderStrings/2)
 	case !valid:
-		return Fault(ErrMalformed, "an ID, method or header of a message (%s) for %q is not valid UTF-8; escape it", p.typ, p.Target)
+		return Fault(ErrMalformed, "an ID, method or header of a message (%s) for %q is not valid UTF-8; escape it", m.typeName, m.Target)
 	}
 	fix := "split it"
-	if names := p.size - len(p.payload); names > len(p.payload) {
+	if names := m.size - len(m.payload); names > len(m.payload) {
 		fix = fmt.Sprintf("shorten its IDs and headers, which take %d bytes", names)
 	}
 	return Fault(ErrTooLarge, "a message of %d bytes (%s) exceeds the limit of %d; %s, or raise WithMaxMessageBytes on both nodes",
-		p.size, p.typ, limit, fix)
+		m.size, m.typeName, limit, fix)
 }
 
 // Spare returns the buffer of a large message if no batch took ownership of it, and nil
 // otherwise. Call it after p has been added or rejected.
-func (p *EncodedMessage) Spare() *[]byte {
-	if cap(p.payload) <= BatchBytes {
+func (m *EncodedMessage) Spare() *[]byte {
+	if cap(m.payload) <= BatchBytes {
 		return nil
 	}
-	spare := p.payload
-	p.payload = nil
+	spare := m.payload
+	m.payload = nil
 	return &spare
 }
 
 // Size returns the number of bytes that a packed p occupies in a batch or queue.
-func (p *EncodedMessage) Size() int { return p.size }
+func (m *EncodedMessage) Size() int { return m.size }
 
 // Raw returns the message of a packed p, which must not have been added to a batch.
-func (p *EncodedMessage) Raw() *Raw { return &Raw{Type: p.typ, Payload: p.payload} }
+func (m *EncodedMessage) Raw() *Raw { return &Raw{Type: m.typeName, Payload: m.payload} }
 
 // A Batch collects the messages that a lane sends together, while the previous batch is
 // in flight. The zero value is an empty batch.
@@ -163,14 +163,14 @@ type Batch struct {
 	Lend func(n int) *[]byte // allocates payload buffers; may be nil
 
 	content                 columns
-	types, targets, senders names
+	types, targets, senders interner
 	size                    int
 }
 
 // An Ask is a request in a batch whose caller is waiting for the reply.
 type Ask struct {
-	Future  *actor.Future
-	message int
+	Future *actor.Future
+	index  int
 }
 
 // Reset empties b for reuse.
@@ -187,43 +187,43 @@ func (b *Batch) Reset() {
 }
 
 // Len returns the number of messages in b.
-func (b *Batch) Len() int { return len(b.content.typ) }
+func (b *Batch) Len() int { return len(b.content.typeNumbers) }
 
 // Size returns the total size of the messages in b.
 func (b *Batch) Size() int { return b.size }
 
 // Fits reports whether b has room for p.
-func (b *Batch) Fits(p *EncodedMessage) bool {
-	return len(b.content.typ) < BatchCount && b.size+p.size <= BatchBytes
+func (b *Batch) Fits(m *EncodedMessage) bool {
+	return len(b.content.typeNumbers) < BatchCount && b.size+m.size <= BatchBytes
 }
 
 // Add adds a packed message to b.
-func (b *Batch) Add(p *EncodedMessage) {
+func (b *Batch) Add(m *EncodedMessage) {
 	c := &b.content
-	n, sender := len(c.typ), uint32(0)
-	if p.Sender != "" {
-		sender = b.senders.place(&c.senders, p.Sender) + 1
+	n, sender := len(c.typeNumbers), uint32(0)
+	if m.Sender != "" {
+		sender = b.senders.intern(&c.senderIDs, m.Sender) + 1
 	}
-	c.typ = append(c.typ, b.types.place(&c.types, p.typ)+1)
-	c.target = append(c.target, b.targets.place(&c.targets, p.Target))
-	c.sender = append(c.sender, sender)
-	c.size = append(c.size, uint32(len(p.payload)))
-	if b.store(p.payload) {
-		p.payload = nil
+	c.typeNumbers = append(c.typeNumbers, b.types.intern(&c.typeNames, m.typeName)+1)
+	c.targetIndexes = append(c.targetIndexes, b.targets.intern(&c.targetIDs, m.Target))
+	c.senderNumbers = append(c.senderNumbers, sender)
+	c.sizes = append(c.sizes, uint32(len(m.payload)))
+	if b.appendPayload(m.payload) {
+		m.payload = nil
 	}
-	b.size += p.size
-	if p.Future != nil {
-		b.Asks = append(b.Asks, Ask{p.Future, n})
+	b.size += m.size
+	if m.Future != nil {
+		b.Asks = append(b.Asks, Ask{m.Future, n})
 	}
-	if p.Meta != nil {
-		m := meta{message: uint32(n), deadline: p.Meta.Deadline, method: p.Meta.Method, header: c.flatten(p.Meta.Header)}
-		c.meta = append(c.meta, m)
+	if m.Meta != nil {
+		entry := messageMeta{index: uint32(n), deadline: m.Meta.Deadline, method: m.Meta.Method, header: c.flattenHeader(m.Meta.Header)}
+		c.metas = append(c.metas, entry)
 	}
 }
 
-// store appends a message to the payload. If the payload is empty and the message has its
+// appendPayload appends a message to the payload. If the payload is empty and the message has its
 // own large buffer, store takes ownership of that buffer and returns true.
-func (b *Batch) store(bytes []byte) (lossless bool) {
+func (b *Batch) appendPayload(bytes []byte) (tookBuffer bool) {
 	payload := &b.content.payload
 	need := len(*payload) + len(bytes)
 	switch {
@@ -243,7 +243,9 @@ func (b *Batch) store(bytes []byte) (lossless bool) {
 }
 
 // SenderID returns the ID by which the receiver knows a's future.
-func (b *Batch) SenderID(a Ask) string { return b.content.senders[b.content.sender[a.message]-1] }
+func (b *Batch) SenderID(a Ask) string {
+	return b.content.senderIDs[b.content.senderNumbers[a.index]-1]
+}
 
 // Seal prepares b for writing. It withdraws requests whose callers have stopped waiting,
 // and converts deadlines to remaining durations.
@@ -251,16 +253,16 @@ func (b *Batch) Seal() {
 	b.Asks = slices.DeleteFunc(b.Asks, func(a Ask) bool {
 		sent := a.Future.MarkSent()
 		if !sent {
-			b.content.typ[a.message] = 0
+			b.content.typeNumbers[a.index] = 0
 		}
 		return !sent
 	})
-	if len(b.content.meta) == 0 {
+	if len(b.content.metas) == 0 {
 		return
 	}
 	now := time.Now()
-	for i := range b.content.meta {
-		if m := &b.content.meta[i]; !m.deadline.IsZero() {
+	for i := range b.content.metas {
+		if m := &b.content.metas[i]; !m.deadline.IsZero() {
 			m.remaining = uint64(max(1, m.deadline.Sub(now)))
 		}
 	}
@@ -278,7 +280,7 @@ func (b *Batch) AppendFrame(buf []byte) []byte {
 func (b *Batch) AppendHead(buf []byte) []byte {
 	buf = protowire.AppendTag(buf, batchField, protowire.BytesType)
 	buf = protowire.AppendVarint(buf, uint64(b.content.encodedSize()))
-	return b.content.append(buf)
+	return b.content.appendHead(buf)
 }
 
 // PayloadSize returns the length of the payload.
@@ -294,8 +296,8 @@ func (b *Batch) Detach() *[]byte {
 // BatchOf returns the subslice of frame that holds its batch, if the frame contains
 // nothing else. Otherwise ok is false, and the frame must be decoded normally.
 func BatchOf(frame []byte) (batch []byte, ok bool) {
-	field, kind, n := protowire.ConsumeTag(frame)
-	if n < 0 || field != batchField || kind != protowire.BytesType {
+	field, wireType, n := protowire.ConsumeTag(frame)
+	if n < 0 || field != batchField || wireType != protowire.BytesType {
 		return nil, false
 	}
 	batch, m := protowire.ConsumeBytes(frame[n:])
@@ -304,7 +306,7 @@ func BatchOf(frame []byte) (batch []byte, ok bool) {
 
 // Describe returns the request a, with a [Bounced] as its message.
 func (b *Batch) Describe(a Ask) Message {
-	m := b.content.message(a.message)
+	m := b.content.message(a.index)
 	m.Message = Bounced{m.Type}
 	return m
 }
@@ -316,13 +318,13 @@ func (b *Batch) Refuse(types *Types, err error) []Message {
 	c := &b.content
 	for _, a := range b.Asks {
 		if FailRequest(a.Future, err) {
-			c.typ[a.message] = 0
+			c.typeNumbers[a.index] = 0
 		}
 	}
 	var refused []Message
 	payload := c.payload
-	for i, size := range c.size {
-		if c.typ[i] != 0 {
+	for i, size := range c.sizes {
+		if c.typeNumbers[i] != 0 {
 			m := c.message(i)
 			m.Message, err = types.Decode(m.Type, payload[:size])
 			if err != nil {
@@ -338,36 +340,36 @@ func (b *Batch) Refuse(types *Types, err error) []Message {
 // FailRequest fails f with err, and reports whether its caller now has an error. Otherwise the message is a dead letter.
 func FailRequest(f *actor.Future, err error) bool { return f.Fail(err) || !f.MarkSent() }
 
-// names interns the strings in one column of a batch.
-type names struct {
-	places map[string]uint32 // populated once there is a second name
-	last   uint32            // the most recent index, which is often needed again
+// interner interns the strings in one column of a batch.
+type interner struct {
+	indexes map[string]uint32 // populated once there is a second name
+	last    uint32            // the most recent index, which is often needed again
 }
 
-func (n *names) reset() {
-	clear(n.places)
-	n.last = 0
+func (in *interner) reset() {
+	clear(in.indexes)
+	in.last = 0
 }
 
-func (n *names) place(column *[]string, name string) uint32 {
-	c := *column
-	if len(c) > 0 && c[n.last] == name {
-		return n.last
+func (in *interner) intern(column *[]string, name string) uint32 {
+	known := *column
+	if len(known) > 0 && known[in.last] == name {
+		return in.last
 	}
-	if len(c) == 1 {
-		if n.places == nil {
-			n.places = map[string]uint32{}
+	if len(known) == 1 {
+		if in.indexes == nil {
+			in.indexes = map[string]uint32{}
 		}
-		n.places[c[0]] = 0
+		in.indexes[known[0]] = 0
 	}
-	place, ok := n.places[name]
+	index, ok := in.indexes[name]
 	if !ok {
-		place = uint32(len(c))
-		*column = append(c, name)
-		if place > 0 {
-			n.places[name] = place
+		index = uint32(len(known))
+		*column = append(known, name)
+		if index > 0 {
+			in.indexes[name] = index
 		}
 	}
-	n.last = place
-	return place
+	in.last = index
+	return index
 }

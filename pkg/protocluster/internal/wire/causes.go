@@ -22,8 +22,8 @@ import (
 
 // Limits on the part of an error tree that is sent with the error's text.
 const (
-	causeCount = 32
-	causeBytes = 16 << 10
+	maxCauses     = 32
+	maxCauseBytes = 16 << 10
 )
 
 // statusType is the Type of a Cause that holds a gRPC status.
@@ -35,16 +35,16 @@ const (
 	cycleSeparator = "\xff" // never occurs in UTF-8
 )
 
-// named identifies an error across nodes by its type and text. An error from errors.New
+// errorKey identifies an error across nodes by its type and text. An error from errors.New
 // has no other identity.
-type named struct{ typ, text string }
+type errorKey struct{ typeName, text string }
 
-func nameOf(err error) named {
+func keyOf(err error) errorKey {
 	t := reflect.TypeOf(err)
 	if t == reflect.TypeOf(context.DeadlineExceeded) {
-		return named{"context.deadlineExceededError", err.Error()}
+		return errorKey{"context.deadlineExceededError", err.Error()}
 	}
-	return named{cmp.Or(plainTypes[t], stablejson.TypeString(t)), err.Error()}
+	return errorKey{cmp.Or(plainTypes[t], stablejson.TypeString(t)), err.Error()}
 }
 
 // plainTypes fixes the names of the types that errors.New and fmt.Errorf return, which another version of Go may change.
@@ -56,61 +56,61 @@ var plainTypes = map[reflect.Type]string{
 	reflect.TypeOf(fmt.Errorf("%w%w", io.EOF, io.EOF)): "*fmt.wrapErrors",
 }
 
-// plain reports whether err was created by errors.New or fmt.Errorf, and so consists only
+// isPlainError reports whether err was created by errors.New or fmt.Errorf, and so consists only
 // of its text and the errors it wraps.
-func plain(err error) bool { return plainTypes[reflect.TypeOf(err)] != "" }
+func isPlainError(err error) bool { return plainTypes[reflect.TypeOf(err)] != "" }
 
 // sentinels holds the registered errors, which keep their identity across nodes.
-type sentinels map[named]error
+type sentinels map[errorKey]error
 
 // add registers err so that errors.Is matches it across nodes. It fails if a
 // different error has the same type and text.
-func (s sentinels) add(err error) (fault error) {
+func (s sentinels) add(err error) (conflict error) {
 	defer func() {
 		_ = recover() // a value passed only for its type may panic in Error
 	}()
-	name := nameOf(err)
-	known := s[name]
+	key := keyOf(err)
+	known := s[key]
 	switch {
 	case !reflect.ValueOf(err).Comparable(): // errors.Is cannot match it
 	case known == nil:
-		s[name] = err
-	case known != err && plain(err): //nolint:errorlint // compares identity
-		return fmt.Errorf("remote: WithTypes got two errors with the text %q; change one of them", name.text)
+		s[key] = err
+	case known != err && isPlainError(err): //nolint:errorlint // compares identity
+		return fmt.Errorf("remote: WithTypes got two errors with the text %q; change one of them", key.text)
 	}
 	return nil
 }
 
-// nameOf returns the name by which another node can identify err, if there is one.
-func (s sentinels) nameOf(err error) (name named, ok bool) {
-	if plain(err) {
-		return nameOf(err), true
+// keyFor returns the name by which another node can identify err, if there is one.
+func (s sentinels) keyFor(err error) (key errorKey, ok bool) {
+	if isPlainError(err) {
+		return keyOf(err), true
 	}
 	if reflect.ValueOf(err).Comparable() {
-		for name, known := range s {
+		for key, known := range s {
 			if known == err { //nolint:errorlint // compares identity
-				return name, true
+				return key, true
 			}
 		}
 	}
-	return name, false
+	return key, false
 }
 
 // packReply is like PackFailure for an error reply. It also encodes the causes that
 // errors.Is and errors.AsType can find.
 func (t *Types) packReply(err error) *remotepb.Failure {
-	f := PackFailure(err)
+	failure := PackFailure(err)
 	if _, local := errors.AsType[net.Error](err); local {
-		f.Causes = append(f.Causes, textCause(nameOf(errNetwork)))
+		failure.Causes = append(failure.Causes, keyCause(keyOf(errNetwork)))
 	}
-	left := causeBytes
+	bytesLeft := maxCauseBytes
 	t.eachCause(err, func(c *remotepb.Cause) bool {
-		if size := len(c.Type) + len(c.Content) + 8; size <= left {
-			f.Causes, left = append(f.Causes, c), left-size
+		if size := len(c.Type) + len(c.Content) + 8; size <= bytesLeft {
+			failure.Causes, bytesLeft = append(failure.Causes, c), bytesLeft-size
 		}
-		return len(f.Causes) < causeCount
+		return len(failure.Causes) < maxCauses
 	})
-	return f
+	return failure
 }
 
 // eachCause calls yield for each error in err's tree that another node can identify,
@@ -126,15 +126,15 @@ func (t *Types) eachCause(err error, yield func(*remotepb.Cause) bool) bool {
 		return t.eachCause(e.error, yield)
 	case *Error:
 		return t.eachCause(e.cause, yield)
-	case found:
-		return yield(textCause(e.named))
+	case remotePlainError:
+		return yield(keyCause(e.errorKey))
 	case *actor.CycleError:
 		// The receiver can rebuild only the error of a request that was not delivered.
-		if e.Is(actor.ErrNotDelivered) && !yield(textCause(named{cycleType, strings.Join(e.Actors, cycleSeparator)})) {
+		if e.Is(actor.ErrNotDelivered) && !yield(keyCause(errorKey{cycleType, strings.Join(e.Actors, cycleSeparator)})) {
 			return false
 		}
 	}
-	if !t.causeItself(err, yield) {
+	if !t.yieldOwnCause(err, yield) {
 		return false
 	}
 	switch e := err.(type) { //nolint:errorlint // walks the tree explicitly
@@ -150,10 +150,10 @@ func (t *Types) eachCause(err error, yield func(*remotepb.Cause) bool) bool {
 	return true
 }
 
-// causeItself yields err, without the errors it wraps, if another node can identify it.
-func (t *Types) causeItself(err error, yield func(*remotepb.Cause) bool) bool {
-	if name, ok := t.errors.nameOf(err); ok {
-		return yield(textCause(name))
+// yieldOwnCause yields err, without the errors it wraps, if another node can identify it.
+func (t *Types) yieldOwnCause(err error, yield func(*remotepb.Cause) bool) bool {
+	if key, ok := t.sentinels.keyFor(err); ok {
+		return yield(keyCause(key))
 	}
 	var message any = err
 	if _, ok := message.(proto.Message); !ok && t.byType[reflect.TypeOf(err)] == nil {
@@ -189,21 +189,21 @@ func isClass(err error) bool {
 	return slices.ContainsFunc(classes[:], func(c class) bool { return err == c.err }) //nolint:errorlint // compares identity
 }
 
-// textCause encodes an error that the other node identifies by name.
-func textCause(name named) *remotepb.Cause {
-	return &remotepb.Cause{Content: []byte(name.typ + "\n" + name.text)}
+// keyCause encodes an error that the other node identifies by name.
+func keyCause(key errorKey) *remotepb.Cause {
+	return &remotepb.Cause{Content: []byte(key.typeName + "\n" + key.text)}
 }
 
 // unpackReply is the inverse of packReply.
-func (t *Types) unpackReply(f *remotepb.Failure) error {
-	err := UnpackFailure(f)
-	cause := t.causes(f.GetCauses())
-	if cause == nil && len(f.GetMarkers().GetCodes()) == 0 {
+func (t *Types) unpackReply(failure *remotepb.Failure) error {
+	err := UnpackFailure(failure)
+	cause := t.decodeCauses(failure.GetCauses())
+	if cause == nil && len(failure.GetMarkers().GetCodes()) == 0 {
 		return err
 	}
 	e, ok := errors.AsType[*Error](err)
 	if p, panicked := errors.AsType[*actor.PanicError](err); panicked {
-		e, ok = &Error{Message: f.Text, markers: f.GetMarkers()}, true
+		e, ok = &Error{Message: failure.Text, markers: failure.GetMarkers()}, true
 		p.Value = e // the original panic value was an error too
 	}
 	if ok {
@@ -212,26 +212,26 @@ func (t *Types) unpackReply(f *remotepb.Failure) error {
 	return err
 }
 
-func (t *Types) causes(all []*remotepb.Cause) error {
-	var found []error
-	for _, c := range all[:min(len(all), causeCount)] {
-		if err := t.cause(c); err != nil {
-			found = append(found, err)
+func (t *Types) decodeCauses(all []*remotepb.Cause) error {
+	var known []error
+	for _, c := range all[:min(len(all), maxCauses)] {
+		if err := t.decodeCause(c); err != nil {
+			known = append(known, err)
 		}
 	}
-	return errors.Join(found...)
+	return errors.Join(known...)
 }
 
-// cause decodes c. It returns nil if this node does not know the error.
-func (t *Types) cause(c *remotepb.Cause) error {
+// decodeCause decodes c. It returns nil if this node does not know the error.
+func (t *Types) decodeCause(c *remotepb.Cause) error {
 	switch c.Type {
 	case "":
 		typ, text, _ := strings.Cut(string(c.Content), "\n")
-		name := named{typ, text}
-		if err := t.errors[name]; err != nil {
+		key := errorKey{typ, text}
+		if err := t.sentinels[key]; err != nil {
 			return err
 		}
-		return found{name}
+		return remotePlainError{key}
 	case "error":
 		return nil // nested causes could recurse without limit
 	case statusType:
@@ -246,34 +246,34 @@ func (t *Types) cause(c *remotepb.Cause) error {
 	return err
 }
 
-// found is an unregistered error from errors.New or fmt.Errorf on another node, which
+// remotePlainError is an unregistered error from errors.New or fmt.Errorf on another node, which
 // matches any local error with the same type and text. It can also stand for an *actor.CycleError.
-type found struct{ named }
+type remotePlainError struct{ errorKey }
 
-func (f found) Error() string { return f.text }
+func (e remotePlainError) Error() string { return e.text }
 
 // Is reports whether target has the same type and text as f. A class is identified only by its code.
-func (f found) Is(target error) bool {
-	return plain(target) && !isClass(target) && nameOf(target) == f.named
+func (e remotePlainError) Is(target error) bool {
+	return isPlainError(target) && !isClass(target) && keyOf(target) == e.errorKey
 }
 
 // As rebuilds an *actor.CycleError. It is not part of the error's tree, so that only the failure's code determines the outcome.
-func (f found) As(target any) bool {
+func (e remotePlainError) As(target any) bool {
 	cycle, ok := target.(**actor.CycleError)
-	if !ok || f.typ != cycleType {
+	if !ok || e.typeName != cycleType {
 		return false
 	}
-	*cycle = &actor.CycleError{Actors: strings.Split(f.text, cycleSeparator)}
+	*cycle = &actor.CycleError{Actors: strings.Split(e.text, cycleSeparator)}
 	return true
 }
 
 // As finds the first error in the original error's tree that matches target.
 func (e *Error) As(target any) bool { return errors.As(e.cause, target) }
 
-// builtin lists the standard library errors that are registered by default.
+// builtinSentinels lists the standard library errors that are registered by default.
 //
 //nolint:gochecknoglobals // read-only table
-var builtin = [...]error{context.DeadlineExceeded, context.Canceled}
+var builtinSentinels = [...]error{context.DeadlineExceeded, context.Canceled}
 
 // Except returns an error that matches everything that err matches, except hidden. Another node receives all of err's causes.
 func Except(err, hidden error) error { return &exceptError{err, hidden} }

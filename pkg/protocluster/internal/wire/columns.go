@@ -16,16 +16,16 @@ import (
 // and decoded by hand, into reusable slices, because the generated code is much slower
 // for single-message batches.
 type columns struct {
-	types, targets, senders   []string
-	typ, target, sender, size []uint32
-	payload                   []byte
-	meta                      []meta
-	methods                   map[string]string // interns recently read method names
+	typeNames, targetIDs, senderIDs                  []string
+	typeNumbers, targetIndexes, senderNumbers, sizes []uint32
+	payload                                          []byte
+	metas                                            []messageMeta
+	methodCache                                      map[string]string // interns recently read method names
 }
 
-// meta is the Meta message of remote.proto.
-type meta struct {
-	message   uint32
+// messageMeta is the Meta message of remote.proto.
+type messageMeta struct {
+	index     uint32
 	remaining uint64   // set from deadline when the batch is sealed
 	header    []string // keys and values in turn; consecutive messages may share it
 	method    string
@@ -34,17 +34,17 @@ type meta struct {
 
 // Field numbers of Batch and Meta.
 const (
-	typesField protowire.Number = iota + 1
-	targetsField
-	sendersField
-	typField
-	targetField
-	senderField
-	sizeField
+	typeNamesField protowire.Number = iota + 1
+	targetIDsField
+	senderIDsField
+	typeNumbersField
+	targetIndexesField
+	senderNumbersField
+	sizesField
 	payloadField
 	metaField
 
-	messageField   protowire.Number = 1
+	indexField     protowire.Number = 1
 	remainingField protowire.Number = 2
 	headerField    protowire.Number = 3
 	methodField    protowire.Number = 4
@@ -54,40 +54,42 @@ const (
 	extraHeaderField protowire.Number = 5
 )
 
-// methodCount is the number of method names that a reader interns to avoid allocations.
-const methodCount = 256
+// maxCachedMethods is the number of method names that a reader interns to avoid allocations.
+const maxCachedMethods = 256
 
 // reset empties c but keeps its allocations.
 func (c *columns) reset() {
-	clear(c.types)
-	clear(c.targets)
-	clear(c.senders)
-	clear(c.meta)
+	clear(c.typeNames)
+	clear(c.targetIDs)
+	clear(c.senderIDs)
+	clear(c.metas)
 	*c = columns{
-		types: c.types[:0], targets: c.targets[:0], senders: c.senders[:0],
-		typ: c.typ[:0], target: c.target[:0], sender: c.sender[:0], size: c.size[:0],
-		payload: c.payload[:0], meta: c.meta[:0], methods: c.methods,
+		typeNames: c.typeNames[:0], targetIDs: c.targetIDs[:0], senderIDs: c.senderIDs[:0],
+		typeNumbers: c.typeNumbers[:0], targetIndexes: c.targetIndexes[:0], senderNumbers: c.senderNumbers[:0], sizes: c.sizes[:0],
+		payload: c.payload[:0], metas: c.metas[:0], methodCache: c.methodCache,
 	}
 }
 
-// numbers returns the numeric columns in field order, starting at typField.
-func (c *columns) numbers() [4]*[]uint32 {
-	return [...]*[]uint32{&c.typ, &c.target, &c.sender, &c.size}
+// numberColumns returns the numeric columns in field order, starting at typeNumbersField.
+func (c *columns) numberColumns() [4]*[]uint32 {
+	return [...]*[]uint32{&c.typeNumbers, &c.targetIndexes, &c.senderNumbers, &c.sizes}
 }
 
-// names returns the string columns in field order, starting at typesField.
-func (c *columns) names() [3]*[]string { return [...]*[]string{&c.types, &c.targets, &c.senders} }
+// nameColumns returns the string columns in field order, starting at typeNamesField.
+func (c *columns) nameColumns() [3]*[]string {
+	return [...]*[]string{&c.typeNames, &c.targetIDs, &c.senderIDs}
+}
 
 // lastHeader returns the header of the latest message that has metadata.
 func (c *columns) lastHeader() []string {
-	if len(c.meta) == 0 {
+	if len(c.metas) == 0 {
 		return nil
 	}
-	return c.meta[len(c.meta)-1].header
+	return c.metas[len(c.metas)-1].header
 }
 
-// flatten returns the keys and values of header. The copies of a publication have the same ones, and share the result.
-func (c *columns) flatten(header map[string]string) (flat []string) {
+// flattenHeader returns the keys and values of header. The copies of a publication have the same ones, and share the result.
+func (c *columns) flattenHeader(header map[string]string) (flat []string) {
 	last := c.lastHeader()
 	same := len(last) == 2*len(header)
 	for i := 0; same && i < len(last); i += 2 {
@@ -113,14 +115,14 @@ func (c *columns) flatten(header map[string]string) (flat []string) {
 // encodedSize returns the encoded size of c.
 func (c *columns) encodedSize() int {
 	n := 1 + protowire.SizeBytes(len(c.payload))
-	for _, column := range c.names() {
+	for _, column := range c.nameColumns() {
 		n += stringsSize(*column)
 	}
-	for _, column := range c.numbers() {
+	for _, column := range c.numberColumns() {
 		n += 1 + protowire.SizeBytes(numbersSize(*column))
 	}
-	for i := range c.meta {
-		n += 1 + protowire.SizeBytes(c.meta[i].encodedSize())
+	for i := range c.metas {
+		n += 1 + protowire.SizeBytes(c.metas[i].encodedSize())
 	}
 	return n
 }
@@ -142,21 +144,21 @@ func numbersSize(column []uint32) int {
 	return n
 }
 
-func (m *meta) encodedSize() int {
-	n := 2 + protowire.SizeVarint(uint64(m.message)) + protowire.SizeVarint(m.remaining) + stringsSize(m.header)
+func (m *messageMeta) encodedSize() int {
+	n := 2 + protowire.SizeVarint(uint64(m.index)) + protowire.SizeVarint(m.remaining) + stringsSize(m.header)
 	if m.method != "" {
 		n += 1 + protowire.SizeBytes(len(m.method))
 	}
 	return n
 }
 
-// append appends the encoding of c to buf, except for the payload, which must follow.
-func (c *columns) append(buf []byte) []byte {
-	for i, column := range c.names() {
-		buf = appendStrings(buf, typesField+protowire.Number(i), *column)
+// appendHead appends the encoding of c to buf, except for the payload, which must follow.
+func (c *columns) appendHead(buf []byte) []byte {
+	for i, column := range c.nameColumns() {
+		buf = appendStrings(buf, typeNamesField+protowire.Number(i), *column)
 	}
-	for i, column := range c.numbers() {
-		buf = protowire.AppendTag(buf, typField+protowire.Number(i), protowire.BytesType)
+	for i, column := range c.numberColumns() {
+		buf = protowire.AppendTag(buf, typeNumbersField+protowire.Number(i), protowire.BytesType)
 		buf = protowire.AppendVarint(buf, uint64(numbersSize(*column)))
 		for _, v := range *column {
 			if v < 0x80 {
@@ -166,15 +168,15 @@ func (c *columns) append(buf []byte) []byte {
 			}
 		}
 	}
-	for i := range c.meta {
-		m := &c.meta[i]
+	for i := range c.metas {
+		m := &c.metas[i]
 		buf = protowire.AppendTag(buf, metaField, protowire.BytesType)
 		buf = protowire.AppendVarint(buf, uint64(m.encodedSize()))
-		buf = protowire.AppendTag(buf, messageField, protowire.VarintType)
-		buf = protowire.AppendVarint(buf, uint64(m.message))
+		buf = protowire.AppendTag(buf, indexField, protowire.VarintType)
+		buf = protowire.AppendVarint(buf, uint64(m.index))
 		buf = protowire.AppendTag(buf, remainingField, protowire.VarintType)
 		buf = protowire.AppendVarint(buf, m.remaining)
-		fits := min(len(m.header), headerCount)
+		fits := min(len(m.header), maxHeaderStrings)
 		buf = appendStrings(buf, headerField, m.header[:fits])
 		buf = appendStrings(buf, extraHeaderField, m.header[fits:])
 		if m.method != "" {
@@ -197,84 +199,84 @@ func appendStrings(buf []byte, field protowire.Number, column []string) []byte {
 // allocations.
 func (c *columns) read(raw []byte) error {
 	fields := 0
-	return fieldsOf(raw, func(field protowire.Number, value uint64, content []byte) (err error) {
+	return forEachField(raw, func(field protowire.Number, value uint64, content []byte) (err error) {
 		if fields++; fields > 10*BatchCount {
 			return tooMany(10 * BatchCount)
 		}
 		switch {
-		case content == nil && field >= typField && field <= sizeField:
-			column := c.numbers()[field-typField]
+		case content == nil && field >= typeNumbersField && field <= sizesField:
+			column := c.numberColumns()[field-typeNumbersField]
 			*column, err = appendNumber(*column, value)
 		case content == nil:
-		case field <= sendersField:
-			column := c.names()[field-typesField]
+		case field <= senderIDsField:
+			column := c.nameColumns()[field-typeNamesField]
 			*column, err = appendName(*column, content, BatchCount)
-		case field <= sizeField:
-			column := c.numbers()[field-typField]
+		case field <= sizesField:
+			column := c.numberColumns()[field-typeNumbersField]
 			*column, err = appendNumbers(*column, content)
 		case field == payloadField:
 			c.payload = content
-		case field == metaField && len(c.meta) == BatchCount:
+		case field == metaField && len(c.metas) == BatchCount:
 			err = tooMany(BatchCount)
 		case field == metaField:
 			last := c.lastHeader()
-			c.meta = append(c.meta, meta{})
-			err = c.meta[len(c.meta)-1].read(content, last, c.methodOf)
+			c.metas = append(c.metas, messageMeta{})
+			err = c.metas[len(c.metas)-1].read(content, last, c.internMethod)
 		}
 		return err
 	})
 }
 
 // read decodes raw into m. Its header shares the memory of last, for as long as the two agree.
-func (m *meta) read(raw []byte, last []string, methodOf func(name []byte) (string, error)) error {
-	return fieldsOf(raw, func(field protowire.Number, value uint64, content []byte) (err error) {
+func (m *messageMeta) read(raw []byte, previousHeader []string, internMethod func(name []byte) (string, error)) error {
+	return forEachField(raw, func(field protowire.Number, value uint64, content []byte) (err error) {
 		switch {
-		case field == messageField && content == nil:
-			m.message = uint32(value)
+		case field == indexField && content == nil:
+			m.index = uint32(value)
 		case field == remainingField && content == nil:
 			m.remaining = value
 		case field == headerField && content != nil:
-			if n := len(m.header); n < len(last) && last[n] == string(content) {
-				m.header = slices.Clip(last[:n+1])
+			if n := len(m.header); n < len(previousHeader) && previousHeader[n] == string(content) {
+				m.header = slices.Clip(previousHeader[:n+1])
 				break
 			}
-			last = nil
-			m.header, err = appendName(m.header, content, headerCount)
+			previousHeader = nil
+			m.header, err = appendName(m.header, content, maxHeaderStrings)
 		case field == extraHeaderField && content != nil:
-			last = nil
-			m.header, err = appendName(m.header, content, headerCount+2)
+			previousHeader = nil
+			m.header, err = appendName(m.header, content, maxHeaderStrings+2)
 		case field == methodField && content != nil:
-			m.method, err = methodOf(content)
+			m.method, err = internMethod(content)
 		}
 		return err
 	})
 }
 
-// methodOf converts name to an interned string.
-func (c *columns) methodOf(name []byte) (string, error) {
-	if method, ok := c.methods[string(name)]; ok {
+// internMethod converts name to an interned string.
+func (c *columns) internMethod(name []byte) (string, error) {
+	if method, ok := c.methodCache[string(name)]; ok {
 		return method, nil
 	}
 	if !utf8.Valid(name) {
 		return "", errors.New("method name is not valid UTF-8")
 	}
-	if c.methods == nil {
-		c.methods = map[string]string{}
-	} else if len(c.methods) == methodCount {
-		clear(c.methods)
+	if c.methodCache == nil {
+		c.methodCache = map[string]string{}
+	} else if len(c.methodCache) == maxCachedMethods {
+		clear(c.methodCache)
 	}
 	method := string(name)
-	if len(method) <= methodCount {
-		c.methods[method] = method
+	if len(method) <= maxCachedMethods {
+		c.methodCache[method] = method
 	}
 	return method, nil
 }
 
-// fieldsOf calls f for each varint or bytes field in raw, and skips other fields. content
+// forEachField calls f for each varint or bytes field in raw, and skips other fields. content
 // is non-nil for a bytes field.
-func fieldsOf(raw []byte, f func(field protowire.Number, value uint64, content []byte) error) error {
+func forEachField(raw []byte, visit func(field protowire.Number, value uint64, content []byte) error) error {
 	for len(raw) > 0 {
-		field, kind, n := protowire.ConsumeTag(raw)
+		field, wireType, n := protowire.ConsumeTag(raw)
 		switch {
 		case n < 0:
 			return protowire.ParseError(n)
@@ -284,13 +286,13 @@ func fieldsOf(raw []byte, f func(field protowire.Number, value uint64, content [
 		raw = raw[n:]
 		var value uint64
 		var content []byte
-		switch kind {
+		switch wireType {
 		case protowire.VarintType:
 			value, n = protowire.ConsumeVarint(raw)
 		case protowire.BytesType:
 			content, n = protowire.ConsumeBytes(raw)
 		default:
-			if n = protowire.ConsumeFieldValue(field, kind, raw); n >= 0 {
+			if n = protowire.ConsumeFieldValue(field, wireType, raw); n >= 0 {
 				raw = raw[n:]
 				continue
 			}
@@ -298,7 +300,7 @@ func fieldsOf(raw []byte, f func(field protowire.Number, value uint64, content [
 		if n < 0 {
 			return protowire.ParseError(n)
 		}
-		if err := f(field, value, content); err != nil {
+		if err := visit(field, value, content); err != nil {
 			return err
 		}
 		raw = raw[n:]

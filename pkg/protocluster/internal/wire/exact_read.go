@@ -18,123 +18,123 @@ var errShort = errors.New("unexpected end of data")
 // allocates much more than the size of p.
 type exactReader struct {
 	types *Types
-	p     []byte
+	input []byte
 	depth int
 
 	changes *fieldChanges // nil unless it looks for a renamed field
 }
 
 func (r *exactReader) take(n uint64) ([]byte, error) {
-	if n > uint64(len(r.p)) {
+	if n > uint64(len(r.input)) {
 		return nil, errShort
 	}
-	taken := r.p[:n]
-	r.p = r.p[n:]
+	taken := r.input[:n]
+	r.input = r.input[n:]
 	return taken, nil
 }
 
-func (r *exactReader) count() (uint64, error) {
-	v, n := binary.Uvarint(r.p)
+func (r *exactReader) readUvarint() (uint64, error) {
+	v, n := binary.Uvarint(r.input)
 	if n <= 0 {
 		return 0, errShort
 	}
-	r.p = r.p[n:]
+	r.input = r.input[n:]
 	return v, nil
 }
 
-func (r *exactReader) text() ([]byte, error) {
-	n, err := r.count()
+func (r *exactReader) readText() ([]byte, error) {
+	n, err := r.readUvarint()
 	if err != nil {
 		return nil, err
 	}
 	return r.take(n)
 }
 
-// value decodes into v, which must be settable.
-func (r *exactReader) value(v reflect.Value) error {
+// readValue decodes into v, which must be settable.
+func (r *exactReader) readValue(v reflect.Value) error {
 	r.depth++
 	if r.depth > maxNesting {
 		return errors.New("the value is nested too deeply")
 	}
 	defer func() { r.depth-- }()
-	mark, err := r.take(1)
+	tag, err := r.take(1)
 	if err != nil {
 		return err
 	}
-	if t := impliedType(mark[0]); t != nil && v.Kind() == reflect.Interface && v.NumMethod() == 0 {
-		inside := reflect.New(t).Elem()
-		err = r.marked(mark[0], inside)
-		v.Set(inside)
+	if t := impliedType(tag[0]); t != nil && v.Kind() == reflect.Interface && v.NumMethod() == 0 {
+		dynamic := reflect.New(t).Elem()
+		err = r.readData(tag[0], dynamic)
+		v.Set(dynamic)
 		return err
 	}
-	return r.marked(mark[0], v)
+	return r.readData(tag[0], v)
 }
 
 // impliedType returns the dynamic type that mark implies in an interface, or nil.
-func impliedType(mark byte) reflect.Type {
-	switch mark {
-	case markInt:
+func impliedType(tag byte) reflect.Type {
+	switch tag {
+	case tagInt:
 		return reflect.TypeFor[int]()
-	case markBytes:
+	case tagBytes:
 		return reflect.TypeFor[string]()
-	case markFloat:
+	case tagFloat:
 		return reflect.TypeFor[float64]()
-	case markTrue, markFalse:
+	case tagTrue, tagFalse:
 		return reflect.TypeFor[bool]()
 	}
 	return nil
 }
 
-// marked decodes the data that follows mark into v.
-func (r *exactReader) marked(mark byte, v reflect.Value) error {
-	switch mark {
-	case markNil:
+// readData decodes the data that follows mark into v.
+func (r *exactReader) readData(tag byte, v reflect.Value) error {
+	switch tag {
+	case tagNil:
 		v.SetZero()
 		return nil
-	case markFalse, markTrue, markInt, markUint, markFloat, markComplex:
-		return r.scalar(mark, v)
-	case markBytes:
-		return r.bytes(v)
-	case markPointer:
+	case tagFalse, tagTrue, tagInt, tagUint, tagFloat, tagComplex:
+		return r.readScalar(tag, v)
+	case tagBytes:
+		return r.readBytes(v)
+	case tagPointer:
 		if v.Kind() == reflect.Pointer {
 			if v.IsNil() {
 				v.Set(reflect.New(v.Type().Elem()))
 			}
-			return r.value(v.Elem())
+			return r.readValue(v.Elem())
 		}
-	case markStruct:
+	case tagStruct:
 		if v.Kind() == reflect.Struct {
-			return r.fields(v)
+			return r.readFields(v)
 		}
-	case markList, markMap:
-		return r.listOrMap(mark, v)
-	case markTyped, markMessage:
+	case tagList, tagMap:
+		return r.readListOrMap(tag, v)
+	case tagTyped, tagMessage:
 		if v.Kind() == reflect.Interface {
-			return r.typed(mark, v)
+			return r.readDynamic(tag, v)
 		}
 	}
-	return mismatch(mark, v)
+	return mismatch(tag, v)
 }
 
-func mismatch(mark byte, v reflect.Value) error {
-	return fmt.Errorf("cannot decode marker %q into %v: wrong type or out of range", mark, v.Type())
+func mismatch(tag byte, v reflect.Value) error {
+	return fmt.Errorf("cannot decode marker %q into %v: wrong type or out of range", tag, v.Type())
 }
 
-// scalar decodes a number or boolean. It converts between signed and unsigned integers if
+// readScalar decodes a number or boolean. It converts between signed and unsigned integers if
 // the value fits.
-func (r *exactReader) scalar(mark byte, v reflect.Value) (err error) {
-	switch mark {
-	case markFalse, markTrue:
+func (r *exactReader) readScalar(tag byte, v reflect.Value) (err error) {
+	switch tag {
+	case tagFalse, tagTrue:
 		if v.Kind() == reflect.Bool {
-			v.SetBool(mark == markTrue)
+			v.SetBool(tag == tagTrue)
 			return nil
 		}
-	case markInt:
-		n, size := binary.Varint(r.p)
+	case tagInt:
+		n, size := binary.Varint(r.input)
 		if size <= 0 {
 			return errShort
 		}
-		r.p = r.p[size:]
+		r.input = r.input[size:]
 		if v.CanInt() && !v.OverflowInt(n) {
 			v.SetInt(n)
 			return nil
@@ -142,8 +142,8 @@ func (r *exactReader) scalar(mark byte, v reflect.Value) (err error) {
 			v.SetUint(uint64(n))
 			return nil
 		}
-	case markUint:
-		n, err := r.count()
+	case tagUint:
+		n, err := r.readUvarint()
 		if err != nil {
 			return err
 		}
@@ -154,61 +154,61 @@ func (r *exactReader) scalar(mark byte, v reflect.Value) (err error) {
 			v.SetInt(int64(n))
 			return nil
 		}
-	case markFloat, markComplex:
-		return r.float(mark, v)
+	case tagFloat, tagComplex:
+		return r.readFloat(tag, v)
 	}
-	return mismatch(mark, v)
+	return mismatch(tag, v)
 }
 
-func (r *exactReader) float(mark byte, v reflect.Value) error {
-	p, err := r.take(map[byte]uint64{markFloat: 8, markComplex: 16}[mark])
+func (r *exactReader) readFloat(tag byte, v reflect.Value) error {
+	bits, err := r.take(map[byte]uint64{tagFloat: 8, tagComplex: 16}[tag])
 	switch {
 	case err != nil:
 		return err
-	case mark == markFloat && v.CanFloat():
-		v.SetFloat(math.Float64frombits(binary.LittleEndian.Uint64(p)))
-	case mark == markComplex && v.CanComplex():
-		v.SetComplex(complex(math.Float64frombits(binary.LittleEndian.Uint64(p)), math.Float64frombits(binary.LittleEndian.Uint64(p[8:]))))
+	case tag == tagFloat && v.CanFloat():
+		v.SetFloat(math.Float64frombits(binary.LittleEndian.Uint64(bits)))
+	case tag == tagComplex && v.CanComplex():
+		v.SetComplex(complex(math.Float64frombits(binary.LittleEndian.Uint64(bits)), math.Float64frombits(binary.LittleEndian.Uint64(bits[8:]))))
 	default:
-		return mismatch(mark, v)
+		return mismatch(tag, v)
 	}
 	return nil
 }
 
-// bytes decodes a string, a byte sequence, or a custom or protobuf encoding.
-func (r *exactReader) bytes(v reflect.Value) error {
-	p, err := r.text()
+// readBytes decodes a string, a byte sequence, or a custom or protobuf encoding.
+func (r *exactReader) readBytes(v reflect.Value) error {
+	content, err := r.readText()
 	if err != nil {
 		return err
 	}
-	switch sh := r.types.shapes.of(v.Type()); {
-	case sh.form == ownJSON:
-		if err := stablejson.Unmarshal(p, v.Addr().Interface()); err != nil || sh.time == nil {
+	switch shape := r.types.shapes.of(v.Type()); {
+	case shape.form == ownJSON:
+		if err := stablejson.Unmarshal(content, v.Addr().Interface()); err != nil || shape.timeField == nil {
 			return err
 		}
-		return r.types.restoreZone(v.FieldByIndex(sh.time), p)
-	case sh.form == protobuf:
-		return proto.UnmarshalOptions{RecursionLimit: maxDepth}.Unmarshal(p, v.Addr().Interface().(proto.Message))
+		return r.types.restoreZone(v.FieldByIndex(shape.timeField), content)
+	case shape.form == protobuf:
+		return proto.UnmarshalOptions{RecursionLimit: maxProtoDepth}.Unmarshal(content, v.Addr().Interface().(proto.Message))
 	case v.Kind() == reflect.String:
-		v.SetString(string(p))
+		v.SetString(string(content))
 	case v.Kind() == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8:
-		v.Set(reflect.MakeSlice(v.Type(), len(p), len(p)))
-		copy(v.Bytes(), p)
-	case v.Kind() == reflect.Array && v.Type().Elem().Kind() == reflect.Uint8 && v.Len() == len(p):
-		copy(v.Bytes(), p)
+		v.Set(reflect.MakeSlice(v.Type(), len(content), len(content)))
+		copy(v.Bytes(), content)
+	case v.Kind() == reflect.Array && v.Type().Elem().Kind() == reflect.Uint8 && v.Len() == len(content):
+		copy(v.Bytes(), content)
 	default:
-		return mismatch(markBytes, v)
+		return mismatch(tagBytes, v)
 	}
 	return nil
 }
 
-func (r *exactReader) fields(v reflect.Value) error {
-	sh := r.types.shapes.of(v.Type())
+func (r *exactReader) readFields(v reflect.Value) error {
+	shape := r.types.shapes.of(v.Type())
 	var names []string // only for r.changes
 	for {
-		name, err := r.text()
+		name, err := r.readText()
 		if err != nil || len(name) == 0 {
-			r.changes.compareExact(v.Type(), sh, names)
+			r.changes.compareExact(v.Type(), shape, names)
 			return err
 		}
 		if r.changes != nil {
@@ -222,56 +222,56 @@ func (r *exactReader) fields(v reflect.Value) error {
 		if err != nil {
 			return err
 		}
-		for _, f := range sh.fields {
-			if f.name != string(name) || f.hidden && (f.processLocal || sh.locked || sh.form == protobuf) {
+		for _, f := range shape.fields {
+			if f.name != string(name) || f.hidden && (f.processLocal || shape.hasLock || shape.form == protobuf) {
 				continue // another field, or one that peers must not set
 			}
-			inside := reveal(v.Field(f.index))
-			inside.SetZero()
-			one := exactReader{types: r.types, p: content, depth: r.depth, changes: r.changes}
-			if err := one.value(inside); err != nil {
+			fieldValue := accessible(v.Field(f.index))
+			fieldValue.SetZero()
+			fieldReader := exactReader{types: r.types, input: content, depth: r.depth, changes: r.changes}
+			if err := fieldReader.readValue(fieldValue); err != nil {
 				return fmt.Errorf("field %s of %v: %w", f.name, v.Type(), err)
 			}
 		}
 	}
 }
 
-// listOrMap decodes a list or map. It allocates as elements arrive instead of trusting the
+// readListOrMap decodes a list or map. It allocates as elements arrive instead of trusting the
 // declared length.
-func (r *exactReader) listOrMap(mark byte, v reflect.Value) error {
-	n, err := r.count()
+func (r *exactReader) readListOrMap(tag byte, v reflect.Value) error {
+	length, err := r.readUvarint()
 	switch {
 	case err != nil:
 		return err
-	case n > uint64(len(r.p)):
+	case length > uint64(len(r.input)):
 		return errShort
-	case mark == markMap && v.Kind() == reflect.Map:
-		return r.pairs(int(n), v)
-	case mark == markList && v.Kind() == reflect.Array && uint64(v.Len()) == n:
-	case mark == markList && v.Kind() == reflect.Slice:
+	case tag == tagMap && v.Kind() == reflect.Map:
+		return r.readMap(int(length), v)
+	case tag == tagList && v.Kind() == reflect.Array && uint64(v.Len()) == length:
+	case tag == tagList && v.Kind() == reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 0, 0))
 	default:
-		return mismatch(mark, v)
+		return mismatch(tag, v)
 	}
-	for i := range int(n) {
+	for i := range int(length) {
 		if v.Kind() == reflect.Slice {
 			v.Set(reflect.Append(v, reflect.Zero(v.Type().Elem())))
 		}
-		if err := r.value(v.Index(i)); err != nil {
+		if err := r.readValue(v.Index(i)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (r *exactReader) pairs(n int, v reflect.Value) error {
+func (r *exactReader) readMap(length int, v reflect.Value) error {
 	v.Set(reflect.MakeMap(v.Type()))
-	for range n {
+	for range length {
 		key, value := reflect.New(v.Type().Key()).Elem(), reflect.New(v.Type().Elem()).Elem()
-		if err := r.value(key); err != nil {
+		if err := r.readValue(key); err != nil {
 			return err
 		}
-		if err := r.value(value); err != nil {
+		if err := r.readValue(value); err != nil {
 			return err
 		}
 		v.SetMapIndex(key, value)
@@ -279,33 +279,33 @@ func (r *exactReader) pairs(n int, v reflect.Value) error {
 	return nil
 }
 
-// typed decodes the dynamic value of an interface.
-func (r *exactReader) typed(mark byte, v reflect.Value) error {
-	name, err := r.text()
+// readDynamic decodes the dynamic value of an interface.
+func (r *exactReader) readDynamic(tag byte, v reflect.Value) error {
+	name, err := r.readText()
 	if err != nil {
 		return err
 	}
-	var inside reflect.Value
-	if mark == markTyped {
-		t := r.types.names.find(string(name))
+	var dynamic reflect.Value
+	if tag == tagTyped {
+		t := r.types.names.typeOf(string(name))
 		if t == nil {
 			return Fault(ErrUnknownType, "type %.200q is unknown to the receiving node; add it to remote.WithTypes there", name)
 		}
-		inside = reflect.New(t).Elem()
-		err = r.value(inside)
-	} else if payload, textErr := r.text(); textErr != nil {
+		dynamic = reflect.New(t).Elem()
+		err = r.readValue(dynamic)
+	} else if payload, textErr := r.readText(); textErr != nil {
 		return textErr
 	} else {
 		var message any
 		message, err = r.types.Decode(string(name), payload)
-		inside = reflect.ValueOf(message)
+		dynamic = reflect.ValueOf(message)
 	}
 	switch {
 	case err != nil:
 		return err
-	case !inside.IsValid() || !inside.Type().AssignableTo(v.Type()):
-		return mismatch(mark, v)
+	case !dynamic.IsValid() || !dynamic.Type().AssignableTo(v.Type()):
+		return mismatch(tag, v)
 	}
-	v.Set(inside)
+	v.Set(dynamic)
 	return nil
 }

@@ -20,7 +20,7 @@ func Unsendable(err error) bool {
 // truncated error if the reply was an oversized error, and otherwise ErrReplyLost.
 func ReplyFailure(reply any, why error) error {
 	if err, ok := reply.(error); ok && errors.Is(why, ErrTooLarge) {
-		return shorten(err)
+		return truncate(err)
 	}
 	if errors.Is(why, ErrReplyLost) {
 		return why
@@ -29,26 +29,26 @@ func ReplyFailure(reply any, why error) error {
 		strings.TrimPrefix(why.Error(), "remote: "))
 }
 
-// shorten returns err with its text truncated.
-func shorten(err error) error {
+// truncate returns err with its text truncated.
+func truncate(err error) error {
 	if r, ok := err.(*actor.RejectedError); ok { //nolint:errorlint // see PackFailure
-		return &actor.RejectedError{Reason: shorten(r.Unwrap()), RetryAfter: r.RetryAfter}
+		return &actor.RejectedError{Reason: truncate(r.Unwrap()), RetryAfter: r.RetryAfter}
 	}
 	if p, ok := errors.AsType[*actor.PanicError](err); ok {
-		return &actor.PanicError{Value: cut(fmt.Sprint(p.Value))}
+		return &actor.PanicError{Value: truncateText(fmt.Sprint(p.Value))}
 	}
-	return short{err}
+	return truncatedError{err}
 }
 
-// short is an error with truncated text.
-type short struct{ error }
+// truncatedError is an error with truncated text.
+type truncatedError struct{ error }
 
-func (s short) Error() string { return cut(s.error.Error()) }
+func (s truncatedError) Error() string { return truncateText(s.error.Error()) }
 
 // Unwrap returns the original error.
-func (s short) Unwrap() error { return s.error }
+func (s truncatedError) Unwrap() error { return s.error }
 
-func cut(text string) string {
+func truncateText(text string) string {
 	if len(text) <= maxErrorText {
 		return text
 	}

@@ -21,7 +21,7 @@ func DecodeStored(t *Types, name string, payload []byte) (any, error) {
 
 	var changes fieldChanges
 	text, exact := cutWhitespace(payload)
-	if payload[0] == exactMark {
+	if payload[0] == exactOnly {
 		exact = payload[1:]
 	} else {
 		changes.jsonRootType = pointee(rt)
@@ -30,8 +30,8 @@ func DecodeStored(t *Types, name string, payload []byte) (any, error) {
 		}
 	}
 	if len(exact) > 0 {
-		r := exactReader{types: t, p: exact, changes: &changes}
-		_ = r.value(reflect.New(rt).Elem()) // Decode has read it
+		r := exactReader{types: t, input: exact, changes: &changes}
+		_ = r.readValue(reflect.New(rt).Elem()) // Decode has read it
 	}
 
 	if changes.unknown != "" && changes.missing != "" {
@@ -98,19 +98,19 @@ func (c *fieldChanges) compareMembers(t reflect.Type, object map[string]json.Raw
 
 // compareExact compares the struct type t with the names in its exact encoding. That omits each zero field, so a missing one counts only
 // beside an unknown one. It does nothing if c is nil.
-func (c *fieldChanges) compareExact(t reflect.Type, sh *shape, names []string) {
+func (c *fieldChanges) compareExact(t reflect.Type, shape *shape, names []string) {
 	if c == nil {
 		return
 	}
 	isUnknown := func(name string) bool {
-		return !slices.ContainsFunc(sh.fields, func(f field) bool { return f.name == name })
+		return !slices.ContainsFunc(shape.fields, func(f field) bool { return f.name == name })
 	}
 	isMissing := func(f field) bool {
 		// After JSON, the exact encoding of the message's own struct omits the fields that the JSON has kept. compareJSON checks those.
 		leftToJSON := t == c.jsonRootType && !f.hidden
 		return !leftToJSON && !slices.Contains(names, f.name)
 	}
-	if i, j := slices.IndexFunc(names, isUnknown), slices.IndexFunc(sh.fields, isMissing); i >= 0 && j >= 0 {
-		c.unknown, c.missing = names[i], fmt.Sprintf("%v.%s", t, sh.fields[j].name)
+	if i, j := slices.IndexFunc(names, isUnknown), slices.IndexFunc(shape.fields, isMissing); i >= 0 && j >= 0 {
+		c.unknown, c.missing = names[i], fmt.Sprintf("%v.%s", t, shape.fields[j].name)
 	}
 }

@@ -35,18 +35,18 @@ func sizeWithReferents(v reflect.Value, depth int) int {
 	if !v.IsValid() {
 		return 0
 	}
-	return int(v.Type().Size()) + referents(v, depth)
+	return int(v.Type().Size()) + sizeOfReferents(v, depth)
 }
 
-// referents estimates the size of the data that v refers to.
-func referents(v reflect.Value, depth int) (size int) {
+// sizeOfReferents estimates the size of the data that v refers to.
+func sizeOfReferents(v reflect.Value, depth int) (size int) {
 	switch v.Kind() {
 	case reflect.String:
 		return v.Len()
 	case reflect.Struct:
 		for i := range v.NumField() { //nolint:modernize // Value.Fields builds a StructField for every field
 			if f := v.Field(i); f.CanInterface() {
-				size += referents(f, depth)
+				size += sizeOfReferents(f, depth)
 			}
 		}
 	case reflect.Pointer, reflect.Interface:
@@ -56,7 +56,7 @@ func referents(v reflect.Value, depth int) (size int) {
 	case reflect.Slice:
 		samples := min(v.Len(), sizeSamples)
 		for i := 0; i < samples && depth > 0; i++ {
-			size += referents(v.Index(i*v.Len()/samples), depth-1)
+			size += sizeOfReferents(v.Index(i*v.Len()/samples), depth-1)
 		}
 		return v.Len()*int(v.Type().Elem().Size()) + size*v.Len()/max(samples, 1)
 	case reflect.Map:

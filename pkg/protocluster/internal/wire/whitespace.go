@@ -11,8 +11,8 @@ package wire
 const whitespace = " \t\n\r"
 
 // appendWhitespace appends p to text, encoded as white space.
-func appendWhitespace(text, p []byte) []byte {
-	for _, b := range p {
+func appendWhitespace(text, data []byte) []byte {
+	for _, b := range data {
 		text = append(text, whitespace[b>>6], whitespace[b>>4&3], whitespace[b>>2&3], whitespace[b&3])
 	}
 	return text
@@ -20,7 +20,7 @@ func appendWhitespace(text, p []byte) []byte {
 
 // cutWhitespace is the inverse of appendWhitespace. It drops trailing white space that does not
 // form whole bytes.
-func cutWhitespace(p []byte) (text, after []byte) {
+func cutWhitespace(p []byte) (text, data []byte) {
 	end := len(p)
 	for end > 0 && whitespaceBits(p[end-1]) != notWhitespace {
 		end--
@@ -30,9 +30,9 @@ func cutWhitespace(p []byte) (text, after []byte) {
 		return text, nil
 	}
 	for i := 0; i < len(p); i += 4 {
-		after = append(after, byte(whitespaceBits(p[i])<<6|whitespaceBits(p[i+1])<<4|whitespaceBits(p[i+2])<<2|whitespaceBits(p[i+3])))
+		data = append(data, byte(whitespaceBits(p[i])<<6|whitespaceBits(p[i+1])<<4|whitespaceBits(p[i+2])<<2|whitespaceBits(p[i+3])))
 	}
-	return text, after
+	return text, data
 }
 
 const notWhitespace = -1

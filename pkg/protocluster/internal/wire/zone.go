@@ -49,8 +49,8 @@ func marshalZoned(t time.Time) ([]byte, error) {
 }
 
 // restoreZone puts the time v into the zone that follows its JSON in p, if any.
-func (t *Types) restoreZone(v reflect.Value, p []byte) error {
-	_, suffix := cutWhitespace(p)
+func (t *Types) restoreZone(v reflect.Value, content []byte) error {
+	_, suffix := cutWhitespace(content)
 	if len(suffix) == 0 {
 		return nil
 	}
@@ -64,7 +64,7 @@ func (t *Types) restoreZone(v reflect.Value, p []byte) error {
 		}
 		zone, _ = t.zones.LoadOrStore(name, loaded)
 	}
-	at, _ := reflect.TypeAssert[*time.Time](reveal(v).Addr())
+	at, _ := reflect.TypeAssert[*time.Time](accessible(v).Addr())
 	*at = at.In(zone.(*time.Location))
 	return nil
 }

@@ -7,7 +7,7 @@ func (p *Pool) Caller() *Job {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, w := range p.workers {
-		if w.self == me {
+		if w.goroutine == me {
 			return w.job
 		}
 	}
@@ -17,7 +17,7 @@ func (p *Pool) Caller() *Job {
 // InTurn reports whether the calling goroutine is running j's turn.
 func (j *Job) InTurn() bool {
 	w := j.worker.Load()
-	return w != nil && w.self == self()
+	return w != nil && w.goroutine == self()
 }
 
 // Running reports whether a worker is running j's turn.
@@ -29,8 +29,8 @@ func (p *Pool) HasLongTurn() (found bool) {
 	defer p.mu.Unlock()
 	for _, w := range p.workers {
 		turn := w.turns.Load()
-		found = found || turn%2 == 1 && turn == w.polled // the count is odd during a turn
-		w.polled = turn
+		found = found || turn%2 == 1 && turn == w.turnsAtPoll // the count is odd during a turn
+		w.turnsAtPoll = turn
 	}
 	return found
 }

@@ -12,24 +12,24 @@ const floorWait = 20 * time.Millisecond
 // A waitSample follows one job, to measure how long jobs wait for a worker. It reads the clock only when the watchdog runs, so a
 // pool that keeps up pays nothing for it.
 type waitSample struct {
-	since           time.Time // when the job that it follows was last in line
-	queueLength     int       // the length of the queue at that time
-	takenWhenServed uint64    // the number of jobs that have been dequeued once that one has
+	since       time.Time // when the job that it follows was last in line
+	queueLength int       // the length of the queue at that time
+	position    uint64    // the number of jobs that have been dequeued once that one has
 }
 
 // Queue returns the measurements of the run queue.
 func (p *Pool) Queue() *admission.Queue { return &p.queue }
 
-// length returns the number of queued jobs.
-func (p *Pool) length() (n int) {
+// queueLength returns the number of queued jobs.
+func (p *Pool) queueLength() (n int) {
 	for i := range p.shards {
 		n += int(p.shards[i].size.Load())
 	}
 	return n
 }
 
-// taken returns the number of jobs that have been dequeued.
-func (p *Pool) taken() (n uint64) {
+// dequeued returns the number of jobs that have been dequeued.
+func (p *Pool) dequeued() (n uint64) {
 	for i := range p.shards {
 		n += p.shards[i].dequeued()
 	}
@@ -45,15 +45,15 @@ func (p *Pool) beginSampling() {
 
 // sampleLastJob points the sample at the last job in line. The caller must hold p.mu.
 func (p *Pool) sampleLastJob(now time.Time) {
-	length := p.length()
-	p.sample = waitSample{since: now, queueLength: max(length, 1), takenWhenServed: p.taken() + uint64(length)}
+	length := p.queueLength()
+	p.sample = waitSample{since: now, queueLength: max(length, 1), position: p.dequeued() + uint64(length)}
 }
 
 // reportSample reports the wait of the sampled job if that has been dequeued. The caller must hold p.mu.
 func (p *Pool) reportSample() {
-	if taken := p.taken(); taken >= p.sample.takenWhenServed {
+	if dequeued := p.dequeued(); dequeued >= p.sample.position {
 		now := time.Now()
-		p.queue.Served(now, p.sample.queueLength+int(taken-p.sample.takenWhenServed), p.sample.queueLength, now.Sub(p.sample.since))
+		p.queue.Served(now, p.sample.queueLength+int(dequeued-p.sample.position), p.sample.queueLength, now.Sub(p.sample.since))
 		p.sampleLastJob(now)
 	}
 }

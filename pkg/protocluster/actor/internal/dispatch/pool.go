@@ -50,18 +50,18 @@ type Pool struct {
 	yielder yielder
 	_       [64]byte // keeps the read-mostly fields above on their own cache line
 
-	mu           sync.Mutex
-	work         sync.Cond // signaled when a job is pushed or the pool closes
-	idle         int       // waiting workers that have not been signaled
-	blocked      int       // workers whose turn is blocked
-	workers      []*worker
-	watching     bool // a check for blocked turns is scheduled
-	busyChecks   int  // consecutive checks that found no idle processor
-	stalls       int  // checks in a row that found blocked turns
-	foundBlocked bool // the last check found a blocked turn
-	closed       bool
-	running      sync.WaitGroup
-	sample       waitSample
+	mu                sync.Mutex
+	wakeUp            sync.Cond // signaled when a job is pushed or the pool closes
+	idle              int       // waiting workers that have not been signaled
+	blocked           int       // workers whose turn is blocked
+	workers           []*worker
+	watchdogScheduled bool // a check for blocked turns is scheduled
+	busyChecks        int  // consecutive checks that found no idle processor
+	blockedChecks     int  // checks in a row that found blocked turns
+	foundBlocked      bool // the last check found a blocked turn
+	closed            bool
+	goroutines        sync.WaitGroup
+	sample            waitSample
 
 	_     [64]byte // every request reads the queue's first fields
 	queue admission.Queue
@@ -78,8 +78,8 @@ func New(limit int) *Pool {
 		limit = 2 * processors
 	}
 	p := &Pool{processorIdle: processorIdle, limit: limit, shards: make([]shard, min(processors, maxShards))}
-	p.work.L = &p.mu
-	p.queue.Length = p.length
+	p.wakeUp.L = &p.mu
+	p.queue.Length = p.queueLength
 	p.queue.Lead = 1
 	p.queue.Floor = floorWait
 	p.canWake.Store(true)
@@ -110,9 +110,9 @@ func (p *Pool) hasJobs() bool {
 	return false
 }
 
-// take dequeues a job, preferring the current processor's shard. It returns nil if there
+// takeAny dequeues a job, preferring the current processor's shard. It returns nil if there
 // is none.
-func (p *Pool) take() *Job {
+func (p *Pool) takeAny() *Job {
 	here := processor()
 	for i := range p.shards {
 		if j := p.shard(here + i).pop(); j != nil {
@@ -139,14 +139,14 @@ func (p *Pool) wakeWorker() {
 	case p.idle > 0:
 		p.idle--
 		p.seeking.Add(1)
-		p.work.Signal()
+		p.wakeUp.Signal()
 	case p.freeSlots() > 0:
 		p.startWorker()
-	case !p.watching:
+	case !p.watchdogScheduled:
 		p.busyChecks = 0
 		p.beginSampling()
 		p.recordTurns()
-		p.watch()
+		p.scheduleWatchdog()
 	}
 	p.updateCanWake()
 }
@@ -157,15 +157,15 @@ func (p *Pool) freeSlots() int { return p.slots() - (len(p.workers) - p.blocked)
 
 // updateCanWake recomputes p.canWake. The caller must hold p.mu.
 func (p *Pool) updateCanWake() {
-	canWake := !p.closed && (p.idle > 0 || p.freeSlots() > 0 || !p.watching)
+	canWake := !p.closed && (p.idle > 0 || p.freeSlots() > 0 || !p.watchdogScheduled)
 	if canWake != p.canWake.Load() {
 		p.canWake.Store(canWake)
 	}
 }
 
-// reschedule calls updateCanWake and then finds a worker for any queued jobs. The caller must
+// wakeWorkerForQueuedJobs calls updateCanWake and then finds a worker for any queued jobs. The caller must
 // hold p.mu.
-func (p *Pool) reschedule() {
+func (p *Pool) wakeWorkerForQueuedJobs() {
 	p.updateCanWake()
 	if p.hasJobs() {
 		p.wakeWorker()
@@ -176,7 +176,7 @@ func (p *Pool) startWorker() {
 	w := &worker{pool: p, index: len(p.workers)}
 	p.workers = append(p.workers, w)
 	p.seeking.Add(1)
-	p.running.Add(1)
+	p.goroutines.Add(1)
 	go w.serve()
 }
 
@@ -189,11 +189,11 @@ func (p *Pool) Close() (gone <-chan struct{}) {
 		p.shards[i].close()
 	}
 	p.updateCanWake()
-	p.work.Broadcast()
+	p.wakeUp.Broadcast()
 	p.mu.Unlock()
 	done := make(chan struct{})
 	go func() { // exits with the last worker
-		p.running.Wait()
+		p.goroutines.Wait()
 		close(done)
 	}()
 	return done

@@ -12,14 +12,14 @@ type shard struct {
 	mu     sync.Mutex
 	ring   []*Job // the length is a power of two
 	first  int    // index of the oldest job
-	taken  uint64 // number of jobs dequeued
+	popped uint64 // number of jobs dequeued
 	closed bool
 	_      [64]byte // prevents false sharing
 }
 
 const (
-	ringMin  = 64
-	ringKept = 1024 // largest ring that is retained when empty
+	minRingSize      = 64
+	maxEmptyRingSize = 1024 // largest ring that is retained when empty
 )
 
 func (s *shard) empty() bool { return s.size.Load() == 0 }
@@ -31,17 +31,17 @@ func (s *shard) push(j *Job) {
 	if s.closed {
 		return
 	}
-	n := int(s.size.Load())
-	if n == len(s.ring) {
+	size := int(s.size.Load())
+	if size == len(s.ring) {
 		s.grow()
 	}
-	s.ring[(s.first+n)&(len(s.ring)-1)] = j
-	s.size.Store(int64(n + 1))
+	s.ring[(s.first+size)&(len(s.ring)-1)] = j
+	s.size.Store(int64(size + 1))
 }
 
 // grow doubles the ring. The caller must hold s.mu.
 func (s *shard) grow() {
-	ring := make([]*Job, max(ringMin, 2*len(s.ring)))
+	ring := make([]*Job, max(minRingSize, 2*len(s.ring)))
 	copy(ring[copy(ring, s.ring[s.first:]):], s.ring[:s.first])
 	s.ring, s.first = ring, 0
 }
@@ -53,15 +53,15 @@ func (s *shard) pop() (j *Job) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	n := s.size.Load() - 1
-	if n < 0 {
+	remaining := s.size.Load() - 1
+	if remaining < 0 {
 		return nil
 	}
 	j, s.ring[s.first] = s.ring[s.first], nil
 	s.first = (s.first + 1) & (len(s.ring) - 1)
-	s.taken++
-	s.size.Store(n)
-	if n == 0 && len(s.ring) > ringKept {
+	s.popped++
+	s.size.Store(remaining)
+	if remaining == 0 && len(s.ring) > maxEmptyRingSize {
 		s.ring, s.first = nil, 0
 	}
 	return j
@@ -71,7 +71,7 @@ func (s *shard) pop() (j *Job) {
 func (s *shard) dequeued() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.taken
+	return s.popped
 }
 
 // close drops the queued jobs and all future ones.

@@ -25,13 +25,13 @@ const (
 // recordTurns records each worker's current turn. The caller must hold p.mu.
 func (p *Pool) recordTurns() {
 	for _, w := range p.workers {
-		w.seen = w.turns.Load()
+		w.turnsAtCheck = w.turns.Load()
 	}
 }
 
-// watch schedules a check for blocked turns. The caller must hold p.mu.
-func (p *Pool) watch() {
-	p.watching = true
+// scheduleWatchdog schedules a check for blocked turns. The caller must hold p.mu.
+func (p *Pool) scheduleWatchdog() {
+	p.watchdogScheduled = true
 	time.AfterFunc(watchdogInterval, p.watchdog)
 }
 
@@ -40,7 +40,7 @@ func (p *Pool) watchdog() {
 	hasIdleProcessor := p.processorIdle()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.watching = false
+	p.watchdogScheduled = false
 	p.updateCanWake()
 	p.reportSample()
 	if !p.hasJobs() || p.closed || p.idle > 0 {
@@ -54,11 +54,11 @@ func (p *Pool) watchdog() {
 		p.busyChecks = 0
 		blockedBefore := p.blocked
 		for _, w := range p.workers {
-			p.replace(w)
+			p.replaceIfBlocked(w)
 		}
 		found := p.blocked > blockedBefore
 		if hasIdleProcessor && found {
-			p.stalls++
+			p.blockedChecks++
 			p.wakeWorker()
 		} else if !hasIdleProcessor || !p.foundBlocked { // a replacement may have started its turn after the last recordTurns
 			p.endSurge()
@@ -66,13 +66,13 @@ func (p *Pool) watchdog() {
 		p.foundBlocked = found
 		p.recordTurns()
 	}
-	p.watch()
+	p.scheduleWatchdog()
 	p.updateCanWake()
 }
 
 // slots returns the number of turns that may run at once. The caller must hold p.mu.
 func (p *Pool) slots() int {
-	if p.stalls >= surgeAfter {
+	if p.blockedChecks >= surgeAfter {
 		return p.limit + surgeSlots
 	}
 	return p.limit
@@ -80,30 +80,30 @@ func (p *Pool) slots() int {
 
 // endSurge takes any added slots away again. The caller must hold p.mu.
 func (p *Pool) endSurge() {
-	surging := p.stalls >= surgeAfter
-	p.stalls = 0
+	surging := p.blockedChecks >= surgeAfter
+	p.blockedChecks = 0
 	if surging {
 		for _, w := range p.workers {
-			w.displaced.Store(true) // after its turn, it exits if there are too many
+			w.mustCheckSlot.Store(true) // after its turn, it exits if there are too many
 		}
 		p.seeking.Add(int64(p.idle)) // so does an idle one, once it is woken
 		p.idle = 0
-		p.work.Broadcast()
+		p.wakeUp.Broadcast()
 		p.updateCanWake()
 	}
 }
 
-// replace gives w's slot to another worker if w is still in the recorded turn. The caller
+// replaceIfBlocked gives w's slot to another worker if w is still in the recorded turn. The caller
 // must hold p.mu.
-func (p *Pool) replace(w *worker) {
-	if w.seen%2 == 0 || w.yields > 0 || w.stuck { // it was between turns, or has already lost its slot
+func (p *Pool) replaceIfBlocked(w *worker) {
+	if w.turnsAtCheck%2 == 0 || w.releases > 0 || w.replaced { // it was between turns, or has already lost its slot
 		return
 	}
-	w.displaced.Store(true) // w checks this when its turn ends
-	if w.turns.Load() != w.seen {
+	w.mustCheckSlot.Store(true) // w checks this when its turn ends
+	if w.turns.Load() != w.turnsAtCheck {
 		return
 	}
-	w.stuck = true
+	w.replaced = true
 	p.blocked++
 	if p.freeSlots() > 0 {
 		p.startWorker()

@@ -10,13 +10,13 @@ import (
 // yielder adaptively chooses how goroutines yield. The zero value is ready to use. It is
 // safe for concurrent use.
 type yielder struct {
-	mode     atomic.Int32 // the current mode
-	timesAll atomic.Bool  // every yield is being timed; written with mu held
+	mode      atomic.Int32 // the current mode
+	measuring atomic.Bool  // every yield is being timed; written with mu held
 
-	mu    sync.Mutex
-	since time.Time     // start of the measurement window
-	lost  time.Duration // time lost to CPU-bound goroutines in the window
-	until time.Time     // when to check whether the processors are still contended
+	mu             sync.Mutex
+	windowStart    time.Time     // start of the measurement window
+	lost           time.Duration // time lost to CPU-bound goroutines in the window
+	contendedUntil time.Time     // when to check whether the processors are still contended
 }
 
 const (
@@ -42,77 +42,77 @@ const (
 	// duration of a window. The processors count as contended only if more than half of
 	// the window was lost, because shared machines and the garbage collector cause
 	// occasional delays.
-	sampleEvery = 32
-	window      = 50 * time.Millisecond
+	sampleEvery     = 32
+	measuringWindow = 50 * time.Millisecond
 	// How long the contended mode lasts before it is reevaluated.
 	contendedFor = 2 * time.Second
 )
 
 // yieldUntil yields to the goroutines that produce a reply, until done returns true or the spin
 // count is exhausted.
-func (m *yielder) yieldUntil(done func() bool) {
+func (y *yielder) yieldUntil(done func() bool) {
 	for range spinCount {
 		if done() {
 			return
 		}
-		switch m.mode.Load() {
+		switch y.mode.Load() {
 		case contended:
 			runtime.Gosched()
 			return // parking is cheaper now
 		case yieldGlobal:
-			m.mode.CompareAndSwap(yieldGlobal, yieldLocal)
+			y.mode.CompareAndSwap(yieldGlobal, yieldLocal)
 		}
 		goyield()
 	}
 }
 
-// linger yields to goroutines that may push jobs. n counts the calls.
-func (m *yielder) linger(n uint64) {
-	if n%sampleEvery != 0 && !m.timesAll.Load() {
-		m.giveWay()
+// yieldForJobs yields to goroutines that may push jobs. n counts the calls.
+func (y *yielder) yieldForJobs(yieldCount uint64) {
+	if yieldCount%sampleEvery != 0 && !y.measuring.Load() {
+		y.yield()
 		return
 	}
 	before := time.Now()
-	m.giveWay()
+	y.yield()
 	now := time.Now()
-	m.record(now, now.Sub(before))
+	y.record(now, now.Sub(before))
 }
 
 // record records the duration of a yield that ended at now.
-func (m *yielder) record(now time.Time, took time.Duration) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	wasContended := m.mode.Load() == contended
-	if !m.timesAll.Load() {
-		if wasContended && now.After(m.until) || !wasContended && took > slowYield {
-			m.since, m.lost = now, 0
-			m.timesAll.Store(true)
+func (y *yielder) record(now time.Time, took time.Duration) {
+	y.mu.Lock()
+	defer y.mu.Unlock()
+	wasContended := y.mode.Load() == contended
+	if !y.measuring.Load() {
+		if wasContended && now.After(y.contendedUntil) || !wasContended && took > slowYield {
+			y.windowStart, y.lost = now, 0
+			y.measuring.Store(true)
 		}
 		return
 	}
 	if took > slowYield {
-		m.lost += took
+		y.lost += took
 	}
-	passed := now.Sub(m.since)
-	if passed < window {
+	passed := now.Sub(y.windowStart)
+	if passed < measuringWindow {
 		return
 	}
-	m.timesAll.Store(false)
-	if m.lost > passed/2 {
-		m.until = now.Add(contendedFor)
-		m.mode.Store(contended)
+	y.measuring.Store(false)
+	if y.lost > passed/2 {
+		y.contendedUntil = now.Add(contendedFor)
+		y.mode.Store(contended)
 	} else if wasContended {
-		m.mode.Store(yieldGlobal)
+		y.mode.Store(yieldGlobal)
 	}
 }
 
-func (m *yielder) giveWay() {
-	if m.mode.Load() == yieldLocal {
+func (y *yielder) yield() {
+	if y.mode.Load() == yieldLocal {
 		goyield()
 	} else {
 		runtime.Gosched()
 	}
 }
 
-// missed records that a yield found no work.
-func (m *yielder) missed() { m.mode.CompareAndSwap(yieldLocal, yieldGlobal) }
+// noteEmptyYield records that a yield found no work.
+func (y *yielder) noteEmptyYield() { y.mode.CompareAndSwap(yieldLocal, yieldGlobal) }

@@ -70,9 +70,9 @@ func (x *barrierExchange) gather(from string, view Stamp) bool {
 // clusters, where a round of barriers takes more time.
 func (x *barrierExchange) retransmitDelay() time.Duration {
 	if len(x.peers.others) > 4*maxMonitors {
-		return x.p.Renew
+		return x.params.Renew
 	}
-	return x.p.Renew / 4
+	return x.params.Renew / 4
 }
 
 // retransmit retransmits barriers until they are acknowledged, with exponential
@@ -81,13 +81,13 @@ func (x *barrierExchange) retransmit() {
 	bitmap := "" // computed when the first relay needs it
 	for _, p := range x.peers.others {
 		if x.dueToSend(&p.barrier) {
-			x.do(Send{p.Member, Barrier{View: x.view.Stamp, ToAll: p.barrier.toAll}})
+			x.emit(Send{p.Member, Barrier{View: x.view.Stamp, ToAll: p.barrier.toAll}})
 		}
 		if x.dueToSend(&p.relay) {
 			if bitmap == "" {
 				bitmap = x.handoffs.barrierBitmap()
 			}
-			x.do(Send{p.Member, Barrier{View: x.view.Stamp, ToAll: true, RelayedBitmap: bitmap}})
+			x.emit(Send{p.Member, Barrier{View: x.view.Stamp, ToAll: true, RelayedBitmap: bitmap}})
 		}
 	}
 }
@@ -98,7 +98,7 @@ func (x *barrierExchange) dueToSend(o *outgoing) bool {
 		return false
 	}
 	o.sentAt = x.now
-	o.pause = min(max(2*o.pause, x.retransmitDelay()), x.p.Renew)
+	o.pause = min(max(2*o.pause, x.retransmitDelay()), x.params.Renew)
 	return true
 }
 
@@ -121,7 +121,7 @@ func (x *barrierExchange) receive(p *peer, b Barrier) bool {
 			x.receiveRelayed(p, b)
 		}
 	case b.View.Epoch >= x.view.Epoch:
-		x.do(Send{p.Member, BarrierAck{b.View, b.ToAll}})
+		x.emit(Send{p.Member, BarrierAck{b.View, b.ToAll}})
 		if b.ToAll {
 			return x.gather(p.ID, b.View)
 		}
@@ -139,7 +139,7 @@ func (x *barrierExchange) receiveRelayed(p *peer, b Barrier) {
 	}
 	for _, monitor := range x.peers.monitors {
 		if monitor == p || !wasComplete {
-			x.do(Send{monitor.Member, BarrierAck{b.View, true}})
+			x.emit(Send{monitor.Member, BarrierAck{b.View, true}})
 		}
 	}
 }

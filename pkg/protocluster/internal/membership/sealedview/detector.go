@@ -23,7 +23,7 @@ type failureDetector struct {
 	postponedUntil  time.Duration // the node was late, and suspects no peer until this time
 	removals        []*removal
 	lastAsked       time.Duration            // when this node last sent Exclude requests
-	lastRequest     time.Duration            // when this node last received one
+	lastAskedByPeer time.Duration            // when this node last received one
 	excludedByStore map[string]time.Duration // members that the store excludes in this view, and when that was first seen
 }
 
@@ -34,12 +34,12 @@ const maxRemovals = 64
 func (fd *failureDetector) install() {
 	fd.removals = nil
 	fd.lastAsked = never
-	fd.lastRequest = never
+	fd.lastAskedByPeer = never
 	fd.excludedByStore = make(map[string]time.Duration)
 }
 
 // postpone suspends accusations for a while, because this node was paused.
-func (fd *failureDetector) postpone() { fd.postponedUntil = fd.now + fd.p.doubt() }
+func (fd *failureDetector) postpone() { fd.postponedUntil = fd.now + fd.params.graceAfterPause() }
 
 // leaselessFor returns how long p has lacked a lease while this node has had one.
 func (fd *failureDetector) leaselessFor(p *peer) time.Duration {
@@ -51,11 +51,11 @@ func (fd *failureDetector) leaselessFor(p *peer) time.Duration {
 
 // overdue returns how long p has been suspect, or a negative duration if it is not.
 func (fd *failureDetector) overdue(p *peer) time.Duration {
-	silenceLimit := fd.p.Suspect + fd.p.RemovalDelay
+	silenceLimit := fd.params.Suspect + fd.params.RemovalDelay
 
 	// A responsive peer that cannot get a lease is also suspect, since it either cannot receive or is stuck in a view that the store
 	// lost. A new member needs time for its first lease. Adding the removal delay to that would outlast a request's default timeout.
-	timeForFirstLease := fd.p.Outlast(fd.p.Settle) + 2*fd.p.Renew + fd.p.Suspect
+	timeForFirstLease := fd.params.Outlast(fd.params.Settle) + 2*fd.params.Renew + fd.params.Suspect
 	leaselessLimit := max(timeForFirstLease, silenceLimit)
 
 	return max(fd.peers.silent(p)-silenceLimit, fd.leaselessFor(p)-leaselessLimit)
@@ -84,7 +84,7 @@ func (fd *failureDetector) detectFailures() {
 // needsRemoval reports whether this monitor should start to remove p now.
 func (fd *failureDetector) needsRemoval(p *peer) bool {
 	hasExited := fd.peers.exits.ids[p.ID] // then proposer.removeExited needs no vote
-	if hasExited || !fd.accuses(p) || fd.removing(p.ID) {
+	if hasExited || !fd.accuses(p) || fd.isRemoving(p.ID) {
 		return false
 	}
 	// The oldest monitor acts first, and the next one only if nothing has happened. A removal that has reached the store needs no wait.
@@ -95,13 +95,13 @@ func (fd *failureDetector) needsRemoval(p *peer) bool {
 func (fd *failureDetector) startRemoval(target string) {
 	r := newRemoval(fd.view, target, fd.now)
 	since, excluded := fd.excludedByStore[target]
-	r.recordStoreVote(fd.p, since, excluded)
+	r.recordStoreVote(fd.params, since, excluded)
 	fd.removals = append(fd.removals, r)
 	fd.lastAsked = never // so that the voters are asked at once
 	fd.store.readWanted = true
 }
 
-func (fd *failureDetector) removing(id string) bool {
+func (fd *failureDetector) isRemoving(id string) bool {
 	return slices.ContainsFunc(fd.removals, func(r *removal) bool { return r.target == id })
 }
 
@@ -111,7 +111,7 @@ func (fd *failureDetector) advance() []string {
 	fd.removals = slices.DeleteFunc(fd.removals, func(r *removal) bool {
 		// Drop the removal if the target has recovered and can still get a lease.
 		// Existing exclusions last until the next view.
-		return !fd.accuses(fd.peers.byID[r.target]) && !r.complete()
+		return !fd.accuses(fd.peers.byID[r.target]) && !r.hasMajority()
 	})
 	if len(fd.removals) == 0 {
 		return nil
@@ -119,7 +119,7 @@ func (fd *failureDetector) advance() []string {
 	for _, r := range fd.removals {
 		fd.confirmBeforeExcluding(r)
 	}
-	if fd.now-fd.lastAsked >= fd.p.Renew/4 {
+	if fd.now-fd.lastAsked >= fd.params.Renew/4 {
 		fd.lastAsked = fd.now
 		fd.askToExclude()
 	}
@@ -138,7 +138,7 @@ func (fd *failureDetector) confirmBeforeExcluding(r *removal) {
 	if r.viewConfirmed {
 		return
 	}
-	readSinceAccusation := fd.store.lastContact >= r.since
+	readSinceAccusation := fd.store.lastContact >= r.startedAt
 	holdsView := fd.store.stored != nil && fd.store.stored.Stamp == fd.view.Stamp
 	if readSinceAccusation && holdsView {
 		r.viewConfirmed = true
@@ -154,15 +154,15 @@ func (fd *failureDetector) askToExclude() {
 	for _, p := range fd.peers.monitors {
 		for _, r := range fd.removals {
 			if p.ID != r.target && r.viewConfirmed {
-				fd.do(Send{p.Member, Exclude{fd.view.Stamp, r.target}})
+				fd.emit(Send{p.Member, Exclude{fd.view.Stamp, r.target}})
 			}
 		}
 	}
-	fd.askStore()
+	fd.excludeInStore()
 }
 
-// askStore writes the targets' exclusions to the store, if the store is a voter.
-func (fd *failureDetector) askStore() {
+// excludeInStore writes the targets' exclusions to the store, if the store is a voter.
+func (fd *failureDetector) excludeInStore() {
 	excluded := fd.view.Excluded
 	storeVotes := slices.Contains(fd.lease.voters, StoreVoter)
 	selfExcluded := slices.Contains(excluded, fd.self)
@@ -170,7 +170,7 @@ func (fd *failureDetector) askStore() {
 		return
 	}
 	for _, r := range fd.removals {
-		if !slices.Contains(excluded, r.target) && fd.seconded(r) && r.viewConfirmed {
+		if !slices.Contains(excluded, r.target) && fd.hasEnoughAccusers(r) && r.viewConfirmed {
 			excluded = append(slices.Clip(excluded), r.target)
 		}
 	}
@@ -188,32 +188,32 @@ func (fd *failureDetector) addOwnVote(r *removal) {
 		fd.voter.Exclude(fd.view.Stamp, r.target)
 	}
 	reply.Excluded = fd.voter.Excludes(r.target)
-	r.recordReply(fd.p, fd.now, fd.self, reply)
+	r.recordReply(fd.params, fd.now, fd.self, reply)
 }
 
 // onExclude returns the reply to an Exclude. This node acts as the second accuser, so it
 // agrees only if it also suspects the target.
-func (fd *failureDetector) onExclude(m Exclude) Excluded {
-	reply := Excluded{View: fd.view.Stamp, Target: m.Target}
-	if m.View == fd.view.Stamp {
-		fd.lastRequest = fd.now
-		if p := fd.peers.byID[m.Target]; p != nil && fd.accuses(p) {
-			fd.voter.Exclude(m.View, m.Target)
+func (fd *failureDetector) onExclude(request Exclude) Excluded {
+	reply := Excluded{View: fd.view.Stamp, Target: request.Target}
+	if request.View == fd.view.Stamp {
+		fd.lastAskedByPeer = fd.now
+		if p := fd.peers.byID[request.Target]; p != nil && fd.accuses(p) {
+			fd.voter.Exclude(request.View, request.Target)
 		}
-		reply.Excluded = fd.voter.Excludes(m.Target)
+		reply.Excluded = fd.voter.Excludes(request.Target)
 	}
-	reply.Remaining = fd.voter.Remaining(fd.now, m.Target)
+	reply.Remaining = fd.voter.Remaining(fd.now, request.Target)
 	return reply
 }
 
 // onExcluded records a peer's reply to an Exclude.
-func (fd *failureDetector) onExcluded(from string, m Excluded) {
+func (fd *failureDetector) onExcluded(from string, reply Excluded) {
 	for _, r := range fd.removals {
-		if r.target == m.Target {
-			if m.Excluded && from != r.target {
-				r.seconded = true
+		if r.target == reply.Target {
+			if reply.Excluded && from != r.target {
+				r.hasSecondAccuser = true
 			}
-			r.recordReply(fd.p, fd.now, from, m)
+			r.recordReply(fd.params, fd.now, from, reply)
 		}
 	}
 }
@@ -228,14 +228,14 @@ func (fd *failureDetector) recordStoreExclusions(ids []string) {
 	}
 	for _, r := range fd.removals {
 		since, excluded := fd.excludedByStore[r.target]
-		r.recordStoreVote(fd.p, since, excluded)
+		r.recordStoreVote(fd.params, since, excluded)
 	}
 }
 
-// seconded reports whether the accusation has enough support: another member agrees, or
+// hasEnoughAccusers reports whether the accusation has enough support: another member agrees, or
 // no other monitor is responsive.
-func (fd *failureDetector) seconded(r *removal) bool {
-	return r.seconded || !slices.ContainsFunc(fd.peers.monitors, func(p *peer) bool {
+func (fd *failureDetector) hasEnoughAccusers(r *removal) bool {
+	return r.hasSecondAccuser || !slices.ContainsFunc(fd.peers.monitors, func(p *peer) bool {
 		return p.ID != r.target && fd.peers.responsive(p)
 	})
 }
@@ -248,19 +248,19 @@ func (fd *failureDetector) removable() []string {
 	firstDue := maxTime
 	moreSoon := slices.ContainsFunc(fd.peers.others, fd.nearlySuspect)
 	for _, r := range fd.removals {
-		switch due := r.due(fd.p, fd.lease.sealed); {
-		case due == maxTime || !fd.seconded(r): // the vote is still open
-			justBegun := fd.now-r.since < fd.p.Renew
+		switch due := r.due(fd.params, fd.lease.sealed); {
+		case due == maxTime || !fd.hasEnoughAccusers(r): // the vote is still open
+			justBegun := fd.now-r.startedAt < fd.params.Renew
 			moreSoon = moreSoon || justBegun
 		case due <= fd.now:
 			ready = append(ready, r.target)
 			firstDue = min(firstDue, due)
-		case due <= fd.now+fd.p.Lease/2:
+		case due <= fd.now+fd.params.Lease/2:
 			moreSoon = true
 		}
 	}
 
-	canWait := fd.now-firstDue < fd.p.Lease/2
+	canWait := fd.now-firstDue < fd.params.Lease/2
 	if moreSoon && canWait {
 		return nil
 	}
@@ -269,7 +269,7 @@ func (fd *failureDetector) removable() []string {
 
 // nearlySuspect reports whether p has missed enough renewals that it may soon be accused.
 func (fd *failureDetector) nearlySuspect(p *peer) bool {
-	return fd.peers.silent(p) >= fd.p.twoRoundsMissed() && !fd.removing(p.ID)
+	return fd.peers.silent(p) >= fd.params.twoRoundsMissed() && !fd.isRemoving(p.ID)
 }
 
 // whyAccused returns the removal reason for each target.
@@ -287,14 +287,14 @@ func (fd *failureDetector) whyAccused(targets []string) map[string]string {
 // removalInProgress reports whether any node is about to remove a member. Less urgent view changes then wait, because a new view
 // would restart the removal.
 func (fd *failureDetector) removalInProgress() bool {
-	askedRecently := fd.now-fd.lastRequest < fd.p.Renew
+	askedRecently := fd.now-fd.lastAskedByPeer < fd.params.Renew
 	if len(fd.removals) == 0 && len(fd.view.Excluded) == 0 && !askedRecently {
 		return false
 	}
 
 	// They wait as long as a whole removal takes in a new view, and beyond that only for one that is certain to complete.
-	wholeRemoval := fd.p.Suspect + fd.p.Outlast(fd.p.Lease) + fd.p.Lease/2
+	wholeRemoval := fd.params.Suspect + fd.params.Outlast(fd.params.Lease) + fd.params.Lease/2
 	waited := fd.now - max(fd.lease.installedAt, fd.lease.gainedAt)
-	isCertain := func(r *removal) bool { return r.due(fd.p, fd.lease.sealed) != maxTime && fd.seconded(r) }
+	isCertain := func(r *removal) bool { return r.due(fd.params, fd.lease.sealed) != maxTime && fd.hasEnoughAccusers(r) }
 	return waited < wholeRemoval || slices.ContainsFunc(fd.removals, isCertain)
 }

@@ -10,7 +10,7 @@ import (
 // parts, and only the Node changes now and view.
 type env struct {
 	config Config
-	p      *Params
+	params *Params
 	self   string // this node's ID
 	now    time.Duration
 	view   *View // nil until the node is a member
@@ -20,22 +20,22 @@ type env struct {
 	warned string // the last warning, to suppress repeats
 }
 
-func (en *env) do(e Effect) { en.out = append(en.out, e) }
+func (en *env) emit(e Effect) { en.out = append(en.out, e) }
 
 // warn emits a warning unless it repeats the previous one.
 func (en *env) warn(format string, args ...any) {
 	if text := fmt.Sprintf(format, args...); text != en.warned {
 		en.warned = text
-		en.do(Warn{text})
+		en.emit(Warn{text})
 	}
 }
 
 // sendViewTo sends the installed view to m.
-func (en *env) sendViewTo(m *Member) { en.do(Send{m, ViewUpdate{en.view}}) }
+func (en *env) sendViewTo(m *Member) { en.emit(Send{m, ViewUpdate{en.view}}) }
 
 // mayInstall reports whether v may be installed.
 func (en *env) mayInstall(v *View) bool {
-	return v.follows(en.view) || !en.p.enforces(noForks) && v.Epoch > en.view.Epoch
+	return v.follows(en.view) || !en.params.enforces(noForks) && v.Epoch > en.view.Epoch
 }
 
 // millis returns the estimated wall clock time in Unix milliseconds. It is capped so that

@@ -31,7 +31,7 @@ func (v *View) concerns(id string) bool { return v.Has(id) || slices.Contains(v.
 // member of the stored view, and a member asks about silent peers. Non-monitors do not
 // exchange messages with each other, so they ask only when a monitor is silent.
 func (t *peerTable) checkExits(stored *View) {
-	if t.now-t.exits.lastAsked < t.p.Renew {
+	if t.now-t.exits.lastAsked < t.params.Renew {
 		return
 	}
 	var missing []*Member
@@ -42,7 +42,7 @@ func (t *peerTable) checkExits(stored *View) {
 	}
 	switch {
 	case t.view != nil:
-		seemsGone := func(p *peer) bool { return t.silent(p) >= 2*t.p.Renew }
+		seemsGone := func(p *peer) bool { return t.silent(p) >= 2*t.params.Renew }
 		candidates := t.others
 		if !t.isMonitor && !slices.ContainsFunc(t.monitors, seemsGone) {
 			candidates = nil
@@ -59,7 +59,7 @@ func (t *peerTable) checkExits(stored *View) {
 	}
 	if len(missing) > 0 {
 		t.exits.lastAsked = t.now
-		t.do(CheckExit{missing})
+		t.emit(CheckExit{missing})
 	}
 }
 

@@ -134,18 +134,18 @@ func (t *HandoffTracker) prune() {
 
 // due returns when a failed member may be removed from the view, or maxTime if that is not known yet. The view
 // was sealed at the given time. R1 to R3 are the rules in docs/protocol.md.
-func (r *removal) due(p *Params, sealed time.Duration) time.Duration {
+func (r *removal) due(params *Params, sealedAt time.Duration) time.Duration {
 	expiries := r.expiries() // of the member's last grants from the voters that have stopped renewing them, in increasing order
 	quorum := Quorum(len(r.voters))
-	if len(expiries) < quorum || sealed == maxTime {
+	if len(expiries) < quorum || sealedAt == maxTime {
 		return maxTime
 	}
 
-	due := sealed
-	if p.enforces(oldLeases) { // R2 and R3: its leases in earlier views have expired
-		due += p.Outlast(p.Lease)
+	due := sealedAt
+	if params.enforces(oldLeases) { // R2 and R3: its leases in earlier views have expired
+		due += params.Outlast(params.Lease)
 	}
-	if p.enforces(leaseWait) { // R1: its lease in this view has expired
+	if params.enforces(leaseWait) { // R1: its lease in this view has expired
 		due = max(due, expiries[quorum-1])
 	}
 	return due

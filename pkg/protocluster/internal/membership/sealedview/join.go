@@ -41,7 +41,7 @@ func (j *joiner) admitted() Member {
 // install drops the joiners that a newly installed view has admitted, and checks the
 // others against its members.
 func (q *joinQueue) install() {
-	q.retryAt = q.now + q.p.Batch // the new view may have room
+	q.retryAt = q.now + q.params.Batch // the new view may have room
 	maps.DeleteFunc(q.byID, func(id string, _ *joiner) bool { return q.view.Has(id) })
 	for _, j := range q.byID {
 		j.clashes = clashes(&j.Member, q.view.Members)
@@ -90,16 +90,16 @@ func (q *joinQueue) pingJoiners() bool {
 	ready := false
 	for _, id := range slices.Sorted(maps.Keys(q.byID)) {
 		j := q.byID[id]
-		if q.now-j.pingedAt >= q.p.Renew {
+		if q.now-j.pingedAt >= q.params.Renew {
 			j.pingedAt = q.now
-			q.do(Send{&j.Member, Ping{}})
+			q.emit(Send{&j.Member, Ping{}})
 		}
-		ready = ready || q.fits(j, len(q.view.Members)) && q.now-j.since >= q.p.Batch+staggerDelay
+		ready = ready || q.fits(j, len(q.view.Members)) && q.now-j.since >= q.params.Batch+staggerDelay
 	}
 	return ready
 }
 
-func (q *joinQueue) reaches(j *joiner) bool { return q.now-j.answeredAt < 2*q.p.Renew }
+func (q *joinQueue) reaches(j *joiner) bool { return q.now-j.answeredAt < 2*q.params.Renew }
 
 // fits reports whether j may be added to a view with that many members.
 func (q *joinQueue) fits(j *joiner, members int) bool {
@@ -129,7 +129,7 @@ func (q *joinQueue) appendTo(members []Member) []Member {
 // recordTooLarge records that the store has rejected v because of its size.
 func (q *joinQueue) recordTooLarge(v *View) {
 	if q.full() { // otherwise v added a batch, part of which may fit
-		q.retryAt = q.now + q.p.Lease
+		q.retryAt = q.now + q.params.Lease
 	}
 	for i := range v.Members {
 		if j := q.byID[v.Members[i].ID]; j != nil {

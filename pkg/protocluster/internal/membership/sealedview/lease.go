@@ -32,11 +32,11 @@ func (rn *renewer) recent(seq uint64) *renewal { return &rn.sent[seq%uint64(len(
 func (rn *renewer) onGrant(voter string, g Grant) {
 	request := *rn.recent(g.Seq)
 	unknownRequest := g.Seq == 0 || request.seq != g.Seq
-	otherView := g.View != rn.view.Stamp && rn.p.enforces(sameView)
+	otherView := g.View != rn.view.Stamp && rn.params.enforces(sameView)
 	if unknownRequest || otherView {
 		return
 	}
-	if !rn.p.enforces(fromSending) { // only in the test that shows why this rule is needed
+	if !rn.params.enforces(fromSending) { // only in the test that shows why this rule is needed
 		request.at = rn.now
 	}
 

@@ -32,15 +32,15 @@ func (h *leaseHolder) expiry() time.Duration {
 	switch {
 	case h.view == nil:
 		return never
-	case !h.p.enforces(leaseCheck):
+	case !h.params.enforces(leaseCheck):
 		return maxTime
 	}
-	return h.Until(h.p)
+	return h.Until(h.params)
 }
 
 // carried returns when the last lease from an earlier view expires. A conflicting record in the store
 // limits it like the current lease.
-func (h *leaseHolder) carried() time.Duration { return min(h.inherited, h.doubt+h.p.Term()) }
+func (h *leaseHolder) carried() time.Duration { return min(h.inherited, h.doubt+h.params.Term()) }
 
 func (h *leaseHolder) leased() bool { return h.now < h.expiry() }
 
@@ -98,7 +98,7 @@ func (h *leaseHolder) countExited() {
 
 // check updates the state that depends on whether the node has a lease.
 func (h *leaseHolder) check() {
-	if h.now >= h.installedAt+h.p.Outlast(h.p.Store) {
+	if h.now >= h.installedAt+h.params.Outlast(h.params.Store) {
 		h.Seal(h.now) // every confirmation of the previous view has expired
 	}
 	h.countExited()
@@ -110,8 +110,8 @@ func (h *leaseHolder) check() {
 	if leasing {
 		h.lastLeased, h.upToDateAt = h.now, h.now
 	}
-	if h.now-h.upToDateAt > h.p.Settle { // another cluster may have started in that time
-		h.Renounce(h.now - h.p.Term())
+	if h.now-h.upToDateAt > h.params.Settle { // another cluster may have started in that time
+		h.Renounce(h.now - h.params.Term())
 	}
 	h.leasing = leasing
 }
@@ -119,7 +119,7 @@ func (h *leaseHolder) check() {
 // confirm records that the store held the installed view at some time after sent. The
 // record confirms the view and serves as the store's grant.
 func (h *leaseHolder) confirm(sent time.Duration) {
-	if h.view.Override != "" && h.p.enforces(overrideHides) {
+	if h.view.Override != "" && h.params.enforces(overrideHides) {
 		return // a pending override prevents confirmation
 	}
 	if h.store.rolledBack && !h.store.repairsRollback(sent, h.view.Stamp) {
@@ -130,7 +130,7 @@ func (h *leaseHolder) confirm(sent time.Duration) {
 	h.Confirmation(sent)
 	// If the store takes longer than a term to answer, every confirmation is renounced before it arrives. A cluster in which
 	// no member has a lease then recovers only through the answer that brings a new view.
-	if bringsView := h.installedAt == h.now; bringsView && h.now-sent < h.p.StoreTimeout() {
+	if bringsView := h.installedAt == h.now; bringsView && h.now-sent < h.params.StoreTimeout() {
 		h.upToDateAt = h.now
 	}
 	if h.store.settled(sent) && !slices.Contains(h.view.Excluded, h.self) {
@@ -174,7 +174,7 @@ func (h *leaseHolder) quorumSatisfies(fit func(*peer) bool) bool {
 		p := h.peers.byID[id]
 		switch {
 		case id == h.self,
-			id == StoreVoter && h.now-h.store.lastContact < h.p.Suspect,
+			id == StoreVoter && h.now-h.store.lastContact < h.params.Suspect,
 			p != nil && h.peers.responsive(p) && fit(p):
 			heard++
 		}

@@ -18,7 +18,7 @@ func (pr *proposer) drained() {
 		return
 	}
 	if self, _ := pr.view.Member(pr.self); self.State != Leaving {
-		pr.do(Violated{"host reported Drained while the node is still active in the view"})
+		pr.emit(Violated{"host reported Drained while the node is still active in the view"})
 		return
 	}
 	pr.leave = drained
@@ -34,8 +34,8 @@ func (pr *proposer) depart() {
 	case pr.view.Members[self].State == Active:
 		members := slices.Clone(pr.view.Members)
 		members[self].State = Leaving
-		pr.change(members, nil)
+		pr.writeView(members, nil)
 	case pr.leave == drained && !slices.ContainsFunc(pr.peers.others, pr.defersDeparture):
-		pr.change(pr.view.without(pr.self), nil)
+		pr.writeView(pr.view.without(pr.self), nil)
 	}
 }

@@ -42,10 +42,10 @@ func NewNode(config Config) *Node {
 	config.Self.State = Active
 	n := &Node{config: config, self: config.Self.ID, wake: maxTime}
 	en := &n.env
-	en.p = &en.config.Params
+	en.params = &en.config.Params
 	n.store = &storeClient{env: en, readWanted: true, lastContact: never}
 	n.peers = &peerTable{env: en, exits: exits{ids: make(map[string]bool), lastAdded: never, lastAsked: never}}
-	n.barriers = &barrierExchange{env: en, peers: n.peers, handoffs: newHandoffTracker(en.self, en.p)}
+	n.barriers = &barrierExchange{env: en, peers: n.peers, handoffs: newHandoffTracker(en.self, en.params)}
 	n.lease = &leaseHolder{env: en, store: n.store, peers: n.peers, inherited: never, upToDateAt: never}
 	n.renewer = &renewer{env: en, store: n.store, peers: n.peers, lease: n.lease, voter: &n.voter}
 	n.joiners = &joinQueue{env: en, peers: n.peers, lease: n.lease, byID: make(map[string]*joiner)}
@@ -96,7 +96,7 @@ func (n *Node) Expects(owner func(*View) string) (members []string, assigned boo
 // Promise returns when this voter's grants to member expire, and whether it excludes
 // member in the installed view. The result is informational only.
 func (n *Node) Promise(member string) (until time.Duration, excluded bool) {
-	return n.voter.until[member], n.voter.excluded[member]
+	return n.voter.grantExpiry[member], n.voter.excluded[member]
 }
 
 // Confirmation returns the time of the latest view confirmation, that is, when the store was
@@ -209,9 +209,9 @@ func (n *Node) next() time.Duration {
 	next := n.renewer.renewAt
 	switch {
 	case len(n.detector.removals) > 0 || n.peers.isMonitor && len(n.peers.exited()) > 0:
-		next = min(next, n.now+n.p.Renew/50)
+		next = min(next, n.now+n.params.Renew/50)
 	case len(n.joiners.byID) > 0 || n.proposer.leave != staying || n.view == nil || n.barriers.pending():
-		next = min(next, n.now+n.p.Renew/10)
+		next = min(next, n.now+n.params.Renew/10)
 	}
 	if n.store.readWanted && !n.store.busy() {
 		next = min(next, n.store.nextReadAt)
@@ -225,7 +225,7 @@ func (n *Node) next() time.Duration {
 // install installs a newer view.
 func (n *Node) install(v *View) {
 	if n.view != nil && v.Epoch <= n.view.Epoch {
-		n.do(Violated{fmt.Sprintf("attempted to install epoch %d after epoch %d", v.Epoch, n.view.Epoch)})
+		n.emit(Violated{fmt.Sprintf("attempted to install epoch %d after epoch %d", v.Epoch, n.view.Epoch)})
 		return
 	}
 	if !v.Has(n.self) {
@@ -234,7 +234,7 @@ func (n *Node) install(v *View) {
 	}
 	n.lease.retire()
 	n.view = v
-	n.voter.Install(n.p, v.Stamp)
+	n.voter.Install(n.params, v.Stamp)
 	n.voter.Forget(n.now)
 	n.store.install()
 	n.peers.install()
@@ -243,14 +243,14 @@ func (n *Node) install(v *View) {
 	n.renewer.restart()
 	n.joiners.install()
 	n.detector.install()
-	n.do(Installed{v})
+	n.emit(Installed{v})
 }
 
 // evict ends this incarnation. It notifies v's monitors, which may need its vote to seal
 // v. It does not if v is a fork, because its vote then belongs to the other branch.
 func (n *Node) evict(v *View) {
 	n.evicted = true
-	n.do(Evicted{v})
+	n.emit(Evicted{v})
 	if n.view != nil && !v.follows(n.view) {
 		return
 	}
@@ -259,6 +259,6 @@ func (n *Node) evict(v *View) {
 		n.voted = v.Stamp
 	}
 	for i := range v.Members[:min(len(v.Members), maxMonitors)] {
-		n.do(Send{&v.Members[i], ViewUpdate{v}})
+		n.emit(Send{&v.Members[i], ViewUpdate{v}})
 	}
 }

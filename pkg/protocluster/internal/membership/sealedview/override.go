@@ -33,7 +33,7 @@ type overrider struct {
 // again counts as a new one.
 func (o *overrider) observe(v *View) {
 	isNewIntent := v.Override != "" && v.Override != o.intent
-	if isNewIntent && (o.p.enforces(sameIntent) || o.pendingSince == 0) {
+	if isNewIntent && (o.params.enforces(sameIntent) || o.pendingSince == 0) {
 		o.pendingSince = o.now
 		o.intentSeenAt = o.now
 	}
@@ -60,7 +60,7 @@ func (o *overrider) run(hasDrained bool) {
 	switch {
 	case o.view != nil && o.lease.canRecover() && o.intent == "":
 		o.lastRecoverable = o.now
-	case o.store.busy() || o.store.stale || abstains || o.now-o.store.lastContact > o.p.Lease: // write nothing for now
+	case o.store.busy() || o.store.stale || abstains || o.now-o.store.lastContact > o.params.Lease: // write nothing for now
 	case o.unopposed():
 		if v := o.store.stored; o.view == nil {
 			o.warn("the processes of all %d members of epoch %d have exited; taking over", len(v.Members), v.Epoch)
@@ -95,19 +95,19 @@ func (o *overrider) unopposed() bool {
 	}
 	alive := func(id string) bool { return !o.peers.exits.ids[id] }
 	if o.view == nil {
-		return !slices.ContainsFunc(v.Members, func(m Member) bool { return alive(m.ID) }) || !o.p.enforces(allExited)
+		return !slices.ContainsFunc(v.Members, func(m Member) bool { return alive(m.ID) }) || !o.params.enforces(allExited)
 	}
 	if !o.lease.undisputed() || !o.lease.Sealed() {
 		return false
 	}
 	dropsLiveMember := slices.ContainsFunc(o.peers.others, func(p *peer) bool { return alive(p.ID) && !o.peers.responsive(p) })
 	liveVoters := len(slices.DeleteFunc(v.Voters(), func(id string) bool { return !alive(id) }))
-	return (!dropsLiveMember || !o.p.enforces(allExited)) && liveVoters < Quorum(len(v.Voters()))
+	return (!dropsLiveMember || !o.params.enforces(allExited)) && liveVoters < Quorum(len(v.Voters()))
 }
 
 // declare writes an intent once normal recovery has been impossible for long enough.
 func (o *overrider) declare() {
-	recoveryTimeout := o.p.recoveryTimeout() << min(o.attempts, 4)
+	recoveryTimeout := o.params.recoveryTimeout() << min(o.attempts, 4)
 	v := o.store.stored
 	if o.view == nil {
 		if v == nil || !o.stopsWaiting(v, recoveryTimeout) {
@@ -122,7 +122,7 @@ func (o *overrider) declare() {
 			v = o.view // the store lost the view, so restore it along with the intent
 		}
 		o.warn("no quorum of voters %v in epoch %d for %v; overriding in %v",
-			v.Voters(), v.Epoch, (o.now - o.lease.lastLeased).Round(time.Second), o.p.Stale().Round(time.Second))
+			v.Voters(), v.Epoch, (o.now - o.lease.lastLeased).Round(time.Second), o.params.Stale().Round(time.Second))
 	}
 	o.attempts++
 	o.ownIntent = o.store.nonce()
@@ -134,7 +134,7 @@ func (o *overrider) declare() {
 // cannot admit anyone without the store. Time in which the joiner could not read the store
 // either does not count against them.
 func (o *overrider) stopsWaiting(v *View, timeout time.Duration) bool {
-	wait := o.p.Stale().Round(time.Second)
+	wait := o.params.Stale().Round(time.Second)
 	switch {
 	case o.now-o.lastSignOfLife >= timeout:
 		o.warn("no member of epoch %d is responding; taking over in %v unless one responds; "+
@@ -167,15 +167,15 @@ func (o *overrider) execute() {
 // contain an intent that was canceled long ago, and the members need time to cancel it
 // again. A joiner waits slightly longer for another node's intent than for its own.
 func (o *overrider) remainingWait() time.Duration {
-	wait := o.p.Stale()
-	if !o.p.enforces(overrideWait) {
+	wait := o.params.Stale()
+	if !o.params.enforces(overrideWait) {
 		wait = 0
 	}
-	end := max(o.pendingSince+wait, o.intentSeenAt+min(wait, o.p.recoveryTimeout()))
+	end := max(o.pendingSince+wait, o.intentSeenAt+min(wait, o.params.recoveryTimeout()))
 	if o.view != nil {
 		end += o.peers.staggerDelay()
 	} else if o.intent != o.ownIntent {
-		end += o.p.Lease
+		end += o.params.Lease
 	}
 	return end - o.now
 }
@@ -184,7 +184,7 @@ func (o *overrider) remainingWait() time.Duration {
 // process can resume the wait.
 func (o *overrider) saveIntentAge() {
 	v := o.store.stored
-	if stood := o.now - o.pendingSince; stood-v.Stood >= o.p.recoveryTimeout() {
+	if stood := o.now - o.pendingSince; stood-v.Stood >= o.params.recoveryTimeout() {
 		o.store.write(v.amended(o.store.nonce(), func(v *View) { v.Stood = stood }))
 	}
 }

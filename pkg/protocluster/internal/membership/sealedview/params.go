@@ -114,9 +114,9 @@ func (p *Params) refresh(rank int) time.Duration {
 	return p.Store/15 + time.Duration(min(rank, maxMonitors))*3*p.Renew
 }
 
-// doubt returns how long a node that was late refrains from suspecting peers. It allows
+// graceAfterPause returns how long a node that was late refrains from suspecting peers. It allows
 // each peer two renewals.
-func (p *Params) doubt() time.Duration { return 2 * p.Renew }
+func (p *Params) graceAfterPause() time.Duration { return 2 * p.Renew }
 
 // twoRoundsMissed returns the silence after which a peer has clearly missed two renewals.
 func (p *Params) twoRoundsMissed() time.Duration { return 2*p.Renew + p.Renew/2 }

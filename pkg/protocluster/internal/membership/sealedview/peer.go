@@ -67,7 +67,7 @@ func (t *peerTable) silent(p *peer) time.Duration {
 }
 
 // responsive reports whether p has been heard from within the failure detection timeout.
-func (t *peerTable) responsive(p *peer) bool { return t.silent(p) < t.p.Suspect }
+func (t *peerTable) responsive(p *peer) bool { return t.silent(p) < t.params.Suspect }
 
 // staggerDelay returns how long this node defers to the responsive older members before it acts.
 func (t *peerTable) staggerDelay() time.Duration {
@@ -84,10 +84,10 @@ func (t *peerTable) staggerDelay() time.Duration {
 func (t *peerTable) nextSuspicion() time.Duration {
 	next := maxTime
 	for _, p := range t.others {
-		if due := p.lastHeard + t.p.Suspect; due > t.now {
+		if due := p.lastHeard + t.params.Suspect; due > t.now {
 			next = min(next, due)
 		} else {
-			next = min(next, t.now+t.p.Renew/10)
+			next = min(next, t.now+t.params.Renew/10)
 		}
 	}
 	return next

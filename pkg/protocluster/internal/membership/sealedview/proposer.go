@@ -47,7 +47,7 @@ func (pr *proposer) removeExited() {
 // remove writes a view without the given members. The same view admits the nodes that are waiting to join.
 func (pr *proposer) remove(ids []string, why map[string]string) {
 	remaining := pr.view.without(ids...)
-	pr.change(pr.joiners.appendTo(remaining), why)
+	pr.writeView(pr.joiners.appendTo(remaining), why)
 }
 
 // whyEach maps every ID to the same removal reason.
@@ -76,12 +76,12 @@ func (pr *proposer) admit() {
 	}
 
 	if !pr.joiners.full() {
-		pr.change(pr.joiners.appendTo(pr.view.Members), nil)
+		pr.writeView(pr.joiners.appendTo(pr.view.Members), nil)
 		return
 	}
 	pr.depart() // an admission that will probably fail must not delay a leave
 	if j := pr.joiners.nextInTurn(); j != nil && !pr.store.busy() {
-		pr.change(append(slices.Clip(pr.view.Members), j.admitted()), nil)
+		pr.writeView(append(slices.Clip(pr.view.Members), j.admitted()), nil)
 	}
 }
 
@@ -96,9 +96,9 @@ func (pr *proposer) clearExclusions() {
 		return
 	}
 	expectedSince := max(pr.lease.lastLeased, pr.recoverableSince, pr.storeCouldGrantSince()) // since when a lease should have come
-	lockedOut := pr.now-expectedSince >= pr.p.Lease+pr.peers.staggerDelay()
+	lockedOut := pr.now-expectedSince >= pr.params.Lease+pr.peers.staggerDelay()
 	if (lockedOut || pr.mayRepairRollback()) && pr.store.mayWrite() {
-		pr.change(pr.view.Members, nil)
+		pr.writeView(pr.view.Members, nil)
 	}
 }
 
@@ -107,7 +107,7 @@ func (pr *proposer) clearExclusions() {
 // mean being locked out.
 func (pr *proposer) storeCouldGrantSince() time.Duration {
 	if len(pr.view.Members) <= 2 {
-		return pr.store.observedSince + pr.p.Outlast(pr.p.Settle)
+		return pr.store.observedSince + pr.params.Outlast(pr.params.Settle)
 	}
 	return never
 }
@@ -122,19 +122,19 @@ func (pr *proposer) mayRepairRollback() bool {
 	return pr.store.settled(pr.now - pr.peers.staggerDelay())
 }
 
-// change writes the next view, with the reasons for any removals, provided that the view
+// writeView writes the next view, with the reasons for any removals, provided that the view
 // is viable.
-func (pr *proposer) change(members []Member, why map[string]string) {
+func (pr *proposer) writeView(members []Member, why map[string]string) {
 	next := pr.view.next(members, pr.store.nonce(), pr.millis())
 	next.Why = why
-	if pr.viable(next) {
+	if pr.canGrantLeases(next) {
 		pr.store.write(next)
 	}
 }
 
-// viable reports whether a majority of v's voters is responsive, so that leases can be
+// canGrantLeases reports whether a majority of v's voters is responsive, so that leases can be
 // granted in v.
-func (pr *proposer) viable(v *View) bool {
+func (pr *proposer) canGrantLeases(v *View) bool {
 	voters := v.Voters()
 	responsive := 0
 	for _, id := range voters {

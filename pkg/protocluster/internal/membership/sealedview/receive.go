@@ -43,7 +43,7 @@ func (n *Node) onPing(from *Member) bool {
 	if n.proposer.leave == drained && !n.lease.leasing {
 		return false
 	}
-	n.do(Send{from, Pong{}})
+	n.emit(Send{from, Pong{}})
 	switch {
 	case n.view == nil:
 		n.store.readWanted = true
@@ -60,13 +60,13 @@ func (n *Node) receiveFromMember(p *peer, m Message) bool {
 	case Renew:
 		if m.Leased {
 			p.lastLeased = n.now
-		} else if n.now-n.lease.confirmed > n.p.Renew {
+		} else if n.now-n.lease.confirmed > n.params.Renew {
 			n.store.readWanted = true // the peer may need a newer confirmation and be unable to reach the store
 		}
 		n.renewer.syncView(p, m.View)
 		if !m.HeartbeatOnly {
 			p.askedAt = n.now
-			n.do(Send{p.Member, n.renewer.grant(p.ID, m)})
+			n.emit(Send{p.Member, n.renewer.grant(p.ID, m)})
 		}
 	case Grant:
 		if m.Leased {
@@ -76,7 +76,7 @@ func (n *Node) receiveFromMember(p *peer, m Message) bool {
 		n.renewer.onGrant(p.ID, m)
 	case Exclude:
 		n.renewer.syncView(p, m.View)
-		n.do(Send{p.Member, n.detector.onExclude(m)})
+		n.emit(Send{p.Member, n.detector.onExclude(m)})
 	case Excluded:
 		n.renewer.syncView(p, m.View)
 		n.detector.onExcluded(p.ID, m)

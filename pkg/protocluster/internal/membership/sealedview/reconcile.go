@@ -77,7 +77,7 @@ func (n *Node) adopt(sent time.Duration, v *View) {
 					if p := n.peers.byID[m.ID]; p != nil {
 						p.pushedAt = n.now
 					}
-					n.do(Send{m, ViewUpdate{v}})
+					n.emit(Send{m, ViewUpdate{v}})
 				}
 			}
 		}

@@ -8,17 +8,17 @@ import (
 // removal is one member's attempt to remove another. It may write the next view once the
 // target can no longer hold a lease.
 type removal struct {
-	target        string
-	view          Stamp
-	voters        []string
-	grantsExpire  map[string]time.Duration // for each voter that excludes the target, when its grants expire
-	viewConfirmed bool                     // the store has confirmed the view since the target was accused
-	seconded      bool                     // another member also accuses the target
-	since         time.Duration
+	target           string
+	view             Stamp
+	voters           []string
+	grantsExpire     map[string]time.Duration // for each voter that excludes the target, when its grants expire
+	viewConfirmed    bool                     // the store has confirmed the view since the target was accused
+	hasSecondAccuser bool                     // another member also accuses the target
+	startedAt        time.Duration
 }
 
 func newRemoval(v *View, target string, now time.Duration) *removal {
-	return &removal{target: target, view: v.Stamp, voters: v.Voters(), grantsExpire: make(map[string]time.Duration), since: now}
+	return &removal{target: target, view: v.Stamp, voters: v.Voters(), grantsExpire: make(map[string]time.Duration), startedAt: now}
 }
 
 // recordReply records a voter's reply to an Exclude. The target's own reply is ignored.
@@ -55,6 +55,6 @@ func (r *removal) expiries() []time.Duration {
 	return times
 }
 
-// complete reports whether a majority of the voters excludes the target, which then cannot
+// hasMajority reports whether a majority of the voters excludes the target, which then cannot
 // renew its lease in this view.
-func (r *removal) complete() bool { return len(r.expiries()) >= Quorum(len(r.voters)) }
+func (r *removal) hasMajority() bool { return len(r.expiries()) >= Quorum(len(r.voters)) }

@@ -23,12 +23,12 @@ func TestRemoval_WaitsForMajorityAndGrantExpiry(t *testing.T) {
 	r.recordReply(&p, 0, "d", refused)
 	r.recordReply(&p, 0, "e", answer(0)) // the target itself
 	r.recordReply(&p, 0, "x", answer(0)) // not a voter
-	if r.complete() || r.due(&p, long) != maxTime {
-		t.Errorf("two of five: settled = %t, due = %v", r.complete(), r.due(&p, long))
+	if r.hasMajority() || r.due(&p, long) != maxTime {
+		t.Errorf("two of five: settled = %t, due = %v", r.hasMajority(), r.due(&p, long))
 	}
 	r.recordReply(&p, 0, "c", answer(700*time.Millisecond))
-	if want := p.Outlast(700 * time.Millisecond); !r.complete() || r.due(&p, long) != want {
-		t.Errorf("three of five: settled = %t, due = %v, want %v", r.complete(), r.due(&p, long), want)
+	if want := p.Outlast(700 * time.Millisecond); !r.hasMajority() || r.due(&p, long) != want {
+		t.Errorf("three of five: settled = %t, due = %v, want %v", r.hasMajority(), r.due(&p, long), want)
 	}
 	r.recordReply(&p, 0, "c", answer(800*time.Millisecond)) // a stale reply
 	r.recordReply(&p, 50*time.Millisecond, "d", answer(200*time.Millisecond))
@@ -50,7 +50,7 @@ func TestRemoval_WaitsUntilTheViewWasSealedForALease(t *testing.T) {
 		t.Errorf("due = %v, want %v", got, want)
 	}
 	r.recordStoreVote(&p, 0, false)
-	if r.complete() {
+	if r.hasMajority() {
 		t.Errorf("settled although the store no longer excludes the target")
 	}
 }

@@ -29,11 +29,11 @@ func (rn *renewer) askToJoin() {
 	if rn.now < rn.renewAt {
 		return
 	}
-	rn.renewAt = rn.now + rn.p.Renew
+	rn.renewAt = rn.now + rn.params.Renew
 	rn.store.readWanted = true
 	if v := rn.store.stored; v != nil {
 		for i := range v.Members[:min(len(v.Members), maxMonitors)] {
-			rn.do(Send{&v.Members[i], Ping{}})
+			rn.emit(Send{&v.Members[i], Ping{}})
 		}
 	}
 }
@@ -44,11 +44,11 @@ func (rn *renewer) renew() {
 	if rn.now < rn.renewAt {
 		return
 	}
-	rn.renewAt = rn.now + rn.p.Renew
+	rn.renewAt = rn.now + rn.params.Renew
 	rn.steady = rn.isSteady()
 	rn.recordRenewal()
 	rn.sendRenewals()
-	if rn.lease.isVoter && rn.mayGrantItself() && rn.voter.Grant(rn.p, rn.now, rn.view.Stamp, rn.self) {
+	if rn.lease.isVoter && rn.mayGrantItself() && rn.voter.Grant(rn.params, rn.now, rn.view.Stamp, rn.self) {
 		rn.lease.Grant(rn.self, rn.now)
 	}
 	if rn.needsStore() {
@@ -62,7 +62,7 @@ func (rn *renewer) renew() {
 // valid, because no other cluster can have started in that time.
 func (rn *renewer) mayGrantItself() bool {
 	unbroken := rn.now < rn.lease.inherited || rn.store.settled(rn.now)
-	return len(rn.lease.voters) > 1 || rn.lease.leased() || unbroken && rn.lease.confirmed > rn.now-rn.p.Term()
+	return len(rn.lease.voters) > 1 || rn.lease.leased() || unbroken && rn.lease.confirmed > rn.now-rn.params.Term()
 }
 
 // viewConfirmed handles the first confirmation of the installed view. A sole voter could not
@@ -79,8 +79,8 @@ func (rn *renewer) viewConfirmed() {
 // last case, the oldest member that can reach the store reads it for everyone.
 func (rn *renewer) needsStore() bool {
 	storeVotes := slices.Contains(rn.lease.voters, StoreVoter)
-	lacksLease := rn.now-rn.lease.lastLeased > rn.p.Renew
-	confirmationIsOld := rn.now-rn.lease.confirmed > rn.p.refresh(rn.peers.rank)
+	lacksLease := rn.now-rn.lease.lastLeased > rn.params.Renew
+	confirmationIsOld := rn.now-rn.lease.confirmed > rn.params.refresh(rn.peers.rank)
 	return storeVotes || len(rn.view.Members) <= 2 || lacksLease || confirmationIsOld
 }
 
@@ -89,7 +89,7 @@ func (rn *renewer) grant(member string, r Renew) Grant {
 	g := Grant{View: rn.view.Stamp, Seq: r.Seq, Sealed: rn.lease.Sealed(), StoreAge: -1}
 	g.Leased = rn.lease.leased() && rn.lease.doubt == maxTime && !rn.store.rolledBack
 	if rn.lease.isVoter {
-		g.Granted = rn.voter.Grant(rn.p, rn.now, r.View, member)
+		g.Granted = rn.voter.Grant(rn.params, rn.now, r.View, member)
 	}
 	if rn.lease.confirmed != never {
 		g.StoreAge = rn.now - rn.lease.confirmed
@@ -120,7 +120,7 @@ func (rn *renewer) syncView(p *peer, view Stamp) {
 		rn.store.readWanted = true
 	default:
 		p.behind = true
-		if rn.now-p.pushedAt >= rn.p.Renew/2 { // an earlier push may be in flight
+		if rn.now-p.pushedAt >= rn.params.Renew/2 { // an earlier push may be in flight
 			p.pushedAt = rn.now
 			rn.sendViewTo(p.Member)
 		}

@@ -86,7 +86,7 @@ func (rs *restorer) overtaken(v *View) bool {
 // if it has a lease, because no fork can then be sealed and serve. It overwrites another
 // cluster's record only once, so that two clusters do not fight over one key.
 func (rs *restorer) mayRestore() bool {
-	if rs.p.enforces(leasedRestore) && !rs.lease.leased() {
+	if rs.params.enforces(leasedRestore) && !rs.lease.leased() {
 		return false
 	}
 	v := rs.store.stored

@@ -17,10 +17,10 @@ func (rn *renewer) sendRenewals() {
 		case !rn.peers.isMonitor:
 			ask.HeartbeatOnly = true
 			p.lastHeard = rn.now // no reply is expected, so its silence must not count
-		case rn.now-p.askedAt <= rn.p.Renew+rn.p.Renew/2:
+		case rn.now-p.askedAt <= rn.params.Renew+rn.params.Renew/2:
 			continue // this node's grants serve as its heartbeat
 		}
-		rn.do(Send{p.Member, ask})
+		rn.emit(Send{p.Member, ask})
 	}
 }
 
@@ -32,7 +32,7 @@ func (rn *renewer) isSteady() bool {
 	last := rn.sent[rn.seq%uint64(len(rn.sent))]
 	hasNotGranted := func(p *peer) bool { return p.chosen && rn.lease.granted(p.ID) < last.at }
 	return len(rn.view.Members) > 2 && rn.lease.leasing && rn.lease.doubt == maxTime && !rn.store.rolledBack &&
-		rn.now-rn.lease.confirmed <= rn.p.refresh(maxMonitors) && !slices.ContainsFunc(rn.peers.monitors, hasNotGranted)
+		rn.now-rn.lease.confirmed <= rn.params.refresh(maxMonitors) && !slices.ContainsFunc(rn.peers.monitors, hasNotGranted)
 }
 
 // chooseVoters picks the voters to ask in the steady state, which are the node's successors in

@@ -36,8 +36,8 @@ func (s *storeClient) readIfNeeded() {
 		s.reading = true
 		s.spansSuspension = false
 		s.installedSinceRead = false
-		s.nextReadAt = s.now + s.p.Renew/25 // rate-limit reads
-		s.do(ReadStore{})
+		s.nextReadAt = s.now + s.params.Renew/25 // rate-limit reads
+		s.emit(ReadStore{})
 	}
 }
 
@@ -56,7 +56,7 @@ func (s *storeClient) changed(v *View) bool {
 func (s *storeClient) finishRead(e Read, doubted bool) bool {
 	s.reading = false
 	if e.Err != nil {
-		s.nextReadAt = s.now + s.p.Renew
+		s.nextReadAt = s.now + s.params.Renew
 		s.readWanted = true
 		return false
 	}
@@ -113,7 +113,7 @@ func (s *storeClient) finishWrite(e WriteResult) *View {
 	if !e.Applied {
 		s.readWanted, s.stale = true, true
 		if e.Err != nil {
-			s.nextReadAt = s.now + s.p.Renew/2
+			s.nextReadAt = s.now + s.params.Renew/2
 		}
 		return nil
 	}
@@ -154,7 +154,7 @@ func (s *storeClient) outdated() bool {
 
 // recordContact records a response to a store request that was sent at the given time.
 func (s *storeClient) recordContact(sent time.Duration) {
-	if sent-s.lastContact > s.p.Term() {
+	if sent-s.lastContact > s.params.Term() {
 		s.observedSince = sent
 	}
 	s.lastContact = max(s.lastContact, sent)
@@ -180,7 +180,7 @@ func (s *storeClient) repairsRollback(now time.Duration, v Stamp) bool {
 // settled reports whether the node has observed the store continuously for long enough to
 // rely on it.
 func (s *storeClient) settled(now time.Duration) bool {
-	return now-s.lastContact < s.p.Term() && s.lastContact-s.observedSince >= s.p.Outlast(s.p.Settle) || !s.p.enforces(settling)
+	return now-s.lastContact < s.params.Term() && s.lastContact-s.observedSince >= s.params.Outlast(s.params.Settle) || !s.params.enforces(settling)
 }
 
 // write starts a compare-and-swap of the record, unless another operation is in flight.
@@ -192,7 +192,7 @@ func (s *storeClient) write(v *View) {
 		s.ownSeal = v.Seal
 	}
 	s.pending, s.spansSuspension = v, false
-	s.do(WriteStore{v, s.version, s.padding(v)})
+	s.emit(WriteStore{v, s.version, s.padding(v)})
 }
 
 // reserve is the room in bytes that an admission must leave in the store. Leaves, exclusions and

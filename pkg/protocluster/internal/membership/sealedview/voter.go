@@ -9,37 +9,37 @@ import "time"
 // Params.Lease. Its state is not durable, so a restarted process must be a different
 // voter. The zero value has no view installed.
 type Voter struct {
-	view     Stamp
-	excluded map[string]bool          // members that get no more grants in this view
-	until    map[string]time.Duration // grant expiry by member, across views; never decreases
+	view        Stamp
+	excluded    map[string]bool          // members that get no more grants in this view
+	grantExpiry map[string]time.Duration // grant expiry by member, across views; never decreases
 }
 
 // Install moves the voter to a newer view. Exclusions are cleared, but outstanding grants
 // remain.
-func (v *Voter) Install(p *Params, view Stamp) {
+func (v *Voter) Install(params *Params, view Stamp) {
 	if view.Epoch <= v.view.Epoch {
 		return
 	}
 	v.view = view
 	v.excluded = nil
-	if !p.enforces(keptPromises) {
-		v.until = nil
+	if !params.enforces(keptPromises) {
+		v.grantExpiry = nil
 	}
 }
 
 // Grant grants member a lease and reports whether it did. It fails if view is not the
 // installed view or member is excluded.
-func (v *Voter) Grant(p *Params, now time.Duration, view Stamp, member string) bool {
+func (v *Voter) Grant(params *Params, now time.Duration, view Stamp, member string) bool {
 	switch {
 	case v.view.Epoch == 0,
-		view != v.view && p.enforces(sameView),
-		v.excluded[member] && p.enforces(exclusion):
+		view != v.view && params.enforces(sameView),
+		v.excluded[member] && params.enforces(exclusion):
 		return false
 	}
-	if v.until == nil {
-		v.until = make(map[string]time.Duration)
+	if v.grantExpiry == nil {
+		v.grantExpiry = make(map[string]time.Duration)
 	}
-	v.until[member] = max(v.until[member], now+p.Lease)
+	v.grantExpiry[member] = max(v.grantExpiry[member], now+params.Lease)
 	return true
 }
 
@@ -60,14 +60,14 @@ func (v *Voter) Excludes(member string) bool { return v.excluded[member] }
 
 // Remaining returns the time until the grants to member expire.
 func (v *Voter) Remaining(now time.Duration, member string) time.Duration {
-	return max(0, v.until[member]-now)
+	return max(0, v.grantExpiry[member]-now)
 }
 
 // Forget drops expired grants.
 func (v *Voter) Forget(now time.Duration) {
-	for member, until := range v.until {
-		if until <= now {
-			delete(v.until, member)
+	for member, expiry := range v.grantExpiry {
+		if expiry <= now {
+			delete(v.grantExpiry, member)
 		}
 	}
 }

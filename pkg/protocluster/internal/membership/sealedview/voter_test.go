@@ -35,8 +35,8 @@ func TestVoter_HonorsGrantsAcrossViews(t *testing.T) {
 		t.Errorf("Remaining decreased to %v", g.Remaining(second, "m"))
 	}
 	g.Forget(2 * second)
-	if len(g.until) != 0 || g.Remaining(second, "m") != 0 {
-		t.Errorf("expired grants were kept: %v", g.until)
+	if len(g.grantExpiry) != 0 || g.Remaining(second, "m") != 0 {
+		t.Errorf("expired grants were kept: %v", g.grantExpiry)
 	}
 }
 

@@ -12,17 +12,17 @@ const (
 	hugeStep    = 64 << 10 // larger capacities are multiples of this
 )
 
-// buffers is a mem.BufferPool for frames. gRPC's own pools would zero a megabyte to
+// bufferPool is a mem.BufferPool for frames. gRPC's own pools would zero a megabyte to
 // provide a buffer for one full batch.
-type buffers struct {
+type bufferPool struct {
 	small, large sync.Pool
 	huge         sync.Pool // capacities above largeBuffer
 }
 
 // Get returns a buffer of length n with arbitrary contents. Its capacity is large enough
 // for gRPC to return it to the pool.
-func (b *buffers) Get(n int) *[]byte {
-	pool, size := b.poolOf(n)
+func (b *bufferPool) Get(n int) *[]byte {
+	pool, size := b.poolFor(n)
 	if buf, ok := pool.Get().(*[]byte); ok && cap(*buf) >= n {
 		*buf = (*buf)[:n]
 		return buf
@@ -32,13 +32,13 @@ func (b *buffers) Get(n int) *[]byte {
 }
 
 // Put releases a buffer that came from Get or is larger than largeBuffer.
-func (b *buffers) Put(buf *[]byte) {
-	if pool, size := b.poolOf(cap(*buf)); size == cap(*buf) || pool == &b.huge {
+func (b *bufferPool) Put(buf *[]byte) {
+	if pool, size := b.poolFor(cap(*buf)); size == cap(*buf) || pool == &b.huge {
 		pool.Put(buf)
 	}
 }
 
-func (b *buffers) poolOf(n int) (pool *sync.Pool, size int) {
+func (b *bufferPool) poolFor(n int) (pool *sync.Pool, size int) {
 	switch {
 	case n <= smallBuffer:
 		return &b.small, smallBuffer
@@ -48,4 +48,4 @@ func (b *buffers) poolOf(n int) (pool *sync.Pool, size int) {
 	return &b.huge, (n + hugeStep - 1) / hugeStep * hugeStep
 }
 
-var _ mem.BufferPool = (*buffers)(nil)
+var _ mem.BufferPool = (*bufferPool)(nil)

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// cause describes why a node is unreachable and what to check.
-type cause struct {
+// diagnosis describes why a node is unreachable and what to check.
+type diagnosis struct {
 	text string
 	hint string // identical for all failures of one kind
 	side faultSide
@@ -16,16 +16,16 @@ type cause struct {
 type faultSide uint8
 
 const (
-	unclear faultSide = iota
-	refused           // the peer rejects this node's certificate
-	local             // this process cannot open any connection
+	unknownSide        faultSide = iota
+	certificateRefused           // the peer rejects this node's certificate
+	localProcess                 // this process cannot open any connection
 )
 
-func (c cause) String() string {
-	if c.hint == "" {
-		return c.text
+func (d diagnosis) String() string {
+	if d.hint == "" {
+		return d.text
 	}
-	return c.text + ": " + c.hint
+	return d.text + ": " + d.hint
 }
 
 // hints maps errors from the operating system, crypto/tls and gRPC to advice for
@@ -36,23 +36,23 @@ var hints = []struct {
 	contains, hint string
 	blame          faultSide
 }{
-	{"too many open files", "this process has too many open files; raise its limit (ulimit -n)", local},
-	{"remote error: tls: expired certificate", "the peer rejected this node's certificate because it has expired", refused},
-	{"remote error: tls: certificate required", "the peer requires a certificate, but this node presented none", refused},
-	{"remote error: tls", "the peer rejected this node's certificate", refused},
-	{"certificate has expired", "renew the peer's certificate, or correct the clocks", unclear},
-	{"first record does not look like a TLS handshake", "the peer uses plaintext, but this node uses TLS", unclear},
-	{"certificate is valid for", "the peer's certificate does not match the host in its address", unclear},
-	{"certificate is not valid for", "the peer's certificate does not match the host in its address", unclear},
-	{"any IP SANs", "the peer's certificate does not match the host in its address", unclear},
-	{"unknown authority", "the peer's certificate is not signed by a CA that this node trusts", unclear},
-	{"server preface", "the peer closed the connection immediately; does it expect TLS, or is it another program?", unclear},
-	{connectionRefused, "nothing is listening there; check that the node is running and that the address is correct", unclear},
-	{"no such host", "the host name cannot be resolved", unclear},
-	{"no route to host", "check that the address is correct", unclear},
-	{"network is unreachable", "check that the address is correct", unclear},
-	{"deadline exceeded", noResponse, unclear},
-	{"i/o timeout", noResponse, unclear},
+	{"too many open files", "this process has too many open files; raise its limit (ulimit -n)", localProcess},
+	{"remote error: tls: expired certificate", "the peer rejected this node's certificate because it has expired", certificateRefused},
+	{"remote error: tls: certificate required", "the peer requires a certificate, but this node presented none", certificateRefused},
+	{"remote error: tls", "the peer rejected this node's certificate", certificateRefused},
+	{"certificate has expired", "renew the peer's certificate, or correct the clocks", unknownSide},
+	{"first record does not look like a TLS handshake", "the peer uses plaintext, but this node uses TLS", unknownSide},
+	{"certificate is valid for", "the peer's certificate does not match the host in its address", unknownSide},
+	{"certificate is not valid for", "the peer's certificate does not match the host in its address", unknownSide},
+	{"any IP SANs", "the peer's certificate does not match the host in its address", unknownSide},
+	{"unknown authority", "the peer's certificate is not signed by a CA that this node trusts", unknownSide},
+	{"server preface", "the peer closed the connection immediately; does it expect TLS, or is it another program?", unknownSide},
+	{connectionRefused, "nothing is listening there; check that the node is running and that the address is correct", unknownSide},
+	{"no such host", "the host name cannot be resolved", unknownSide},
+	{"no route to host", "check that the address is correct", unknownSide},
+	{"network is unreachable", "check that the address is correct", unknownSide},
+	{"deadline exceeded", noResponse, unknownSide},
+	{"i/o timeout", noResponse, unknownSide},
 }
 
 const (
@@ -60,9 +60,9 @@ const (
 	noResponse        = "no response; check the address and any firewall in between, and how long a name lookup takes"
 )
 
-// portable rewords a refusal on Windows or Wine as on other systems. Only the text of a dial error
+// normalizeRefusal rewords a refusal on Windows or Wine as on other systems. Only the text of a dial error
 // survives gRPC and a peer's report, and the peer may run on another system than this node.
-func portable(text string) string {
+func normalizeRefusal(text string) string {
 	return strings.NewReplacer("actively refused", connectionRefused, "Connection refused", connectionRefused).Replace(text)
 }
 
@@ -70,15 +70,15 @@ func portable(text string) string {
 func Explain(err error) string { return diagnose(err).String() }
 
 // diagnose classifies the error of a call on a new connection.
-func diagnose(err error) cause {
-	c := cause{text: stripGRPC(statusText(err))}
+func diagnose(err error) diagnosis {
+	d := diagnosis{text: stripGRPC(statusText(err))}
 	for _, h := range hints {
-		if strings.Contains(portable(c.text), h.contains) {
-			c.hint, c.side = h.hint, h.blame
+		if strings.Contains(normalizeRefusal(d.text), h.contains) {
+			d.hint, d.side = h.hint, h.blame
 			break
 		}
 	}
-	return c
+	return d
 }
 
 // stripGRPC strips gRPC's wrapping from a connection error message.

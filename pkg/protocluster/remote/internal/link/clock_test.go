@@ -30,17 +30,17 @@ func TestClock_IgnoresWallClockSteps(t *testing.T) {
 			s.endpoint.config.Heartbeat, s.endpoint.config.DeadAfter = time.Second, 5*time.Second
 			s.endpoint.clock = clock{began: base, now: func() time.Time { return set(base.Add(time.Since(begin)), ahead.Load()) }}
 			l := newLink(s.endpoint, "client-y", true, 1)
-			s.endpoint.table.remember(s)
-			s.endpoint.table.change(l.address, func(w *route) { w.link = l })
+			s.endpoint.table.addDialedSession(s)
+			s.endpoint.table.updateRoute(l.address, func(w *route) { w.link = l })
 			ctx, cancel := context.WithCancel(t.Context())
-			go s.endpoint.beat(ctx)
+			go s.endpoint.heartbeatLoop(ctx)
 			defer cancel()
 			<-time.After(1500 * time.Millisecond)
-			s.observe()
+			s.noteFrame()
 			ahead.Store(step)
 			<-time.After(3 * time.Second)
-			if s.hasEnded() || l.isClosed() {
-				t.Errorf("after a clock step of %d s, a peer heard 3 s ago was dropped: %v, %v", step, s.hasEnded(), l.isClosed())
+			if s.hasFailed() || l.isClosed() {
+				t.Errorf("after a clock step of %d s, a peer heard 3 s ago was dropped: %v, %v", step, s.hasFailed(), l.isClosed())
 			}
 			<-time.After(4 * time.Second)
 			synctest.Wait()

@@ -14,56 +14,56 @@ import (
 // avoids two copies.
 type codec struct {
 	encoding.CodecV2
-	buffers *buffers
+	buffers *bufferPool
 }
 
-func newCodec(b *buffers) codec { return codec{encoding.GetCodecV2(proto.Name), b} }
+func newCodec(b *bufferPool) codec { return codec{encoding.GetCodecV2(proto.Name), b} }
 
 // Marshal encodes an *outbound or any protobuf message.
 func (c codec) Marshal(v any) (mem.BufferSlice, error) {
-	if o, ok := v.(*outbound); ok {
-		frame := mem.BufferSlice{mem.NewBuffer(o.frame, o.pool)}
-		if o.payload != nil {
-			frame = append(frame, mem.NewBuffer(o.payload, o.pool))
+	if out, ok := v.(*outgoingFrame); ok {
+		frame := mem.BufferSlice{mem.NewBuffer(out.head, out.pool)}
+		if out.payload != nil {
+			frame = append(frame, mem.NewBuffer(out.payload, out.pool))
 		}
 		return frame, nil
 	}
 	return c.CodecV2.Marshal(v)
 }
 
-// outbound is an encoded frame and the pool that its buffers return to.
-type outbound struct {
-	frame   *[]byte
+// outgoingFrame is an encoded frame and the pool that its buffers return to.
+type outgoingFrame struct {
+	head    *[]byte
 	payload *[]byte // the rest of the frame, if it is in a separate buffer
 	pool    mem.BufferPool
 }
 
-// inbound is a received frame.
-type inbound struct {
+// incomingFrame is a received frame.
+type incomingFrame struct {
 	remotepb.Frame
-	bytes mem.Buffer // the buffer that Batch points into, or nil if Batch was copied
+	buffer mem.Buffer // the buffer that Batch points into, or nil if Batch was copied
 }
 
 // release frees the buffer behind Batch.
-func (f *inbound) release() {
-	if f.bytes != nil {
-		f.bytes.Free()
-		f.bytes, f.Batch = nil, nil
+func (f *incomingFrame) release() {
+	if f.buffer != nil {
+		f.buffer.Free()
+		f.buffer, f.Batch = nil, nil
 	}
 }
 
 // Unmarshal decodes into a released *inbound or any protobuf message.
 func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
-	f, ok := v.(*inbound)
+	in, ok := v.(*incomingFrame)
 	if !ok {
 		return c.CodecV2.Unmarshal(data, v)
 	}
 	buf := data.MaterializeToBuffer(c.buffers)
 	if batch, ok := wire.BatchOf(buf.ReadOnlyData()); ok {
-		f.Reset()
-		f.Batch, f.bytes = batch, buf
+		in.Reset()
+		in.Batch, in.buffer = batch, buf
 		return nil
 	}
 	buf.Free()
-	return c.CodecV2.Unmarshal(data, &f.Frame)
+	return c.CodecV2.Unmarshal(data, &in.Frame)
 }

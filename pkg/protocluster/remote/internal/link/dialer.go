@@ -19,17 +19,17 @@ type dialer struct {
 // dial returns a new connection that triggers a probe of address if it cannot be
 // established.
 func (d dialer) dial(address string, opts ...grpc.DialOption) (*grpc.ClientConn, error) {
-	secure := probingCreds{clientTLS(d.config.TLS), func() { d.prober.raise(address, ownDial) }}
+	secure := probingCreds{clientTLS(d.config.TLS), func() { d.prober.startProbe(address, ownDialFailed) }}
 	return newClient(address, d.dialAndProbe, secure, opts...)
 }
 
 // dialAndProbe dials address, and triggers a probe if dialing fails or is slow.
 func (d dialer) dialAndProbe(ctx context.Context, address string) (net.Conn, error) {
-	slow := time.AfterFunc(slowDial, func() { d.prober.raise(address, ownDial) })
+	slow := time.AfterFunc(slowDial, func() { d.prober.startProbe(address, ownDialFailed) })
 	defer slow.Stop()
 	conn, err := d.config.Dial(ctx, address)
 	if err != nil && ctx.Err() == nil {
-		d.prober.raise(address, ownDial)
+		d.prober.startProbe(address, ownDialFailed)
 	}
 	return conn, err
 }
@@ -37,19 +37,19 @@ func (d dialer) dialAndProbe(ctx context.Context, address string) (net.Conn, err
 // probingCreds is credentials that trigger a probe when a handshake fails.
 type probingCreds struct {
 	credentials.TransportCredentials
-	raise func()
+	onFailure func()
 }
 
-func (w probingCreds) ClientHandshake(ctx context.Context, authority string, conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	secure, info, err := w.TransportCredentials.ClientHandshake(ctx, authority, conn)
+func (c probingCreds) ClientHandshake(ctx context.Context, authority string, conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	secure, info, err := c.TransportCredentials.ClientHandshake(ctx, authority, conn)
 	if err != nil && ctx.Err() == nil {
-		w.raise()
+		c.onFailure()
 	}
 	return secure, info, err
 }
 
-func (w probingCreds) Clone() credentials.TransportCredentials {
-	return probingCreds{w.TransportCredentials.Clone(), w.raise}
+func (c probingCreds) Clone() credentials.TransportCredentials {
+	return probingCreds{c.TransportCredentials.Clone(), c.onFailure}
 }
 
 // newClient returns a gRPC connection to address, which is established on first use.

@@ -15,8 +15,8 @@ import (
 // numbers its drops, and reports the latest in every handshake, or in a signal if the peer is connected. A peer that sees
 // the number increase ends its own watches of the node. That doesn't count as a drop, so the exchange ends there.
 
-// drops records the latest drop of each peer. The zero value is ready to use. It is safe for concurrent use.
-type drops struct {
+// dropLog records the latest drop of each peer. The zero value is ready to use. It is safe for concurrent use.
+type dropLog struct {
 	mu    sync.Mutex
 	count uint64
 	// A peer is recorded under its address, which is all that is known before a handshake, and under its system ID, in case it was
@@ -25,7 +25,7 @@ type drops struct {
 }
 
 // add records a drop of the peer with the given names, and returns its number.
-func (d *drops) add(address, system string) uint64 {
+func (d *dropLog) add(address, system string) uint64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.recent == nil || len(d.recent) >= 2*maxSessions {
@@ -40,7 +40,7 @@ func (d *drops) add(address, system string) uint64 {
 }
 
 // last returns the number of the latest drop of the peer with the given names, or zero.
-func (d *drops) last(names ...string) (number uint64) {
+func (d *dropLog) last(names ...string) (number uint64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, name := range names {
@@ -54,7 +54,7 @@ func (e *Endpoint) drop(address, system string) {
 	number := e.drops.add(address, system) // first, so that a session that is registered later reports it in its Welcome
 	s := e.table.route(address).accepted
 	if s != nil && !s.control.push(&remotepb.Signal{Kind: remotepb.Signal_DROPPED, LastDrop: number}) {
-		s.fail(s.stalled())
+		s.fail(s.stalledError())
 	}
 }
 
@@ -68,24 +68,24 @@ func (p Peer) incarnation() peerIncarnation { return peerIncarnation{p.System, p
 
 // endedBy returns the reason that the watches made under a have ended, now that the peer at address is known as next. It returns nil
 // if they are still valid.
-func (a peerIncarnation) endedBy(next peerIncarnation, address string) error {
+func (pi peerIncarnation) endedBy(next peerIncarnation, address string) error {
 	switch {
-	case a.system == "" || next.system == "":
+	case pi.system == "" || next.system == "":
 		return nil
-	case a.system != next.system:
+	case pi.system != next.system:
 		return wire.Fault(actor.ErrStopped, "%s was restarted", address)
-	case a.lastDrop < next.lastDrop:
+	case pi.lastDrop < next.lastDrop:
 		return wire.Fault(wire.ErrDropped, "%s gave up on this node because it was unreachable", address)
 	}
 	return nil
 }
 
-// observe ends the link's watches if the peer has restarted or dropped this node. It must be called for a session in either direction,
+// observeIncarnation ends the link's watches if the peer has restarted or dropped this node. It must be called for a session in either direction,
 // before that session delivers a message. An actor may respond to the message with a new watch, which old news must not end.
-func (l *Link) observe(peer peerIncarnation) {
+func (l *Link) observeIncarnation(peer peerIncarnation) {
 	l.mu.Lock()
-	ended := l.incarnation.endedBy(peer, l.address)
-	if ended == nil {
+	endReason := l.incarnation.endedBy(peer, l.address)
+	if endReason == nil {
 		l.incarnation = cmp.Or(l.incarnation, peer)
 		l.mu.Unlock()
 		return
@@ -95,11 +95,11 @@ func (l *Link) observe(peer peerIncarnation) {
 	l.incarnation = peer
 	if s := l.session; s != nil {
 		for w := range watches { // under the lock, so that it cannot cancel a new watch of the same actor
-			s.signal(remotepb.Signal_UNWATCH, w.Watched, w.Watcher, nil)
+			s.sendSignal(remotepb.Signal_UNWATCH, w.Watched, w.Watcher, nil)
 		}
 	}
 	l.mu.Unlock()
 	for w := range watches {
-		l.endpoint.node.Terminated(l.address, w, ended)
+		l.endpoint.node.Terminated(l.address, w, endReason)
 	}
 }

@@ -29,14 +29,14 @@ func (emptyNode) Terminated(string, Watch, error)         {}
 // fuzzed returns a client session for handling fabricated frames. It sends nothing.
 func fuzzed() *session {
 	e := New(emptyNode{}, Config{System: "me", QueueBytes: 16 << 20})
-	return newSession(e, Peer{Address: "client-x", System: "x", Client: true, limit: 1 << 20}, nil, 1)
+	return newSession(e, Peer{Address: "client-x", System: "x", Client: true, maxMessageBytes: 1 << 20}, nil, 1)
 }
 
 // FuzzSignals feeds bytes to the control stream.
 func FuzzSignals(f *testing.F) {
 	s := fuzzed()
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		_ = s.readControl(&inbound{Signals: raw})
+		_ = s.readControl(&incomingFrame{Signals: raw})
 		s.control.take()
 		if s.err != nil {
 			t.Fatalf("signals ended the session: %v", s.err)
@@ -52,7 +52,7 @@ func FuzzLane(f *testing.F) {
 	handle, again := s.laneReader(), wire.NewReader(nil, "client-x")
 	f.Add([]byte("\n\x06string\x12\x04echo\x1a\x02me\"\x02\x01\x00*\x02\x00\x002\x02\x01\x00:\x02\x02\x00B\x02hi"))
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		err := handle(&inbound{Batch: append([]byte{}, raw...)})
+		err := handle(&incomingFrame{Batch: append([]byte{}, raw...)})
 		bounced := s.control.take()
 		bad := again.Read(raw)
 		if (err == nil) != (bad == nil) || bad == nil && len(bounced) != again.Len() {

@@ -9,10 +9,10 @@ import (
 
 // useInbound routes all traffic for an undialable node over the session that the node opened,
 // for as long as that session lasts. It does nothing if the outbound link is connected.
-func (t *table) useInbound(address string, why cause) {
-	w := t.route(address)
-	s, l := w.accepted, w.link
-	if w.inboundOnly || s == nil || s.replies == nil {
+func (t *table) useInbound(address string, why diagnosis) {
+	known := t.route(address)
+	s, l := known.accepted, known.link
+	if known.inboundOnly || s == nil || s.replies == nil {
 		return
 	}
 	if l != nil {
@@ -24,20 +24,20 @@ func (t *table) useInbound(address string, why cause) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.routes[address].accepted == s {
-		t.change(address, func(w *route) { w.inboundOnly = true })
+		t.updateRoute(address, func(known *route) { known.inboundOnly = true })
 	}
 }
 
-// wait is called when s has failed. If s was carrying all traffic to an undialable node,
+// keepQueueForReconnect is called when s has failed. If s was carrying all traffic to an undialable node,
 // wait keeps the queued messages until the node opens another session, for up to
 // DeadAfter.
-func (e *Endpoint) wait(s *session) {
-	w := e.table.route(s.Address)
-	if w.accepted != s || !w.inboundOnly || errors.Is(s.err, actor.ErrStopped) ||
-		e.table.alive(s.System) != nil || s.silence() > e.config.DeadAfter {
+func (e *Endpoint) keepQueueForReconnect(s *session) {
+	known := e.table.route(s.Address)
+	if known.accepted != s || !known.inboundOnly || errors.Is(s.err, actor.ErrStopped) ||
+		e.table.checkAlive(s.System) != nil || s.silence() > e.config.DeadAfter {
 		return // no new session is expected
 	}
-	l := w.link
+	l := known.link
 	dialed := l != nil && !l.isClosed()
 	if !dialed {
 		l = newLink(e, s.Address, false, len(s.replies.lanes))
@@ -50,14 +50,14 @@ func (e *Endpoint) wait(s *session) {
 	e.table.mu.Lock()
 	open := e.table.open
 	if open {
-		e.table.change(s.Address, func(w *route) { w.link, w.inboundOnly = l, false })
+		e.table.updateRoute(s.Address, func(known *route) { known.link, known.inboundOnly = l, false })
 	}
 	if open && !dialed {
-		e.run(l)
+		e.startLink(l)
 	}
 	e.table.mu.Unlock()
 	if !open {
-		l.close(e.stopping(), 0)
+		l.close(e.stoppingError(), 0)
 	}
 }
 
@@ -75,22 +75,22 @@ func (l *Link) moveTo(other *Link, reason error) {
 		l.close(reason, 0)
 		return
 	}
-	watches, before := l.watches, l.incarnation
+	watches, incarnation := l.watches, l.incarnation
 	l.state = closed
 	l.watches = nil
 	l.err = reason
 	l.retryAt = 0
 	l.mu.Unlock()
 	other.mu.Lock()
-	ended := before.endedBy(other.incarnation, l.address)
+	endReason := incarnation.endedBy(other.incarnation, l.address)
 	other.mu.Unlock()
 	close(l.done)
 	l.streams.close()
 	for i, lane := range l.lanes {
-		other.lanes[i].append(lane.close(reason))
+		other.lanes[i].appendBatches(lane.close(reason))
 	}
 	for w := range watches {
-		err := ended
+		err := endReason
 		if err == nil {
 			err = other.watch(w)
 		}
@@ -100,10 +100,10 @@ func (l *Link) moveTo(other *Link, reason error) {
 	}
 }
 
-// append queues batches transferred from another lane.
-func (l *lane) append(batches []*wire.Batch) {
+// appendBatches queues batches transferred from another lane.
+func (l *lane) appendBatches(batches []*wire.Batch) {
 	l.mu.Lock()
-	err := l.closed
+	err := l.closeReason
 	if err == nil {
 		for _, b := range batches {
 			l.link.queued.Add(int64(b.Size()))

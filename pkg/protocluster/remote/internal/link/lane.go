@@ -17,14 +17,14 @@ const tinyReply = 1 << 10
 // A lane is an ordered queue for the actors on one node whose IDs hash to it. The queue
 // survives reconnects.
 type lane struct {
-	link *Link
-	wake chan struct{} // signals that there is something to send
-	turn chan struct{} // semaphore held by the current writer
+	link       *Link
+	wake       chan struct{} // signals that there is something to send
+	writerSlot chan struct{} // semaphore held by the current writer
 
-	mu     sync.Mutex
-	queue  []*wire.Batch // all batches but the last are full
-	writer *laneWriter   // writes to the current session; nil without one
-	closed error
+	mu          sync.Mutex
+	queue       []*wire.Batch // all batches but the last are full
+	writer      *laneWriter   // writes to the current session; nil without one
+	closeReason error
 }
 
 // push queues m without blocking. When messages arrive one at a time, push also sends m,
@@ -42,7 +42,7 @@ func (l *lane) push(m *wire.EncodedMessage) error {
 	}
 
 	l.mu.Lock()
-	if err := l.closed; err != nil {
+	if err := l.closeReason; err != nil {
 		l.mu.Unlock()
 		return err
 	}
@@ -82,57 +82,57 @@ func (l *lane) close(reason error) []*wire.Batch {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	queue := l.queue
-	l.queue, l.closed = nil, reason
+	l.queue, l.closeReason = nil, reason
 	return queue
 }
 
-func (l *lane) setWriter(o *laneWriter) {
+func (l *lane) setWriter(writer *laneWriter) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.writer = o
+	l.writer = writer
 }
 
-// write sends from the queue and the streams until the session ends, or until the node is leaving and
+// runWriter sends from the queue and the streams until the session ends, or until the node is leaving and
 // nothing is left to send.
-func (l *lane) write(s *session, st stream) error {
+func (l *lane) runWriter(s *session, st grpcStream) error {
 	select {
-	case l.turn <- struct{}{}: // the previous session's writer has exited
-		defer func() { <-l.turn }()
-	case <-s.done:
+	case l.writerSlot <- struct{}{}: // the previous session's writer has exited
+		defer func() { <-l.writerSlot }()
+	case <-s.failed:
 		return nil
 	}
-	o := &laneWriter{session: s, stream: st, lane: l}
-	l.setWriter(o)
-	defer o.close()
+	writer := &laneWriter{session: s, grpcStream: st, lane: l}
+	l.setWriter(writer)
+	defer writer.close()
 	var streamReady <-chan struct{}
 	if l.carriesStreams() {
 		streamReady = l.link.streams.wake
 	}
-	leaving, last := s.endpoint.leaving, false
-	for !s.hasEnded() {
+	leaving, finalRound := s.endpoint.leaving, false
+	for !s.hasFailed() {
 		runtime.Gosched() // let other senders add to the batch
-		o.sending.Lock()
-		sent, _, err := o.send()
+		writer.sending.Lock()
+		sent, _, err := writer.sendAndUnlock()
 		if err != nil {
 			return err
 		}
-		streamed, err := o.sendStreams()
+		streamed, err := writer.sendStreams()
 		if err != nil {
 			return err
 		}
 		if sent || streamed {
 			continue
 		}
-		if last {
-			o.close()
+		if finalRound {
+			writer.close()
 			return st.Send(&remotepb.Frame{Goodbye: true})
 		}
 		select {
 		case <-l.wake:
 		case <-streamReady:
 		case <-leaving:
-			leaving, last = nil, true
-		case <-s.done:
+			leaving, finalRound = nil, true
+		case <-s.failed:
 		}
 	}
 	return nil

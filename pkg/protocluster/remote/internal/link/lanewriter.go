@@ -16,101 +16,101 @@ const directSendThreshold = 16
 // frames, which is how it learns that gRPC has written them.
 type laneWriter struct {
 	*session
-	stream
+	grpcStream
 	lane *lane
 
-	inFlight atomic.Int32 // buffers that gRPC has not written yet
-	sending  sync.Mutex   // held by the goroutine that is sending
-	singles  int          // consecutive single-message frames; guarded by sending
-	gathered *wire.Batch  // unsent replies from the streams, or nil; used only by the lane's writer
+	inFlight            atomic.Int32 // buffers that gRPC has not written yet
+	sending             sync.Mutex   // held by the goroutine that is sending
+	singleMessageFrames int          // consecutive single-message frames; guarded by sending
+	streamBatch         *wire.Batch  // unsent replies from the streams, or nil; used only by the lane's writer
 }
 
 // trySendDirect reports whether the caller should send directly. If so, it has locked o.sending
 // and the caller must call sendNow. Direct sending requires that no other goroutine is
 // sending, that messages arrive one at a time, and that gRPC has written all earlier
 // frames, so that it will not block.
-func (o *laneWriter) trySendDirect() bool {
-	if o == nil || o.inFlight.Load() > 0 || !o.sending.TryLock() {
+func (w *laneWriter) trySendDirect() bool {
+	if w == nil || w.inFlight.Load() > 0 || !w.sending.TryLock() {
 		return false
 	}
-	if o.singles < directSendThreshold {
-		o.sending.Unlock()
+	if w.singleMessageFrames < directSendThreshold {
+		w.sending.Unlock()
 		return false
 	}
 	return true
 }
 
 // sendNow sends the next batch. It must be called after trySendDirect returns true.
-func (o *laneWriter) sendNow() {
-	_, more, err := o.send()
+func (w *laneWriter) sendNow() {
+	_, more, err := w.sendAndUnlock()
 	if err != nil {
-		o.fail(err)
+		w.fail(err)
 	}
 	if more {
-		wakeUp(o.lane.wake)
+		wakeUp(w.lane.wake)
 	}
 }
 
-// send sends the next batch, if any, and reports whether more are queued. The caller must
+// sendAndUnlock sends the next batch, if any, and reports whether more are queued. The caller must
 // hold o.sending, which send unlocks.
-func (o *laneWriter) send() (sent, more bool, err error) {
-	defer o.sending.Unlock()
-	b, more := o.lane.pop()
+func (w *laneWriter) sendAndUnlock() (sent, more bool, err error) {
+	defer w.sending.Unlock()
+	b, more := w.lane.pop()
 	if b == nil {
 		return false, false, nil
 	}
-	err = o.write(b)
-	o.lane.link.queued.Add(-int64(b.Size()))
-	o.recycle(b)
+	err = w.writeBatch(b)
+	w.lane.link.queued.Add(-int64(b.Size()))
+	w.recycle(b)
 	return true, more, err
 }
 
-func (o *laneWriter) recycle(b *wire.Batch) {
+func (w *laneWriter) recycle(b *wire.Batch) {
 	b.Reset()
-	o.endpoint.batches.Put(b)
+	w.endpoint.batches.Put(b)
 }
 
 // close detaches o from its lane and waits for any send in progress.
-func (o *laneWriter) close() {
-	o.lane.setWriter(nil)
-	o.sending.Lock()
-	defer o.sending.Unlock()
+func (w *laneWriter) close() {
+	w.lane.setWriter(nil)
+	w.sending.Lock()
+	defer w.sending.Unlock()
 }
 
-// write passes b to gRPC.
-func (o *laneWriter) write(b *wire.Batch) error {
-	e := o.endpoint
-	if b.Size() > max(o.limit, wire.BatchBytes) {
-		o.lane.link.refuse(b, wire.Fault(wire.ErrTooLarge, "message of %d bytes exceeds the limit of %d on %s; raise "+
+// writeBatch passes b to gRPC.
+func (w *laneWriter) writeBatch(b *wire.Batch) error {
+	e := w.endpoint
+	if b.Size() > max(w.maxMessageBytes, wire.BatchBytes) {
+		w.lane.link.refuse(b, wire.Fault(wire.ErrTooLarge, "message of %d bytes exceeds the limit of %d on %s; raise "+
 			"WithMaxMessageBytes there",
-			b.Size(), o.limit, o.Address))
+			b.Size(), w.maxMessageBytes, w.Address))
 		return nil
 	}
 	b.Seal()
-	o.track(b)
-	o.singles++
+	w.trackRequests(b)
+	w.singleMessageFrames++
 	if b.Len() > 1 {
-		o.singles = 0
+		w.singleMessageFrames = 0
 	}
-	f := &outbound{pool: o}
+	frame := &outgoingFrame{pool: w}
 	if size := b.PayloadSize(); size <= smallBuffer {
-		f.frame = e.buffers.Get(b.FrameSize())
-		*f.frame = b.AppendFrame((*f.frame)[:0])
+		frame.head = e.buffers.Get(b.FrameSize())
+		*frame.head = b.AppendFrame((*frame.head)[:0])
 	} else {
-		f.frame = e.buffers.Get(b.FrameSize() - size)
-		*f.frame = b.AppendHead((*f.frame)[:0])
-		f.payload = b.Detach()
-		o.inFlight.Add(1)
+		frame.head = e.buffers.Get(b.FrameSize() - size)
+		*frame.head = b.AppendHead((*frame.head)[:0])
+		frame.payload = b.Detach()
+		w.inFlight.Add(1)
 	}
-	o.inFlight.Add(1)
-	return o.SendMsg(f)
+	w.inFlight.Add(1)
+	return w.SendMsg(frame)
 }
 
 // Get implements mem.BufferPool.
-func (o *laneWriter) Get(n int) *[]byte { return o.endpoint.buffers.Get(n) }
+func (w *laneWriter) Get(n int) *[]byte { return w.endpoint.buffers.Get(n) }
 
 // Put implements mem.BufferPool.
-func (o *laneWriter) Put(piece *[]byte) {
-	o.inFlight.Add(-1)
-	o.endpoint.buffers.Put(piece)
+func (w *laneWriter) Put(buf *[]byte) {
+	w.inFlight.Add(-1)
+	w.endpoint.buffers.Put(buf)
 }

@@ -15,7 +15,7 @@ import (
 
 // fakeStream is a stream that accepts frames and writes them on request.
 type fakeStream struct {
-	stream
+	grpcStream
 	codec codec
 	holds chan struct{} // if not nil, senders block on it
 	err   error
@@ -81,7 +81,7 @@ func onLane(t *testing.T, f func(t *testing.T, l *lane, w *fakeStream)) {
 		w := &fakeStream{codec: newCodec(&s.endpoint.buffers)}
 		l := newReplyLink(s, 1).lanes[0]
 		go func() {
-			if err := l.write(s, w); err != nil {
+			if err := l.runWriter(s, w); err != nil {
 				s.fail(err)
 			}
 		}()

@@ -20,7 +20,7 @@ func (e *Endpoint) CheckOwnCertificate(host string) error {
 	check := func(cert *tls.Certificate, authorities *x509.CertPool) error {
 		return checkAsPeer(c, cert, authorities, host)
 	}
-	if cert := dialsWith(c); cert != nil && len(cert.Certificate) > 0 {
+	if cert := clientCertificate(c); cert != nil && len(cert.Certificate) > 0 {
 		if err := check(cert, c.RootCAs); err != nil {
 			return err
 		}
@@ -32,15 +32,15 @@ func (e *Endpoint) CheckOwnCertificate(host string) error {
 	return nil
 }
 
-// dialsWith returns the certificate that c presents to a server, or nil if only a handshake can tell.
-func dialsWith(c *tls.Config) *tls.Certificate {
+// clientCertificate returns the certificate that c presents to a server, or nil if only a handshake can tell.
+func clientCertificate(c *tls.Config) *tls.Certificate {
 	switch {
 	case c.GetClientCertificate != nil:
-		return probe(c.GetClientCertificate)
+		return certificateFrom(c.GetClientCertificate)
 	case len(c.Certificates) == 1:
 		return &c.Certificates[0]
 	case len(c.Certificates) == 0 && c.GetCertificate != nil:
-		return probe(c.GetCertificate)
+		return certificateFrom(c.GetCertificate)
 	}
 	return nil
 }

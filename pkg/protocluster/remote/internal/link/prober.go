@@ -45,83 +45,83 @@ type prober struct {
 	attempts dialing.Attempts // holds the connections of probes that are slow to be established
 
 	mu       sync.Mutex
-	look     func(d *suspect)    // starts a probe goroutine; nil before Open
-	suspects map[string]*suspect // by address
-	reports  map[string]report   // reports from other nodes, by their addresses
-	changes  chan struct{}       // closed and replaced on every change
+	goProbe  func(target *suspect) // starts a probe goroutine; nil before Open
+	suspects map[string]*suspect   // by address
+	reports  map[string]report     // reports from other nodes, by their addresses
+	changes  chan struct{}         // closed and replaced on every change
 }
 
 // suspect is an address that this node may be unable to dial.
 type suspect struct {
-	address string
-	raised  time.Duration // when it was last suspected
-	cause   cause         // why dialing fails; zero until confirmed
-	origin  origin        // the greatest of the reasons to probe it
-	spread  bool          // the other nodes have been told
+	address     string
+	triggeredAt time.Duration // when it was last suspected
+	failure     diagnosis     // why dialing fails; zero until confirmed
+	trigger     trigger       // the greatest of the reasons to probe it
+	othersTold  bool          // the other nodes have been told
 }
 
-// An origin is a reason to probe an address. A timeout may only mean that connecting is slow, and each report of one starts further
+// An trigger is a reason to probe an address. A timeout may only mean that connecting is slow, and each report of one starts further
 // probes that are just as slow. So a probe reports a timeout only where that starts probes of a lesser origin, and the chain ends.
-type origin int
+type trigger int
 
 const (
-	complaint origin = iota // the node has said that it cannot dial this one; nobody is told of a timeout
-	hearsay                 // another node cannot dial it; only the node itself is told
-	ownDial                 // a dial of this node is slow or has failed; all nodes are told
-	nodeAsked               // like ownDial, but the node itself has asked for the probe and is waiting for the result
+	peerCannotDialUs trigger = iota // the node has said that it cannot dial this one; nobody is told of a timeout
+	thirdPartyFailed                // another node cannot dial it; only the node itself is told
+	ownDialFailed                   // a dial of this node is slow or has failed; all nodes are told
+	peerRequest                     // like ownDialFailed, but the node itself has asked for the probe and is waiting for the result
 )
 
-// open sets the function that starts a probe. A nil function disables probing.
-func (s *prober) open(look func(d *suspect)) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.look = look
+// setGoProbe sets the function that starts a probe. A nil function disables probing.
+func (p *prober) setGoProbe(goProbe func(target *suspect)) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.goProbe = goProbe
 }
 
-// changed wakes the goroutines that are waiting for a change. The caller must hold s.mu.
-func (s *prober) changed() {
-	close(s.changes)
-	s.changes = make(chan struct{})
+// notifyChange wakes the goroutines that are waiting for a change. The caller must hold s.mu.
+func (p *prober) notifyChange() {
+	close(p.changes)
+	p.changes = make(chan struct{})
 }
 
-// raise marks address as suspect and starts probing it.
-func (s *prober) raise(address string, from origin) {
-	if strings.HasPrefix(address, ClientPrefix) || address == s.node.Address() {
+// startProbe marks address as suspect and starts probing it.
+func (p *prober) startProbe(address string, reason trigger) {
+	if strings.HasPrefix(address, ClientPrefix) || address == p.node.Address() {
 		return
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	d := s.suspects[address]
-	if d == nil && s.look != nil && len(s.suspects) < maxSuspects {
-		d = &suspect{address: address}
-		s.suspects[address] = d
-		s.look(d)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	target := p.suspects[address]
+	if target == nil && p.goProbe != nil && len(p.suspects) < maxSuspects {
+		target = &suspect{address: address}
+		p.suspects[address] = target
+		p.goProbe(target)
 	}
-	if d != nil {
-		d.raised, d.origin = s.clock.elapsed(), max(d.origin, from)
+	if target != nil {
+		target.triggeredAt, target.trigger = p.clock.elapsed(), max(target.trigger, reason)
 	}
 }
 
-// resolve dials a suspect address until an attempt succeeds or the result no longer
+// probeLoop dials a suspect address until an attempt succeeds or the result no longer
 // matters.
-func (s *prober) resolve(ctx context.Context, d *suspect) {
+func (p *prober) probeLoop(ctx context.Context, target *suspect) {
 	var told *session // carried the last report to the suspect node
 	for attempt, step := 1, 1; ; attempt, step = attempt+1, step+1 {
 		known, err := false, error(nil)
 		if attempt == 1 {
-			if l := s.table.route(d.address).link; l != nil {
+			if l := p.table.route(target.address).link; l != nil {
 				known, err = l.awaitDial(ctx)
 			}
 		}
 		if !known {
-			err = s.try(ctx, d.address)
+			err = p.dialOnce(ctx, target.address)
 		}
-		if err == nil || ctx.Err() != nil || !s.stillNeeded(d) {
-			s.drop(d, err == nil)
+		if err == nil || ctx.Err() != nil || !p.stillNeeded(target) {
+			p.finishProbe(target, err == nil)
 			return
 		}
 		if timedOut := status.Code(err) == codes.DeadlineExceeded; attempt > 1 || timedOut {
-			if to := s.confirm(d, diagnose(err), timedOut); to != nil && to != told {
+			if to := p.reportFailure(target, diagnose(err), timedOut); to != nil && to != told {
 				told, step = to, 1 // the node acts only on a second report, so retry soon
 			}
 		}
@@ -136,161 +136,161 @@ func (s *prober) resolve(ctx context.Context, d *suspect) {
 
 // stillNeeded reports whether d is still worth probing, because this node has messages for
 // the address or another node asked recently.
-func (s *prober) stillNeeded(d *suspect) bool {
-	s.mu.Lock()
-	since := s.clock.elapsed() - d.raised
-	s.mu.Unlock()
-	if l := s.table.route(d.address).link; l != nil && !l.isClosed() || since < minProbeDuration {
+func (p *prober) stillNeeded(target *suspect) bool {
+	p.mu.Lock()
+	since := p.clock.elapsed() - target.triggeredAt
+	p.mu.Unlock()
+	if l := p.table.route(target.address).link; l != nil && !l.isClosed() || since < minProbeDuration {
 		return true
 	}
-	return since < reportTTL && s.permits(d.address)
+	return since < reportTTL && p.mayDial(target.address)
 }
 
-// drop stops probing d. If the address turned out to be reachable, drop notifies its
+// finishProbe stops probing d. If the address turned out to be reachable, drop notifies its
 // node, provided that the node asked or was previously told otherwise.
-func (s *prober) drop(d *suspect, wrong bool) {
-	s.mu.Lock()
-	delete(s.suspects, d.address)
-	logged := d.cause.text != ""
-	asked := d.origin == nodeAsked
-	if wrong && logged && s.reports[d.address].dialError != "" {
-		delete(s.reports, d.address) // dialing was slow or failed in both directions, so the other node may be about to succeed too
+func (p *prober) finishProbe(target *suspect, reachable bool) {
+	p.mu.Lock()
+	delete(p.suspects, target.address)
+	logged := target.failure.text != ""
+	asked := target.trigger == peerRequest
+	if reachable && logged && p.reports[target.address].dialError != "" {
+		delete(p.reports, target.address) // dialing was slow or failed in both directions, so the other node may be about to succeed too
 	}
-	s.changed()
-	s.mu.Unlock()
-	if !wrong {
+	p.notifyChange()
+	p.mu.Unlock()
+	if !reachable {
 		return
 	}
 	if logged {
-		s.node.Logger().Info("remote: peer is reachable again", "peer", d.address)
+		p.node.Logger().Info("remote: peer is reachable again", "peer", target.address)
 	}
-	if to := s.table.session(d.address); to != nil && (logged || asked) {
-		to.control.push(&remotepb.Signal{Kind: remotepb.Signal_REACHED, Address: d.address})
+	if to := p.table.anySession(target.address); to != nil && (logged || asked) {
+		to.control.push(&remotepb.Signal{Kind: remotepb.Signal_REACHED, Address: target.address})
 	}
 }
 
-// confirm records that d is unreachable, logs it, and notifies the node itself. The first
+// reportFailure records that d is unreachable, logs it, and notifies the node itself. The first
 // time, it also notifies the other nodes so that they probe too. After a timeout, d's
 // origin limits both. It returns the session over which it notified the node, or nil.
-func (s *prober) confirm(d *suspect, why cause, timedOut bool) *session {
-	s.mu.Lock()
-	first := d.cause.text == ""
-	d.cause = why
+func (p *prober) reportFailure(target *suspect, why diagnosis, timedOut bool) *session {
+	p.mu.Lock()
+	first := target.failure.text == ""
+	target.failure = why
 	if first {
-		s.changed()
+		p.notifyChange()
 	}
-	tellNode := why.side != local && (!timedOut || d.origin >= hearsay)
-	tellOthers := tellNode && !d.spread && (!timedOut || d.origin >= ownDial)
-	d.spread = d.spread || tellOthers
-	s.mu.Unlock()
-	s.warnings.warn("peer is unreachable", d.address, why)
-	s.table.useInbound(d.address, why)
+	tellNode := why.side != localProcess && (!timedOut || target.trigger >= thirdPartyFailed)
+	tellOthers := tellNode && !target.othersTold && (!timedOut || target.trigger >= ownDialFailed)
+	target.othersTold = target.othersTold || tellOthers
+	p.mu.Unlock()
+	p.warnings.warn("peer is unreachable", target.address, why)
+	p.table.useInbound(target.address, why)
 	if !tellNode {
 		return nil
 	}
-	to := s.table.session(d.address)
+	to := p.table.anySession(target.address)
 	if to != nil {
-		to.control.push(unreachableReport(d.address, why.text))
+		to.control.push(unreachableReport(target.address, why.text))
 	}
 	if !tellOthers {
 		return to
 	}
-	sessions, _ := s.table.snapshot()
+	sessions, _ := p.table.snapshot()
 	for _, other := range sessions {
-		if !other.Client && other.Address != d.address {
-			other.control.push(probeRequest(d.address))
+		if !other.Client && other.Address != target.address {
+			other.control.push(probeRequest(target.address))
 		}
 	}
 	return to
 }
 
-// observe handles a reachability report from another node.
-func (s *prober) observe(from *session, m *remotepb.Signal) {
-	own := s.node.Address()
+// handleSignal handles a reachability report from another node.
+func (p *prober) handleSignal(from *session, signal *remotepb.Signal) {
+	own := p.node.Address()
 	switch {
-	case from.Client && m.Address == own:
+	case from.Client && signal.Address == own:
 		return // a client may be on any network
-	case m.Address != own:
-		reason := hearsay
-		if m.Address == from.Address {
-			reason = nodeAsked
+	case signal.Address != own:
+		reason := thirdPartyFailed
+		if signal.Address == from.Address {
+			reason = peerRequest
 		}
-		if s.suspected(m.Address) || s.permits(m.Address) && (reason == nodeAsked || s.table.session(m.Address) != nil) {
-			s.raise(m.Address, reason)
+		if p.isSuspect(signal.Address) || p.mayDial(signal.Address) && (reason == peerRequest || p.table.anySession(signal.Address) != nil) {
+			p.startProbe(signal.Address, reason)
 		}
 		return
-	case m.Kind == remotepb.Signal_REACHED:
-		s.note(from, "")
+	case signal.Kind == remotepb.Signal_REACHED:
+		p.recordReport(from, "")
 		return
 	}
-	why := m.Failure.GetText()
+	why := signal.Failure.GetText()
 	if why == "" {
 		why = "no reason given"
 	}
-	s.note(from, why)
-	s.raise(from.Address, complaint) // ignore the report if the reporter is unreachable itself
-	s.warnings.warn("peer cannot reach this node", from.Address, diagnose(status.Error(codes.Unavailable, why)), "address", own)
+	p.recordReport(from, why)
+	p.startProbe(from.Address, peerCannotDialUs) // ignore the report if the reporter is unreachable itself
+	p.warnings.warn("peer cannot reach this node", from.Address, diagnose(status.Error(codes.Unavailable, why)), "address", own)
 }
 
-func (s *prober) suspected(address string) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.suspects[address] != nil
+func (p *prober) isSuspect(address string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.suspects[address] != nil
 }
 
-func (s *prober) note(from *session, dialError string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.reports[from.Address] = report{at: s.clock.elapsed(), dialError: dialError, via: from}.after(s.reports[from.Address])
-	s.changed()
+func (p *prober) recordReport(from *session, dialError string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.reports[from.Address] = report{at: p.clock.elapsed(), dialError: dialError, via: from}.following(p.reports[from.Address])
+	p.notifyChange()
 }
 
-// age discards old reports, and wakes the waiters as long as any reports or suspects
+// expireReports discards old reports, and wakes the waiters as long as any reports or suspects
 // remain.
-func (s *prober) age(now time.Duration) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if len(s.reports)+len(s.suspects) == 0 {
+func (p *prober) expireReports(now time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.reports)+len(p.suspects) == 0 {
 		return
 	}
-	maps.DeleteFunc(s.reports, func(_ string, w report) bool { return now-w.at > reportTTL })
-	s.changed()
+	maps.DeleteFunc(p.reports, func(_ string, r report) bool { return now-r.at > reportTTL })
+	p.notifyChange()
 }
 
 // unreachable returns a non-nil result if most peers have confirmed that they cannot dial
 // this node. Reports from peers that are themselves unreachable are ignored, unless those
 // peers reject this node's certificate.
-func (s *prober) unreachable(nodes map[string]bool) (why *UnreachableError, look <-chan struct{}) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	u := &UnreachableError{Address: s.node.Address()}
-	for address, w := range s.reports {
-		if d := s.suspects[address]; w.confirmed && (d == nil || d.cause.side == refused) {
-			u.add(address, w.dialError)
-			nodes[address] = true
+func (p *prober) unreachable(peers map[string]bool) (why *UnreachableError, changed <-chan struct{}) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	result := &UnreachableError{Address: p.node.Address()}
+	for address, r := range p.reports {
+		if target := p.suspects[address]; r.confirmed && (target == nil || target.failure.side == certificateRefused) {
+			result.add(address, r.dialError)
+			peers[address] = true
 		}
 	}
-	for address, d := range s.suspects {
-		if d.cause.side == refused && !s.reports[address].confirmed {
-			u.add(address, d.cause.String())
-			nodes[address] = true
+	for address, target := range p.suspects {
+		if target.failure.side == certificateRefused && !p.reports[address].confirmed {
+			result.add(address, target.failure.String())
+			peers[address] = true
 		}
 	}
-	u.Others = len(nodes)
-	if 2*u.Nodes <= u.Others {
-		return nil, s.changes
+	result.Others = len(peers)
+	if 2*result.Nodes <= result.Others {
+		return nil, p.changes
 	}
-	return u, s.changes
+	return result, p.changes
 }
 
-// try opens a new connection to address and returns any error. It calls a nonexistent
+// dialOnce opens a new connection to address and returns any error. It calls a nonexistent
 // method, so an Unimplemented response counts as success. If connecting times out, a later
 // call can finish the attempt.
-func (s *prober) try(ctx context.Context, address string) error {
+func (p *prober) dialOnce(ctx context.Context, address string) error {
 	briefly, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	conn, err := s.attempts.Connect(briefly, address, func(address string) (*grpc.ClientConn, error) {
-		return newClient(address, s.config.Dial, clientTLS(s.config.TLS))
+	conn, err := p.attempts.Connect(briefly, address, func(address string) (*grpc.ClientConn, error) {
+		return newClient(address, p.config.Dial, clientTLS(p.config.TLS))
 	})
 	if err != nil {
 		return err
@@ -306,18 +306,18 @@ func (s *prober) try(ctx context.Context, address string) error {
 	return err
 }
 
-// permits reports whether this node may dial address.
-func (s *prober) permits(address string) bool {
-	return s.config.DialFilter == nil || s.config.DialFilter(address) == nil
+// mayDial reports whether this node may dial address.
+func (p *prober) mayDial(address string) bool {
+	return p.config.DialFilter == nil || p.config.DialFilter(address) == nil
 }
 
-// report returns the latest report about this node from the node at address.
-func (s *prober) report(address string) (report, <-chan struct{}) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	w, said := s.reports[address]
+// latestReport returns the latest report about this node from the node at address.
+func (p *prober) latestReport(address string) (report, <-chan struct{}) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	latest, said := p.reports[address]
 	if !said {
-		w.at = -1
+		latest.at = -1
 	}
-	return w, s.changes
+	return latest, p.changes
 }

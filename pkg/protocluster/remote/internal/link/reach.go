@@ -39,14 +39,14 @@ func (u *UnreachableError) Unwrap() error { return wire.ErrUnreachable }
 // Unreachable returns a non-nil result if most of this node's peers repeatedly report that
 // they cannot dial it. The channel is closed when the result may have changed.
 func (e *Endpoint) Unreachable() (why *UnreachableError, changed <-chan struct{}) {
-	nodes := make(map[string]bool)
+	peers := make(map[string]bool)
 	sessions, _ := e.table.snapshot()
 	for _, s := range sessions {
 		if !s.Client {
-			nodes[s.Address] = true
+			peers[s.Address] = true
 		}
 	}
-	return e.prober.unreachable(nodes)
+	return e.prober.unreachable(peers)
 }
 
 // Connected reports whether this node has an outbound connection to address.
@@ -98,7 +98,7 @@ func (e *Endpoint) CheckDialBack(ctx context.Context, address string) (bool, err
 			mustAsk = false
 			s.control.push(probeRequest(e.node.Address()))
 		}
-		report, changed := e.prober.report(address)
+		report, changed := e.prober.latestReport(address)
 		switch {
 		case report.dialError == "" && report.at >= max(0, askedAt-probeTimeout): // a slow dial can succeed between two calls
 			return true, nil

@@ -12,30 +12,30 @@ import (
 // report's arrival does prove that the partition is over. A failure is therefore confirmed
 // by a later one over the same session, once the leftovers have had time to arrive.
 type report struct {
-	at        time.Duration
-	dialError string        // its dial error, or "" if it succeeded
-	via       *session      // the session that carried it
-	since     time.Duration // when via carried the first of the consecutive failures
-	confirmed bool          // dialing still failed on a working network
+	at             time.Duration
+	dialError      string        // its dial error, or "" if it succeeded
+	via            *session      // the session that carried it
+	firstFailureAt time.Duration // when via carried the first of the consecutive failures
+	confirmed      bool          // dialing still failed on a working network
 }
 
-// after returns r, given that the same node's previous report was last.
-func (r report) after(last report) report {
-	r.since = r.at
-	if r.dialError == "" || last.dialError == "" {
+// following returns r, given that the same node's previous report was last.
+func (r report) following(previous report) report {
+	r.firstFailureAt = r.at
+	if r.dialError == "" || previous.dialError == "" {
 		return r
 	}
-	if r.via == last.via {
-		r.since = last.since
+	if r.via == previous.via {
+		r.firstFailureAt = previous.firstFailureAt
 	}
-	r.confirmed = last.confirmed || r.at-r.since >= r.maxLag()
+	r.confirmed = previous.confirmed || r.at-r.firstFailureAt >= r.maxLag()
 	return r
 }
 
 // maxLag returns how long after the first report a failure like r's can still be left
 // over from a partition.
 func (r report) maxLag() time.Duration {
-	if strings.Contains(portable(r.dialError), connectionRefused) {
+	if strings.Contains(normalizeRefusal(r.dialError), connectionRefused) {
 		return minProbeBackoff // the dial got a response, so only the report can be late
 	}
 	return probeTimeout

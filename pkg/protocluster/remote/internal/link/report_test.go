@@ -31,7 +31,7 @@ func TestReport_Confirmed(t *testing.T) {
 	} {
 		var last report
 		for _, r := range row.reports {
-			last = r.after(last)
+			last = r.following(last)
 		}
 		if last.confirmed != row.want {
 			t.Errorf("%s: confirmed = %v, want %v", row.name, last.confirmed, row.want)

@@ -13,7 +13,7 @@ import (
 // time. gRPC would wait forever, and an open call keeps its connection from becoming idle.
 // Methods with a request stream are exempt, because their handlers decide when to read.
 type requestTimeout struct {
-	after   time.Duration
+	timeout time.Duration
 	methods map[string]bool // full names; read-only once the server runs
 }
 
@@ -25,7 +25,7 @@ func (r *requestTimeout) start(ctx context.Context, info *tap.Info) (context.Con
 		return ctx, nil
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	timer := time.AfterFunc(r.after, cancel)
+	timer := time.AfterFunc(r.timeout, cancel)
 	context.AfterFunc(ctx, func() { timer.Stop() })
 	return context.WithValue(ctx, requestTimerKey{}, timer), nil
 }

@@ -13,19 +13,19 @@ type route struct {
 	inboundOnly bool // the peer is undialable, so all messages use accepted, not only replies
 }
 
-// outward returns the link to send a message on, or nil if one must be created.
-func (w *route) outward(reply bool) *Link {
-	if (reply || w.inboundOnly) && w.accepted != nil && w.accepted.replies != nil {
-		return w.accepted.replies
+// linkFor returns the link to send a message on, or nil if one must be created.
+func (r *route) linkFor(reply bool) *Link {
+	if (reply || r.inboundOnly) && r.accepted != nil && r.accepted.replies != nil {
+		return r.accepted.replies
 	}
-	return w.link
+	return r.link
 }
 
 // routeCache is a lock-free cache of address lookups. Even a read lock would make readers
 // contend for a cache line. Create it with newRouteCache. It is safe for concurrent use.
 type routeCache struct {
 	seed    maphash.Seed
-	changes atomic.Uint64 // incremented on every change
+	version atomic.Uint64 // incremented on every change
 	slots   [64]atomic.Pointer[cachedRoute]
 }
 
@@ -34,31 +34,31 @@ type cachedRoute struct {
 	route
 
 	address string
-	changes uint64
+	version uint64
 }
 
 func newRouteCache() *routeCache { return &routeCache{seed: maphash.MakeSeed()} }
 
 // find returns the cached entry for address if it is still valid, and otherwise calls
 // lookUp.
-func (r *routeCache) find(address string, lookUp func(address string) route) route {
-	slot, changes := r.slot(address), r.changes.Load()
+func (c *routeCache) find(address string, lookUp func(address string) route) route {
+	slot, version := c.slot(address), c.version.Load()
 	cached := slot.Load()
-	current := cached != nil && cached.changes == changes
+	current := cached != nil && cached.version == version
 	if current && cached.address == address {
 		return cached.route
 	}
 	found := lookUp(address)
 	if !current { // keep colliding addresses from evicting each other
-		slot.Store(&cachedRoute{found, address, changes})
+		slot.Store(&cachedRoute{found, address, version})
 	}
 	return found
 }
 
-// changed invalidates the cache. It must be called after each change, before the lock is
+// invalidate invalidates the cache. It must be called after each change, before the lock is
 // released.
-func (r *routeCache) changed() { r.changes.Add(1) }
+func (c *routeCache) invalidate() { c.version.Add(1) }
 
-func (r *routeCache) slot(address string) *atomic.Pointer[cachedRoute] {
-	return &r.slots[maphash.String(r.seed, address)%uint64(len(r.slots))]
+func (c *routeCache) slot(address string) *atomic.Pointer[cachedRoute] {
+	return &c.slots[maphash.String(c.seed, address)%uint64(len(c.slots))]
 }

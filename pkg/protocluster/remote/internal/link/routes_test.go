@@ -53,7 +53,7 @@ func TestRouteCache_CachesUntilChange(t *testing.T) {
 	check("missing address", far, route{}, 2)
 	check("missing address again", far, route{}, 2)
 	b.routes[far] = other
-	b.changed()
+	b.invalidate()
 	check("after a change", far, other, 3)
 	check("the other after a change", near, one, 4)
 	check("cached again", far, other, 4)
@@ -109,7 +109,7 @@ func TestRouteCache_Race(t *testing.T) {
 	for i := range links[1:] {
 		mu.Lock()
 		now = &links[i+1]
-		r.changed()
+		r.invalidate()
 		mu.Unlock()
 		done.Store(int64(i + 1))
 	}

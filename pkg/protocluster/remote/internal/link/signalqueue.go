@@ -11,13 +11,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-const maxText = 1 << 10 // maximum length of a signal's error text, in bytes
+const maxErrorText = 1 << 10 // maximum length of a signal's error text, in bytes
 
 // A signalQueue holds the signals for a session's control stream.
 type signalQueue struct {
-	limit int           // in bytes, for bounces; other signals have a reserve of the same size
-	beat  atomic.Bool   // a heartbeat is due
-	wake  chan struct{} // wakes the writer
+	limit        int           // in bytes, for bounces; other signals have a reserve of the same size
+	heartbeatDue atomic.Bool   // a heartbeat is due
+	wake         chan struct{} // wakes the writer
 
 	mu      sync.Mutex
 	signals []*remotepb.Signal
@@ -30,80 +30,80 @@ func sizeOf(s *remotepb.Signal) int {
 }
 
 // push queues s. It returns false if the queue and its reserve are full.
-func (o *signalQueue) push(s *remotepb.Signal) bool {
-	defer wakeUp(o.wake)
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.add(s, o.limit)
+func (q *signalQueue) push(s *remotepb.Signal) bool {
+	defer wakeUp(q.wake)
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.add(s, q.limit)
 }
 
 // pushBounce queues s without using the reserve. If s does not fit, room is closed once the writer has made progress.
-func (o *signalQueue) pushBounce(s *remotepb.Signal) (room <-chan struct{}, ok bool) {
-	defer wakeUp(o.wake)
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if o.add(s, 0) {
+func (q *signalQueue) pushBounce(s *remotepb.Signal) (room <-chan struct{}, ok bool) {
+	defer wakeUp(q.wake)
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.add(s, 0) {
 		return nil, true
 	}
-	if o.room == nil {
-		o.room = make(chan struct{})
+	if q.room == nil {
+		q.room = make(chan struct{})
 	}
-	return o.room, false
+	return q.room, false
 }
 
 // add queues s if the queue is below its limit plus reserve, so any signal fits in an empty one. The caller must hold o.mu.
-func (o *signalQueue) add(s *remotepb.Signal, reserve int) bool {
-	if o.bytes-reserve >= o.limit {
+func (q *signalQueue) add(s *remotepb.Signal, reserve int) bool {
+	if q.bytes-reserve >= q.limit {
 		return false
 	}
-	if f := s.Failure; f != nil && len(f.Text) > maxText {
-		f.Text = strings.ToValidUTF8(f.Text[:maxText], "") + "…"
+	if frame := s.Failure; frame != nil && len(frame.Text) > maxErrorText {
+		frame.Text = strings.ToValidUTF8(frame.Text[:maxErrorText], "") + "…"
 	}
-	o.signals = append(o.signals, s)
-	o.bytes += sizeOf(s)
+	q.signals = append(q.signals, s)
+	q.bytes += sizeOf(s)
 	return true
 }
 
 // take removes and returns the signals for one frame.
-func (o *signalQueue) take() []*remotepb.Signal {
-	o.mu.Lock()
-	defer o.mu.Unlock()
+func (q *signalQueue) take() []*remotepb.Signal {
+	q.mu.Lock()
+	defer q.mu.Unlock()
 	n, bytes := 0, 0
-	for n < min(len(o.signals), wire.BatchCount) && bytes < wire.BatchBytes {
-		bytes += sizeOf(o.signals[n])
+	for n < min(len(q.signals), wire.BatchCount) && bytes < wire.BatchBytes {
+		bytes += sizeOf(q.signals[n])
 		n++
 	}
-	taken := o.signals[:n:n]
-	o.signals = o.signals[n:]
-	if len(o.signals) == 0 {
-		o.signals = nil
+	taken := q.signals[:n:n]
+	q.signals = q.signals[n:]
+	if len(q.signals) == 0 {
+		q.signals = nil
 	}
-	o.bytes -= bytes
-	if o.room != nil {
-		close(o.room)
-		o.room = nil
+	q.bytes -= bytes
+	if q.room != nil {
+		close(q.room)
+		q.room = nil
 	}
 	return taken
 }
 
-// write sends signals and heartbeats until the session ends or the node leaves.
-func (o *signalQueue) write(s *session, st stream) error {
+// runWriter sends signals and heartbeats until the session ends or the node leaves.
+func (q *signalQueue) runWriter(s *session, st grpcStream) error {
 	for {
-		if signals := o.take(); len(signals) > 0 || o.beat.Swap(false) {
-			f := new(remotepb.Frame)
+		if signals := q.take(); len(signals) > 0 || q.heartbeatDue.Swap(false) {
+			frame := new(remotepb.Frame)
 			if len(signals) > 0 {
-				f.Signals, _ = proto.Marshal(&remotepb.Signals{Signals: signals}) // the strings are valid UTF-8
+				frame.Signals, _ = proto.Marshal(&remotepb.Signals{Signals: signals}) // the strings are valid UTF-8
 			}
-			if err := st.Send(f); err != nil {
+			if err := st.Send(frame); err != nil {
 				return err
 			}
 			continue
 		}
 		select {
-		case <-o.wake:
+		case <-q.wake:
 		case <-s.endpoint.leaving:
 			return st.Send(&remotepb.Frame{Goodbye: true})
-		case <-s.done:
+		case <-s.failed:
 			return nil
 		}
 	}

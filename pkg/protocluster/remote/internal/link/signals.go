@@ -26,15 +26,15 @@ func probeRequest(address string) *remotepb.Signal {
 	return &remotepb.Signal{Kind: remotepb.Signal_UNREACHED, Address: address}
 }
 
-// signal queues a signal that must not be lost. If the queue is full, it ends the
+// sendSignal queues a signal that must not be lost. If the queue is full, it ends the
 // session, and the next session resynchronizes the state.
-func (s *session) signal(kind remotepb.Signal_Kind, to, from string, err error) {
+func (s *session) sendSignal(kind remotepb.Signal_Kind, to, from string, err error) {
 	if !s.control.push(&remotepb.Signal{Kind: kind, To: to, From: from, Failure: wire.PackFailure(err)}) {
-		s.fail(s.stalled())
+		s.fail(s.stalledError())
 	}
 }
 
-func (s *session) stalled() error {
+func (s *session) stalledError() error {
 	return wire.Fault(wire.ErrUnreachable, "%s is not reading its control stream", s.Address)
 }
 
@@ -54,8 +54,8 @@ func (s *session) sendBounce(bounce *remotepb.Signal) error {
 			case <-room:
 				continue
 			case <-time.After(s.endpoint.config.DeadAfter):
-				err = s.stalled()
-			case <-s.done:
+				err = s.stalledError()
+			case <-s.failed:
 				err = s.err
 			case <-s.endpoint.leaving: // the queue may have no writer, and the session is about to end
 			}
@@ -73,11 +73,11 @@ func (e *Endpoint) Bounce(m wire.Message, err error) *remotepb.Signal {
 }
 
 // readControl handles a frame on the control stream.
-func (s *session) readControl(f *inbound) error {
-	if f.Hello != nil || f.Join != nil || f.Batch != nil {
+func (s *session) readControl(frame *incomingFrame) error {
+	if frame.Hello != nil || frame.Join != nil || frame.Batch != nil {
 		return s.endpoint.violation("wrong frame", codes.InvalidArgument, "the control stream carries only signals")
 	}
-	signals, err := wire.ReadSignals(f.Signals)
+	signals, err := wire.ReadSignals(frame.Signals)
 	if err != nil {
 		return s.endpoint.violation("malformed signals", codes.InvalidArgument, "malformed signals: %v", err)
 	}
@@ -85,20 +85,20 @@ func (s *session) readControl(f *inbound) error {
 		w := Watch{Watcher: signal.From, Watched: signal.To}
 		switch signal.Kind {
 		case remotepb.Signal_WATCH:
-			s.watch(w)
+			s.addPeerWatch(w)
 		case remotepb.Signal_UNWATCH:
-			s.unwatch(w)
+			s.removePeerWatch(w)
 			s.endpoint.node.Unwatched(s.Address, w)
 		case remotepb.Signal_TERMINATED:
-			s.terminated(signal)
+			s.handleTerminated(signal)
 		case remotepb.Signal_BOUNCE:
-			s.bounced(signal)
+			s.handleBounce(signal)
 		case remotepb.Signal_UNREACHED, remotepb.Signal_REACHED:
-			s.endpoint.prober.observe(s, signal)
+			s.endpoint.prober.handleSignal(s, signal)
 		case remotepb.Signal_GAVE_UP:
 			s.endpoint.node.GaveUp(s.Address, signal.From)
 		case remotepb.Signal_DROPPED:
-			s.outbound().observe(peerIncarnation{s.System, signal.LastDrop})
+			s.sendLink().observeIncarnation(peerIncarnation{s.System, signal.LastDrop})
 		default:
 			s.endpoint.Reject("unknown signal")
 		}
@@ -106,8 +106,8 @@ func (s *session) readControl(f *inbound) error {
 	return nil
 }
 
-// watch registers one of the peer's actors as a watcher of a local actor.
-func (s *session) watch(w Watch) {
+// addPeerWatch registers one of the peer's actors as a watcher of a local actor.
+func (s *session) addPeerWatch(w Watch) {
 	s.mu.Lock()
 	full := s.Client && len(s.watches) >= maxWatches
 	if !full && s.watches != nil {
@@ -116,15 +116,15 @@ func (s *session) watch(w Watch) {
 	s.mu.Unlock()
 	if full {
 		s.endpoint.Reject("too many watches")
-		s.signal(remotepb.Signal_TERMINATED, w.Watcher, w.Watched,
+		s.sendSignal(remotepb.Signal_TERMINATED, w.Watcher, w.Watched,
 			wire.Fault(wire.ErrForbidden, "a client may watch at most %d actors", maxWatches))
 		return
 	}
 	s.endpoint.node.Watched(s.Address, w)
 }
 
-// unwatch removes one of the peer's watches and reports whether it existed.
-func (s *session) unwatch(w Watch) bool {
+// removePeerWatch removes one of the peer's watches and reports whether it existed.
+func (s *session) removePeerWatch(w Watch) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	watched := s.watches[w]
@@ -132,18 +132,18 @@ func (s *session) unwatch(w Watch) bool {
 	return watched
 }
 
-// terminated notifies a local watcher that one of the peer's actors has stopped.
-func (s *session) terminated(signal *remotepb.Signal) {
+// handleTerminated notifies a local watcher that one of the peer's actors has stopped.
+func (s *session) handleTerminated(signal *remotepb.Signal) {
 	w := Watch{Watcher: signal.To, Watched: signal.From}
-	if l := s.outbound(); l == nil || !l.unwatch(w) {
+	if l := s.sendLink(); l == nil || !l.unwatch(w) {
 		s.endpoint.Reject("terminated without watch") // or the watch was just canceled
 		return
 	}
 	s.endpoint.node.Terminated(s.Address, w, wire.UnpackFailure(signal.Failure))
 }
 
-// bounced handles a message that the peer could not deliver.
-func (s *session) bounced(signal *remotepb.Signal) {
+// handleBounce handles a message that the peer could not deliver.
+func (s *session) handleBounce(signal *remotepb.Signal) {
 	err := wire.UnpackFailure(signal.Failure)
 	if err == nil {
 		err = actor.ErrNotDelivered
@@ -151,7 +151,7 @@ func (s *session) bounced(signal *remotepb.Signal) {
 	to := actor.NewPID(s.Address, signal.From)
 	m := wire.Message{From: signal.To, To: to.ID, Type: signal.Type,
 		Message: wire.Bounced{Type: signal.Type}}
-	switch f := s.asked(signal.To); {
+	switch f := s.requestInFlight(signal.To); {
 	case f != nil && wire.FailRequest(f, err):
 		s.endpoint.node.Failed(s.Address, m, err)
 	case s.link == nil && !actor.Internal(hooks.Key{}).IsFuture(to) && !s.endpoint.table.route(s.Address).inboundOnly:
@@ -174,7 +174,7 @@ func (l *Link) watch(w Watch) error {
 	l.mu.Unlock()
 
 	if s != nil { // otherwise attach sends it
-		s.signal(remotepb.Signal_WATCH, w.Watched, w.Watcher, nil)
+		s.sendSignal(remotepb.Signal_WATCH, w.Watched, w.Watcher, nil)
 	}
 	return nil
 }

@@ -43,10 +43,10 @@ func TestBounceOfARequestWaitsForRoom(t *testing.T) {
 				require.True(t, actor.Internal(hooks.Key{}).IsFuture(actor.NewPID("", bounce.To)))
 				e := New(rejectingNode{bounce: bounce}, Config{QueueBytes: sizeOf(bounce), DeadAfter: deadAfter})
 				s := newSession(e, Peer{Address: "client-x"}, nil, 1)
-				read, frame := s.laneReader(), &inbound{Batch: []byte{}}
+				read, frame := s.laneReader(), &incomingFrame{Batch: []byte{}}
 				require.NoError(t, read(frame)) // fills the queue
-				s.signal(remotepb.Signal_WATCH, "a", "b", nil)
-				require.False(t, s.hasEnded(), "bounces must leave room for other signals")
+				s.sendSignal(remotepb.Signal_WATCH, "a", "b", nil)
+				require.False(t, s.hasFailed(), "bounces must leave room for other signals")
 
 				began := time.Now()
 				time.AfterFunc(time.Second, func() { row.event(s) })

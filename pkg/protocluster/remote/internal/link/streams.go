@@ -26,133 +26,133 @@ type readyStreams struct {
 }
 
 // SendStream sends the replies in f as fast as the connection takes them. It does not block.
-func (l *Link) SendStream(f *StreamQueue) {
-	l.streams.add(f)
+func (l *Link) SendStream(queue *StreamQueue) {
+	l.streams.add(queue)
 	wakeUp(l.streams.wake)
 }
 
-func (q *readyStreams) add(f *StreamQueue) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if q.closed {
-		f.Discard()
+func (rs *readyStreams) add(queue *StreamQueue) {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	if rs.closed {
+		queue.Discard()
 		return
 	}
-	q.waiting = append(q.waiting, f)
+	rs.waiting = append(rs.waiting, queue)
 }
 
 // next takes a reply from the stream whose turn it is. It returns a nil stream if there is none.
-func (q *readyStreams) next() (r grains.StreamReply, f *StreamQueue) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if len(q.waiting) == 0 {
-		return r, nil
+func (rs *readyStreams) next() (reply grains.StreamReply, queue *StreamQueue) {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	if len(rs.waiting) == 0 {
+		return reply, nil
 	}
-	f = q.waiting[0]
-	r, more := f.Take()
+	queue = rs.waiting[0]
+	reply, more := queue.Take()
 	if !more {
-		q.endTurn()
+		rs.endTurn()
 	}
-	return r, f
+	return reply, queue
 }
 
 // charge counts the size of an encoded reply toward the turn of f, unless that has ended.
-func (q *readyStreams) charge(f *StreamQueue, size int) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if len(q.waiting) == 0 || q.waiting[0] != f {
+func (rs *readyStreams) charge(queue *StreamQueue, size int) {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	if len(rs.waiting) == 0 || rs.waiting[0] != queue {
 		return
 	}
-	q.spent += size
-	if q.spent >= turnBytes {
-		q.endTurn()
-		q.waiting = append(q.waiting, f)
+	rs.spent += size
+	if rs.spent >= turnBytes {
+		rs.endTurn()
+		rs.waiting = append(rs.waiting, queue)
 	}
 }
 
-func (q *readyStreams) endTurn() {
-	q.waiting[0] = nil
-	q.waiting, q.spent = q.waiting[1:], 0
+func (rs *readyStreams) endTurn() {
+	rs.waiting[0] = nil
+	rs.waiting, rs.spent = rs.waiting[1:], 0
 }
 
 // close discards the replies that are waiting, and all later ones.
-func (q *readyStreams) close() {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	for _, f := range q.waiting {
-		f.Discard()
+func (rs *readyStreams) close() {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	for _, queue := range rs.waiting {
+		queue.Discard()
 	}
-	q.waiting = nil
-	q.closed = true
+	rs.waiting = nil
+	rs.closed = true
 }
 
 // carriesStreams reports whether l sends from the streams. The first of several lanes is kept for the small replies of other calls.
 func (l *lane) carriesStreams() bool { return len(l.link.lanes) == 1 || l != l.link.lanes[0] }
 
 // sendStreams sends a batch from the link's streams, and reports whether there was one. Only the lane's writer may call it.
-func (o *laneWriter) sendStreams() (sent bool, err error) {
-	if !o.lane.carriesStreams() {
+func (w *laneWriter) sendStreams() (sent bool, err error) {
+	if !w.lane.carriesStreams() {
 		return false, nil
 	}
-	b := o.gather()
+	b := w.nextStreamBatch()
 	if b == nil {
 		return false, nil
 	}
-	defer o.recycle(b)
-	if o.delaysLeaving(b) {
+	defer w.recycle(b)
+	if w.delaysLeaving(b) {
 		return false, nil // the end of the session interrupts the streams
 	}
-	if o.gathered != nil { // b is full, so there may be work for another lane
-		wakeUp(o.lane.link.streams.wake)
+	if w.streamBatch != nil { // b is full, so there may be work for another lane
+		wakeUp(w.lane.link.streams.wake)
 	}
-	o.sending.Lock()
-	defer o.sending.Unlock()
-	return true, o.write(b)
+	w.sending.Lock()
+	defer w.sending.Unlock()
+	return true, w.writeBatch(b)
 }
 
 // delaysLeaving counts b if the node is leaving, and reports whether the streams have since supplied more than a full queue.
-func (o *laneWriter) delaysLeaving(b *wire.Batch) bool {
+func (w *laneWriter) delaysLeaving(b *wire.Batch) bool {
 	select {
-	case <-o.endpoint.leaving:
-		return o.lane.link.bytesSinceLeave.Add(int64(b.Size())) > int64(o.endpoint.config.QueueBytes)
+	case <-w.endpoint.leaving:
+		return w.lane.link.bytesSinceLeave.Add(int64(b.Size())) > int64(w.endpoint.config.QueueBytes)
 	default:
 		return false
 	}
 }
 
-// gather returns the next batch from the link's streams, or nil.
-func (o *laneWriter) gather() (b *wire.Batch) {
+// nextStreamBatch returns the next batch from the link's streams, or nil.
+func (w *laneWriter) nextStreamBatch() (b *wire.Batch) {
 	for b == nil {
-		r, f := o.lane.link.streams.next()
-		if f == nil {
-			b = o.gathered
-			o.gathered = nil
+		reply, queue := w.lane.link.streams.next()
+		if queue == nil {
+			b = w.streamBatch
+			w.streamBatch = nil
 			break
 		}
-		b = o.addReply(f, r)
+		b = w.addReply(queue, reply)
 	}
 	return b
 }
 
 // addReply encodes r, a reply of f, into o.gathered. If that takes a new batch, it returns the previous one.
-func (o *laneWriter) addReply(f *StreamQueue, r grains.StreamReply) (full *wire.Batch) {
-	e := o.endpoint
+func (w *laneWriter) addReply(queue *StreamQueue, reply grains.StreamReply) (full *wire.Batch) {
+	e := w.endpoint
 	buf := e.encodeBuffers.Get().(*[]byte)
 	defer e.encodeBuffers.Put(buf)
-	p := wire.EncodedMessage{Target: r.To, Reply: true, Lend: e.lend}
-	if err := p.Pack(e.config.Types, buf, r.Message, e.config.MaxMessageBytes); err != nil {
-		m := wire.Message{To: r.To,
-			Message: r.Message}
-		e.node.Undelivered(o.lane.link.address, m, err)
+	encoded := wire.EncodedMessage{Target: reply.To, Reply: true, Lend: e.lend}
+	if err := encoded.Pack(e.config.Types, buf, reply.Message, e.config.MaxMessageBytes); err != nil {
+		m := wire.Message{To: reply.To,
+			Message: reply.Message}
+		e.node.Undelivered(w.lane.link.address, m, err)
 		return nil
 	}
-	o.lane.link.streams.charge(f, p.Size())
-	if o.gathered == nil || !o.gathered.Fits(&p) {
-		full = o.gathered
-		o.gathered = e.batches.Get().(*wire.Batch)
+	w.lane.link.streams.charge(queue, encoded.Size())
+	if w.streamBatch == nil || !w.streamBatch.Fits(&encoded) {
+		full = w.streamBatch
+		w.streamBatch = e.batches.Get().(*wire.Batch)
 	}
-	o.gathered.Add(&p)
-	if spare := p.Spare(); spare != nil {
+	w.streamBatch.Add(&encoded)
+	if spare := encoded.Spare(); spare != nil {
 		e.buffers.Put(spare)
 	}
 	return full

@@ -17,12 +17,12 @@ type table struct {
 	cache *routeCache
 	_     [64]byte // keeps cache, which every send reads, off the cache line of mu
 
-	mu       sync.RWMutex
-	open     bool                // links and inbound sessions may be added
-	routes   map[string]route    // by address
-	accepted int                 // number of inbound sessions
-	sessions map[string]*session // all sessions, by secret
-	dead     map[string]error    // systems that are permanently gone, with the reason
+	mu            sync.RWMutex
+	open          bool                // links and inbound sessions may be added
+	routes        map[string]route    // by address
+	acceptedCount int                 // number of inbound sessions
+	sessions      map[string]*session // all sessions, by secret
+	dead          map[string]error    // systems that are permanently gone, with the reason
 }
 
 // route returns this node's connections to address.
@@ -34,24 +34,24 @@ func (t *table) lookUp(address string) route {
 	return t.routes[address]
 }
 
-// change updates this node's connections to address. The caller must hold t.mu.
-func (t *table) change(address string, change func(w *route)) {
-	w := t.routes[address]
-	change(&w)
-	t.routes[address] = w
-	if w == (route{}) {
+// updateRoute updates this node's connections to address. The caller must hold t.mu.
+func (t *table) updateRoute(address string, update func(r *route)) {
+	r := t.routes[address]
+	update(&r)
+	t.routes[address] = r
+	if r == (route{}) {
 		delete(t.routes, address)
 	}
-	t.cache.changed()
+	t.cache.invalidate()
 }
 
-// session returns a session with the node at address, in either direction, or nil.
-func (t *table) session(address string) *session {
-	w := t.route(address)
-	if w.accepted != nil || w.link == nil {
-		return w.accepted
+// anySession returns a session with the node at address, in either direction, or nil.
+func (t *table) anySession(address string) *session {
+	r := t.route(address)
+	if r.accepted != nil || r.link == nil {
+		return r.accepted
 	}
-	s, _ := w.link.peer()
+	s, _ := r.link.peer()
 	return s
 }
 
@@ -59,33 +59,33 @@ func (t *table) snapshot() ([]*session, []*Link) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	var links []*Link
-	for _, w := range t.routes {
-		if w.link != nil {
-			links = append(links, w.link)
+	for _, r := range t.routes {
+		if r.link != nil {
+			links = append(links, r.link)
 		}
 	}
 	return slices.Collect(maps.Values(t.sessions)), links
 }
 
-func (t *table) remember(s *session) {
+func (t *table) addDialedSession(s *session) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.sessions[s.secret] = s
 }
 
-// register registers s, unless there is an older session from the same peer, which it
+// addAcceptedSession registers s, unless there is an older session from the same peer, which it
 // returns instead.
-func (t *table) register(s *session, lanes int) (old *session, err error) {
+func (t *table) addAcceptedSession(s *session, lanes int) (old *session, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	known := t.routes[s.Address]
 	l := known.link
 	switch {
 	case !t.open:
-		return nil, s.endpoint.stopping()
+		return nil, s.endpoint.stoppingError()
 	case known.accepted != nil:
 		return known.accepted, nil
-	case t.accepted >= maxSessions:
+	case t.acceptedCount >= maxSessions:
 		return nil, status.Errorf(codes.ResourceExhausted, "remote: %d nodes are already connected to %s",
 			maxSessions, s.endpoint.node.Address())
 	case s.Client && (l == nil || l.isClosed()):
@@ -99,18 +99,18 @@ func (t *table) register(s *session, lanes int) (old *session, err error) {
 		s.replies = newReplyLink(s, lanes)
 	}
 	t.sessions[s.secret] = s
-	t.accepted++
-	t.change(s.Address, func(w *route) { w.accepted, w.link, w.inboundOnly = s, l, false })
+	t.acceptedCount++
+	t.updateRoute(s.Address, func(r *route) { r.accepted, r.link, r.inboundOnly = s, l, false })
 	return nil, nil
 }
 
-func (t *table) forget(s *session) {
+func (t *table) removeSession(s *session) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	delete(t.sessions, s.secret)
 	if t.routes[s.Address].accepted == s {
-		t.accepted--
-		t.change(s.Address, func(w *route) { w.accepted, w.inboundOnly = nil, false })
+		t.acceptedCount--
+		t.updateRoute(s.Address, func(r *route) { r.accepted, r.inboundOnly = nil, false })
 	}
 }
 
@@ -119,7 +119,7 @@ func (t *table) removeLink(l *Link) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.routes[l.address].link == l {
-		t.change(l.address, func(w *route) { w.link = nil })
+		t.updateRoute(l.address, func(r *route) { r.link = nil })
 	}
 }
 
@@ -137,15 +137,15 @@ func (t *table) disconnect(address, system string, reason error) route {
 		}
 		t.dead[system] = reason
 	}
-	w := t.routes[address]
-	if w.inboundOnly && system == "" { // do not wait for a new session
-		t.change(address, func(w *route) { w.inboundOnly = false })
+	r := t.routes[address]
+	if r.inboundOnly && system == "" { // do not wait for a new session
+		t.updateRoute(address, func(r *route) { r.inboundOnly = false })
 	}
-	return w
+	return r
 }
 
-// alive returns an error if system is permanently gone.
-func (t *table) alive(system string) error {
+// checkAlive returns an error if system is permanently gone.
+func (t *table) checkAlive(system string) error {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	if why, dead := t.dead[system]; dead {

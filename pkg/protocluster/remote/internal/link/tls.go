@@ -19,11 +19,11 @@ const alertTime = time.Second
 
 // serverTLS returns the listener's credentials. With TLS, every peer must present a
 // certificate.
-func serverTLS(c *tls.Config, n *warningLog) credentials.TransportCredentials {
+func serverTLS(c *tls.Config, warnings *warningLog) credentials.TransportCredentials {
 	if c == nil {
-		return plaintext{insecure.NewCredentials(), n}
+		return plaintextCreds{insecure.NewCredentials(), warnings}
 	}
-	return alertingCreds{renewingCreds{credentials.NewTLS(c), renewal.Follow(c)}, n}
+	return alertingCreds{renewingCreds{credentials.NewTLS(c), renewal.Follow(c)}, warnings}
 }
 
 // renewingCreds is credentials that use the current configuration for each handshake.
@@ -49,15 +49,15 @@ func (r renewingCreds) ClientHandshake(ctx context.Context, authority string, co
 // connection immediately, with unread data, would reset it and lose the alert.
 type alertingCreds struct {
 	credentials.TransportCredentials
-	notices *warningLog
+	warnings *warningLog
 }
 
-func (p alertingCreds) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	secure, info, err := p.TransportCredentials.ServerHandshake(noCloseConn{conn})
+func (a alertingCreds) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	secure, info, err := a.TransportCredentials.ServerHandshake(noCloseConn{conn})
 	if err == nil {
 		return layeredConn{secure, conn}, info, nil
 	}
-	p.notices.logHandshakeError(conn, err)
+	a.warnings.logHandshakeError(conn, err)
 	if _, plaintext := errors.AsType[tls.RecordHeaderError](err); !plaintext {
 		_ = conn.SetDeadline(time.Now().Add(alertTime))
 		_, _ = io.Copy(io.Discard, conn)

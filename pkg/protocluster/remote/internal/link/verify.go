@@ -97,16 +97,16 @@ func AcceptsClientCertificates(c *tls.Config) bool {
 	if len(c.Certificates) > 0 {
 		serves = &c.Certificates[0]
 	} else if c.GetCertificate != nil {
-		serves = probe(c.GetCertificate)
+		serves = certificateFrom(c.GetCertificate)
 	}
-	dials := probe(c.GetClientCertificate)
+	dials := certificateFrom(c.GetClientCertificate)
 	return serves == nil || dials == nil || len(serves.Certificate) == 0 || len(dials.Certificate) == 0 ||
 		!bytes.Equal(serves.Certificate[0], dials.Certificate[0])
 }
 
-// probe calls a certificate callback outside a handshake. It returns nil if the callback
+// certificateFrom calls a certificate callback outside a handshake. It returns nil if the callback
 // needs a real handshake.
-func probe[Info any](get func(*Info) (*tls.Certificate, error)) *tls.Certificate {
+func certificateFrom[Info any](get func(*Info) (*tls.Certificate, error)) *tls.Certificate {
 	defer func() { _ = recover() }()
 	cert, _ := get(new(Info))
 	return cert

@@ -23,37 +23,37 @@ type warningLog struct {
 
 type warning struct{ text, peer, kind string }
 
-// fresh reports whether n should be logged at time now.
-func (t *warningLog) fresh(n warning, now time.Duration) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+// shouldLog reports whether n should be logged at time now.
+func (wl *warningLog) shouldLog(w warning, now time.Duration) bool {
+	wl.mu.Lock()
+	defer wl.mu.Unlock()
 	old := func(_ warning, at time.Duration) bool { return now-at >= warningInterval }
-	if at, logged := t.logged[n]; logged && !old(n, at) {
+	if at, logged := wl.logged[w]; logged && !old(w, at) {
 		return false
 	}
-	if len(t.logged) >= maxWarnings {
-		maps.DeleteFunc(t.logged, old)
+	if len(wl.logged) >= maxWarnings {
+		maps.DeleteFunc(wl.logged, old)
 	}
-	if t.logged == nil {
-		t.logged = make(map[warning]time.Duration)
+	if wl.logged == nil {
+		wl.logged = make(map[warning]time.Duration)
 	}
-	if len(t.logged) >= maxWarnings {
+	if len(wl.logged) >= maxWarnings {
 		return false // keep a peer from filling the disk with distinct warnings
 	}
-	t.logged[n] = now
+	wl.logged[w] = now
 	return true
 }
 
 // warn logs a problem with peer, at most once a minute for each kind of problem.
-func (t *warningLog) warn(text, peer string, why cause, more ...any) {
+func (wl *warningLog) warn(text, peer string, why diagnosis, attrs ...any) {
 	kind := why.hint
 	if kind == "" {
 		kind = why.text
 	}
-	if t.fresh(warning{text, peer, kind}, t.clock.elapsed()) {
+	if wl.shouldLog(warning{text, peer, kind}, wl.clock.elapsed()) {
 		if peer != "" {
-			more = append(more, "peer", peer)
+			attrs = append(attrs, "peer", peer)
 		}
-		t.logger().Warn("remote: "+text, append(more, "cause", why.String())...)
+		wl.logger().Warn("remote: "+text, append(attrs, "cause", why.String())...)
 	}
 }

@@ -158,7 +158,7 @@ func (c *cluster) step(p *process, e sealedview.Event) {
 			c.checker.installed(p, effect.View)
 		case sealedview.Evicted:
 			c.trace.add(note{what: noteEvicted, proc: p.id, view: effect.View})
-			p.host.drop()
+			p.host.discardActivations()
 			evicted = true
 		case sealedview.Warn:
 			c.trace.add(note{what: noteWarn, proc: p.id, text: effect.Text})
@@ -211,7 +211,7 @@ func (c *cluster) stop(p *process, why string) {
 	c.trace.add(note{what: noteStop, proc: p.id, text: why})
 	p.dead = true
 	p.backlog = nil
-	p.host.drop()
+	p.host.discardActivations()
 	c.procs.running[p.machine] = nil
 	c.store.forget(p)
 }

@@ -15,8 +15,8 @@ type host struct {
 	active   identities       // those that are running here
 
 	// A fencing token consists of an identity's epoch and the counter.
-	epochs  [maxIdentities]uint64 // by identity, the last view that assigned it here
-	counter uint64
+	epochs       [maxIdentities]uint64 // by identity, the last view that assigned it here
+	tokenCounter uint64
 
 	// These are reset in each view. A pull asks a previous owner to release one identity; see pull.go.
 	barrierSent map[string]bool       // by recipient, or allMembers
@@ -36,40 +36,40 @@ func (h *host) unreleased() identities { return h.active.minus(h.assigned) }
 // wanted returns the identities that belong here, but are not running yet.
 func (h *host) wanted() identities { return h.assigned.minus(h.active) }
 
-// drop discards all activations, as after a crash or an eviction.
-func (h *host) drop() { h.active, h.assigned = 0, 0 }
+// discardActivations discards all activations, as after a crash or an eviction.
+func (h *host) discardActivations() { h.active, h.assigned = 0, 0 }
 
 // applyView applies a new view's placement. Each identity that moves away is released after a random delay.
-func (c *cluster) applyView(p *process, v *sealedview.View) {
+func (c *cluster) applyView(p *process, view *sealedview.View) {
 	h := &p.host
-	h.view = v
-	h.owners = c.placement.owners(v)
+	h.view = view
+	h.owners = c.placement.owners(view)
 	h.assigned = 0
-	for k, owner := range h.owners {
+	for identity, owner := range h.owners {
 		if owner == p.self.ID {
-			h.assigned = h.assigned.with(k)
-			h.epochs[k] = v.Epoch
+			h.assigned = h.assigned.with(identity)
+			h.epochs[identity] = view.Epoch
 		}
 	}
-	self, _ := v.Member(p.self.ID)
+	self, _ := view.Member(p.self.ID)
 	h.leaving = self.State == sealedview.Leaving
 	clear(h.barrierSent)
 	clear(h.answers)
 	h.answered = 0
 
-	for k := range h.unreleased().all() {
+	for identity := range h.unreleased().all() {
 		at := c.now + c.within(c.plan.drain)
-		c.push(event{at: at, kind: releaseIdentity, proc: p.id, from: int32(k), payload: v})
+		c.push(event{at: at, kind: releaseIdentity, proc: p.id, from: int32(identity), payload: view})
 	}
 	c.reportReleases(p)
 }
 
 // release releases identity k, unless a later view has assigned it back.
-func (c *cluster) release(p *process, k int) {
+func (c *cluster) release(p *process, identity int) {
 	h := &p.host
-	if h.unreleased().has(k) {
-		h.active = h.active.without(k)
-		c.trace.add(note{what: noteRelease, proc: p.id, number: uint64(k)})
+	if h.unreleased().has(identity) {
+		h.active = h.active.without(identity)
+		c.trace.add(note{what: noteRelease, proc: p.id, number: uint64(identity)})
 	}
 	c.reportReleases(p)
 }
@@ -112,8 +112,8 @@ func (c *cluster) sendBarrier(p *process, view *sealedview.View, to string) {
 
 // assignsAny reports whether the installed view assigns any identity in the set to member.
 func (h *host) assignsAny(set identities, member string) bool {
-	for k := range set.all() {
-		if h.owners[k] == member {
+	for identity := range set.all() {
+		if h.owners[identity] == member {
 			return true
 		}
 	}
@@ -121,41 +121,41 @@ func (h *host) assignsAny(set identities, member string) bool {
 }
 
 // activate activates every identity that the node allows, as if requests were always waiting. The argument local is p's own time.
-func (c *cluster) activate(p *process, local time.Duration) {
+func (c *cluster) activate(p *process, localTime time.Duration) {
 	h := &p.host
-	if h.wanted().empty() || p.dead || !p.node.Leased(local) {
+	if h.wanted().empty() || p.dead || !p.node.Leased(localTime) {
 		return
 	}
-	for k := range h.wanted().all() {
-		if c.mayActivate(p, k) {
-			h.active = h.active.with(k)
-			c.trace.add(note{what: noteActivate, proc: p.id, number: uint64(k)})
-			c.checker.activated(p, k)
-			c.dispatch(p, k)
+	for identity := range h.wanted().all() {
+		if c.mayActivate(p, identity) {
+			h.active = h.active.with(identity)
+			c.trace.add(note{what: noteActivate, proc: p.id, number: uint64(identity)})
+			c.checker.activated(p, identity)
+			c.dispatch(p, identity)
 		}
 	}
 }
 
 // dispatch handles a request for an identity that is active on p.
-func (c *cluster) dispatch(p *process, k int) {
-	p.host.counter++
-	c.checker.dispatched(p, k, token{p.host.epochs[k], p.host.counter})
+func (c *cluster) dispatch(p *process, identity int) {
+	p.host.tokenCounter++
+	c.checker.dispatched(p, identity, token{p.host.epochs[identity], p.host.tokenCounter})
 }
 
 // request sends a request to every process that believes it owns identity k. If the
 // plan enables pulls, an owner that is waiting for barriers asks the previous owners
 // directly.
-func (c *cluster) request(k int) {
+func (c *cluster) request(identity int) {
 	defer c.checker.checkAvailability()
 	for _, p := range c.procs.running {
 		if p == nil || p.paused > c.now { // the machine is down, or the process is paused
 			continue
 		}
 		switch {
-		case p.host.active.has(k) && p.serves(c.now):
-			c.dispatch(p, k)
-		case p.host.wanted().has(k) && c.plan.pulls:
-			c.askFor(p, k)
+		case p.host.active.has(identity) && p.serves(c.now):
+			c.dispatch(p, identity)
+		case p.host.wanted().has(identity) && c.plan.pulls:
+			c.askFor(p, identity)
 		}
 	}
 }
