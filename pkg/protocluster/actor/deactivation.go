@@ -103,9 +103,7 @@ func (c *cell) setMailboxAside() {
 		if !c.setsMailboxAside() || c.batch.Empty() && !c.fillBatch() {
 			break
 		}
-		if c.limit > 0 {
-			c.queued.Add(-1)
-		}
+		c.releaseCapacity()
 		c.setAside(c.batch.Next())
 		c.batch.Done()
 	}

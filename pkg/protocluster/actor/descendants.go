@@ -20,8 +20,8 @@ type descendants struct {
 	cells map[*cell]struct{}
 }
 
-// virtualDescendants returns the descendants to which a child of c belongs, or nil if neither c nor an ancestor is a virtual actor. Only c and
-// its children may call it, and c must do so first.
+// virtualDescendants returns the descendants to which a child of c belongs, or nil if neither c nor an ancestor is a virtual actor.
+// Only c and its children may call it, and c must do so first.
 func (c *cell) virtualDescendants() *descendants {
 	for c.parent != nil && !c.isVirtual() {
 		c = c.parent

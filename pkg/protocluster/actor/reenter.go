@@ -206,9 +206,7 @@ func (c *cell) runLastContinuations() {
 		if empty || !c.mayHandleNext() {
 			return
 		}
-		if c.limit > 0 {
-			c.queued.Add(-1)
-		}
+		c.releaseCapacity()
 		message, origin := c.batch.Next()
 		if k, ok := message.(*continuation); ok {
 			c.reenter(k)

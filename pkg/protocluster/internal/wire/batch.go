@@ -1,16 +1,38 @@
 package wire
 
 import (
-	"fmt"
 	"slices"
 	"time"
-	"unicode/utf8"
 
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
+
+// A Batch collects the messages for one node that are sent together in one frame, which is much cheaper than a frame for each.
+// Package link uses it in these steps:
+//
+//  1. While the previous batch is being written, senders call Fits and Add.
+//  2. When the connection is ready, the writer calls Seal, and then AppendFrame. If the node can't be reached, it calls Refuse instead.
+//  3. Reset prepares the batch for reuse.
+//
+// The zero value is an empty batch. It is not safe for concurrent use.
+type Batch struct {
+	Asks []Ask               // the requests among the messages
+	Lend func(n int) *[]byte // borrows a buffer of n bytes from a pool, for the payload; may be nil
+
+	// content holds the messages column by column. It lists each distinct type name, target and sender once, and a message refers
+	// to them by position. The payloads of all messages are concatenated.
+	content                 columns
+	types, targets, senders interner // find the position of a name in those three lists
+	size                    int      // the sum of the messages' sizes
+}
+
+// An Ask is a request in a batch, whose caller waits for the reply.
+type Ask struct {
+	Future *actor.Future // receives the reply
+	index  int           // the position of the message in the batch
+}
 
 // Batch limits.
 const (
@@ -21,170 +43,12 @@ const (
 	NestingOverhead = 256 // the most bytes that a batch needs, beyond its Size, to be sent as a field of a message
 )
 
-// smallPayload is the initial capacity of a batch's payload. The next step is BatchBytes,
+// smallPayload is the initial capacity of a batch's payload. When that is full, the capacity grows to BatchBytes in one step,
 // which avoids the copies of repeated doubling.
 const smallPayload = 4 << 10
 
-// largeMessage is the size above which a message gets its own buffer, because that is
-// cheaper than copying it. Such a buffer has a capacity above BatchBytes, and the batch
-// takes ownership of it.
-const largeMessage = 16 << 10
-
-const batchField protowire.Number = 4 // field number in Frame
-
-const maxHeaderStrings = 64 // maximum number of header keys plus values
-
-// An EncodedMessage is a message for an actor on another node.
-type EncodedMessage struct {
-	Target, Sender string        // actor IDs
-	Future         *actor.Future // non-nil if the sender is a future
-	Reply          bool          // whether the target is a future
-	Meta           *actor.Meta
-	Lend           func(n int) *[]byte // allocates buffers for large messages; may be nil
-	Term           uint64              // of the topic that sends it, or zero; see grains.TermKey
-
-	typeName string
-	payload  []byte
-	size     int
-}
-
-// Pack encodes message into buf, and returns an error if the receiver would reject it. p
-// owns buf until p has been added to a batch.
-//
-// Uncommon cases are in separate functions, here and in encode. Inline, they would add
-// 0.6 KiB to every caller's stack, and the stacks of many callers would no longer fit in
-// the CPU cache. Together with reading the clock once per batch, this saves 4% of CPU
-// time with 512 concurrent callers.
-func (m *EncodedMessage) Pack(types *Types, buf *[]byte, message any, limit int) (err error) {
-	m.typeName, m.payload, err = types.encode((*buf)[:0], m.Lend, message)
-	if err != nil {
-		return err
-	}
-	if cap(m.payload) <= BatchBytes {
-		*buf = m.payload
-	}
-	return m.checkSize(types, message, limit)
-}
-
-// Share is like Pack, but uses the payload of message instead of a copy. The copies of a publication would otherwise each have one.
-func (m *EncodedMessage) Share(types *Types, message *Raw, limit int) error {
-	m.typeName, m.payload = message.Type, slices.Clip(message.Payload)
-	return m.checkSize(types, message, limit)
-}
-
-// checkSize sets the size of p, which holds the encoding of message, and returns an error if the receiver would reject it.
-func (m *EncodedMessage) checkSize(types *Types, message any, limit int) error {
-	valid := utf8.ValidString(m.Target) && utf8.ValidString(m.Sender)
-	m.size = Overhead + len(m.typeName) + len(m.Target) + len(m.Sender) + len(m.payload)
-	headers := m.countedHeaders()
-	if headers > 0 || m.Meta != nil && m.Meta.Method != "" {
-		valid = m.addMetaSize() && valid
-	}
-	if !valid || m.size > limit || headers > maxHeaderStrings/2 {
-		if valid && headers <= maxHeaderStrings/2 && m.shrink(types, message, limit) {
-			return nil
-		}
-		return m.unsendableError(valid, limit)
-	}
-	return nil
-}
-
-// shrink tries to make an oversized p fit by encoding the message without redundancy.
-func (m *EncodedMessage) shrink(types *Types, message any, limit int) bool {
-	rest := m.size - len(m.payload)
-	payload := types.encodeCompact(message, limit-rest)
-	if payload == nil {
-		return false
-	}
-	m.payload, m.size = payload, rest+len(payload)
-	return true
-}
-
-// addMetaSize adds the size of the header and method to p, and reports whether they are
-// valid UTF-8.
-func (m *EncodedMessage) addMetaSize() (valid bool) {
-	m.size += len(m.Meta.Method) + 4
-	valid = utf8.ValidString(m.Meta.Method)
-	for k, v := range m.Meta.Header {
-		m.size += len(k) + len(v) + 8
-		valid = valid && utf8.ValidString(k) && utf8.ValidString(v)
-	}
-	return valid
-}
-
-// countedHeaders returns the number of p's headers that count toward the limit.
-func (m *EncodedMessage) countedHeaders() int {
-	if m.Meta == nil {
-		return 0
-	}
-	if n := len(m.Meta.Header); n > maxHeaderStrings/2 && m.Meta.Header[grains.TopicHeader] != "" {
-		return n - 1 // see extraHeaderField
-	}
-	return len(m.Meta.Header)
-}
-
-// unsendableError returns the reason that p cannot be sent.
-func (m *EncodedMessage) unsendableError(valid bool, limit int) error {
-	switch n := m.countedHeaders(); {
-	case n > maxHeaderStrings/2:
-		return Fault(ErrTooLarge, "%d headers exceed the limit of %d; move the data into the message", n, maxHeaderStrings/2)
-	case !valid:
-		return Fault(ErrMalformed, "an ID, method or header of a message (%s) for %q is not valid UTF-8; escape it", m.typeName, m.Target)
-	}
-	fix := "split it"
-	if names := m.size - len(m.payload); names > len(m.payload) {
-		fix = fmt.Sprintf("shorten its IDs and headers, which take %d bytes", names)
-	}
-	return Fault(ErrTooLarge, "a message of %d bytes (%s) exceeds the limit of %d; %s, or raise WithMaxMessageBytes on both nodes",
-		m.size, m.typeName, limit, fix)
-}
-
-// Spare returns the buffer of a large message if no batch took ownership of it, and nil
-// otherwise. Call it after p has been added or rejected.
-func (m *EncodedMessage) Spare() *[]byte {
-	if cap(m.payload) <= BatchBytes {
-		return nil
-	}
-	spare := m.payload
-	m.payload = nil
-	return &spare
-}
-
-// Size returns the number of bytes that a packed p occupies in a batch or queue.
-func (m *EncodedMessage) Size() int { return m.size }
-
-// Raw returns the message of a packed p, which must not have been added to a batch.
-func (m *EncodedMessage) Raw() *Raw { return &Raw{Type: m.typeName, Payload: m.payload} }
-
-// A Batch collects the messages that a lane sends together, while the previous batch is
-// in flight. The zero value is an empty batch.
-type Batch struct {
-	Asks []Ask               // requests whose callers are waiting
-	Lend func(n int) *[]byte // allocates payload buffers; may be nil
-
-	content                 columns
-	types, targets, senders interner
-	size                    int
-}
-
-// An Ask is a request in a batch whose caller is waiting for the reply.
-type Ask struct {
-	Future *actor.Future
-	index  int
-}
-
-// Reset empties b for reuse.
-func (b *Batch) Reset() {
-	clear(b.Asks)
-	b.Asks, b.size = b.Asks[:0], 0
-	if cap(b.content.payload) > BatchBytes {
-		b.content.payload = nil // do not retain the buffer of a large message
-	}
-	b.content.reset()
-	b.types.reset()
-	b.targets.reset()
-	b.senders.reset()
-}
+// batchField is the number of the field of a remotepb.Frame that holds a batch.
+const batchField protowire.Number = 4
 
 // Len returns the number of messages in b.
 func (b *Batch) Len() int { return len(b.content.typeNumbers) }
@@ -192,37 +56,43 @@ func (b *Batch) Len() int { return len(b.content.typeNumbers) }
 // Size returns the total size of the messages in b.
 func (b *Batch) Size() int { return b.size }
 
-// Fits reports whether b has room for p.
+// Fits reports whether b has room for m.
 func (b *Batch) Fits(m *EncodedMessage) bool {
-	return len(b.content.typeNumbers) < BatchCount && b.size+m.size <= BatchBytes
+	return b.Len() < BatchCount && b.size+m.size <= BatchBytes
 }
 
-// Add adds a packed message to b.
+// Add adds m to b. m must have been packed, and b may take over its buffer.
 func (b *Batch) Add(m *EncodedMessage) {
 	c := &b.content
-	n, sender := len(c.typeNumbers), uint32(0)
+	index := b.Len()
+
+	// Senders and types are numbered from 1, because 0 stands for no sender, and for a withdrawn message.
+	var senderNumber uint32
 	if m.Sender != "" {
-		sender = b.senders.intern(&c.senderIDs, m.Sender) + 1
+		senderNumber = b.senders.intern(&c.senderIDs, m.Sender) + 1
 	}
 	c.typeNumbers = append(c.typeNumbers, b.types.intern(&c.typeNames, m.typeName)+1)
 	c.targetIndexes = append(c.targetIndexes, b.targets.intern(&c.targetIDs, m.Target))
-	c.senderNumbers = append(c.senderNumbers, sender)
+	c.senderNumbers = append(c.senderNumbers, senderNumber)
 	c.sizes = append(c.sizes, uint32(len(m.payload)))
-	if b.appendPayload(m.payload) {
+
+	tookBuffer := b.appendPayload(m.payload)
+	if tookBuffer {
 		m.payload = nil
 	}
 	b.size += m.size
+
 	if m.Future != nil {
-		b.Asks = append(b.Asks, Ask{m.Future, n})
+		b.Asks = append(b.Asks, Ask{m.Future, index})
 	}
 	if m.Meta != nil {
-		entry := messageMeta{index: uint32(n), deadline: m.Meta.Deadline, method: m.Meta.Method, header: c.flattenHeader(m.Meta.Header)}
-		c.metas = append(c.metas, entry)
+		header := c.flattenHeader(m.Meta.Header)
+		c.metas = append(c.metas, messageMeta{index: uint32(index), deadline: m.Meta.Deadline, method: m.Meta.Method, header: header})
 	}
 }
 
-// appendPayload appends a message to the payload. If the payload is empty and the message has its
-// own large buffer, store takes ownership of that buffer and returns true.
+// appendPayload appends a message's bytes to the batch's payload. If the payload is empty and the message has a large buffer of its
+// own, the batch takes that buffer instead of copying it, and appendPayload returns true.
 func (b *Batch) appendPayload(bytes []byte) (tookBuffer bool) {
 	payload := &b.content.payload
 	need := len(*payload) + len(bytes)
@@ -230,11 +100,12 @@ func (b *Batch) appendPayload(bytes []byte) (tookBuffer bool) {
 	case cap(bytes) > BatchBytes && len(*payload) == 0:
 		*payload = bytes
 		return true
-	case need <= cap(*payload):
+	case need <= cap(*payload): // it fits already
 	case need <= smallPayload:
 		*payload = slices.Grow(*payload, smallPayload-len(*payload))
 	case b.Lend != nil:
-		*payload = append((*b.Lend(max(need, BatchBytes)))[:0], *payload...)
+		larger := *b.Lend(max(need, BatchBytes))
+		*payload = append(larger[:0], *payload...)
 	default:
 		*payload = slices.Grow(*payload, max(need, BatchBytes)-len(*payload))
 	}
@@ -242,21 +113,18 @@ func (b *Batch) appendPayload(bytes []byte) (tookBuffer bool) {
 	return false
 }
 
-// SenderID returns the ID by which the receiver knows a's future.
-func (b *Batch) SenderID(a Ask) string {
-	return b.content.senderIDs[b.content.senderNumbers[a.index]-1]
-}
-
-// Seal prepares b for writing. It withdraws requests whose callers have stopped waiting,
-// and converts deadlines to remaining durations.
+// Seal prepares b for writing. It must be called just before that, because it does two things that depend on the time.
 func (b *Batch) Seal() {
+	// A caller that has stopped waiting has been told that its request was not delivered, so the request must not run.
 	b.Asks = slices.DeleteFunc(b.Asks, func(a Ask) bool {
-		sent := a.Future.MarkSent()
-		if !sent {
-			b.content.typeNumbers[a.index] = 0
+		callerWaits := a.Future.MarkSent()
+		if !callerWaits {
+			b.content.typeNumbers[a.index] = withdrawn
 		}
-		return !sent
+		return !callerWaits
 	})
+
+	// The other node's clock may differ, so a deadline is sent as the time that remains. Zero would mean no deadline.
 	if len(b.content.metas) == 0 {
 		return
 	}
@@ -276,7 +144,8 @@ func (b *Batch) AppendFrame(buf []byte) []byte {
 	return append(b.AppendHead(buf), b.content.payload...)
 }
 
-// AppendHead is like AppendFrame, but omits the payload, which comes last.
+// AppendHead is like AppendFrame, but omits the payload, which comes last. A writer can then send a large payload from its own
+// buffer, which it gets from Detach, without copying it.
 func (b *Batch) AppendHead(buf []byte) []byte {
 	buf = protowire.AppendTag(buf, batchField, protowire.BytesType)
 	buf = protowire.AppendVarint(buf, uint64(b.content.encodedSize()))
@@ -293,38 +162,59 @@ func (b *Batch) Detach() *[]byte {
 	return &payload
 }
 
-// BatchOf returns the subslice of frame that holds its batch, if the frame contains
-// nothing else. Otherwise ok is false, and the frame must be decoded normally.
-func BatchOf(frame []byte) (batch []byte, ok bool) {
-	field, wireType, n := protowire.ConsumeTag(frame)
-	if n < 0 || field != batchField || wireType != protowire.BytesType {
-		return nil, false
+// Reset empties b for reuse.
+func (b *Batch) Reset() {
+	clear(b.Asks)
+	b.Asks = b.Asks[:0]
+	b.size = 0
+	if cap(b.content.payload) > BatchBytes {
+		b.content.payload = nil // do not retain the buffer of a large message
 	}
-	batch, m := protowire.ConsumeBytes(frame[n:])
-	return batch, m >= 0 && n+m == len(frame)
+	b.content.reset()
+	b.types.reset()
+	b.targets.reset()
+	b.senders.reset()
 }
 
-// Describe returns the request a, with a [Bounced] as its message.
+// SenderID returns the ID by which the receiver knows a's future.
+func (b *Batch) SenderID(a Ask) string {
+	return b.content.senderIDs[b.content.senderNumbers[a.index]-1]
+}
+
+// BatchOf returns the subslice of a received frame that holds its batch, which saves the copy that decoding the frame would make.
+// If the frame contains anything else, ok is false, and the frame must be decoded normally.
+func BatchOf(frame []byte) (batch []byte, ok bool) {
+	field, wireType, tagLen := protowire.ConsumeTag(frame)
+	if tagLen < 0 || field != batchField || wireType != protowire.BytesType {
+		return nil, false
+	}
+	batch, valueLen := protowire.ConsumeBytes(frame[tagLen:])
+	return batch, valueLen >= 0 && tagLen+valueLen == len(frame)
+}
+
+// Describe returns the IDs and the type name of the request a, for reporting that it has failed. It does not decode the message,
+// and has a [Bounced] in its place.
 func (b *Batch) Describe(a Ask) Message {
 	m := b.content.message(a.index)
 	m.Message = Bounced{m.Type}
 	return m
 }
 
-// Refuse fails the requests in the unsent batch b with err, and returns the other
-// messages without their metadata. A message that cannot be decoded is returned as a
-// [Bounced].
+// Refuse disposes of a batch that can't be sent. It fails the requests with err. It returns the other messages, which have no
+// caller to tell, so that they can be published as dead letters. They lack their metadata, and one that cannot be decoded is
+// returned as a [Bounced].
 func (b *Batch) Refuse(types *Types, err error) []Message {
 	c := &b.content
 	for _, a := range b.Asks {
 		if FailRequest(a.Future, err) {
-			c.typeNumbers[a.index] = 0
+			c.typeNumbers[a.index] = withdrawn
 		}
 	}
+
 	var refused []Message
 	payload := c.payload
 	for i, size := range c.sizes {
-		if c.typeNumbers[i] != 0 {
+		if c.typeNumbers[i] != withdrawn {
 			m := c.message(i)
 			m.Message, err = types.Decode(m.Type, payload[:size])
 			if err != nil {
@@ -337,13 +227,17 @@ func (b *Batch) Refuse(types *Types, err error) []Message {
 	return refused
 }
 
-// FailRequest fails f with err, and reports whether its caller now has an error. Otherwise the message is a dead letter.
-func FailRequest(f *actor.Future, err error) bool { return f.Fail(err) || !f.MarkSent() }
+// FailRequest fails the request of f with err, and reports whether its caller now knows of a failure. If not, as when the request
+// was answered before it was forwarded, the message must be published as a dead letter.
+func FailRequest(f *actor.Future, err error) bool {
+	return f.Fail(err) || !f.MarkSent() // MarkSent returns false if the request has failed earlier
+}
 
-// interner interns the strings in one column of a batch.
+// An interner finds the position of a name in one of a batch's lists of names. Most batches have only one name in each list, or
+// repeat the previous one, and those cases need no map.
 type interner struct {
-	indexes map[string]uint32 // populated once there is a second name
-	last    uint32            // the most recent index, which is often needed again
+	indexes map[string]uint32 // empty until there is a second name
+	last    uint32            // the previous result of intern
 }
 
 func (in *interner) reset() {
@@ -351,17 +245,20 @@ func (in *interner) reset() {
 	in.last = 0
 }
 
+// intern returns the index of name in column, and appends the name first if it is new.
 func (in *interner) intern(column *[]string, name string) uint32 {
 	known := *column
 	if len(known) > 0 && known[in.last] == name {
 		return in.last
 	}
-	if len(known) == 1 {
+
+	if len(known) == 1 { // name is the second one, so the map is needed from now on
 		if in.indexes == nil {
 			in.indexes = map[string]uint32{}
 		}
 		in.indexes[known[0]] = 0
 	}
+
 	index, ok := in.indexes[name]
 	if !ok {
 		index = uint32(len(known))

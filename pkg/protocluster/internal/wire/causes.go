@@ -1,14 +1,9 @@
 package wire
 
 import (
-	"cmp"
-	"context"
 	"errors"
-	"fmt"
-	"io"
 	"net"
 	"reflect"
-	"slices"
 	"strings"
 
 	"google.golang.org/grpc/codes"
@@ -17,10 +12,38 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/remotepb"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 )
 
-// Limits on the part of an error tree that is sent with the error's text.
+// packReply encodes the error with which an actor has replied, so that errors.Is and errors.AsType work on the caller's node as they do
+// here. Suppose that a handler returns fmt.Errorf("checkout: %w", ErrSoldOut). The caller expects errors.Is(err, ErrSoldOut) to be true.
+//
+// PackFailure encodes only the text and the library's own sentinels. packReply therefore also walks the tree of wrapped errors, and
+// lists each one that the other node can identify. Those are the causes, and each is sent in one of three forms:
+//
+//   - An error from errors.New or fmt.Errorf, or a registered sentinel, is sent as its key, which consists of its type and its text.
+//   - An error of a registered type, or one that is a protobuf message, is encoded like any message.
+//   - An error that carries a gRPC status is sent as that status.
+//
+// The tree's structure is not kept. unpackReply joins the causes into one error.
+func (t *Types) packReply(err error) *remotepb.Failure {
+	failure := PackFailure(err)
+	if _, isNetworkError := errors.AsType[net.Error](err); isNetworkError {
+		failure.Causes = append(failure.Causes, keyCause(keyOf(errNetwork))) // lets NetworkFailed recognize it on the other node
+	}
+
+	const framing = 8 // bytes for the tags and lengths of a cause
+	bytesLeft := maxCauseBytes
+	t.eachCause(err, func(c *remotepb.Cause) bool {
+		if size := len(c.Type) + len(c.Content) + framing; size <= bytesLeft {
+			failure.Causes = append(failure.Causes, c)
+			bytesLeft -= size
+		}
+		return len(failure.Causes) < maxCauses
+	})
+	return failure
+}
+
+// Limits on the causes of one error. Further ones are omitted.
 const (
 	maxCauses     = 32
 	maxCauseBytes = 16 << 10
@@ -29,111 +52,31 @@ const (
 // statusType is the Type of a Cause that holds a gRPC status.
 const statusType = "google.rpc.Status"
 
-// An *actor.CycleError travels as a named error whose text lists the actors.
-const (
-	cycleType      = "actor.cycle"
-	cycleSeparator = "\xff" // never occurs in UTF-8
-)
-
-// errorKey identifies an error across nodes by its type and text. An error from errors.New
-// has no other identity.
-type errorKey struct{ typeName, text string }
-
-func keyOf(err error) errorKey {
-	t := reflect.TypeOf(err)
-	if t == reflect.TypeOf(context.DeadlineExceeded) {
-		return errorKey{"context.deadlineExceededError", err.Error()}
-	}
-	return errorKey{cmp.Or(plainTypes[t], stablejson.TypeString(t)), err.Error()}
-}
-
-// plainTypes fixes the names of the types that errors.New and fmt.Errorf return, which another version of Go may change.
-//
-//nolint:gochecknoglobals // read-only table
-var plainTypes = map[reflect.Type]string{
-	reflect.TypeOf(errors.New("")):                     "*errors.errorString",
-	reflect.TypeOf(fmt.Errorf("%w", io.EOF)):           "*fmt.wrapError",
-	reflect.TypeOf(fmt.Errorf("%w%w", io.EOF, io.EOF)): "*fmt.wrapErrors",
-}
-
-// isPlainError reports whether err was created by errors.New or fmt.Errorf, and so consists only
-// of its text and the errors it wraps.
-func isPlainError(err error) bool { return plainTypes[reflect.TypeOf(err)] != "" }
-
-// sentinels holds the registered errors, which keep their identity across nodes.
-type sentinels map[errorKey]error
-
-// add registers err so that errors.Is matches it across nodes. It fails if a
-// different error has the same type and text.
-func (s sentinels) add(err error) (conflict error) {
-	defer func() {
-		_ = recover() // a value passed only for its type may panic in Error
-	}()
-	key := keyOf(err)
-	known := s[key]
-	switch {
-	case !reflect.ValueOf(err).Comparable(): // errors.Is cannot match it
-	case known == nil:
-		s[key] = err
-	case known != err && isPlainError(err): //nolint:errorlint // compares identity
-		return fmt.Errorf("remote: WithTypes got two errors with the text %q; change one of them", key.text)
-	}
-	return nil
-}
-
-// keyFor returns the name by which another node can identify err, if there is one.
-func (s sentinels) keyFor(err error) (key errorKey, ok bool) {
-	if isPlainError(err) {
-		return keyOf(err), true
-	}
-	if reflect.ValueOf(err).Comparable() {
-		for key, known := range s {
-			if known == err { //nolint:errorlint // compares identity
-				return key, true
-			}
-		}
-	}
-	return key, false
-}
-
-// packReply is like PackFailure for an error reply. It also encodes the causes that
-// errors.Is and errors.AsType can find.
-func (t *Types) packReply(err error) *remotepb.Failure {
-	failure := PackFailure(err)
-	if _, local := errors.AsType[net.Error](err); local {
-		failure.Causes = append(failure.Causes, keyCause(keyOf(errNetwork)))
-	}
-	bytesLeft := maxCauseBytes
-	t.eachCause(err, func(c *remotepb.Cause) bool {
-		if size := len(c.Type) + len(c.Content) + 8; size <= bytesLeft {
-			failure.Causes, bytesLeft = append(failure.Causes, c), bytesLeft-size
-		}
-		return len(failure.Causes) < maxCauses
-	})
-	return failure
-}
-
-// eachCause calls yield for each error in err's tree that another node can identify,
-// until yield returns false.
+// eachCause calls yield for each error in err's tree that another node can identify. It stops and returns false as soon as yield does.
 func (t *Types) eachCause(err error, yield func(*remotepb.Cause) bool) bool {
 	if isClass(err) {
-		return true // already encoded in the failure's code
+		return true // a sentinel such as actor.ErrStopped, which PackFailure has encoded
 	}
+
+	// The library's own error types need special treatment.
 	switch e := err.(type) { //nolint:errorlint // walks the tree explicitly
 	case *actor.ReplyError:
 		return t.eachCause(e.Err, yield)
 	case *exceptError:
 		return t.eachCause(e.error, yield)
-	case *Error:
+	case *Error: // it has come from yet another node, so pass on its causes
 		return t.eachCause(e.cause, yield)
 	case remotePlainError:
 		return yield(keyCause(e.errorKey))
 	case *actor.CycleError:
-		// The receiver can rebuild only the error of a request that was not delivered.
-		if e.Is(actor.ErrNotDelivered) && !yield(keyCause(errorKey{cycleType, strings.Join(e.Actors, cycleSeparator)})) {
+		// The receiver can rebuild a deadlock's error from its list of actors, but only in the form for a request that was not delivered.
+		key := errorKey{cycleType, strings.Join(e.Actors, cycleSeparator)}
+		if e.Is(actor.ErrNotDelivered) && !yield(keyCause(key)) {
 			return false
 		}
 	}
+
+	// Visit err itself, and then the errors that it wraps.
 	if !t.yieldOwnCause(err, yield) {
 		return false
 	}
@@ -150,46 +93,29 @@ func (t *Types) eachCause(err error, yield func(*remotepb.Cause) bool) bool {
 	return true
 }
 
-// yieldOwnCause yields err, without the errors it wraps, if another node can identify it.
+// yieldOwnCause yields err, without the errors that it wraps, if another node can identify it. It returns false if yield does.
 func (t *Types) yieldOwnCause(err error, yield func(*remotepb.Cause) bool) bool {
 	if key, ok := t.sentinels.keyFor(err); ok {
 		return yield(keyCause(key))
 	}
-	var message any = err
-	if _, ok := message.(proto.Message); !ok && t.byType[reflect.TypeOf(err)] == nil {
-		if _, ok := err.(statusCarrier); !ok { //nolint:errorlint // eachCause walks the tree
-			return true
-		}
+
+	_, isProto := err.(proto.Message)   //nolint:errorlint // eachCause walks the tree
+	_, hasStatus := err.(statusCarrier) //nolint:errorlint // as above
+	var message any
+	switch {
+	case isProto, t.byType[reflect.TypeOf(err)] != nil:
+		message = err
+	case hasStatus:
 		message = OriginalStatus(err).Proto()
+	default:
+		return true
 	}
-	typ, content, failed := t.Encode(message)
-	return failed != nil || yield(&remotepb.Cause{Type: typ, Content: content})
+
+	typeName, content, encodeErr := t.Encode(message)
+	return encodeErr != nil || yield(&remotepb.Cause{Type: typeName, Content: content}) // a cause that can't be encoded is omitted
 }
 
-type statusCarrier interface {
-	error
-	GRPCStatus() *status.Status
-}
-
-// OriginalStatus returns the first gRPC status in err's tree as it was created, or nil if there is none. In contrast,
-// [status.FromError] and package grpcstatus replace its message with the text of the errors that wrap it.
-func OriginalStatus(err error) *status.Status {
-	carrier, ok := errors.AsType[statusCarrier](err)
-	if !ok {
-		return nil
-	}
-	if derived, ok := carrier.(interface{ DerivesStatusFrom() error }); ok {
-		return OriginalStatus(derived.DerivesStatusFrom())
-	}
-	return carrier.GRPCStatus()
-}
-
-// isClass reports whether err, which may be nil, is itself one of the errors in classes.
-func isClass(err error) bool {
-	return slices.ContainsFunc(classes[:], func(c class) bool { return err == c.err }) //nolint:errorlint // compares identity
-}
-
-// keyCause encodes an error that the other node identifies by name.
+// keyCause returns the cause for an error that is sent as its key. Such a cause has no Type.
 func keyCause(key errorKey) *remotepb.Cause {
 	return &remotepb.Cause{Content: []byte(key.typeName + "\n" + key.text)}
 }
@@ -199,12 +125,14 @@ func (t *Types) unpackReply(failure *remotepb.Failure) error {
 	err := UnpackFailure(failure)
 	cause := t.decodeCauses(failure.GetCauses())
 	if cause == nil && len(failure.GetMarkers().GetCodes()) == 0 {
-		return err
+		return err // it wraps nothing, and matches none of the sentinels in markers.go
 	}
+
+	// Attach the causes to the Error within err. A panic has none yet, but since it has causes or markers, its value was an error.
 	e, ok := errors.AsType[*Error](err)
-	if p, panicked := errors.AsType[*actor.PanicError](err); panicked {
+	if panicked, isPanic := errors.AsType[*actor.PanicError](err); isPanic {
 		e, ok = &Error{Message: failure.Text, markers: failure.GetMarkers()}, true
-		p.Value = e // the original panic value was an error too
+		panicked.Value = e
 	}
 	if ok {
 		e.cause = cause
@@ -212,28 +140,27 @@ func (t *Types) unpackReply(failure *remotepb.Failure) error {
 	return err
 }
 
+// decodeCauses returns the causes that this node knows, joined into one error. It returns nil if there are none.
 func (t *Types) decodeCauses(all []*remotepb.Cause) error {
-	var known []error
+	var decoded []error
 	for _, c := range all[:min(len(all), maxCauses)] {
-		if err := t.decodeCause(c); err != nil {
-			known = append(known, err)
-		}
+		decoded = append(decoded, t.decodeCause(c))
 	}
-	return errors.Join(known...)
+	return errors.Join(decoded...) // skips the unknown ones, which are nil
 }
 
 // decodeCause decodes c. It returns nil if this node does not know the error.
 func (t *Types) decodeCause(c *remotepb.Cause) error {
 	switch c.Type {
-	case "":
-		typ, text, _ := strings.Cut(string(c.Content), "\n")
-		key := errorKey{typ, text}
+	case "": // a key
+		typeName, text, _ := strings.Cut(string(c.Content), "\n")
+		key := errorKey{typeName, text}
 		if err := t.sentinels[key]; err != nil {
 			return err
 		}
-		return remotePlainError{key}
+		return remotePlainError{key} // matches any local error that has the same key
 	case "error":
-		return nil // nested causes could recurse without limit
+		return nil // it would be another Failure with causes of its own, and a peer could nest those without limit
 	case statusType:
 		s := status.New(codes.OK, "").Proto()
 		if proto.Unmarshal(c.Content, s) != nil {
@@ -241,49 +168,11 @@ func (t *Types) decodeCause(c *remotepb.Cause) error {
 		}
 		return status.ErrorProto(s) // nil for codes.OK
 	}
+
 	message, _ := t.Decode(c.Type, c.Content)
 	err, _ := message.(error)
 	return err
 }
 
-// remotePlainError is an unregistered error from errors.New or fmt.Errorf on another node, which
-// matches any local error with the same type and text. It can also stand for an *actor.CycleError.
-type remotePlainError struct{ errorKey }
-
-func (e remotePlainError) Error() string { return e.text }
-
-// Is reports whether target has the same type and text as f. A class is identified only by its code.
-func (e remotePlainError) Is(target error) bool {
-	return isPlainError(target) && !isClass(target) && keyOf(target) == e.errorKey
-}
-
-// As rebuilds an *actor.CycleError. It is not part of the error's tree, so that only the failure's code determines the outcome.
-func (e remotePlainError) As(target any) bool {
-	cycle, ok := target.(**actor.CycleError)
-	if !ok || e.typeName != cycleType {
-		return false
-	}
-	*cycle = &actor.CycleError{Actors: strings.Split(e.text, cycleSeparator)}
-	return true
-}
-
-// As finds the first error in the original error's tree that matches target.
+// As finds the first of the decoded causes that matches target.
 func (e *Error) As(target any) bool { return errors.As(e.cause, target) }
-
-// builtinSentinels lists the standard library errors that are registered by default.
-//
-//nolint:gochecknoglobals // read-only table
-var builtinSentinels = [...]error{context.DeadlineExceeded, context.Canceled}
-
-// Except returns an error that matches everything that err matches, except hidden. Another node receives all of err's causes.
-func Except(err, hidden error) error { return &exceptError{err, hidden} }
-
-type exceptError struct {
-	error
-
-	hidden error
-}
-
-func (e *exceptError) Is(target error) bool { return target != e.hidden && errors.Is(e.error, target) }
-
-func (e *exceptError) As(target any) bool { return errors.As(e.error, target) }

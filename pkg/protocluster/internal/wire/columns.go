@@ -1,39 +1,52 @@
 package wire
 
 import (
-	"errors"
-	"fmt"
-	"slices"
 	"time"
-	"unicode/utf8"
 
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
-// columns is the Batch message of remote.proto, which documents the fields. It is encoded
-// and decoded by hand, into reusable slices, because the generated code is much slower
-// for single-message batches.
+// columns holds the messages of a batch, in the form of the Batch message of remote.proto. A [Batch] fills and encodes it, and a
+// [Reader] decodes it, in columns_read.go. Both are written by hand and reuse their slices, because the generated code is much slower
+// for a batch of one message.
+//
+// Each name is listed only once, and the numeric columns have one element per message. For example, these are the one-way messages
+// "hi" and "bye" to the actors a and b:
+//
+//	typeNames ["string"]   typeNumbers   [1 1]   sizes   [2 3]
+//	targetIDs ["a" "b"]    targetIndexes [0 1]   payload "hibye"
+//	senderIDs []           senderNumbers [0 0]
 type columns struct {
-	typeNames, targetIDs, senderIDs                  []string
-	typeNumbers, targetIndexes, senderNumbers, sizes []uint32
-	payload                                          []byte
-	metas                                            []messageMeta
-	methodCache                                      map[string]string // interns recently read method names
+	typeNames, targetIDs, senderIDs []string
+
+	typeNumbers   []uint32 // index in typeNames plus 1, or withdrawn
+	targetIndexes []uint32 // index in targetIDs
+	senderNumbers []uint32 // index in senderIDs plus 1, or 0 for no sender
+	sizes         []uint32 // length of the message's part of payload
+
+	payload []byte        // the encoded messages, concatenated
+	metas   []messageMeta // only for the messages that have metadata, in their order
+
+	methodCache map[string]string // recently decoded method names; not part of the batch
 }
 
-// messageMeta is the Meta message of remote.proto.
+// withdrawn is the type number of a message that the receiver must skip. Its payload stays in the batch.
+const withdrawn = 0
+
+// messageMeta is the metadata of one message, in the form of the Meta message of remote.proto.
 type messageMeta struct {
-	index     uint32
-	remaining uint64   // set from deadline when the batch is sealed
-	header    []string // keys and values in turn; consecutive messages may share it
+	index     uint32   // the position of the message in the batch
+	remaining uint64   // nanoseconds until the deadline, or 0 for none; Batch.Seal computes it
+	header    []string // alternating keys and values; consecutive messages may share the slice
 	method    string
-	deadline  time.Time
+	deadline  time.Time // known only to the sender
 }
 
-// Field numbers of Batch and Meta.
+// The field numbers in remote.proto. They are below 16, so a field's tag always takes one byte.
 const (
+	// Fields of Batch.
 	typeNamesField protowire.Number = iota + 1
 	targetIDsField
 	senderIDsField
@@ -44,18 +57,19 @@ const (
 	payloadField
 	metaField
 
+	// Fields of Meta.
 	indexField     protowire.Number = 1
 	remainingField protowire.Number = 2
 	headerField    protowire.Number = 3
 	methodField    protowire.Number = 4
 
-	// extraHeaderField holds grains.TopicHeader if headerField is full. A topic adds that header after the others have been accepted,
-	// and a reader rejects a longer headerField.
+	// A reader rejects a headerField with more than maxHeaderStrings strings. A topic adds its own header, grains.TopicHeader, to a
+	// publication that may already have that many. extraHeaderField then holds that key and its value.
 	extraHeaderField protowire.Number = 5
 )
 
-// maxCachedMethods is the number of method names that a reader interns to avoid allocations.
-const maxCachedMethods = 256
+// maxOneByteVarint is the largest number whose varint is a single byte. Most numbers in a batch are that small, so they get a fast path.
+const maxOneByteVarint = 0x7f
 
 // reset empties c but keeps its allocations.
 func (c *columns) reset() {
@@ -88,7 +102,8 @@ func (c *columns) lastHeader() []string {
 	return c.metas[len(c.metas)-1].header
 }
 
-// flattenHeader returns the keys and values of header. The copies of a publication have the same ones, and share the result.
+// flattenHeader returns the keys and values of header as one slice. If the previous message has the same ones, as the copies of a
+// publication do, it returns that message's slice.
 func (c *columns) flattenHeader(header map[string]string) (flat []string) {
 	last := c.lastHeader()
 	same := len(last) == 2*len(header)
@@ -100,19 +115,20 @@ func (c *columns) flattenHeader(header map[string]string) (flat []string) {
 		return last
 	}
 
+	// A topic's header goes last, because it is the one that may overflow into extraHeaderField.
 	flat = make([]string, 0, 2*len(header))
 	for k, v := range header {
 		if k != grains.TopicHeader {
 			flat = append(flat, k, v)
 		}
 	}
-	if len(flat) < cap(flat) { // it goes last, for extraHeaderField
+	if skippedTopic := len(flat) < cap(flat); skippedTopic {
 		flat = append(flat, grains.TopicHeader, header[grains.TopicHeader])
 	}
 	return flat
 }
 
-// encodedSize returns the encoded size of c.
+// encodedSize returns the size of the encoding of c, including its payload. Each 1 counts a field's tag.
 func (c *columns) encodedSize() int {
 	n := 1 + protowire.SizeBytes(len(c.payload))
 	for _, column := range c.nameColumns() {
@@ -127,6 +143,7 @@ func (c *columns) encodedSize() int {
 	return n
 }
 
+// stringsSize returns the encoded size of a repeated string field.
 func stringsSize(column []string) (n int) {
 	for _, s := range column {
 		n += 1 + protowire.SizeBytes(len(s))
@@ -134,16 +151,18 @@ func stringsSize(column []string) (n int) {
 	return n
 }
 
+// numbersSize returns the size of column as a sequence of varints.
 func numbersSize(column []uint32) int {
 	n := len(column)
 	for _, v := range column {
-		if v >= 0x80 {
+		if v > maxOneByteVarint {
 			n += protowire.SizeVarint(uint64(v)) - 1
 		}
 	}
 	return n
 }
 
+// encodedSize returns the size of the encoding of m. Its index and its remaining time are always written, which takes two tags.
 func (m *messageMeta) encodedSize() int {
 	n := 2 + protowire.SizeVarint(uint64(m.index)) + protowire.SizeVarint(m.remaining) + stringsSize(m.header)
 	if m.method != "" {
@@ -152,22 +171,24 @@ func (m *messageMeta) encodedSize() int {
 	return n
 }
 
-// appendHead appends the encoding of c to buf, except for the payload, which must follow.
+// appendHead appends the encoding of c to buf. It ends with the payload's tag and length, so the payload itself must follow.
 func (c *columns) appendHead(buf []byte) []byte {
 	for i, column := range c.nameColumns() {
 		buf = appendStrings(buf, typeNamesField+protowire.Number(i), *column)
 	}
+
 	for i, column := range c.numberColumns() {
 		buf = protowire.AppendTag(buf, typeNumbersField+protowire.Number(i), protowire.BytesType)
 		buf = protowire.AppendVarint(buf, uint64(numbersSize(*column)))
 		for _, v := range *column {
-			if v < 0x80 {
+			if v <= maxOneByteVarint {
 				buf = append(buf, byte(v))
 			} else {
 				buf = protowire.AppendVarint(buf, uint64(v))
 			}
 		}
 	}
+
 	for i := range c.metas {
 		m := &c.metas[i]
 		buf = protowire.AppendTag(buf, metaField, protowire.BytesType)
@@ -176,6 +197,7 @@ func (c *columns) appendHead(buf []byte) []byte {
 		buf = protowire.AppendVarint(buf, uint64(m.index))
 		buf = protowire.AppendTag(buf, remainingField, protowire.VarintType)
 		buf = protowire.AppendVarint(buf, m.remaining)
+
 		fits := min(len(m.header), maxHeaderStrings)
 		buf = appendStrings(buf, headerField, m.header[:fits])
 		buf = appendStrings(buf, extraHeaderField, m.header[fits:])
@@ -183,6 +205,7 @@ func (c *columns) appendHead(buf []byte) []byte {
 			buf = protowire.AppendString(protowire.AppendTag(buf, methodField, protowire.BytesType), m.method)
 		}
 	}
+
 	buf = protowire.AppendTag(buf, payloadField, protowire.BytesType)
 	return protowire.AppendVarint(buf, uint64(len(c.payload)))
 }
@@ -194,153 +217,18 @@ func appendStrings(buf []byte, field protowire.Number, column []string) []byte {
 	return buf
 }
 
-// read decodes raw into c, which must have been reset. The payload aliases raw. read
-// enforces the batch limits as it goes, so that an oversized batch cannot cause large
-// allocations.
-func (c *columns) read(raw []byte) error {
-	fields := 0
-	return forEachField(raw, func(field protowire.Number, value uint64, content []byte) (err error) {
-		if fields++; fields > 10*BatchCount {
-			return tooMany(10 * BatchCount)
-		}
-		switch {
-		case content == nil && field >= typeNumbersField && field <= sizesField:
-			column := c.numberColumns()[field-typeNumbersField]
-			*column, err = appendNumber(*column, value)
-		case content == nil:
-		case field <= senderIDsField:
-			column := c.nameColumns()[field-typeNamesField]
-			*column, err = appendName(*column, content, BatchCount)
-		case field <= sizesField:
-			column := c.numberColumns()[field-typeNumbersField]
-			*column, err = appendNumbers(*column, content)
-		case field == payloadField:
-			c.payload = content
-		case field == metaField && len(c.metas) == BatchCount:
-			err = tooMany(BatchCount)
-		case field == metaField:
-			last := c.lastHeader()
-			c.metas = append(c.metas, messageMeta{})
-			err = c.metas[len(c.metas)-1].read(content, last, c.internMethod)
-		}
-		return err
-	})
+// message returns the IDs and the type name of message i. Each is empty if the message has none, or refers to one that doesn't exist.
+func (c *columns) message(i int) Message {
+	return Message{
+		From: nameAt(c.senderIDs, c.senderNumbers[i]-1), // 0 wraps around to an index that is out of range
+		To:   nameAt(c.targetIDs, c.targetIndexes[i]),
+		Type: nameAt(c.typeNames, c.typeNumbers[i]-1),
+	}
 }
 
-// read decodes raw into m. Its header shares the memory of last, for as long as the two agree.
-func (m *messageMeta) read(raw []byte, previousHeader []string, internMethod func(name []byte) (string, error)) error {
-	return forEachField(raw, func(field protowire.Number, value uint64, content []byte) (err error) {
-		switch {
-		case field == indexField && content == nil:
-			m.index = uint32(value)
-		case field == remainingField && content == nil:
-			m.remaining = value
-		case field == headerField && content != nil:
-			if n := len(m.header); n < len(previousHeader) && previousHeader[n] == string(content) {
-				m.header = slices.Clip(previousHeader[:n+1])
-				break
-			}
-			previousHeader = nil
-			m.header, err = appendName(m.header, content, maxHeaderStrings)
-		case field == extraHeaderField && content != nil:
-			previousHeader = nil
-			m.header, err = appendName(m.header, content, maxHeaderStrings+2)
-		case field == methodField && content != nil:
-			m.method, err = internMethod(content)
-		}
-		return err
-	})
-}
-
-// internMethod converts name to an interned string.
-func (c *columns) internMethod(name []byte) (string, error) {
-	if method, ok := c.methodCache[string(name)]; ok {
-		return method, nil
+func nameAt(column []string, index uint32) string {
+	if index < uint32(len(column)) {
+		return column[index]
 	}
-	if !utf8.Valid(name) {
-		return "", errors.New("method name is not valid UTF-8")
-	}
-	if c.methodCache == nil {
-		c.methodCache = map[string]string{}
-	} else if len(c.methodCache) == maxCachedMethods {
-		clear(c.methodCache)
-	}
-	method := string(name)
-	if len(method) <= maxCachedMethods {
-		c.methodCache[method] = method
-	}
-	return method, nil
-}
-
-// forEachField calls f for each varint or bytes field in raw, and skips other fields. content
-// is non-nil for a bytes field.
-func forEachField(raw []byte, visit func(field protowire.Number, value uint64, content []byte) error) error {
-	for len(raw) > 0 {
-		field, wireType, n := protowire.ConsumeTag(raw)
-		switch {
-		case n < 0:
-			return protowire.ParseError(n)
-		case field > protowire.MaxValidNumber:
-			return fmt.Errorf("invalid field number %d", field)
-		}
-		raw = raw[n:]
-		var value uint64
-		var content []byte
-		switch wireType {
-		case protowire.VarintType:
-			value, n = protowire.ConsumeVarint(raw)
-		case protowire.BytesType:
-			content, n = protowire.ConsumeBytes(raw)
-		default:
-			if n = protowire.ConsumeFieldValue(field, wireType, raw); n >= 0 {
-				raw = raw[n:]
-				continue
-			}
-		}
-		if n < 0 {
-			return protowire.ParseError(n)
-		}
-		if err := visit(field, value, content); err != nil {
-			return err
-		}
-		raw = raw[n:]
-	}
-	return nil
-}
-
-func tooMany(limit int) error { return fmt.Errorf("more than %d elements", limit) }
-
-func appendNumber(column []uint32, v uint64) ([]uint32, error) {
-	if len(column) == BatchCount {
-		return column, tooMany(BatchCount)
-	}
-	return append(column, uint32(v)), nil
-}
-
-// appendNumbers decodes packed varints, most of which are one byte long.
-func appendNumbers(column []uint32, packed []byte) ([]uint32, error) {
-	column = slices.Grow(column, min(len(packed), BatchCount-len(column)))
-	for len(packed) > 0 {
-		if len(column) == BatchCount {
-			return column, tooMany(BatchCount)
-		}
-		v, n := uint64(packed[0]), 1
-		if v >= 0x80 {
-			if v, n = protowire.ConsumeVarint(packed); n < 0 {
-				return column, protowire.ParseError(n)
-			}
-		}
-		column, packed = append(column, uint32(v)), packed[n:]
-	}
-	return column, nil
-}
-
-func appendName(column []string, name []byte, limit int) ([]string, error) {
-	switch {
-	case len(column) == limit:
-		return column, tooMany(limit)
-	case !utf8.Valid(name):
-		return column, errors.New("name is not valid UTF-8")
-	}
-	return append(column, string(name)), nil
+	return ""
 }

@@ -12,9 +12,34 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 )
 
-// The exact encoding of a value is a marker byte followed by the value's data. Struct
-// fields are encoded with their names and lengths, so that different versions of a
-// program are compatible in the same way as with JSON.
+// An exactWriter appends the exact encoding of Go values to buf. That is this package's binary format for what JSON would lose, such as
+// unexported fields and the types of values in interfaces. It works by reflection, and exactReader decodes it.
+//
+// Each value is a tag byte, followed by its data. For example, the struct Item{id: 7} becomes:
+//
+//	'o'        a struct
+//	2 "id"     the name of its first field, after the name's length
+//	2 0 0 0    the length of the field's value
+//	'i' 14     a signed integer, as a zigzag varint
+//	0          an empty name, which ends the struct
+//
+// A field has a name and a length so that a reader can skip one that it doesn't know. Versions of a program are thus compatible in
+// the same way as with JSON.
+type exactWriter struct {
+	types     *Types
+	buf       []byte
+	limit     int                // writing fails with errTooBig once buf is longer than this
+	ancestors map[reference]bool // the pointers and maps that lead to the current value, to detect a cycle
+	depth     int                // the number of containers that enclose the current value
+}
+
+// A reference identifies a pointer or a map. It includes the type, because a struct and its first field have the same address.
+type reference struct {
+	address uintptr
+	t       reflect.Type
+}
+
+// The tags, and the data that follows each. A text is a length, as a varint, and then that many bytes.
 const (
 	tagNil     = '0'
 	tagFalse   = 'F'
@@ -23,13 +48,13 @@ const (
 	tagUint    = 'u' // a varint
 	tagFloat   = 'f' // 8 bytes
 	tagComplex = 'c' // 16 bytes
-	tagBytes   = 's' // length and bytes: a string, or a custom or protobuf encoding
-	tagList    = 'l' // length and elements
-	tagMap     = 'm' // length, then keys and values
+	tagBytes   = 's' // a text: a string, a byte slice, or the output of the type's own marshaler
+	tagList    = 'l' // the number of elements, and the elements
+	tagMap     = 'm' // the number of entries, and alternating keys and values
 	tagStruct  = 'o' // fields, terminated by an empty name
 	tagPointer = '*' // the value pointed to
-	tagTyped   = 't' // an interface's dynamic type and value
-	tagMessage = 'x' // a type name as in a batch, and the payload
+	tagTyped   = 't' // for an interface: the name of the dynamic type as a text, and the value
+	tagMessage = 'x' // for an interface: the type name and the payload from Types.Encode, as two texts
 )
 
 // maxNesting matches the depth limit of encoding/json.
@@ -40,52 +65,37 @@ var (
 	errTooBig = errors.New("the fields that JSON omits are too large; export them, or send less")
 )
 
-// exactWriter appends the exact encoding of values to buf.
-type exactWriter struct {
-	types     *Types
-	buf       []byte
-	limit     int // maximum length of buf
-	ancestors map[reference]bool
-	depth     int
-}
-
-// reference identifies a pointer or map on the path to the current value, for cycle
-// detection.
-type reference struct {
-	address uintptr
-	t       reflect.Type
-}
-
-func (w *exactWriter) writeText(s string) {
-	w.buf = append(binary.AppendUvarint(w.buf, uint64(len(s))), s...)
-}
-
-// writeValue appends v.
+// writeValue appends v with its tag.
 func (w *exactWriter) writeValue(v reflect.Value) error {
 	if len(w.buf) > w.limit {
 		return errTooBig
 	}
+
 	switch shape := w.types.shapes.of(v.Type()); {
-	case shape.err != nil:
+	case shape.err != nil: // the type has a field that can't be sent
 		return shape.err
 	case shape.form != byReflection:
 		return w.writeSelfEncoded(shape, addressable(v))
 	}
+
 	switch v.Kind() {
 	case reflect.Bool:
-		w.buf = append(w.buf, map[bool]byte{false: tagFalse, true: tagTrue}[v.Bool()])
+		tag := byte(tagFalse)
+		if v.Bool() {
+			tag = tagTrue
+		}
+		w.buf = append(w.buf, tag)
 	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
 		w.buf = binary.AppendVarint(append(w.buf, tagInt), v.Int())
 	case reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64, reflect.Uintptr:
 		w.buf = binary.AppendUvarint(append(w.buf, tagUint), v.Uint())
 	case reflect.Float32, reflect.Float64:
-		w.writeFloat(tagFloat, v.Float())
+		w.buf = appendFloat(append(w.buf, tagFloat), v.Float())
 	case reflect.Complex64, reflect.Complex128:
-		w.writeFloat(tagComplex, real(v.Complex()))
-		w.buf = binary.LittleEndian.AppendUint64(w.buf, math.Float64bits(imag(v.Complex())))
+		w.buf = appendFloat(append(w.buf, tagComplex), real(v.Complex()))
+		w.buf = appendFloat(w.buf, imag(v.Complex()))
 	case reflect.String:
-		w.buf = append(w.buf, tagBytes)
-		w.writeText(v.String())
+		w.writeTaggedText(tagBytes, v.String())
 	case reflect.Struct:
 		w.buf = append(w.buf, tagStruct)
 		return w.writeFields(addressable(v), func(field, reflect.Value) bool { return true })
@@ -100,23 +110,33 @@ func (w *exactWriter) writeValue(v reflect.Value) error {
 	return nil
 }
 
-func (w *exactWriter) writeFloat(tag byte, f float64) {
-	w.buf = binary.LittleEndian.AppendUint64(append(w.buf, tag), math.Float64bits(f))
+// writeText appends the length of s, and then s.
+func (w *exactWriter) writeText(s string) {
+	w.buf = append(binary.AppendUvarint(w.buf, uint64(len(s))), s...)
 }
 
-// writeSelfEncoded appends the custom or protobuf encoding of v, which is addressable.
+// writeTaggedText appends tag, and then s as a text.
+func (w *exactWriter) writeTaggedText(tag byte, s string) {
+	w.buf = append(w.buf, tag)
+	w.writeText(s)
+}
+
+func appendFloat(buf []byte, f float64) []byte {
+	return binary.LittleEndian.AppendUint64(buf, math.Float64bits(f))
+}
+
+// writeSelfEncoded appends a value that is a protobuf message or has JSON methods of its own. v must be addressable.
 func (w *exactWriter) writeSelfEncoded(shape *shape, v reflect.Value) (err error) {
 	var content []byte
 	switch t, isZoned := shape.timeField.zonedTime(v); {
-	case isZoned:
+	case isZoned: // a time whose zone its own marshaler would lose
 		content, err = marshalZoned(t)
 	case shape.form == protobuf:
 		content, err = proto.Marshal(v.Addr().Interface().(proto.Message))
 	default:
 		content, err = stablejson.Marshal(v.Addr().Interface())
 	}
-	w.buf = append(w.buf, tagBytes)
-	w.writeText(string(content))
+	w.writeTaggedText(tagBytes, string(content))
 	return err
 }
 
@@ -126,6 +146,8 @@ func (w *exactWriter) writeContainer(v reflect.Value) error {
 		w.buf = append(w.buf, tagNil)
 		return nil
 	}
+
+	// Refuse a value that contains itself. A cycle through slices alone has no reference to recognize, but exceeds the depth.
 	w.depth++
 	if w.depth > maxNesting {
 		return errCycle
@@ -142,6 +164,7 @@ func (w *exactWriter) writeContainer(v reflect.Value) error {
 		w.ancestors[here] = true
 		defer delete(w.ancestors, here)
 	}
+
 	switch v.Kind() {
 	case reflect.Pointer:
 		w.buf = append(w.buf, tagPointer)
@@ -151,9 +174,13 @@ func (w *exactWriter) writeContainer(v reflect.Value) error {
 	case reflect.Map:
 		return w.writeMap(v)
 	}
+	return w.writeList(v)
+}
+
+// writeList appends a slice or an array.
+func (w *exactWriter) writeList(v reflect.Value) error {
 	if v.Type().Elem().Kind() == reflect.Uint8 {
-		w.buf = append(w.buf, tagBytes)
-		w.writeText(string(addressable(v).Bytes()))
+		w.writeTaggedText(tagBytes, string(addressable(v).Bytes()))
 		return nil
 	}
 	w.buf = binary.AppendUvarint(append(w.buf, tagList), uint64(v.Len()))
@@ -175,30 +202,34 @@ func (w *exactWriter) writeMap(v reflect.Value) error {
 	return nil
 }
 
-// writeDynamic appends the dynamic value of an interface.
+// writeDynamic appends the value that an interface holds, so that the reader can tell its type.
 func (w *exactWriter) writeDynamic(v reflect.Value) error {
+	// The four most common types need no name, because the reader infers them from their tags.
 	switch v.Type() {
 	case reflect.TypeFor[int](), reflect.TypeFor[string](), reflect.TypeFor[float64](), reflect.TypeFor[bool]():
-		return w.writeValue(v) // the marker implies the type; see impliedType
-	}
-	if name := w.types.names.nameOf(v.Type()); name != "" {
-		w.buf = append(w.buf, tagTyped)
-		w.writeText(name)
 		return w.writeValue(v)
 	}
+
+	// Basic and registered types have names that both nodes know.
+	if name := w.types.names.nameOf(v.Type()); name != "" {
+		w.writeTaggedText(tagTyped, name)
+		return w.writeValue(v)
+	}
+
+	// Anything else must be something that could be sent as a message by itself, such as a protobuf message or an error.
 	name, payload, err := w.types.Encode(v.Interface())
 	if err != nil {
 		return err
 	}
-	w.buf = append(w.buf, tagMessage)
-	w.writeText(name)
+	w.writeTaggedText(tagMessage, name)
 	w.writeText(string(payload))
 	return nil
 }
 
-// writeFields appends the nonzero fields of v that JSON omits or that include selects.
+// writeFields appends fields of the addressable struct v, and the empty name that ends them. It writes all hidden fields, which are
+// those that JSON omits, and those others for which include returns true. It skips any field whose value is zero.
 func (w *exactWriter) writeFields(v reflect.Value, include func(field, reflect.Value) bool) error {
-	for _, hidden := range []bool{false, true} { // stored payloads have this order
+	for _, hidden := range []bool{false, true} { // the hidden fields come last, as in the payloads that are already stored
 		for _, f := range w.types.shapes.of(v.Type()).fields {
 			fieldValue := v.Field(f.index)
 			if f.hidden != hidden || fieldValue.IsZero() || !hidden && !include(f, fieldValue) {
@@ -213,12 +244,16 @@ func (w *exactWriter) writeFields(v reflect.Value, include func(field, reflect.V
 	return nil
 }
 
+// writeField appends the name of f, the length of its value, and the value v.
 func (w *exactWriter) writeField(f field, v reflect.Value) error {
 	w.writeText(f.name)
-	begin := len(w.buf) + 4
+
+	// The length is known only after the value has been written, so reserve its bytes, and fill them in afterward.
+	lengthAt := len(w.buf)
 	w.buf = append(w.buf, 0, 0, 0, 0)
+	valueAt := len(w.buf)
 	err := w.writeValue(v)
-	binary.LittleEndian.PutUint32(w.buf[begin-4:], uint32(len(w.buf)-begin))
+	binary.LittleEndian.PutUint32(w.buf[lengthAt:], uint32(len(w.buf)-valueAt))
 	return err
 }
 
@@ -232,7 +267,7 @@ func addressable(v reflect.Value) reflect.Value {
 	return c
 }
 
-// accessible makes the field v of an addressable struct accessible, even if it is unexported.
+// accessible returns the field v of an addressable struct in a form that can be read and set, even if the field is unexported.
 func accessible(v reflect.Value) reflect.Value {
 	if v.CanInterface() {
 		return v

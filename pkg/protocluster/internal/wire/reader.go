@@ -1,20 +1,52 @@
 package wire
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 )
 
-// maxRunLength is the number of messages for one actor that are decoded before delivery. It
-// is large enough to amortize a lock and a wakeup, and small enough for the messages to
-// stay in the CPU cache.
-const maxRunLength = 64
+// A Reader extracts the messages from the batches that arrive from one node, which it does not trust. It is used like this:
+//
+//	err := r.Read(batch)
+//	for r.Next() {
+//		if !r.DeliverRun(receiver) {
+//			m, err := r.Message()
+//			// deliver m, or report err to its sender
+//		}
+//	}
+//
+// A run is a sequence of consecutive messages for one actor. Delivering it as a whole locks the mailbox and wakes the actor only once.
+// A Reader is not safe for concurrent use.
+type Reader struct {
+	types   *Types
+	address string  // the sending node
+	batch   columns // the current batch, with one column for each property of its messages
 
-const maxRemaining = 365 * 24 * time.Hour // longest timeout accepted from a peer
+	// Each type name and sender is resolved once per batch, when a message first needs it.
+	decoders []decoder    // parallel to batch.typeNames
+	senders  []*actor.PID // parallel to batch.senderIDs
+
+	// If the actor has rejected a run, its decoded messages stay here, so that Message need not decode them again.
+	run      []actor.Envelope
+	runStart int // index of run[0] in the batch
+
+	deadlineBase time.Time // the time from which the batch's timeouts count; zero until a message needs it
+	cursor
+}
+
+// A cursor is the Reader's position in its batch. DeliverRun saves a copy, to go back if the run is rejected.
+type cursor struct {
+	index   int           // of the current message; -1 before the first
+	payload []byte        // of the current message
+	rest    []byte        // the payloads of the later messages
+	metas   []messageMeta // the metadata that metaOf has not skipped yet
+
+	// One-way messages often have equal headers, and then share one map. These are the latest such header, as it arrived and as a map.
+	flatHeader []string
+	header     map[string]string
+}
 
 // A Message is one message in a batch.
 type Message struct {
@@ -22,49 +54,17 @@ type Message struct {
 	actor.Envelope
 }
 
-// message returns the IDs and type name of message i.
-func (c *columns) message(i int) Message {
-	return Message{From: nameAt(c.senderIDs, c.senderNumbers[i]-1), To: nameAt(c.targetIDs, c.targetIndexes[i]), Type: nameAt(c.typeNames, c.typeNumbers[i]-1)}
-}
-
-func nameAt(column []string, index uint32) string {
-	if index < uint32(len(column)) {
-		return column[index]
-	}
-	return ""
-}
-
-// A Reader extracts the messages from one node's batches, which it treats as untrusted.
-// Each name is resolved once per batch. A Reader is not safe for concurrent use.
-type Reader struct {
-	types        *Types
-	address      string // the sending node
-	batch        columns
-	decoders     []decoder        // parallel to batch.types
-	senders      []*actor.PID     // parallel to batch.senders
-	run          []actor.Envelope // decoded messages
-	runStart     int              // index of run[0] in the batch
-	deadlineBase time.Time        // base time for the batch's deadlines; zero until needed
-	cursor
-}
-
-// cursor is a position in a batch.
-type cursor struct {
-	index   int           // index of the current message
-	payload []byte        // belongs to that message
-	rest    []byte        // the remaining payload
-	metas   []messageMeta // metadata of the current and later messages
-
-	// These are the header of the latest message that has one and no deadline, as it arrived and as a map.
-	flatHeader []string
-	header     map[string]string
-}
-
-// A RunReceiver receives runs of messages. The result of actor.System.Internal implements it.
+// A RunReceiver queues runs of messages in the mailboxes of local actors. The result of actor.System.Internal implements it.
 type RunReceiver interface {
 	// ReceiveRun accepts all of the messages for one actor, or none and returns false.
 	ReceiveRun(id string, run []actor.Envelope) bool
 }
+
+// maxRunLength is the most messages in one run. It is large enough to amortize a lock and a wakeup, and small enough for the
+// decoded messages to stay in the CPU cache.
+const maxRunLength = 64
+
+const maxRemaining = 365 * 24 * time.Hour // longest timeout accepted from a peer
 
 // NewReader returns a Reader for batches from the node at address.
 func NewReader(types *Types, address string) *Reader { return &Reader{types: types, address: address} }
@@ -82,53 +82,39 @@ func (r *Reader) Read(raw []byte) error {
 		r.releaseBatch()
 		return err
 	}
+
 	c := &r.batch
-	r.rest, r.metas = c.payload, c.metas
+	r.rest = c.payload
+	r.metas = c.metas
 	r.decoders = slices.Grow(r.decoders, len(c.typeNames))[:len(c.typeNames)]
 	r.senders = slices.Grow(r.senders, len(c.senderIDs))[:len(c.senderIDs)]
-	return nil
-}
-
-// check returns an error if the columns are inconsistent.
-func (c *columns) check() error {
-	n, total := len(c.typeNumbers), uint64(0)
-	if len(c.targetIndexes) != n || len(c.senderNumbers) != n || len(c.sizes) != n {
-		return fmt.Errorf("columns have different lengths: %d, %d, %d and %d", n, len(c.targetIndexes), len(c.senderNumbers), len(c.sizes))
-	}
-	for _, size := range c.sizes {
-		total += uint64(size)
-	}
-	if total != uint64(len(c.payload)) {
-		return fmt.Errorf("message sizes add up to %d bytes, but the payload has %d", total, len(c.payload))
-	}
-	for i := 1; i < len(c.metas); i++ {
-		if c.metas[i].index < c.metas[i-1].index {
-			return errors.New("metadata is not in message order")
-		}
-	}
 	return nil
 }
 
 // releaseBatch releases all references to the current batch.
 func (r *Reader) releaseBatch() {
 	r.deadlineBase = time.Time{}
-	clear(r.decoders)
-	clear(r.senders)
 	r.dropRun()
 	r.cursor = cursor{index: -1}
-	r.decoders, r.senders = r.decoders[:0], r.senders[:0]
-	r.batch.payload = nil
+
+	clear(r.decoders)
+	clear(r.senders)
+	r.decoders = r.decoders[:0]
+	r.senders = r.senders[:0]
+
+	r.batch.payload = nil // it belongs to the caller of Read
 	r.batch.reset()
 }
 
-// Len returns the number of messages in the batch, including withdrawn ones.
+// Len returns the number of messages in the batch, including those that their sender has withdrawn.
 func (r *Reader) Len() int { return len(r.batch.sizes) }
 
-// Next advances to the next message. It returns false after the last one.
+// Next advances to the next message, and skips those that their sender has withdrawn, as when a caller has stopped waiting. It returns
+// false after the last one.
 func (r *Reader) Next() bool {
 	for r.index+1 < len(r.batch.sizes) {
 		r.advance()
-		if r.batch.typeNumbers[r.index] != 0 { // type 0 marks a withdrawn message
+		if r.batch.typeNumbers[r.index] != withdrawn {
 			return true
 		}
 	}
@@ -136,25 +122,29 @@ func (r *Reader) Next() bool {
 	return false
 }
 
+// advance moves the cursor forward by one message.
 func (r *Reader) advance() {
 	r.index++
 	size := r.batch.sizes[r.index]
 	r.payload, r.rest = r.rest[:size], r.rest[size:]
 }
 
-// DeliverRun passes the current message and the following messages for the same actor to t,
-// and reports whether t accepted them. If it returns false, read the messages one by one
-// with Message.
+// DeliverRun passes the run that begins at the current message to receiver. If that accepts it, DeliverRun advances to the run's last
+// message and returns true. If it returns false, the position is unchanged, and the caller must get the message from Message.
 func (r *Reader) DeliverRun(receiver RunReceiver) bool {
 	if r.inRejectedRun() || !r.nextHasSameTarget() {
 		return false
 	}
+
 	begin := r.cursor
 	r.dropRun()
-	if r.decodeRun(); len(r.run) == 0 {
+	r.decodeRun()
+	if len(r.run) == 0 {
 		return false
 	}
-	if !receiver.ReceiveRun(r.batch.targetIDs[r.batch.targetIndexes[begin.index]], r.run) {
+
+	target := r.batch.targetIDs[r.batch.targetIndexes[begin.index]]
+	if !receiver.ReceiveRun(target, r.run) {
 		r.cursor = begin
 		return false
 	}
@@ -172,8 +162,8 @@ func (r *Reader) dropRun() {
 	r.run, r.runStart = r.run[:0], 0
 }
 
-// decodeRun decodes a run and advances to its last message. A decoding error or panic ends
-// the run, and Message reports it later.
+// decodeRun decodes a run into r.run, and advances to its last message. If decoding a message fails or panics, the run ends before
+// that message. Message decodes it again later, and reports the error.
 func (r *Reader) decodeRun() {
 	lastDecoded := r.cursor
 	r.runStart = lastDecoded.index
@@ -189,7 +179,9 @@ func (r *Reader) decodeRun() {
 		if err != nil || IsStop(e.Message) {
 			return
 		}
-		r.run, lastDecoded = append(r.run, e), r.cursor
+
+		r.run = append(r.run, e)
+		lastDecoded = r.cursor
 		if len(r.run) == maxRunLength || !r.nextHasSameTarget() {
 			return
 		}
@@ -200,10 +192,10 @@ func (r *Reader) decodeRun() {
 // nextHasSameTarget reports whether the next message is for the same actor.
 func (r *Reader) nextHasSameTarget() bool {
 	c, next := &r.batch, r.index+1
-	return next < len(c.sizes) && c.typeNumbers[next] != 0 && c.targetIndexes[next] == c.targetIndexes[r.index]
+	return next < len(c.sizes) && c.typeNumbers[next] != withdrawn && c.targetIndexes[next] == c.targetIndexes[r.index]
 }
 
-// IsStop reports whether message stops its recipient. It needs special handling, and cannot be part of a run.
+// IsStop reports whether message stops its recipient. Package remote has to examine such a message, so it is never part of a run.
 func IsStop(message any) bool {
 	switch message.(type) {
 	case *actor.Stop, *actor.PoisonPill:
@@ -231,13 +223,16 @@ func (r *Reader) Message() (m Message, err error) {
 	return m, err
 }
 
-// envelope returns the current message's decoder, sender and metadata.
+// envelope validates the current message's indexes. It returns the decoder for its payload, and an envelope with its sender and metadata.
 func (r *Reader) envelope() (decode decoder, e actor.Envelope, err error) {
 	b, i := &r.batch, r.index
-	typ, target, sender := int(b.typeNumbers[i])-1, int(b.targetIndexes[i]), int(b.senderNumbers[i])-1
+	typ := int(b.typeNumbers[i]) - 1
+	target := int(b.targetIndexes[i])
+	sender := int(b.senderNumbers[i]) - 1 // -1 if there is none
 	if typ >= len(b.typeNames) || target >= len(b.targetIDs) || sender >= len(b.senderIDs) || b.targetIDs[target] == "" {
 		return nil, e, Fault(ErrMalformed, "message has an invalid type (%d), target (%d) or sender (%d) index", typ, target, sender)
 	}
+
 	if r.decoders[typ] == nil {
 		r.decoders[typ], err = r.types.decoderFor(b.typeNames[typ])
 		if err != nil {
@@ -256,7 +251,7 @@ func (r *Reader) envelope() (decode decoder, e actor.Envelope, err error) {
 	return r.decoders[typ], e, nil
 }
 
-// metaOf returns the metadata of message i. Calls must be in increasing order of i.
+// metaOf returns the metadata of message i, or nil if it has none. Calls must be in increasing order of i.
 func (r *Reader) metaOf(i uint32) *actor.Meta {
 	for len(r.metas) > 0 && r.metas[0].index < i {
 		r.metas = r.metas[1:]
@@ -264,27 +259,32 @@ func (r *Reader) metaOf(i uint32) *actor.Meta {
 	if len(r.metas) == 0 || r.metas[0].index != i {
 		return nil
 	}
-	received, meta := &r.metas[0], new(actor.Meta)
-	meta.Method = received.method
-	if received.remaining > 0 {
+
+	received := &r.metas[0]
+	meta := &actor.Meta{Method: received.method}
+	hasDeadline := received.remaining > 0
+	if hasDeadline {
 		if r.deadlineBase.IsZero() {
 			r.deadlineBase = time.Now()
 		}
 		meta.Deadline = r.deadlineBase.Add(time.Duration(min(received.remaining, uint64(maxRemaining))))
 	}
+
 	switch {
-	case len(received.header) < 2:
-	case received.remaining > 0:
+	case len(received.header) < 2: // it has no key with a value
+	case hasDeadline:
 		meta.Header = headerMap(received.header)
 	default: // one-way messages share an equal header, as they do on their sender's node
 		if !slices.Equal(received.header, r.flatHeader) {
-			r.flatHeader, r.header = received.header, headerMap(received.header)
+			r.flatHeader = received.header
+			r.header = headerMap(received.header)
 		}
 		meta.Header = r.header
 	}
 	return meta
 }
 
+// headerMap converts alternating keys and values to a map.
 func headerMap(flat []string) map[string]string {
 	header := make(map[string]string, len(flat)/2)
 	for k := 0; k+1 < len(flat); k += 2 {

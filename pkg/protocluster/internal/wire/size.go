@@ -6,15 +6,12 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-const (
-	sizeDepth   = 8 // levels of pointers, slices and maps that SizeOf follows
-	sizeSamples = 4 // elements of a slice or map that SizeOf extrapolates from
-)
-
-// SizeOf estimates the memory that message holds, in bytes.
+// SizeOf estimates the memory that message holds, in bytes. Package cluster uses it to limit the memory of queued one-way messages,
+// so it has to be fast rather than exact.
 //
-// It reads only exported fields. For a type that is not registered, it also follows no
-// references beyond the message itself, because they may lead to shared, mutable data.
+// It reads only exported fields. If the message's type is registered, it follows references to a depth of sizeDepth. Any other type
+// may refer to data that other goroutines are changing, so SizeOf then counts only the message itself, and the lengths of its
+// strings and slices.
 func SizeOf(t *Types, message any) int {
 	switch m := message.(type) {
 	case nil:
@@ -24,13 +21,20 @@ func SizeOf(t *Types, message any) int {
 	case proto.Message:
 		return proto.Size(m)
 	}
-	v, depth := reflect.Indirect(reflect.ValueOf(message)), 0
+
+	depth := 0
 	if t.byType[reflect.TypeOf(message)] != nil {
 		depth = sizeDepth
 	}
-	return sizeWithReferents(v, depth)
+	return sizeWithReferents(reflect.Indirect(reflect.ValueOf(message)), depth)
 }
 
+const (
+	sizeDepth   = 8 // levels of pointers, slices and maps that SizeOf follows
+	sizeSamples = 4 // elements of a slice or map that SizeOf extrapolates from
+)
+
+// sizeWithReferents estimates the size of v itself, plus that of the data that it refers to.
 func sizeWithReferents(v reflect.Value, depth int) int {
 	if !v.IsValid() {
 		return 0
@@ -38,7 +42,7 @@ func sizeWithReferents(v reflect.Value, depth int) int {
 	return int(v.Type().Size()) + sizeOfReferents(v, depth)
 }
 
-// sizeOfReferents estimates the size of the data that v refers to.
+// sizeOfReferents estimates the size of the data that v refers to. depth is the number of references that it may still follow.
 func sizeOfReferents(v reflect.Value, depth int) (size int) {
 	switch v.Kind() {
 	case reflect.String:
@@ -54,12 +58,15 @@ func sizeOfReferents(v reflect.Value, depth int) (size int) {
 			return sizeWithReferents(v.Elem(), depth-1)
 		}
 	case reflect.Slice:
+		// Add the slice's array to an estimate for what the elements refer to, which is extrapolated from evenly spaced samples.
 		samples := min(v.Len(), sizeSamples)
 		for i := 0; i < samples && depth > 0; i++ {
 			size += sizeOfReferents(v.Index(i*v.Len()/samples), depth-1)
 		}
-		return v.Len()*int(v.Type().Elem().Size()) + size*v.Len()/max(samples, 1)
+		arraySize := v.Len() * int(v.Type().Elem().Size())
+		return arraySize + size*v.Len()/max(samples, 1)
 	case reflect.Map:
+		// Extrapolate from the first few entries.
 		samples := 0
 		for entries := v.MapRange(); depth > 0 && samples < sizeSamples && entries.Next(); samples++ {
 			size += sizeWithReferents(entries.Key(), depth-1) + sizeWithReferents(entries.Value(), depth-1)

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"reflect"
 	"strings"
 	"sync"
@@ -9,20 +10,29 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 )
 
-const (
-	maxComposites = 1000 // composite types that peers may cause to be created
-	maxTypeName   = 1000 // bytes
-)
-
-// typeNames maps the dynamic types of interface values to names that both nodes
-// understand. It knows the built-in types, the types registered with WithTypes, and their
-// components. All methods except learn are safe for concurrent use.
+// typeNames gives names to the types that an interface within a message may hold. If a field of type any holds a []Item, the sender
+// writes the name "[]go:example.com/shop.Item" before the value, and the receiver turns that name back into a type.
+//
+// Go can't look up a type by its name, so both nodes must know it beforehand. They know the basic types, the types registered with
+// remote.WithTypes, and the types within those. Pointers, slices and maps of known types are composed on demand, from names of the
+// forms "*T", "[]T" and "map K V".
+//
+// All methods except register are safe for concurrent use.
 type typeNames struct {
-	known map[string]reflect.Type
+	known map[string]reflect.Type // by name; only register changes it
 
 	mu         sync.Mutex
-	composites map[string]reflect.Type // composite types, such as slices
+	composites map[string]reflect.Type // the types that compose has created, by name
 }
+
+// goPrefix begins the name of a declared Go type, to set it apart from that of a protobuf message.
+const goPrefix = "go:"
+
+// The types that package reflect creates are never freed, so these limit the memory that other nodes can make this one use.
+const (
+	maxComposites = 1000 // number of types
+	maxTypeName   = 1000 // bytes
+)
 
 func newTypeNames() *typeNames {
 	n := &typeNames{known: map[string]reflect.Type{"any": reflect.TypeFor[any]()}, composites: map[string]reflect.Type{}}
@@ -37,7 +47,7 @@ func newTypeNames() *typeNames {
 	return n
 }
 
-// nameOfType returns the wire name of a declared type, or "" for other types.
+// nameOfType returns the name under which a type that a package declares is sent. It returns "" for a basic or unnamed type.
 func nameOfType(t reflect.Type) string {
 	if t.Name() == "" || t.PkgPath() == "" {
 		return ""
@@ -45,7 +55,7 @@ func nameOfType(t reflect.Type) string {
 	return goPrefix + stablejson.TypePath(t)
 }
 
-// register registers t and the types of its visible components.
+// register makes t known, and also the types of its elements and of the fields that JSON sends.
 func (n *typeNames) register(t reflect.Type) {
 	if name := nameOfType(t); name != "" {
 		if n.known[name] != nil {
@@ -53,8 +63,9 @@ func (n *typeNames) register(t reflect.Type) {
 		}
 		n.known[name] = t
 	}
+
 	if formOf(t) != byReflection {
-		return
+		return // it has its own marshaling methods, so this package never looks inside it
 	}
 	switch t.Kind() {
 	case reflect.Map:
@@ -64,32 +75,28 @@ func (n *typeNames) register(t reflect.Type) {
 		n.register(t.Elem())
 	case reflect.Struct:
 		for f := range t.Fields() {
-			if !isHidden(f) && !isProcessLocal(f.Type, map[reflect.Type]bool{}) {
+			if !isHidden(f) && !isProcessLocal(f.Type) { // skip what JSON omits, and channels, functions and locks
 				n.register(f.Type)
 			}
 		}
 	}
 }
 
-// keyFor returns the name of t, or "" if the other node may not know it.
+// nameOf returns the name of t, or "" if the other node may not know it.
 func (n *typeNames) nameOf(t reflect.Type) string {
-	if t.PkgPath() != "" || t.Name() != "" {
-		name := nameOfType(t)
-		if name == "" {
-			name = t.Name()
+	if t.Name() != "" {
+		name := cmp.Or(nameOfType(t), t.Name())
+		if n.known[name] != t {
+			return ""
 		}
-		if n.known[name] == t {
-			return name
-		}
-		return ""
+		return name
 	}
+	if t == reflect.TypeFor[any]() {
+		return "any"
+	}
+
 	var prefix string
 	switch t.Kind() {
-	case reflect.Interface:
-		if t == n.known["any"] {
-			return "any"
-		}
-		return ""
 	case reflect.Pointer:
 		prefix = "*"
 	case reflect.Slice:
@@ -103,6 +110,7 @@ func (n *typeNames) nameOf(t reflect.Type) string {
 	default:
 		return ""
 	}
+
 	elem := n.nameOf(t.Elem())
 	if elem == "" {
 		return ""
@@ -110,22 +118,25 @@ func (n *typeNames) nameOf(t reflect.Type) string {
 	return prefix + elem
 }
 
-// typeOf is the inverse of describe. It returns nil for an unknown name.
+// typeOf is the inverse of nameOf. It returns nil if the name is unknown, or if composing its type would exceed a limit.
 func (n *typeNames) typeOf(name string) reflect.Type {
 	if t := n.known[name]; t != nil {
 		return t
 	}
+
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	t := n.composites[name]
-	if t == nil && len(n.composites) < maxComposites && len(name) < maxTypeName { // types created by reflect are never freed
-		if t = n.compose(name); t != nil {
+	if t == nil && len(n.composites) < maxComposites && len(name) < maxTypeName {
+		t = n.compose(name)
+		if t != nil {
 			n.composites[name] = t
 		}
 	}
 	return t
 }
 
+// compose parses name, and returns its type. It returns nil if a part of it is unknown.
 func (n *typeNames) compose(name string) reflect.Type {
 	if t := n.known[name]; t != nil {
 		return t
@@ -136,8 +147,10 @@ func (n *typeNames) compose(name string) reflect.Type {
 	if rest, ok := strings.CutPrefix(name, "[]"); ok {
 		return wrapIfKnown(n.compose(rest), reflect.SliceOf)
 	}
-	rest, ok := strings.CutPrefix(name, "map ")
-	for i := 0; ok && i < len(rest); i++ {
+
+	// The name of a generic type may contain spaces, so try each space as the end of the key.
+	rest, isMap := strings.CutPrefix(name, "map ")
+	for i := 0; isMap && i < len(rest); i++ {
 		if key := n.known[rest[:i]]; rest[i] == ' ' && key != nil && key.Comparable() {
 			return wrapIfKnown(n.compose(rest[i+1:]), func(elem reflect.Type) reflect.Type { return reflect.MapOf(key, elem) })
 		}
@@ -145,6 +158,7 @@ func (n *typeNames) compose(name string) reflect.Type {
 	return nil
 }
 
+// wrapIfKnown returns wrap(elem), or nil if elem is nil.
 func wrapIfKnown(elem reflect.Type, wrap func(reflect.Type) reflect.Type) reflect.Type {
 	if elem == nil {
 		return nil

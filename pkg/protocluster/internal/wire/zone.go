@@ -9,26 +9,33 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
 )
 
-// This file sends the zone of a time.Time, of which JSON keeps only the offset. In the exact encoding, the name of the zone follows the
-// time's JSON as white space (see whitespace.go), which the releases up to v0.17.0 ignore.
+// This file sends the time zone of a time.Time. JSON keeps only the offset, so 9:00 in Europe/Berlin would arrive as 9:00 at +01:00,
+// and adding half a year to it would ignore daylight saving time.
+//
+// Within the exact encoding, such a time is therefore written as its JSON, followed by the zone's name. The name is encoded as white
+// space, which JSON parsers skip, so the releases up to v0.17.0 can still read the time.
 
-// A timeField is the index of the embedded time.Time whose marshaler a type inherits. It is empty for time.Time itself, and nil for any
-// other type.
+// A timeField locates the time.Time within a type that is encoded as a time. That is time.Time itself, or a struct that embeds it and
+// so inherits its marshaler. It is an index for reflect.Value.FieldByIndex, which is empty for time.Time itself. It is nil for a
+// type that is not encoded as a time.
 type timeField []int
 
+// timeFieldOf returns the timeField of t. It follows the embedded fields from which t inherits the method named marshaler.
 func timeFieldOf(t reflect.Type, marshaler string) timeField {
 	index := timeField{}
 	for t != reflect.TypeFor[time.Time]() {
-		from, ok := stablejson.Inherited(t, marshaler)
+		embedded, ok := stablejson.Inherited(t, marshaler)
 		if !ok {
 			return nil
 		}
-		index, t = append(index, from.Index...), from.Type
+		index = append(index, embedded.Index...)
+		t = embedded.Type
 	}
 	return index
 }
 
-// zonedTime returns the time in v, and reports whether it has one whose offset doesn't describe its zone.
+// zonedTime returns the time that f locates in v. ok is true only if there is one and its zone has to be sent, which is not the case
+// for a fixed offset or the local zone.
 func (f timeField) zonedTime(v reflect.Value) (t time.Time, ok bool) {
 	if f == nil || !v.IsValid() || !v.FieldByIndex(f).CanInterface() {
 		return time.Time{}, false
@@ -37,25 +44,30 @@ func (f timeField) zonedTime(v reflect.Value) (t time.Time, ok bool) {
 	return t, stablejson.HasZoneRules(t)
 }
 
-// marshalZoned returns the JSON of t, followed by its zone.
+// marshalZoned returns the JSON of t, followed by the name of its zone as white space.
 func marshalZoned(t time.Time) ([]byte, error) {
-	const secondsPerMinute = 60
 	zone := t.Location().String()
-	if _, offset := t.Zone(); offset%secondsPerMinute != 0 { // JSON would round it, and so change the instant
+
+	// Some historical offsets are not whole minutes. JSON would round such an offset, and so change the instant.
+	const secondsPerMinute = 60
+	if _, offset := t.Zone(); offset%secondsPerMinute != 0 {
 		t = t.UTC()
 	}
+
 	text, err := t.MarshalJSON()
 	return appendWhitespace(text, []byte(zone)), err
 }
 
-// restoreZone puts the time v into the zone that follows its JSON in p, if any.
+// restoreZone completes the decoding of a result of marshalZoned. v is the time.Time that has been decoded from the JSON in content.
+// If the name of a zone follows that JSON, restoreZone converts v to that zone.
 func (t *Types) restoreZone(v reflect.Value, content []byte) error {
 	_, suffix := cutWhitespace(content)
 	if len(suffix) == 0 {
 		return nil
 	}
 
-	name := path.Clean(string(suffix)) // so a peer can't fill the cache with other spellings
+	// A zone's name is a file path. Cleaning it keeps another node from filling the cache with spellings such as Europe//Berlin.
+	name := path.Clean(string(suffix))
 	zone, ok := t.zones.Load(name)
 	if !ok {
 		loaded, err := time.LoadLocation(name)
@@ -64,6 +76,7 @@ func (t *Types) restoreZone(v reflect.Value, content []byte) error {
 		}
 		zone, _ = t.zones.LoadOrStore(name, loaded)
 	}
+
 	at, _ := reflect.TypeAssert[*time.Time](accessible(v).Addr())
 	*at = at.In(zone.(*time.Location))
 	return nil

@@ -1,11 +1,16 @@
 package dispatch
 
+// This file tells which job the calling goroutine is running. Package actor needs that, above all, to detect deadlocks: a request blocks an
+// actor only if the handler itself makes it, and not if a goroutine that the handler has started does. Go has no goroutine-local
+// storage, so each worker records the identity of its goroutine, which the function self returns.
+
 // Caller returns the job whose turn is running on the calling goroutine, or nil.
 // Goroutines started during a turn are not part of it.
 func (p *Pool) Caller() *Job {
 	me := self()
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	for _, w := range p.workers {
 		if w.goroutine == me {
 			return w.job
@@ -22,18 +27,6 @@ func (j *Job) InTurn() bool {
 
 // Running reports whether a worker is running j's turn.
 func (j *Job) Running() bool { return j.worker.Load() != nil }
-
-// HasLongTurn reports whether any turn has been running since the previous call.
-func (p *Pool) HasLongTurn() (found bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, w := range p.workers {
-		turn := w.turns.Load()
-		found = found || turn%2 == 1 && turn == w.turnsAtPoll // the count is odd during a turn
-		w.turnsAtPoll = turn
-	}
-	return found
-}
 
 // Self returns a value that distinguishes the calling goroutine from all other running
 // goroutines.

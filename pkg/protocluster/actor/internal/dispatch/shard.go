@@ -5,21 +5,22 @@ import (
 	"sync/atomic"
 )
 
-// shard is one processor's FIFO part of the run queue. It is safe for concurrent use.
+// A shard is one processor's part of the pool's run queue. Pool.Push adds jobs to it, and workers take them in the same order.
+// It is a ring buffer that grows as needed, and is safe for concurrent use.
 type shard struct {
-	size atomic.Int64 // written with mu held
+	size atomic.Int64 // the number of queued jobs; written with mu held, but atomic so that workers can skip an empty shard
 
 	mu     sync.Mutex
-	ring   []*Job // the length is a power of two
-	first  int    // index of the oldest job
-	popped uint64 // number of jobs dequeued
+	ring   []*Job // nil, or its length is a power of two, so that a bit mask can wrap an index around
+	first  int    // index in ring of the oldest job
+	popped uint64 // number of jobs that pop has returned
 	closed bool
-	_      [64]byte // prevents false sharing
+	_      [64]byte // keeps neighboring shards off each other's cache lines
 }
 
 const (
 	minRingSize      = 64
-	maxEmptyRingSize = 1024 // largest ring that is retained when empty
+	maxEmptyRingSize = 1024 // a larger ring is freed when it becomes empty
 )
 
 func (s *shard) empty() bool { return s.size.Load() == 0 }
@@ -31,6 +32,7 @@ func (s *shard) push(j *Job) {
 	if s.closed {
 		return
 	}
+
 	size := int(s.size.Load())
 	if size == len(s.ring) {
 		s.grow()
@@ -39,15 +41,18 @@ func (s *shard) push(j *Job) {
 	s.size.Store(int64(size + 1))
 }
 
-// grow doubles the ring. The caller must hold s.mu.
+// grow doubles the ring, which must be full, and moves the oldest job to its start. The caller must hold s.mu.
 func (s *shard) grow() {
 	ring := make([]*Job, max(minRingSize, 2*len(s.ring)))
-	copy(ring[copy(ring, s.ring[s.first:]):], s.ring[:s.first])
-	s.ring, s.first = ring, 0
+	copied := copy(ring, s.ring[s.first:])
+	copy(ring[copied:], s.ring[:s.first])
+
+	s.ring = ring
+	s.first = 0
 }
 
 // pop removes and returns the oldest job, or nil.
-func (s *shard) pop() (j *Job) {
+func (s *shard) pop() *Job {
 	if s.empty() {
 		return nil
 	}
@@ -55,12 +60,15 @@ func (s *shard) pop() (j *Job) {
 	defer s.mu.Unlock()
 	remaining := s.size.Load() - 1
 	if remaining < 0 {
-		return nil
+		return nil // another worker has taken the last job
 	}
-	j, s.ring[s.first] = s.ring[s.first], nil
+
+	j := s.ring[s.first]
+	s.ring[s.first] = nil
 	s.first = (s.first + 1) & (len(s.ring) - 1)
 	s.popped++
 	s.size.Store(remaining)
+
 	if remaining == 0 && len(s.ring) > maxEmptyRingSize {
 		s.ring, s.first = nil, 0
 	}

@@ -7,50 +7,54 @@ import (
 	"time"
 )
 
-// yielder adaptively chooses how goroutines yield. The zero value is ready to use. It is
-// safe for concurrent use.
+// A yielder chooses how the pool's goroutines yield. Two kinds of goroutines do so, because it is cheaper than sleeping and being
+// woken: a caller that waits for an actor's reply (GiveWay), and a worker that waits for a job (yieldForJobs).
+//
+// The Go runtime offers two ways to yield, and which is faster depends on the load:
+//
+//   - goyield puts the goroutine on its own processor's run queue. It soon continues there, with its data still in the cache.
+//   - runtime.Gosched puts it on the runtime's global run queue. That takes longer, and it may continue on any processor.
+//
+// The yielder's mode records which kind of load it has seen last. The zero value is ready to use. It is safe for concurrent use.
 type yielder struct {
-	mode      atomic.Int32 // the current mode
-	measuring atomic.Bool  // every yield is being timed; written with mu held
+	mode      atomic.Int32 // yieldGlobal, yieldLocal or contended
+	measuring atomic.Bool  // a measuring window is open, in which every yield of a worker is timed; written with mu held
 
 	mu             sync.Mutex
-	windowStart    time.Time     // start of the measurement window
-	lost           time.Duration // time lost to CPU-bound goroutines in the window
-	contendedUntil time.Time     // when to check whether the processors are still contended
+	windowStart    time.Time     // when the measuring window was opened
+	lost           time.Duration // total duration of the slow yields in the window
+	contendedUntil time.Time     // when to measure whether the processors are still contended
 }
 
+// Values of yielder.mode.
 const (
-	// Jobs arrive from other processors, so yielding locally found no work. Workers call
-	// runtime.Gosched, which takes longer and lets more jobs accumulate.
+	// In yieldGlobal, jobs come from other processors, so a worker's local yield has found no job. Workers call runtime.Gosched,
+	// which gives the jobs more time to accumulate. The mode lasts until a caller waits for a reply.
 	yieldGlobal int32 = iota
-	// Jobs arrive from goroutines that wait for replies. Callers and actors stay on the
-	// same processor.
+
+	// In yieldLocal, jobs come from callers that wait for replies. Callers and workers call goyield, and so take turns on one
+	// processor. The mode lasts until a worker's yield finds no job.
 	yieldLocal
-	// CPU-bound goroutines hold the processors most of the time. After 61 goroutines from
-	// a local run queue, the runtime runs one from the global queue, and a CPU-bound one
-	// then keeps the processor for 10 ms. Callers and actors therefore use the global
-	// queue too, where many more of them get to run in between.
+
+	// In contended, CPU-bound goroutines occupy the processors most of the time. After 61 goroutines from a processor's run queue,
+	// the runtime runs one from the global queue, and a CPU-bound one then keeps the processor for 10 ms. Callers and workers
+	// therefore call runtime.Gosched, because many more of them get to run in between if they are on the global queue too.
 	contended
 )
 
 const (
-	// spinCount is the number of times a caller yields before it parks.
-	spinCount = 4
-	// A yield that takes longer than this was delayed by a CPU-bound goroutine.
-	slowYield = time.Millisecond
-	// One in sampleEvery yields is timed. After a slow one, every yield is timed for the
-	// duration of a window. The processors count as contended only if more than half of
-	// the window was lost, because shared machines and the garbage collector cause
-	// occasional delays.
-	sampleEvery     = 32
+	spinCount = 4 // the most times that a caller yields before it goes to sleep
+
+	// These detect contended processors; see record.
+	sampleEvery     = 32               // outside a measuring window, a worker times one in this many yields
+	slowYield       = time.Millisecond // a longer yield was probably delayed by a CPU-bound goroutine
 	measuringWindow = 50 * time.Millisecond
-	// How long the contended mode lasts before it is reevaluated.
-	contendedFor = 2 * time.Second
+	contendedFor    = 2 * time.Second // how long the contended mode lasts before it is measured again
 )
 
-// yieldUntil yields to the goroutines that produce a reply, until done returns true or the spin
-// count is exhausted.
-func (y *yielder) yieldUntil(done func() bool) {
+// GiveWay yields until done returns true, but at most spinCount times. A goroutine that has pushed a job calls it before it waits for
+// the reply. The job usually finishes in the meantime, so the goroutine need not sleep and be woken.
+func (y *yielder) GiveWay(done func() bool) {
 	for range spinCount {
 		if done() {
 			return
@@ -58,7 +62,7 @@ func (y *yielder) yieldUntil(done func() bool) {
 		switch y.mode.Load() {
 		case contended:
 			runtime.Gosched()
-			return // parking is cheaper now
+			return // in this mode, sleeping is cheaper than yielding again
 		case yieldGlobal:
 			y.mode.CompareAndSwap(yieldGlobal, yieldLocal)
 		}
@@ -66,46 +70,21 @@ func (y *yielder) yieldUntil(done func() bool) {
 	}
 }
 
-// yieldForJobs yields to goroutines that may push jobs. n counts the calls.
+// yieldForJobs is called by a worker that has no job. It yields once, and sometimes times that. yieldCount is the number of the
+// worker's calls so far.
 func (y *yielder) yieldForJobs(yieldCount uint64) {
 	if yieldCount%sampleEvery != 0 && !y.measuring.Load() {
 		y.yield()
 		return
 	}
+
 	before := time.Now()
 	y.yield()
 	now := time.Now()
 	y.record(now, now.Sub(before))
 }
 
-// record records the duration of a yield that ended at now.
-func (y *yielder) record(now time.Time, took time.Duration) {
-	y.mu.Lock()
-	defer y.mu.Unlock()
-	wasContended := y.mode.Load() == contended
-	if !y.measuring.Load() {
-		if wasContended && now.After(y.contendedUntil) || !wasContended && took > slowYield {
-			y.windowStart, y.lost = now, 0
-			y.measuring.Store(true)
-		}
-		return
-	}
-	if took > slowYield {
-		y.lost += took
-	}
-	passed := now.Sub(y.windowStart)
-	if passed < measuringWindow {
-		return
-	}
-	y.measuring.Store(false)
-	if y.lost > passed/2 {
-		y.contendedUntil = now.Add(contendedFor)
-		y.mode.Store(contended)
-	} else if wasContended {
-		y.mode.Store(yieldGlobal)
-	}
-}
-
+// yield makes a worker yield in the way that suits the mode.
 func (y *yielder) yield() {
 	if y.mode.Load() == yieldLocal {
 		goyield()
@@ -114,5 +93,44 @@ func (y *yielder) yield() {
 	}
 }
 
-// noteEmptyYield records that a yield found no work.
+// noteEmptyYield records that a worker has found no job after yielding.
 func (y *yielder) noteEmptyYield() { y.mode.CompareAndSwap(yieldLocal, yieldGlobal) }
+
+// record takes the duration of a yield that ended at now, and decides whether the processors are contended.
+//
+// One slow yield proves nothing, because the garbage collector or a shared machine can cause it. It only opens a measuring window.
+// The processors count as contended if slow yields then take up more than half of the window.
+func (y *yielder) record(now time.Time, took time.Duration) {
+	y.mu.Lock()
+	defer y.mu.Unlock()
+	wasContended := y.mode.Load() == contended
+
+	// Open a window if the mode may have to change.
+	if !y.measuring.Load() {
+		mayHaveBegun := !wasContended && took > slowYield
+		mayHaveEnded := wasContended && now.After(y.contendedUntil)
+		if mayHaveBegun || mayHaveEnded {
+			y.windowStart = now
+			y.lost = 0
+			y.measuring.Store(true)
+		}
+		return
+	}
+
+	if took > slowYield {
+		y.lost += took
+	}
+	elapsed := now.Sub(y.windowStart)
+	if elapsed < measuringWindow {
+		return
+	}
+
+	// Close the window, and choose the mode.
+	y.measuring.Store(false)
+	if y.lost > elapsed/2 {
+		y.contendedUntil = now.Add(contendedFor)
+		y.mode.Store(contended)
+	} else if wasContended {
+		y.mode.Store(yieldGlobal)
+	}
+}

@@ -6,31 +6,35 @@ import (
 	"time"
 )
 
-// failureDetector decides which members to remove, and when that is safe. Its Node calls it on each tick. A removal has these steps:
+// A failureDetector removes failed members safely: it decides which ones have failed, and makes sure that they have lost their leases.
+// Every node has one, and its Node calls it on each tick. Suppose that member C stops responding:
 //
-//  1. A monitor, which is one of the oldest members, accuses a peer that has been silent for too long (detectFailures).
-//  2. It checks that the store still holds the view (confirmBeforeExcluding).
-//  3. It asks the voters to exclude the peer, which means to grant it no more leases (askToExclude). The store may be one of them.
-//  4. Each voter agrees if it accuses the peer too (onExclude).
-//  5. Once a majority's earlier grants have expired, the peer is removable, and the proposer writes a view without it.
+//  1. A monitor accuses C once C has been silent for too long, and starts a removal (detectFailures).
+//  2. It reads the store, to check that a new view can be written at all (confirmBeforeExcluding).
+//  3. It asks the voters to exclude C (askToExclude). If the store is a voter, it records the exclusion there.
+//  4. Each voter agrees only if it accuses C too, and replies with how long its grants to C still last (onExclude, onExcluded).
+//  5. When the grants of a majority have expired, C is removable, and the Node's proposer writes a view without it.
+//
+// The methods follow in that order. A removal normally needs two accusers, so that one slow member can't remove healthy ones.
 type failureDetector struct {
-	*env
-	store *storeClient
-	peers *peerTable
-	lease *leaseHolder
-	voter *Voter
+	*env // the parameters, the current time and the installed view
 
-	postponedUntil  time.Duration // the node was late, and suspects no peer until this time
-	removals        []*removal
+	store *storeClient
+	peers *peerTable   // the other members, and when each was last heard from
+	lease *leaseHolder // this node's own lease
+	voter *Voter       // this node's own vote
+
+	postponedUntil  time.Duration            // this node has been paused, and accuses nobody until this time
+	removals        []*removal               // those that this node is carrying out, one for each target
 	lastAsked       time.Duration            // when this node last sent Exclude requests
 	lastAskedByPeer time.Duration            // when this node last received one
-	excludedByStore map[string]time.Duration // members that the store excludes in this view, and when that was first seen
+	excludedByStore map[string]time.Duration // members that the store excludes in this view, and when this node first saw that
 }
 
 // maxRemovals limits the number of concurrent removals.
 const maxRemovals = 64
 
-// install abandons the removals of the previous view.
+// install is called for each new view. It abandons the removals of the previous one, because exclusions last for only one view.
 func (fd *failureDetector) install() {
 	fd.removals = nil
 	fd.lastAsked = never
@@ -38,39 +42,11 @@ func (fd *failureDetector) install() {
 	fd.excludedByStore = make(map[string]time.Duration)
 }
 
-// postpone suspends accusations for a while, because this node was paused.
-func (fd *failureDetector) postpone() { fd.postponedUntil = fd.now + fd.params.graceAfterPause() }
-
-// leaselessFor returns how long p has lacked a lease while this node has had one.
-func (fd *failureDetector) leaselessFor(p *peer) time.Duration {
-	if !fd.lease.leasing {
-		return 0
-	}
-	return fd.now - max(p.lastLeased, fd.lease.gainedAt)
-}
-
-// overdue returns how long p has been suspect, or a negative duration if it is not.
-func (fd *failureDetector) overdue(p *peer) time.Duration {
-	silenceLimit := fd.params.Suspect + fd.params.RemovalDelay
-
-	// A responsive peer that cannot get a lease is also suspect, since it either cannot receive or is stuck in a view that the store
-	// lost. A new member needs time for its first lease. Adding the removal delay to that would outlast a request's default timeout.
-	timeForFirstLease := fd.params.Outlast(fd.params.Settle) + 2*fd.params.Renew + fd.params.Suspect
-	leaselessLimit := max(timeForFirstLease, silenceLimit)
-
-	return max(fd.peers.silent(p)-silenceLimit, fd.leaselessFor(p)-leaselessLimit)
-}
-
-// accuses reports whether this node thinks that p should be removed. A node that was
-// itself late, or that cannot hear a majority of the voters, accuses no one.
-func (fd *failureDetector) accuses(p *peer) bool {
-	return fd.overdue(p) >= 0 && fd.now >= fd.postponedUntil && fd.lease.hearsMajority()
-}
-
 // detectFailures starts a removal for each peer that this node accuses, if it is a monitor.
 func (fd *failureDetector) detectFailures() {
-	// If the store is a voter, the node need not wait for its own lease, because the store's grant to the peer expires later anyway.
-	mayRemove := fd.lease.leasing || slices.Contains(fd.lease.voters, StoreVoter)
+	// A monitor normally starts a removal only while it has a lease itself. If the store is a voter, it need not wait for that, because
+	// the store's grant to the peer expires later anyway.
+	mayRemove := fd.lease.leasing || fd.storeIsVoter()
 	if !fd.peers.isMonitor || !mayRemove {
 		return
 	}
@@ -83,46 +59,81 @@ func (fd *failureDetector) detectFailures() {
 
 // needsRemoval reports whether this monitor should start to remove p now.
 func (fd *failureDetector) needsRemoval(p *peer) bool {
-	hasExited := fd.peers.exits.ids[p.ID] // then proposer.removeExited needs no vote
+	hasExited := fd.peers.exits.ids[p.ID] // a process that has provably exited is removed without a vote
 	if hasExited || !fd.accuses(p) || fd.isRemoving(p.ID) {
 		return false
 	}
-	// The oldest monitor acts first, and the next one only if nothing has happened. A removal that has reached the store needs no wait.
+
+	// The monitors would all start at once, so each waits a little longer than the next older one. It need not wait if the store already
+	// excludes p, which shows that a removal has begun.
 	_, alreadyBegun := fd.excludedByStore[p.ID]
 	return alreadyBegun || fd.overdue(p) >= fd.peers.staggerDelay()
 }
 
+// accuses reports whether this node thinks that p should be removed. A node that has just been paused, or that cannot hear a majority of
+// the voters, accuses no one, because the fault may be its own.
+func (fd *failureDetector) accuses(p *peer) bool {
+	return fd.overdue(p) >= 0 && fd.now >= fd.postponedUntil && fd.lease.hearsMajority()
+}
+
+// overdue returns how long ago p has crossed the limit for being accused. The result is negative if it has not.
+func (fd *failureDetector) overdue(p *peer) time.Duration {
+	silenceLimit := fd.params.Suspect + fd.params.RemovalDelay
+
+	// A peer that responds, but cannot get a lease, has failed too: either it cannot receive, or it is stuck in a view that the store has
+	// lost. This limit must leave a new member time for its first lease. It is not added to the removal delay, because the sum would
+	// outlast a request's default timeout.
+	timeForFirstLease := fd.params.Outlast(fd.params.Settle) + 2*fd.params.Renew + fd.params.Suspect
+	leaselessLimit := max(timeForFirstLease, silenceLimit)
+
+	return max(fd.peers.silent(p)-silenceLimit, fd.leaselessFor(p)-leaselessLimit)
+}
+
+// leaselessFor returns how long p has lacked a lease while this node has had one. If this node has none either, p is not to blame.
+func (fd *failureDetector) leaselessFor(p *peer) time.Duration {
+	if !fd.lease.leasing {
+		return 0
+	}
+	return fd.now - max(p.lastLeased, fd.lease.gainedAt)
+}
+
+// postpone suspends accusations for a while. The Node calls it when it has been paused, because every peer then seems to have been silent.
+func (fd *failureDetector) postpone() { fd.postponedUntil = fd.now + fd.params.graceAfterPause() }
+
+// startRemoval begins to remove the member with the ID target.
 func (fd *failureDetector) startRemoval(target string) {
 	r := newRemoval(fd.view, target, fd.now)
-	since, excluded := fd.excludedByStore[target]
-	r.recordStoreVote(fd.params, since, excluded)
+	fd.countStoreVote(r)
 	fd.removals = append(fd.removals, r)
-	fd.lastAsked = never // so that the voters are asked at once
-	fd.store.readWanted = true
+	fd.lastAsked = never       // so that the voters are asked at once
+	fd.store.readWanted = true // for confirmBeforeExcluding
 }
 
 func (fd *failureDetector) isRemoving(id string) bool {
 	return slices.ContainsFunc(fd.removals, func(r *removal) bool { return r.target == id })
 }
 
-// advance asks the voters to exclude the targets of pending removals, and returns the
-// targets that may be removed now.
+// advance takes each removal through as many of steps 2 to 5 as it can, and returns the targets that may be removed now. The proposer
+// calls it on each tick.
 func (fd *failureDetector) advance() []string {
+	// Abandon a removal if its target has recovered, unless a majority has already excluded it, so that it can't get a lease again.
 	fd.removals = slices.DeleteFunc(fd.removals, func(r *removal) bool {
-		// Drop the removal if the target has recovered and can still get a lease.
-		// Existing exclusions last until the next view.
 		return !fd.accuses(fd.peers.byID[r.target]) && !r.hasMajority()
 	})
 	if len(fd.removals) == 0 {
 		return nil
 	}
+
 	for _, r := range fd.removals {
 		fd.confirmBeforeExcluding(r)
 	}
+
+	// Requests may be lost, and a voter may come to agree later, so keep asking.
 	if fd.now-fd.lastAsked >= fd.params.Renew/4 {
 		fd.lastAsked = fd.now
 		fd.askToExclude()
 	}
+
 	for _, r := range fd.removals {
 		if r.viewConfirmed {
 			fd.addOwnVote(r)
@@ -131,9 +142,9 @@ func (fd *failureDetector) advance() []string {
 	return fd.removable()
 }
 
-// confirmBeforeExcluding confirms the view with the store before any voter is asked to exclude the
-// target. If the store is down, the target cannot be removed, and the exclusion could not
-// be undone either, since that also takes a new view.
+// confirmBeforeExcluding sets r.viewConfirmed once the store has been reached since the removal began, and still holds the installed view.
+// Until then no voter is asked. Both removing the target and undoing its exclusion take a new view, so an exclusion while the store is
+// down would leave the target in the view, but unable to serve.
 func (fd *failureDetector) confirmBeforeExcluding(r *removal) {
 	if r.viewConfirmed {
 		return
@@ -148,8 +159,8 @@ func (fd *failureDetector) confirmBeforeExcluding(r *removal) {
 	}
 }
 
-// askToExclude sends Exclude requests to the monitors. They act as voters or, if the
-// store votes, as second accusers.
+// askToExclude sends an Exclude request for each confirmed removal to the other monitors. Even one that is not a voter can be the second
+// accuser.
 func (fd *failureDetector) askToExclude() {
 	for _, p := range fd.peers.monitors {
 		for _, r := range fd.removals {
@@ -161,17 +172,18 @@ func (fd *failureDetector) askToExclude() {
 	fd.excludeInStore()
 }
 
-// excludeInStore writes the targets' exclusions to the store, if the store is a voter.
+// excludeInStore obtains the store's vote, if the store is a voter. The store can't decide anything, so this node writes the targets to
+// the stored view's list of excluded members. A member that finds itself there no longer counts reading the store as a grant.
 func (fd *failureDetector) excludeInStore() {
 	excluded := fd.view.Excluded
-	storeVotes := slices.Contains(fd.lease.voters, StoreVoter)
 	selfExcluded := slices.Contains(excluded, fd.self)
-	if !storeVotes || selfExcluded || !fd.store.mayWrite() {
+	if !fd.storeIsVoter() || selfExcluded || !fd.store.mayWrite() {
 		return
 	}
+
 	for _, r := range fd.removals {
 		if !slices.Contains(excluded, r.target) && fd.hasEnoughAccusers(r) && r.viewConfirmed {
-			excluded = append(slices.Clip(excluded), r.target)
+			excluded = append(slices.Clip(excluded), r.target) // copies, because a view is immutable
 		}
 	}
 	if len(excluded) > len(fd.view.Excluded) {
@@ -179,20 +191,30 @@ func (fd *failureDetector) excludeInStore() {
 	}
 }
 
-// addOwnVote adds this voter's own exclusion, but only if it completes a majority.
-// Otherwise it would merely make the target's lease more fragile.
-func (fd *failureDetector) addOwnVote(r *removal) {
-	reply := Excluded{View: fd.view.Stamp, Target: r.target, Remaining: fd.voter.Remaining(fd.now, r.target)}
-	completesMajority := len(r.expiries())+1 >= Quorum(len(r.voters))
-	if fd.lease.isVoter && completesMajority {
-		fd.voter.Exclude(fd.view.Stamp, r.target)
+func (fd *failureDetector) storeIsVoter() bool { return slices.Contains(fd.lease.voters, StoreVoter) }
+
+// recordStoreExclusions is called with the list of excluded members whenever the store is seen to hold the installed view.
+func (fd *failureDetector) recordStoreExclusions(ids []string) {
+	maps.DeleteFunc(fd.excludedByStore, func(id string, _ time.Duration) bool { return !slices.Contains(ids, id) })
+	for _, id := range ids {
+		if _, known := fd.excludedByStore[id]; !known {
+			fd.excludedByStore[id] = fd.now
+		}
 	}
-	reply.Excluded = fd.voter.Excludes(r.target)
-	r.recordReply(fd.params, fd.now, fd.self, reply)
+
+	for _, r := range fd.removals {
+		fd.countStoreVote(r)
+	}
 }
 
-// onExclude returns the reply to an Exclude. This node acts as the second accuser, so it
-// agrees only if it also suspects the target.
+// countStoreVote tells r whether the store excludes its target.
+func (fd *failureDetector) countStoreVote(r *removal) {
+	since, excluded := fd.excludedByStore[r.target]
+	r.recordStoreVote(fd.params, since, excluded)
+}
+
+// onExclude handles another monitor's request to exclude a member, and returns the reply. This node agrees only if it has the same view,
+// and accuses the target too.
 func (fd *failureDetector) onExclude(request Exclude) Excluded {
 	reply := Excluded{View: fd.view.Stamp, Target: request.Target}
 	if request.View == fd.view.Stamp {
@@ -206,7 +228,7 @@ func (fd *failureDetector) onExclude(request Exclude) Excluded {
 	return reply
 }
 
-// onExcluded records a peer's reply to an Exclude.
+// onExcluded records a peer's reply to this node's request.
 func (fd *failureDetector) onExcluded(from string, reply Excluded) {
 	for _, r := range fd.removals {
 		if r.target == reply.Target {
@@ -218,44 +240,43 @@ func (fd *failureDetector) onExcluded(from string, reply Excluded) {
 	}
 }
 
-// recordStoreExclusions records the members that the store excludes.
-func (fd *failureDetector) recordStoreExclusions(ids []string) {
-	maps.DeleteFunc(fd.excludedByStore, func(id string, _ time.Duration) bool { return !slices.Contains(ids, id) })
-	for _, id := range ids {
-		if _, known := fd.excludedByStore[id]; !known {
-			fd.excludedByStore[id] = fd.now
-		}
+// addOwnVote makes this node's own voter exclude the target, but only if that completes a majority. If the removal were abandoned, an
+// earlier exclusion would leave a healthy member with one voter fewer for the rest of the view.
+func (fd *failureDetector) addOwnVote(r *removal) {
+	completesMajority := len(r.expiries())+1 >= Quorum(len(r.voters))
+	if fd.lease.isVoter && completesMajority {
+		fd.voter.Exclude(fd.view.Stamp, r.target)
 	}
-	for _, r := range fd.removals {
-		since, excluded := fd.excludedByStore[r.target]
-		r.recordStoreVote(fd.params, since, excluded)
-	}
-}
 
-// hasEnoughAccusers reports whether the accusation has enough support: another member agrees, or
-// no other monitor is responsive.
-func (fd *failureDetector) hasEnoughAccusers(r *removal) bool {
-	return r.hasSecondAccuser || !slices.ContainsFunc(fd.peers.monitors, func(p *peer) bool {
-		return p.ID != r.target && fd.peers.responsive(p)
+	r.recordReply(fd.params, fd.now, fd.self, Excluded{
+		View: fd.view.Stamp, Target: r.target, Excluded: fd.voter.Excludes(r.target), Remaining: fd.voter.Remaining(fd.now, r.target),
 	})
 }
 
-// removable returns the targets that may be removed now. It returns none if more targets
-// will be ready soon, because a second view change would have to wait for another lease
-// duration.
+// hasEnoughAccusers reports whether another member accuses the target too, or there is no responsive monitor that could.
+func (fd *failureDetector) hasEnoughAccusers(r *removal) bool {
+	couldAccuse := func(p *peer) bool { return p.ID != r.target && fd.peers.responsive(p) }
+	return r.hasSecondAccuser || !slices.ContainsFunc(fd.peers.monitors, couldAccuse)
+}
+
+// removable returns the targets whose leases have expired, so that they may be removed now.
+//
+// Members often fail together, as when they share a machine. It is faster to remove them all with one view, because a removal in the next
+// view would first have to wait for a whole lease duration. So if more targets will be ready soon, removable returns none, for up to
+// half a lease duration.
 func (fd *failureDetector) removable() []string {
 	var ready []string
-	firstDue := maxTime
+	firstDue := maxTime // when the first of the ready targets became ready
 	moreSoon := slices.ContainsFunc(fd.peers.others, fd.nearlySuspect)
 	for _, r := range fd.removals {
 		switch due := r.due(fd.params, fd.lease.sealed); {
 		case due == maxTime || !fd.hasEnoughAccusers(r): // the vote is still open
 			justBegun := fd.now-r.startedAt < fd.params.Renew
 			moreSoon = moreSoon || justBegun
-		case due <= fd.now:
+		case due <= fd.now: // its lease has expired
 			ready = append(ready, r.target)
 			firstDue = min(firstDue, due)
-		case due <= fd.now+fd.params.Lease/2:
+		case due <= fd.now+fd.params.Lease/2: // it will soon
 			moreSoon = true
 		}
 	}
@@ -267,12 +288,12 @@ func (fd *failureDetector) removable() []string {
 	return ready
 }
 
-// nearlySuspect reports whether p has missed enough renewals that it may soon be accused.
+// nearlySuspect reports whether p is not being removed yet, but has been silent for so long that it may soon be.
 func (fd *failureDetector) nearlySuspect(p *peer) bool {
 	return fd.peers.silent(p) >= fd.params.twoRoundsMissed() && !fd.isRemoving(p.ID)
 }
 
-// whyAccused returns the removal reason for each target.
+// whyAccused returns the reason for removing each target, which the new view records for operators.
 func (fd *failureDetector) whyAccused(targets []string) map[string]string {
 	why := make(map[string]string, len(targets))
 	for _, id := range targets {
@@ -284,17 +305,18 @@ func (fd *failureDetector) whyAccused(targets []string) map[string]string {
 	return why
 }
 
-// removalInProgress reports whether any node is about to remove a member. Less urgent view changes then wait, because a new view
-// would restart the removal.
+// removalInProgress reports whether joins and graceful leaves must wait, because this node or another is removing a member. Their new view
+// would clear the exclusions, and the removal would have to start over.
 func (fd *failureDetector) removalInProgress() bool {
 	askedRecently := fd.now-fd.lastAskedByPeer < fd.params.Renew
 	if len(fd.removals) == 0 && len(fd.view.Excluded) == 0 && !askedRecently {
 		return false
 	}
 
-	// They wait as long as a whole removal takes in a new view, and beyond that only for one that is certain to complete.
-	wholeRemoval := fd.params.Suspect + fd.params.Outlast(fd.params.Lease) + fd.params.Lease/2
-	waited := fd.now - max(fd.lease.installedAt, fd.lease.gainedAt)
+	// A removal that never gets its majority must not block them forever. Each view therefore gives removals only the time that one
+	// normally takes, counted from when this node got its lease. After that, only a removal that is certain to complete has priority.
+	normalDuration := fd.params.Suspect + fd.params.Outlast(fd.params.Lease) + fd.params.Lease/2
+	elapsed := fd.now - max(fd.lease.installedAt, fd.lease.gainedAt)
 	isCertain := func(r *removal) bool { return r.due(fd.params, fd.lease.sealed) != maxTime && fd.hasEnoughAccusers(r) }
-	return waited < wholeRemoval || slices.ContainsFunc(fd.removals, isCertain)
+	return elapsed < normalDuration || slices.ContainsFunc(fd.removals, isCertain)
 }

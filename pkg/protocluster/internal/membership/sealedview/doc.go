@@ -7,6 +7,25 @@
 // returned effects. The driver calls [Node.Serves] before each message and
 // [Node.PendingReleases] before each activation. [Node.MayActivate] is true when no release is pending.
 //
+// # Terms
+//
+//   - A view is the list of members, oldest first. It is one record in a store, such as Consul, and each change
+//     writes a new view with a higher epoch. A node installs a view when it starts to act on it.
+//   - The monitors are the five oldest members. They detect failures, and write the new views.
+//   - The voters are an odd number of the oldest monitors. In a cluster of two, the store is the third voter.
+//   - A grant is a voter's promise not to help remove a member for Params.Lease.
+//   - A member has a lease while it has grants from a majority of the voters, and may serve only then.
+//   - A voter excludes a member by giving it no more grants. That lasts until the next view.
+//   - A view is sealed once a majority of the previous view's voters has moved on, so that no more leases can be
+//     granted in the previous view.
+//   - A barrier is a member's statement that it has installed a view, and has released the identities that it
+//     assigns to others.
+//   - A joiner is a node that has asked to become a member.
+//   - The host is the program that runs the Node and its activations.
+//
+// Every time is a time.Duration, which is a reading of the node's own monotonic clock. The constant never lies
+// before all readings, and maxTime after them.
+//
 // # Guarantees
 //
 //   - While Serves is true on a node, no other node may activate an identity that it
@@ -36,7 +55,7 @@
 // errors. Conditions that an operator should see are reported as [Warn] effects, and bugs
 // in this package or its host as [Violated] effects.
 //
-// docs/protocol.md defines the terms, maps each rule to the code that enforces it,
+// docs/protocol.md defines further terms, maps each rule to the code that enforces it,
 // derives the timing and describes the verification.
 //
 // # Reading order

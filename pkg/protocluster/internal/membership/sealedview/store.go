@@ -180,7 +180,9 @@ func (s *storeClient) repairsRollback(now time.Duration, v Stamp) bool {
 // settled reports whether the node has observed the store continuously for long enough to
 // rely on it.
 func (s *storeClient) settled(now time.Duration) bool {
-	return now-s.lastContact < s.params.Term() && s.lastContact-s.observedSince >= s.params.Outlast(s.params.Settle) || !s.params.enforces(settling)
+	isRecent := now-s.lastContact < s.params.Term()
+	isLongEnough := s.lastContact-s.observedSince >= s.params.Outlast(s.params.Settle)
+	return isRecent && isLongEnough || !s.params.enforces(settling)
 }
 
 // write starts a compare-and-swap of the record, unless another operation is in flight.

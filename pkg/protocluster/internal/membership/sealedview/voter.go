@@ -1,21 +1,30 @@
 package sealedview
 
-import "time"
+import (
+	"maps"
+	"time"
+)
 
-// A Voter grants leases to the members of a view. Its Node calls Grant for each renewal that arrives, and Exclude when
-// a member is to be removed. Outside tests, Params.enforces is always true.
+// A Voter is one node's part in granting leases. Each member regularly asks the voters for a grant, and may serve while it has grants
+// from a majority of them. By a grant, the voter promises not to help remove that member for Params.Lease.
 //
-// By granting a lease, it promises not to help remove the member for
-// Params.Lease. Its state is not durable, so a restarted process must be a different
-// voter. The zero value has no view installed.
+// That makes it safe to remove a member that has stopped responding, even if it is still running:
+//
+//  1. Exclude makes a voter refuse further grants to the member.
+//  2. Remaining tells how long the voter's earlier grants still last.
+//  3. When that time has passed for a majority of the voters, the member can't have a lease, and so has stopped serving.
+//
+// The promises are kept only in memory, so a restarted process must join as a different member. The zero value has no view installed.
+//
+// The calls of Params.enforces let a test turn off one rule, to show that it is needed. Outside tests, they always return true.
 type Voter struct {
-	view        Stamp
-	excluded    map[string]bool          // members that get no more grants in this view
-	grantExpiry map[string]time.Duration // grant expiry by member, across views; never decreases
+	view        Stamp                    // identifies the installed view; its epoch is 0 if there is none
+	excluded    map[string]bool          // the members that get no more grants in this view
+	grantExpiry map[string]time.Duration // by member, when its latest grant expires, in whichever view that was given
 }
 
-// Install moves the voter to a newer view. Exclusions are cleared, but outstanding grants
-// remain.
+// Install moves the voter to a newer view, and ignores any other. The exclusions end, but the promises remain, because a member may
+// still be serving on a lease from the previous view.
 func (v *Voter) Install(params *Params, view Stamp) {
 	if view.Epoch <= v.view.Epoch {
 		return
@@ -27,15 +36,16 @@ func (v *Voter) Install(params *Params, view Stamp) {
 	}
 }
 
-// Grant grants member a lease and reports whether it did. It fails if view is not the
-// installed view or member is excluded.
+// Grant gives member a grant, and reports whether it did. view is the view in which the member has asked. Grant refuses if that is
+// not the installed one, or if the member is excluded.
 func (v *Voter) Grant(params *Params, now time.Duration, view Stamp, member string) bool {
-	switch {
-	case v.view.Epoch == 0,
-		view != v.view && params.enforces(sameView),
-		v.excluded[member] && params.enforces(exclusion):
+	hasNoView := v.view.Epoch == 0
+	isOtherView := view != v.view && params.enforces(sameView)
+	isExcluded := v.excluded[member] && params.enforces(exclusion)
+	if hasNoView || isOtherView || isExcluded {
 		return false
 	}
+
 	if v.grantExpiry == nil {
 		v.grantExpiry = make(map[string]time.Duration)
 	}
@@ -43,8 +53,8 @@ func (v *Voter) Grant(params *Params, now time.Duration, view Stamp, member stri
 	return true
 }
 
-// Exclude stops grants to member, if view is the installed view. Only a new view can undo
-// an exclusion, because the requester may rely on it at any later time.
+// Exclude stops the grants to member, if view is the installed view. Only a new view can undo that, because the node that has asked
+// for the exclusion may act on it at any later time.
 func (v *Voter) Exclude(view Stamp, member string) {
 	if view != v.view {
 		return
@@ -63,11 +73,7 @@ func (v *Voter) Remaining(now time.Duration, member string) time.Duration {
 	return max(0, v.grantExpiry[member]-now)
 }
 
-// Forget drops expired grants.
+// Forget drops the records of expired grants, to free their memory.
 func (v *Voter) Forget(now time.Duration) {
-	for member, expiry := range v.grantExpiry {
-		if expiry <= now {
-			delete(v.grantExpiry, member)
-		}
-	}
+	maps.DeleteFunc(v.grantExpiry, func(_ string, expiry time.Duration) bool { return expiry <= now })
 }

@@ -3,23 +3,39 @@ package link
 import (
 	"strconv"
 	"strings"
+
+	"google.golang.org/grpc/status"
 )
 
-// diagnosis describes why a node is unreachable and what to check.
+// A diagnosis explains a failure to connect in terms that an operator can act on. An error such as "error reading server preface: EOF"
+// doesn't say what is wrong, so diagnose looks its text up in a table, and adds a hint. Warnings and error messages show the result.
 type diagnosis struct {
-	text string
-	hint string // identical for all failures of one kind
-	side faultSide
+	text string    // the error, without gRPC's prefixes
+	hint string    // what to check; the same for all failures of one kind, and empty for an unknown kind
+	side faultSide // which node is at fault
 }
 
-// faultSide identifies which side is responsible for a failure.
+// A faultSide says whether a failure to dial is known to be this node's own fault, and so says nothing about the peer.
 type faultSide uint8
 
 const (
-	unknownSide        faultSide = iota
-	certificateRefused           // the peer rejects this node's certificate
-	localProcess                 // this process cannot open any connection
+	unknownSide        faultSide = iota // the peer or the network may be at fault
+	certificateRefused                  // the peer rejects this node's certificate
+	localProcess                        // this process cannot open any connection
 )
+
+// diagnose returns the diagnosis for an error that has occurred while connecting.
+func diagnose(err error) diagnosis {
+	d := diagnosis{text: stripGRPC(statusText(err))}
+	for _, h := range hints {
+		if strings.Contains(normalizeRefusal(d.text), h.contains) {
+			d.hint = h.hint
+			d.side = h.side
+			break
+		}
+	}
+	return d
+}
 
 func (d diagnosis) String() string {
 	if d.hint == "" {
@@ -28,13 +44,16 @@ func (d diagnosis) String() string {
 	return d.text + ": " + d.hint
 }
 
-// hints maps errors from the operating system, crypto/tls and gRPC to advice for
-// operators. More specific entries come first.
+// Explain returns the result of diagnose as text, for other packages. [Link.Explain] describes the state of a whole link instead.
+func Explain(err error) string { return diagnose(err).String() }
+
+// hints maps parts of the errors of the operating system, crypto/tls and gRPC to advice for operators. It has to match texts, because
+// only those survive gRPC and a peer's report. The first match wins, so more specific entries come first.
 //
 //nolint:gochecknoglobals // read-only table
 var hints = []struct {
 	contains, hint string
-	blame          faultSide
+	side           faultSide
 }{
 	{"too many open files", "this process has too many open files; raise its limit (ulimit -n)", localProcess},
 	{"remote error: tls: expired certificate", "the peer rejected this node's certificate because it has expired", certificateRefused},
@@ -60,28 +79,17 @@ const (
 	noResponse        = "no response; check the address and any firewall in between, and how long a name lookup takes"
 )
 
-// normalizeRefusal rewords a refusal on Windows or Wine as on other systems. Only the text of a dial error
-// survives gRPC and a peer's report, and the peer may run on another system than this node.
+// normalizeRefusal replaces the wording of Windows and Wine for a refused connection with that of other systems. It is needed on every
+// system, because the text may come from a peer.
 func normalizeRefusal(text string) string {
 	return strings.NewReplacer("actively refused", connectionRefused, "Connection refused", connectionRefused).Replace(text)
 }
 
-// Explain returns the result of diagnose as text, for other packages. [Link.Explain] describes the state of a whole link instead.
-func Explain(err error) string { return diagnose(err).String() }
-
-// diagnose classifies the error of a call on a new connection.
-func diagnose(err error) diagnosis {
-	d := diagnosis{text: stripGRPC(statusText(err))}
-	for _, h := range hints {
-		if strings.Contains(normalizeRefusal(d.text), h.contains) {
-			d.hint, d.side = h.hint, h.blame
-			break
-		}
-	}
-	return d
-}
-
-// stripGRPC strips gRPC's wrapping from a connection error message.
+// stripGRPC removes gRPC's wrapping from the text of a connection error. For example,
+//
+//	connection error: desc = "transport: Error while dialing: dial tcp 10.0.0.7:4040: connect: connection refused"
+//
+// becomes "dial tcp 10.0.0.7:4040: connect: connection refused".
 func stripGRPC(text string) string {
 	if _, quoted, ok := strings.Cut(text, `connection error: desc = `); ok {
 		if inner, err := strconv.QuotedPrefix(quoted); err == nil {
@@ -96,3 +104,6 @@ func stripGRPC(text string) string {
 	}
 	return text
 }
+
+// statusText returns err's message without gRPC's prefix.
+func statusText(err error) string { return status.Convert(err).Message() }

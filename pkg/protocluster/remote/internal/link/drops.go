@@ -10,26 +10,34 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// A node drops a peer when it ends a watch of that peer as unreachable. The peer may have noticed nothing, for example
-// because it was paused, so its actors would wait forever for messages from actors that have forgotten them. The node therefore
-// numbers its drops, and reports the latest in every handshake, or in a signal if the peer is connected. A peer that sees
-// the number increase ends its own watches of the node. That doesn't count as a drop, so the exchange ends there.
-
-// dropLog records the latest drop of each peer. The zero value is ready to use. It is safe for concurrent use.
+// A dropLog records which peers this node has dropped. A node drops a peer when it gives up on it as unreachable, and tells its own
+// actors that the peer's actors have terminated.
+//
+// The peer may have noticed nothing. Suppose that node B is paused for a minute. Node A drops it, and A's actors forget B's actors.
+// When B resumes, it simply reconnects, and its actors would wait forever for messages from actors that have forgotten them. So:
+//
+//  1. A gives each drop a number, which is higher than that of any earlier one.
+//  2. A reports the number of its latest drop of B in every handshake, or in a signal if B is still connected.
+//  3. When B sees that number increase, it ends its own watches of A's actors. That doesn't count as a drop, so the exchange ends.
+//
+// The zero value is ready to use. It is safe for concurrent use.
 type dropLog struct {
 	mu    sync.Mutex
-	count uint64
-	// A peer is recorded under its address, which is all that is known before a handshake, and under its system ID, in case it was
-	// dialed by an alias. When recent is full, it replaces older, so the last maxSessions peers are always remembered.
+	count uint64 // the number of the latest drop of any peer
+
+	// These map a peer to the number of its latest drop. A peer has up to two keys: its address, which is all that is known before a
+	// handshake, and its system ID, in case it was dialed under another address than its own. To bound the memory, recent replaces older
+	// when it is full, so at least the last maxSessions peers are remembered.
 	recent, older map[string]uint64
 }
 
-// add records a drop of the peer with the given names, and returns its number.
+// add records a drop of a peer, and returns its number. The system ID may be empty.
 func (d *dropLog) add(address, system string) uint64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.recent == nil || len(d.recent) >= 2*maxSessions {
-		d.recent, d.older = map[string]uint64{}, d.recent
+		d.older = d.recent
+		d.recent = map[string]uint64{}
 	}
 	d.count++
 	d.recent[address] = d.count
@@ -39,7 +47,7 @@ func (d *dropLog) add(address, system string) uint64 {
 	return d.count
 }
 
-// last returns the number of the latest drop of the peer with the given names, or zero.
+// last returns the number of the latest drop of the peer that has the given address or system ID, or zero if there has been none.
 func (d *dropLog) last(names ...string) (number uint64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -51,22 +59,22 @@ func (d *dropLog) last(names ...string) (number uint64) {
 
 // drop records that this node has dropped a peer, and tells the peer if it is connected. The system ID may be empty.
 func (e *Endpoint) drop(address, system string) {
-	number := e.drops.add(address, system) // first, so that a session that is registered later reports it in its Welcome
-	s := e.table.route(address).accepted
-	if s != nil && !s.control.push(&remotepb.Signal{Kind: remotepb.Signal_DROPPED, LastDrop: number}) {
-		s.fail(s.stalledError())
+	// Record it first. A session that is registered too late for the signal then reports the number in its handshake.
+	number := e.drops.add(address, system)
+	if s := e.table.route(address).accepted; s != nil {
+		s.sendOrFail(&remotepb.Signal{Kind: remotepb.Signal_DROPPED, LastDrop: number})
 	}
 }
 
-// A peerIncarnation is what a link has learned of its peer. The link's watches are valid until it changes.
+// A peerIncarnation is the receiving side of the exchange. A link keeps one, and its watches are valid until the peer reports another.
 type peerIncarnation struct {
-	system   string // empty until the link has met its peer
-	lastDrop uint64
+	system   string // the peer's system ID, which changes if it restarts; empty before the first handshake
+	lastDrop uint64 // the number of the peer's latest drop of this node
 }
 
 func (p Peer) incarnation() peerIncarnation { return peerIncarnation{p.System, p.lastDrop} }
 
-// endedBy returns the reason that the watches made under a have ended, now that the peer at address is known as next. It returns nil
+// endedBy returns the reason that the watches made under pi have ended, now that the peer at address has reported next. It returns nil
 // if they are still valid.
 func (pi peerIncarnation) endedBy(next peerIncarnation, address string) error {
 	switch {
@@ -80,25 +88,30 @@ func (pi peerIncarnation) endedBy(next peerIncarnation, address string) error {
 	return nil
 }
 
-// observeIncarnation ends the link's watches if the peer has restarted or dropped this node. It must be called for a session in either direction,
-// before that session delivers a message. An actor may respond to the message with a new watch, which old news must not end.
+// observeIncarnation ends the link's watches if the peer has restarted or has dropped this node.
+//
+// It must be called for each new session, whichever node has opened it, before that session delivers a message. An actor may respond to
+// the message with a new watch, and a later call would wrongly end that one too.
 func (l *Link) observeIncarnation(peer peerIncarnation) {
 	l.mu.Lock()
 	endReason := l.incarnation.endedBy(peer, l.address)
 	if endReason == nil {
-		l.incarnation = cmp.Or(l.incarnation, peer)
+		l.incarnation = cmp.Or(l.incarnation, peer) // sets it if this is the first handshake
 		l.mu.Unlock()
 		return
 	}
+
 	watches := maps.Clone(l.watches)
 	clear(l.watches)
 	l.incarnation = peer
 	if s := l.session; s != nil {
-		for w := range watches { // under the lock, so that it cannot cancel a new watch of the same actor
-			s.sendSignal(remotepb.Signal_UNWATCH, w.Watched, w.Watcher, nil)
+		// Send these under the lock. Otherwise one could follow a new watch of the same actor, and cancel it.
+		for w := range watches {
+			s.sendWatchSignal(remotepb.Signal_UNWATCH, w)
 		}
 	}
 	l.mu.Unlock()
+
 	for w := range watches {
 		l.endpoint.node.Terminated(l.address, w, endReason)
 	}

@@ -49,7 +49,7 @@ func FuzzSignals(f *testing.F) {
 // is delivered.
 func FuzzLane(f *testing.F) {
 	s := fuzzed()
-	handle, again := s.laneReader(), wire.NewReader(nil, "client-x")
+	handle, again := s.batchHandler(), wire.NewReader(nil, "client-x")
 	f.Add([]byte("\n\x06string\x12\x04echo\x1a\x02me\"\x02\x01\x00*\x02\x00\x002\x02\x01\x00:\x02\x02\x00B\x02hi"))
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		err := handle(&incomingFrame{Batch: append([]byte{}, raw...)})

@@ -7,88 +7,109 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// useInbound routes all traffic for an undialable node over the session that the node opened,
-// for as long as that session lasts. It does nothing if the outbound link is connected.
+// This file keeps messages flowing to a peer that can dial this node, but that this node can't dial, as behind a one-way firewall.
+//
+// Normally the session that the peer has opened carries only this node's replies, and all other messages wait for this node's own
+// link to connect. For an undialable peer, the queued messages move between the two:
+//
+//  1. When a probe has shown that dialing fails, useInbound moves them to the peer's session, which then carries everything.
+//  2. If that session ends, keepQueueForReconnect moves them back to a dialing link, so that they are not lost at once.
+//  3. When the peer has opened its next session, and dialing still fails, step 1 repeats.
+
+// useInbound routes all messages for address over the session that the peer has opened, for as long as that session lasts. why is the
+// reason that the peer can't be dialed. It does nothing if there is no such session, or if this node's own link is connected after all.
 func (t *table) useInbound(address string, why diagnosis) {
 	known := t.route(address)
-	s, l := known.accepted, known.link
+	s := known.accepted
 	if known.inboundOnly || s == nil || s.replies == nil {
 		return
 	}
-	if l != nil {
-		if up, _ := l.peer(); up != nil {
+
+	if l := known.link; l != nil {
+		if l.currentSession() != nil {
 			return
 		}
 		l.moveTo(s.replies, wire.Fault(wire.ErrUnreachable, "cannot dial %s: %s", address, why))
 	}
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.routes[address].accepted == s {
-		t.updateRoute(address, func(known *route) { known.inboundOnly = true })
+	if t.routes[address].accepted == s { // the session may have ended in the meantime
+		t.updateRoute(address, func(r *route) { r.inboundOnly = true })
 	}
 }
 
-// keepQueueForReconnect is called when s has failed. If s was carrying all traffic to an undialable node,
-// wait keeps the queued messages until the node opens another session, for up to
-// DeadAfter.
+// keepQueueForReconnect is called when a session that the peer has opened ends. If s was carrying all messages to the peer, it moves
+// the queued ones to a dialing link. There they wait for up to Config.DeadAfter, like those for any disconnected peer.
 func (e *Endpoint) keepQueueForReconnect(s *session) {
 	known := e.table.route(s.Address)
-	if known.accepted != s || !known.inboundOnly || errors.Is(s.err, actor.ErrStopped) ||
-		e.table.checkAlive(s.System) != nil || s.silence() > e.config.DeadAfter {
-		return // no new session is expected
+	carriedEverything := known.accepted == s && known.inboundOnly
+	peerIsGone := errors.Is(s.err, actor.ErrStopped) || e.table.checkAlive(s.System) != nil || s.silence() > e.config.DeadAfter
+	if !carriedEverything || peerIsGone {
+		return
 	}
+
 	l := known.link
-	dialed := l != nil && !l.isClosed()
-	if !dialed {
-		l = newLink(e, s.Address, false, len(s.replies.lanes))
-		l.lastSystemID, l.incarnation = s.System, s.incarnation()
+	needsNewLink := l == nil || l.isClosed()
+	if needsNewLink {
+		l = newLink(e, s.Address, activeLink, len(s.replies.lanes))
+		l.lastSystemID = s.System
+		l.incarnation = s.incarnation()
 	}
+
+	// moveTo refuses to move a link that has a session.
 	s.replies.mu.Lock()
 	s.replies.session = nil
 	s.replies.mu.Unlock()
 	s.replies.moveTo(l, wire.Fault(wire.ErrUnreachable, "the connection opened by %s ended: %s", s.Address, statusText(s.err)))
+
 	e.table.mu.Lock()
-	open := e.table.open
-	if open {
-		e.table.updateRoute(s.Address, func(known *route) { known.link, known.inboundOnly = l, false })
-	}
-	if open && !dialed {
-		e.startLink(l)
-	}
-	e.table.mu.Unlock()
-	if !open {
+	if !e.table.open {
+		e.table.mu.Unlock()
 		l.close(e.stoppingError(), 0)
+		return
+	}
+	defer e.table.mu.Unlock()
+	e.table.updateRoute(s.Address, func(r *route) { r.link, r.inboundOnly = l, false })
+	if needsNewLink {
+		e.startLink(l)
 	}
 }
 
-// moveTo closes a disconnected link and transfers its queued messages and watches to
-// other. Messages sent during the transfer are rejected with reason, so that they cannot
-// overtake the queued ones.
+// moveTo closes l, and transfers its queued messages and its watches to other. It does nothing if l is closed or has a session.
+// Messages that are sent to l during the transfer are rejected with reason, so that they cannot overtake the queued ones.
 func (l *Link) moveTo(other *Link, reason error) {
 	l.mu.Lock()
 	if l.state == closed || l.session != nil {
 		l.mu.Unlock()
 		return
 	}
-	if len(l.lanes) != len(other.lanes) { // a different lane count would reorder an actor's messages
+	if len(l.lanes) != len(other.lanes) {
+		// An actor's later messages would use another lane than its queued ones, and could overtake them. Reject the queued ones instead.
 		l.mu.Unlock()
 		l.close(reason, 0)
 		return
 	}
-	watches, incarnation := l.watches, l.incarnation
+	watches := l.watches
+	incarnation := l.incarnation
 	l.state = closed
 	l.watches = nil
 	l.err = reason
-	l.retryAt = 0
+	l.retryAt = 0 // a new link may replace l at once
 	l.mu.Unlock()
+
+	// The watches can't be transferred if other knows that the peer has restarted, or has given up on this node.
 	other.mu.Lock()
 	endReason := incarnation.endedBy(other.incarnation, l.address)
 	other.mu.Unlock()
+
 	close(l.done)
 	l.streams.close()
 	for i, lane := range l.lanes {
-		other.lanes[i].appendBatches(lane.close(reason))
+		batches := lane.close(reason)
+		other.lanes[i].appendBatches(batches)
 	}
+
 	for w := range watches {
 		err := endReason
 		if err == nil {
@@ -100,7 +121,7 @@ func (l *Link) moveTo(other *Link, reason error) {
 	}
 }
 
-// appendBatches queues batches transferred from another lane.
+// appendBatches queues the batches of another lane, regardless of the limit on queued bytes. If l is closed, it rejects their messages.
 func (l *lane) appendBatches(batches []*wire.Batch) {
 	l.mu.Lock()
 	err := l.closeReason
@@ -111,6 +132,7 @@ func (l *lane) appendBatches(batches []*wire.Batch) {
 		l.queue = append(l.queue, batches...)
 	}
 	l.mu.Unlock()
+
 	if err != nil {
 		for _, b := range batches {
 			l.link.refuse(b, err)

@@ -9,19 +9,23 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/renewal"
 )
 
-// CheckOwnCertificate returns an error if the node's peers would reject its certificate, assuming that they trust the same CAs.
-// host is the host in the node's address, and "" for a client. A certificate from package certificates is also checked whenever
-// it is renewed. A certificate that depends on the handshake is not checked.
+// CheckOwnCertificate returns an error if other nodes would reject this node's TLS certificate. Package remote calls it at startup, so
+// that a bad certificate fails on the node that has it, and not later in the logs of its peers. host is the host in the node's address,
+// or "" for a client.
+//
+// It assumes that all nodes trust the same certificate authorities. It checks nothing if the certificate that a peer would see can't be
+// known in advance, as when the node has several. If the certificate comes from files, the same check is applied to each renewal.
 func (e *Endpoint) CheckOwnCertificate(host string) error {
 	if e.config.TLS == nil || e.config.ClientCertificates {
 		return nil
 	}
-	c := renewal.Follow(e.config.TLS)()
+
+	config := renewal.Follow(e.config.TLS)() // a copy with the authorities that are trusted now
 	check := func(cert *tls.Certificate, authorities *x509.CertPool) error {
-		return checkAsPeer(c, cert, authorities, host)
+		return checkAsPeer(config, cert, authorities, host)
 	}
-	if cert := clientCertificate(c); cert != nil && len(cert.Certificate) > 0 {
-		if err := check(cert, c.RootCAs); err != nil {
+	if cert := clientCertificate(config); cert != nil && len(cert.Certificate) > 0 {
+		if err := check(cert, config.RootCAs); err != nil {
 			return err
 		}
 	}
@@ -32,7 +36,8 @@ func (e *Endpoint) CheckOwnCertificate(host string) error {
 	return nil
 }
 
-// clientCertificate returns the certificate that c presents to a server, or nil if only a handshake can tell.
+// clientCertificate returns the certificate that a node with the configuration c presents when it dials, or nil if only a real
+// handshake can tell.
 func clientCertificate(c *tls.Config) *tls.Certificate {
 	switch {
 	case c.GetClientCertificate != nil:
@@ -45,23 +50,27 @@ func clientCertificate(c *tls.Config) *tls.Certificate {
 	return nil
 }
 
-// checkAsPeer verifies cert as a peer would that has the configuration c and the given RootCAs.
-func checkAsPeer(c *tls.Config, cert *tls.Certificate, authorities *x509.CertPool, host string) error {
-	chain := make([]*x509.Certificate, len(cert.Certificate))
+// checkAsPeer verifies cert as a peer would that has the same config, and trusts the given authorities. A listening node needs its
+// certificate in two roles: as a client when it dials, and as the server for host when it is dialed.
+func checkAsPeer(config *tls.Config, cert *tls.Certificate, authorities *x509.CertPool, host string) error {
+	chain := make([]*x509.Certificate, len(cert.Certificate)) // the node's own certificate comes first
 	opts := x509.VerifyOptions{Intermediates: x509.NewCertPool()}
 	for i, der := range cert.Certificate {
-		var err error
-		if chain[i], err = x509.ParseCertificate(der); err != nil {
+		parsed, err := x509.ParseCertificate(der)
+		if err != nil {
 			return fmt.Errorf("this node's certificate is malformed: %w", err)
 		}
-		opts.Intermediates.AddCert(chain[i])
+		chain[i] = parsed
+		opts.Intermediates.AddCert(parsed)
 	}
-	if c.Time != nil {
-		opts.CurrentTime = c.Time()
+	if config.Time != nil {
+		opts.CurrentTime = config.Time()
 	}
-
 	const chainAdvice = "comes from one of the trusted CAs, and is followed in its file by any intermediates"
-	opts.Roots, opts.KeyUsages = cmp.Or(c.ClientCAs, authorities), []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
+
+	// Verify it as a client's certificate.
+	opts.Roots = cmp.Or(config.ClientCAs, authorities)
+	opts.KeyUsages = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
 	if _, err := chain[0].Verify(opts); err != nil {
 		return fmt.Errorf("other nodes would reject this node's certificate: %w; use one that is valid now, allows clientAuth, %s",
 			err, chainAdvice)
@@ -70,8 +79,10 @@ func checkAsPeer(c *tls.Config, cert *tls.Certificate, authorities *x509.CertPoo
 		return nil
 	}
 
-	opts.Roots, opts.KeyUsages = authorities, []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
-	opts.DNSName = cmp.Or(c.ServerName, host)
+	// Verify it as a server's certificate.
+	opts.Roots = authorities
+	opts.KeyUsages = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
+	opts.DNSName = cmp.Or(config.ServerName, host)
 	if _, err := chain[0].Verify(opts); err != nil {
 		return fmt.Errorf("other nodes would reject this node's certificate: %w; use one that names %s, allows serverAuth, %s",
 			err, opts.DNSName, chainAdvice)

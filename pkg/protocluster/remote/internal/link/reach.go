@@ -12,29 +12,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// UnreachableError is the error reported when other nodes cannot dial this node's address.
-type UnreachableError struct {
-	Address string
-	Nodes   int    // number of nodes that cannot dial it
-	Others  int    // number of peers, including those in Nodes
-	Node    string // one of the nodes that cannot dial it
-	Cause   string // that node's error
-}
-
-func (u *UnreachableError) add(node, why string) {
-	u.Nodes++
-	if u.Node == "" || node < u.Node {
-		u.Node, u.Cause = node, why
-	}
-}
-
-func (u *UnreachableError) Error() string {
-	return fmt.Sprintf("remote: %d of %d nodes cannot dial "+
-		"this node at %s; %s reports: %s", u.Nodes, u.Others, u.Address, u.Node, u.Cause)
-}
-
-// Unwrap returns ErrUnreachable.
-func (u *UnreachableError) Unwrap() error { return wire.ErrUnreachable }
+// This file answers the questions of package cluster about reachability. A member that others can't dial, as when it advertises the
+// wrong address, can't serve their requests. It can't see that by itself, so it relies on its peers, which report whether their dials
+// succeed. The prober collects those reports.
 
 // Unreachable returns a non-nil result if most of this node's peers repeatedly report that
 // they cannot dial it. The channel is closed when the result may have changed.
@@ -49,14 +29,85 @@ func (e *Endpoint) Unreachable() (why *UnreachableError, changed <-chan struct{}
 	return e.prober.unreachable(peers)
 }
 
+// UnreachableError is the error reported when other nodes cannot dial this node's address.
+type UnreachableError struct {
+	Address string
+	Nodes   int    // number of nodes that cannot dial it
+	Others  int    // number of peers, including those in Nodes
+	Node    string // one of the nodes that cannot dial it
+	Cause   string // that node's error
+}
+
+// add counts a node that can't dial this one. The error names the node with the lowest address, so that its text is stable.
+func (u *UnreachableError) add(node, why string) {
+	u.Nodes++
+	if u.Node == "" || node < u.Node {
+		u.Node, u.Cause = node, why
+	}
+}
+
+func (u *UnreachableError) Error() string {
+	return fmt.Sprintf("remote: %d of %d nodes cannot dial this node at %s; %s reports: %s", u.Nodes, u.Others, u.Address, u.Node, u.Cause)
+}
+
+// Unwrap returns ErrUnreachable.
+func (u *UnreachableError) Unwrap() error { return wire.ErrUnreachable }
+
+// CheckDialBack asks the node at address to dial this one, so that a member can check its own address. It has three outcomes:
+//
+//   - It returns true once the peer has succeeded.
+//   - It returns an error if the peer has failed, or if this node can't connect to the peer.
+//   - It returns false and a nil error if the peer reports nothing in time, and has not done so recently.
+func (e *Endpoint) CheckDialBack(ctx context.Context, address string) (bool, error) {
+	l, err := e.Link(address, false)
+	if err != nil {
+		return false, err
+	}
+	s, err := l.awaitSession(ctx)
+	if err != nil {
+		return false, err
+	}
+
+	// Repeat the request, since the peer ignores it as long as it doesn't know this node.
+	askedAt := e.elapsed()
+	timeout := time.After(2 * probeTimeout)
+	askAgain := time.Tick(minProbeBackoff)
+	s.control.push(probeRequest(e.node.Address()))
+
+	for {
+		report, changed := e.prober.latestReport(address) // report.at is negative if there is none
+		failure := &UnreachableError{
+			Address: e.node.Address(), Nodes: 1, Others: 1, Node: address, Cause: cmp.Or(report.dialError, "it has not connected yet"),
+		}
+
+		// A success from just before the request counts too, because a slow dial may have completed after the previous check gave up.
+		isRecent := report.at >= max(0, askedAt-probeTimeout)
+		switch {
+		case report.dialError == "" && isRecent:
+			return true, nil
+		case report.at >= askedAt:
+			return false, failure
+		}
+
+		select {
+		case <-changed:
+		case <-askAgain:
+			s.control.push(probeRequest(e.node.Address()))
+		case <-timeout:
+			if report.at >= 0 { // the peer has reported earlier, so it does understand the request, and must still be trying
+				return false, failure
+			}
+			return false, nil
+		case <-ctx.Done():
+			return false, context.Cause(ctx)
+		}
+	}
+}
+
 // Connected reports whether this node has an outbound connection to address.
 func (e *Endpoint) Connected(address string) bool {
 	l := e.table.route(address).link
-	if l == nil {
-		return false
-	}
-	s, _ := l.peer()
-	return s != nil
+	return l != nil && l.currentSession() != nil
 }
 
 // AwaitConnection waits until a pending connection to address is established or abandoned, or
@@ -70,68 +121,19 @@ func (e *Endpoint) AwaitConnection(ctx context.Context, address string) {
 // Redirect rejects the messages queued for address, unless it is connected, so that their
 // senders can route them elsewhere.
 func (e *Endpoint) Redirect(address string, reason error) {
-	if l := e.table.route(address).link; l != nil {
-		if s, _ := l.peer(); s == nil {
-			l.close(wire.Fault(wire.ErrUnreachable, "cannot dial %s: %v", address, reason), 0)
-		}
+	if l := e.table.route(address).link; l != nil && l.currentSession() == nil {
+		l.close(wire.Fault(wire.ErrUnreachable, "cannot dial %s: %v", address, reason), 0)
 	}
 }
 
-// CheckDialBack asks the node at address to dial this one, and returns true once it has. If the
-// node reports no result in time, CheckDialBack returns false and a nil error.
-func (e *Endpoint) CheckDialBack(ctx context.Context, address string) (bool, error) {
-	l, err := e.Link(address, false)
-	if err != nil {
-		return false, err
-	}
-	s, err := l.awaitSession(ctx)
-	if err != nil {
-		return false, err
-	}
-	askedAt := e.elapsed()
-	// repeat, since the peer may not know this node yet
-	timeout, again := time.NewTimer(2*probeTimeout), time.NewTicker(minProbeBackoff)
-	defer timeout.Stop()
-	defer again.Stop()
-	for mustAsk := true; ; {
-		if mustAsk {
-			mustAsk = false
-			s.control.push(probeRequest(e.node.Address()))
-		}
-		report, changed := e.prober.latestReport(address)
-		switch {
-		case report.dialError == "" && report.at >= max(0, askedAt-probeTimeout): // a slow dial can succeed between two calls
-			return true, nil
-		case report.at >= askedAt:
-			return false, &UnreachableError{Address: e.node.Address(), Nodes: 1, Others: 1, Node: address, Cause: report.dialError}
-		}
-		select {
-		case <-changed:
-		case <-again.C:
-			mustAsk = true
-		case <-timeout.C:
-			if report.at >= 0 { // the peer supports the request and is still trying
-				return false, &UnreachableError{
-					Address: e.node.Address(), Nodes: 1, Others: 1, Node: address,
-					Cause: cmp.Or(report.dialError, "it has not connected yet"),
-				}
-			}
-			return false, nil
-		case <-ctx.Done():
-			return false, context.Cause(ctx)
-		}
-	}
-}
-
-// awaitSession waits until the link has a session.
+// awaitSession polls until the link has a session. It fails if the link closes or ctx is done first.
 func (l *Link) awaitSession(ctx context.Context) (*session, error) {
 	for pause := time.Millisecond; ; pause = min(2*pause, 50*time.Millisecond) {
-		if s, _ := l.peer(); s != nil {
+		if s := l.currentSession(); s != nil {
 			return s, nil
 		}
-		timer := time.NewTimer(pause)
 		select {
-		case <-timer.C:
+		case <-time.After(pause):
 		case <-l.done:
 			return nil, l.Explain()
 		case <-ctx.Done():
@@ -140,8 +142,7 @@ func (l *Link) awaitSession(ctx context.Context) (*session, error) {
 	}
 }
 
-// awaitDial waits for the result of a dial that is already in progress, if there is one.
-// Reusing that result avoids adding load when many nodes are slow at once.
+// awaitDial reports whether the link is dialing. If so, it polls for up to probeTimeout, and also returns the result of that dial.
 func (l *Link) awaitDial(ctx context.Context) (wasDialing bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
@@ -155,12 +156,11 @@ func (l *Link) awaitDial(ctx context.Context) (wasDialing bool, err error) {
 		case state != connecting:
 			return wasDialing, err
 		}
+
 		wasDialing = true
-		timer := time.NewTimer(pause)
 		select {
-		case <-timer.C:
+		case <-time.After(pause):
 		case <-ctx.Done():
-			timer.Stop()
 			return true, status.FromContextError(ctx.Err()).Err()
 		}
 	}

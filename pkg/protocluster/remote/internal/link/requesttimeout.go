@@ -9,14 +9,19 @@ import (
 	"google.golang.org/grpc/tap"
 )
 
-// requestTimeout cancels calls to additional services whose request does not arrive in
-// time. gRPC would wait forever, and an open call keeps its connection from becoming idle.
-// Methods with a request stream are exempt, because their handlers decide when to read.
+// A requestTimeout protects the additional gRPC services on a node's port from a caller that begins a call, and never sends its request.
+// gRPC would wait forever, and the open call would keep the connection from being closed as idle. It works in two places:
+//
+//  1. gRPC calls start when a call begins. That starts a timer, which will cancel the call, and stores it in the call's context.
+//  2. The service's handlers, which wrap has modified, stop that timer once they have read the request.
+//
+// A method that takes a stream of requests is exempt, because its handler decides when to read.
 type requestTimeout struct {
 	timeout time.Duration
-	methods map[string]bool // full names; read-only once the server runs
+	methods map[string]bool // the full names of the methods that have the timeout; read-only once the server runs
 }
 
+// requestTimerKey is the context key for a call's *time.Timer.
 type requestTimerKey struct{}
 
 // start is a [tap.ServerInHandle] that starts a call's timer.
@@ -36,22 +41,27 @@ func stopRequestTimer(ctx context.Context) {
 	}
 }
 
-// wrap returns a copy of desc whose handlers stop the timer when the request arrives.
+// wrap applies the timeout to the methods of a service. It returns a copy of desc whose handlers stop the timer when the request arrives.
 func (r *requestTimeout) wrap(desc grpc.ServiceDesc) *grpc.ServiceDesc {
-	desc.Methods, desc.Streams = slices.Clone(desc.Methods), slices.Clone(desc.Streams)
-	for i, m := range desc.Methods {
-		r.methods["/"+desc.ServiceName+"/"+m.MethodName] = true
+	// A unary handler reads its request by calling decode.
+	desc.Methods = slices.Clone(desc.Methods)
+	for i, method := range desc.Methods {
+		r.methods["/"+desc.ServiceName+"/"+method.MethodName] = true
 		desc.Methods[i].Handler = func(impl any, ctx context.Context, decode func(any) error, in grpc.UnaryServerInterceptor) (any, error) {
-			return m.Handler(impl, ctx, func(request any) error {
+			decodeAndStop := func(request any) error {
 				defer stopRequestTimer(ctx)
 				return decode(request)
-			}, in)
+			}
+			return method.Handler(impl, ctx, decodeAndStop, in)
 		}
 	}
-	for i, s := range desc.Streams {
-		if !s.ClientStreams {
-			r.methods["/"+desc.ServiceName+"/"+s.StreamName] = true
-			desc.Streams[i].Handler = func(impl any, st grpc.ServerStream) error { return s.Handler(impl, timedStream{st}) }
+
+	// A handler with one request and a stream of replies reads its request by calling RecvMsg.
+	desc.Streams = slices.Clone(desc.Streams)
+	for i, method := range desc.Streams {
+		if !method.ClientStreams {
+			r.methods["/"+desc.ServiceName+"/"+method.StreamName] = true
+			desc.Streams[i].Handler = func(impl any, st grpc.ServerStream) error { return method.Handler(impl, timedStream{st}) }
 		}
 	}
 	return &desc

@@ -1,7 +1,9 @@
 package link
 
 import (
+	"cmp"
 	"crypto/rand"
+	"maps"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -15,6 +17,49 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
+// A session is one connection to a peer. Either node may have opened it: Link.connect creates the session on the dialing side, and
+// acceptor.serveSession on the other.
+//
+// It consists of a control stream for signals and heartbeats, and one gRPC stream for each lane of messages. Each stream has a
+// goroutine that reads, and one that writes. An error on any of them ends the whole session, in two steps:
+//
+//  1. fail records the error, which makes the writers stop. Any goroutine may call it.
+//  2. The goroutine that has created the session calls end, which fails the unanswered requests, and removes the session.
+type session struct {
+	Peer
+	endpoint *Endpoint
+	secret   string // identifies the session; a peer that has dialed presents it to add a lane
+
+	// Once the session is in the endpoint's table, exactly one of these two links is set. It supplies the messages that the lanes send.
+	link    *Link // all messages for the peer, if this node has dialed or the peer is a client
+	replies *Link // otherwise only the replies, because this node dials the peer for its other messages
+
+	control           signalQueue    // the signals to send
+	lastHeard         atomic.Int64   // when the last frame arrived, on the Endpoint's clock
+	skippedHeartbeats int            // intervals since the last heartbeat was sent; used only by heartbeatLoop
+	openStreams       atomic.Int64   // streams on which the peer has not sent Goodbye
+	failed            chan struct{}  // closed by fail
+	ended             chan struct{}  // closed when end has finished
+	laneReaders       sync.WaitGroup // none starts after the session has failed
+
+	mu       sync.Mutex
+	err      error                    // why the session failed; may be read without mu once failed is closed
+	joined   [MaxLanes]bool           // the lanes that the peer has opened
+	requests map[string]*actor.Future // requests that have been sent, by the ID of their future; nil after end
+	pruneAt  int                      // the size of requests beyond which the answered ones are removed
+	watches  map[Watch]bool           // the peer's watches of local actors; nil after end
+}
+
+// A Peer is the node at the other end of a session, as it has described itself in the handshake.
+type Peer struct {
+	Address         string        // the address in the PIDs of its actors
+	System          string        // its system ID, which changes at every start
+	Client          bool          // whether it is a client
+	maxMessageBytes int           // the largest message that it accepts
+	silenceTimeout  time.Duration // how long it tolerates silence; 0 if unknown
+	lastDrop        uint64        // increases whenever it gives up on this node; see dropLog
+}
+
 // grpcStream is either end of a gRPC stream.
 type grpcStream interface {
 	Send(*remotepb.Frame) error
@@ -23,77 +68,34 @@ type grpcStream interface {
 	RecvMsg(any) error
 }
 
-// A session is the control stream and data lanes of one connection. A listening node is
-// dialed for everything except replies, so two listening nodes have two sessions. A
-// client's single session serves both directions.
-type session struct {
-	Peer
-	endpoint          *Endpoint
-	secret            string // presented by the peer to open a data lane
-	link              *Link  // queues messages for the peer; nil if they use another session
-	replies           *Link  // queues replies to this session's requests; set only if link is nil
-	control           signalQueue
-	lastHeard         atomic.Int64   // when the last frame arrived, on the Endpoint's clock
-	skippedHeartbeats int            // ticks since the last heartbeat; used only by beat
-	openStreams       atomic.Int64   // streams on which the peer has not sent Goodbye
-	failed            chan struct{}  // closed when the session fails
-	ended             chan struct{}  // closed when cleanup is complete
-	laneReaders       sync.WaitGroup // data lane readers; none starts after the session fails
-
-	mu       sync.Mutex
-	err      error                    // why the session failed
-	joined   [MaxLanes]bool           // lanes that the peer opened
-	requests map[string]*actor.Future // requests in flight, by sender ID
-	pruneAt  int                      // size at which completed requests are pruned
-	watches  map[Watch]bool           // the peer's watches of local actors
-}
-
-func newSession(e *Endpoint, p Peer, l *Link, openStreams int) *session {
+// newSession returns a session with the given number of streams. l is nil if the peer has dialed.
+func newSession(e *Endpoint, peer Peer, l *Link, openStreams int) *session {
 	s := &session{
-		Peer: p, endpoint: e, link: l, secret: rand.Text(), control: signalQueue{limit: e.config.QueueBytes, wake: make(chan struct{}, 1)},
-		failed: make(chan struct{}), ended: make(chan struct{}),
-		requests: map[string]*actor.Future{}, pruneAt: 64, watches: map[Watch]bool{},
+		Peer:     peer,
+		endpoint: e,
+		secret:   rand.Text(),
+		link:     l,
+		control:  signalQueue{limit: e.config.QueueBytes, wake: make(chan struct{}, 1)},
+		failed:   make(chan struct{}),
+		ended:    make(chan struct{}),
+		requests: map[string]*actor.Future{},
+		pruneAt:  minPruneSize,
+		watches:  map[Watch]bool{},
 	}
 	s.openStreams.Store(int64(openStreams))
 	s.noteFrame()
 	return s
 }
 
-// hasFailed reports whether the session has failed.
-func (s *session) hasFailed() bool {
-	select {
-	case <-s.failed:
-		return true
-	default:
-		return false
-	}
-}
+// minPruneSize is the number of requests that a session records before it first looks for answered ones.
+const minPruneSize = 64
 
-// noteFrame records that a frame has arrived. silence returns the time since the last one.
-func (s *session) noteFrame() { s.lastHeard.Store(int64(s.endpoint.elapsed())) }
-
-func (s *session) silence() time.Duration {
-	return s.endpoint.elapsed() - time.Duration(s.lastHeard.Load())
-}
-
-// heartbeatDue reports whether a heartbeat should be sent on this tick, which is the case if half
-// of the peer's timeout would pass before the next one. Other traffic does not count,
-// because a large message may take longer than that to arrive.
-func (s *session) heartbeatDue() bool {
-	s.skippedHeartbeats++
-	if s.endpoint.config.AdaptiveHeartbeat && 2*time.Duration(s.skippedHeartbeats+1)*s.endpoint.config.Heartbeat <= s.silenceTimeout {
-		return false
-	}
-	s.skippedHeartbeats = 0
-	return true
-}
-
-// serveControl and serveLane start a stream's reader and writer. They exit when the
-// session ends, and an error in either ends the session.
+// serveControl starts the reader and the writer of the control stream.
 func (s *session) serveControl(st grpcStream) {
 	s.serve(func() error { return s.readFrames(st, s.readControl) }, func() error { return s.control.runWriter(s, st) })
 }
 
+// serveLane starts the reader and the writer of the lane with the given index, unless the session has failed.
 func (s *session) serveLane(st grpcStream, index int) {
 	s.mu.Lock()
 	failed := s.err != nil
@@ -104,12 +106,15 @@ func (s *session) serveLane(st grpcStream, index int) {
 	if failed {
 		return
 	}
-	s.serve(func() error {
+
+	read := func() error {
 		defer s.laneReaders.Done()
-		return s.readFrames(st, s.laneReader())
-	}, func() error { return s.sendLink().lanes[index].runWriter(s, st) })
+		return s.readFrames(st, s.batchHandler())
+	}
+	s.serve(read, func() error { return s.sendLink().lanes[index].runWriter(s, st) })
 }
 
+// serve runs read and write on goroutines of their own. An error from either fails the session.
 func (s *session) serve(read, write func() error) {
 	s.endpoint.goroutines.Go(func() { s.fail(read()) })
 	s.endpoint.goroutines.Go(func() {
@@ -119,12 +124,17 @@ func (s *session) serve(read, write func() error) {
 	})
 }
 
+// sendLink returns the link whose messages this session's lanes carry.
+func (s *session) sendLink() *Link { return cmp.Or(s.link, s.replies) }
+
+// readFrames passes each frame that arrives on st to handle, until an error occurs. It never returns nil.
 func (s *session) readFrames(st grpcStream, handle func(*incomingFrame) error) (err error) {
 	defer s.endpoint.recoverPanic(&err)
 	var frame incomingFrame
 	defer frame.release()
+
 	for {
-		frame.release()
+		frame.release() // returns the buffer of the previous frame to its pool
 		err := st.RecvMsg(&frame)
 		if err != nil {
 			if status.Code(err) == codes.ResourceExhausted {
@@ -132,14 +142,12 @@ func (s *session) readFrames(st grpcStream, handle func(*incomingFrame) error) (
 			}
 			return err
 		}
+
 		s.noteFrame()
-		if !frame.Goodbye {
+		if frame.Goodbye {
+			err = s.handleGoodbye()
+		} else {
 			err = handle(&frame)
-		} else if s.openStreams.Add(-1) == 0 {
-			err = wire.Fault(actor.ErrStopped, "%s has left", s.Address)
-			if s.link != nil {
-				s.link.close(err, 0)
-			}
 		}
 		if err != nil {
 			return err
@@ -147,16 +155,22 @@ func (s *session) readFrames(st grpcStream, handle func(*incomingFrame) error) (
 	}
 }
 
-// sendLink returns the link whose messages this session's lanes carry.
-func (s *session) sendLink() *Link {
-	if s.link != nil {
-		return s.link
+// handleGoodbye handles the last frame that a peer sends on a stream when it shuts down. Once every stream has had one, no message is
+// in flight any more, and handleGoodbye returns the error that ends the session.
+func (s *session) handleGoodbye() error {
+	if s.openStreams.Add(-1) != 0 {
+		return nil
 	}
-	return s.replies
+	err := wire.Fault(actor.ErrStopped, "%s has left", s.Address)
+	if s.link != nil {
+		s.link.close(err, 0) // there is no point in dialing again
+	}
+	return err
 }
 
-// laneReader returns the handler for a data lane's frames.
-func (s *session) laneReader() func(*incomingFrame) error {
+// batchHandler returns the function that handles the frames of one lane. It delivers their messages to local actors, and tells the peer
+// about each message that could not be delivered.
+func (s *session) batchHandler() func(*incomingFrame) error {
 	batch := wire.NewReader(s.endpoint.config.Types, s.Address)
 	return func(frame *incomingFrame) error {
 		if frame.Batch == nil {
@@ -174,7 +188,15 @@ func (s *session) laneReader() func(*incomingFrame) error {
 	}
 }
 
-// fail ends the session with err, unless it has already ended.
+// noteFrame records that a frame has arrived.
+func (s *session) noteFrame() { s.lastHeard.Store(int64(s.endpoint.elapsed())) }
+
+// silence returns the time since the last frame arrived.
+func (s *session) silence() time.Duration {
+	return s.endpoint.elapsed() - time.Duration(s.lastHeard.Load())
+}
+
+// fail records err as the reason that the session ends, unless it has already failed.
 func (s *session) fail(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -184,25 +206,38 @@ func (s *session) fail(err error) {
 	}
 }
 
-// end cleans up a failed session. It fails unanswered requests with an unknown outcome
-// and removes the peer's watches. It waits until all received messages have been
-// delivered, so that messages on the next session cannot overtake them.
+// hasFailed reports whether the session has failed.
+func (s *session) hasFailed() bool {
+	select {
+	case <-s.failed:
+		return true
+	default:
+		return false
+	}
+}
+
+// end cleans up after the session has failed.
 func (s *session) end() {
 	s.mu.Lock()
 	requests, watches := s.requests, s.watches
 	s.requests, s.watches = nil, nil
 	s.mu.Unlock()
+
+	// Nobody can tell whether the peer has handled the unanswered requests.
 	for _, f := range requests {
 		f.Fail(s.unknownOutcomeError())
 	}
+	// If the peer reconnects, it sends its watches again.
 	for w := range watches {
 		s.endpoint.node.Unwatched(s.Address, w)
 	}
 	if s.replies != nil {
-		s.endpoint.keepQueueForReconnect(s)
+		s.endpoint.keepQueueForReconnect(s) // saves the queued messages if the peer can't be dialed
 		s.replies.close(wire.Fault(wire.ErrUnreachable, "the connection to %s ended before the reply was sent: %s",
 			s.Address, statusText(s.err)), 0)
 	}
+
+	// Wait until the messages that have arrived are delivered, so that those of the next session cannot overtake them.
 	s.laneReaders.Wait()
 	s.endpoint.table.removeSession(s)
 	close(s.ended)
@@ -211,40 +246,41 @@ func (s *session) end() {
 // unknownOutcomeError returns the error for a request that was sent over a failed session.
 func (s *session) unknownOutcomeError() error {
 	<-s.failed
-	// s.err may be the error for the messages that were still queued, but this one may have been delivered.
+
+	// s.err may say "not delivered", which is true of the messages that were still queued, but not of this request.
 	why := strings.TrimPrefix(statusText(s.err), actor.ErrNotDelivered.Error()+": ")
 	return wire.Fault(actor.ErrUnknownOutcome, "the connection to %s ended after the request was sent: %s", s.Address, why)
 }
 
-// trackRequests records the futures in a batch that is about to be written.
+// trackRequests records the requests in a batch that is about to be written, so that end can fail them. If end has already run, it
+// fails them itself.
 func (s *session) trackRequests(b *wire.Batch) {
 	if len(b.Asks) == 0 {
 		return
 	}
+
 	s.mu.Lock()
-	ended := s.requests == nil
-	for _, a := range b.Asks {
-		if !ended {
-			s.requests[b.SenderID(a)] = a.Future
-		}
-	}
-	if len(s.requests) > s.pruneAt {
-		for id, f := range s.requests {
-			if f.Completed() {
-				delete(s.requests, id)
-			}
-		}
-		s.pruneAt = 64 + 2*len(s.requests)
-	}
-	s.mu.Unlock()
-	for _, a := range b.Asks {
-		if ended {
+	if s.requests == nil {
+		s.mu.Unlock()
+		for _, a := range b.Asks {
 			a.Future.Fail(s.unknownOutcomeError())
 		}
+		return
+	}
+	defer s.mu.Unlock()
+	for _, a := range b.Asks {
+		s.requests[b.SenderID(a)] = a.Future
+	}
+
+	// A reply goes straight to its future, and doesn't remove the entry. Remove the answered requests whenever the map has doubled.
+	if len(s.requests) > s.pruneAt {
+		maps.DeleteFunc(s.requests, func(_ string, f *actor.Future) bool { return f.Completed() })
+		s.pruneAt = minPruneSize + 2*len(s.requests)
 	}
 }
 
-// requestInFlight returns the future of a bounced request, or nil. Each copy of a broadcast may bounce.
+// requestInFlight returns the future with the given ID, or nil if no such request is recorded. The entry stays, because several
+// copies of a broadcast share one future, and each of them may bounce.
 func (s *session) requestInFlight(id string) *actor.Future {
 	s.mu.Lock()
 	defer s.mu.Unlock()

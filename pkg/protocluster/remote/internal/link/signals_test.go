@@ -43,9 +43,9 @@ func TestBounceOfARequestWaitsForRoom(t *testing.T) {
 				require.True(t, actor.Internal(hooks.Key{}).IsFuture(actor.NewPID("", bounce.To)))
 				e := New(rejectingNode{bounce: bounce}, Config{QueueBytes: sizeOf(bounce), DeadAfter: deadAfter})
 				s := newSession(e, Peer{Address: "client-x"}, nil, 1)
-				read, frame := s.laneReader(), &incomingFrame{Batch: []byte{}}
+				read, frame := s.batchHandler(), &incomingFrame{Batch: []byte{}}
 				require.NoError(t, read(frame)) // fills the queue
-				s.sendSignal(remotepb.Signal_WATCH, "a", "b", nil)
+				s.sendWatchSignal(remotepb.Signal_WATCH, Watch{Watched: "a", Watcher: "b"})
 				require.False(t, s.hasFailed(), "bounces must leave room for other signals")
 
 				began := time.Now()

@@ -7,25 +7,35 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 )
 
-// A StreamQueue holds the replies of a grain's stream. They never enter the send queue, which one update to many readers would fill.
-// A lane's writer alternates between a batch of them and a queued batch.
-type StreamQueue = grains.StreamQueue
-
-// turnBytes is how much a stream may send in one turn. With turns of one reply, large messages would starve a stream of small ones.
-const turnBytes = 16 << 10
-
-// readyStreams gives a link's streams turns. Every reply has its own future, so whichever lane has room may
-// take the next one, and a stream is not limited to the flow-control window of one lane.
+// readyStreams schedules the replies of streaming calls, in which a grain sends a series of replies to one caller. In this file, a stream
+// is such a call, and not a gRPC stream. Each link has one readyStreams.
+//
+// These replies never enter the lanes' queues, because one update to many callers would fill those. They stay in their stream's own
+// queue, until a lane's writer is ready to send them:
+//
+//  1. When a stream has replies, SendStream adds its queue to the list.
+//  2. A writer takes replies from the first queue in the list, and collects them in a batch.
+//  3. When that queue has supplied turnBytes, it moves to the end of the list. When it is empty, it leaves the list.
+//
+// Every reply is addressed to a future of its own, so the replies need no order on the network. Whichever lane is free may take the
+// next one, and a stream is not limited to the flow-control window of one lane.
 type readyStreams struct {
 	wake chan struct{} // wakes one idle writer
 
 	mu      sync.Mutex
-	waiting []*StreamQueue // those with replies, in the order of their turns
-	spent   int            // bytes that the first of them has sent in its turn
+	waiting []*StreamQueue // the streams that have replies; it is the first one's turn
+	spent   int            // bytes that the first one has supplied in its turn
 	closed  bool
 }
 
-// SendStream sends the replies in f as fast as the connection takes them. It does not block.
+// A StreamQueue holds the unsent replies of one stream.
+type StreamQueue = grains.StreamQueue
+
+// turnBytes is how much a stream may send in one turn. Turns are measured in bytes, because a stream of large replies would otherwise
+// starve one of small replies.
+const turnBytes = 16 << 10
+
+// SendStream sends the replies in queue as fast as the connection takes them. It does not block.
 func (l *Link) SendStream(queue *StreamQueue) {
 	l.streams.add(queue)
 	wakeUp(l.streams.wake)
@@ -41,7 +51,7 @@ func (rs *readyStreams) add(queue *StreamQueue) {
 	rs.waiting = append(rs.waiting, queue)
 }
 
-// next takes a reply from the stream whose turn it is. It returns a nil stream if there is none.
+// next takes a reply from the stream whose turn it is, and returns it with that stream's queue. The queue is nil if there is no reply.
 func (rs *readyStreams) next() (reply grains.StreamReply, queue *StreamQueue) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
@@ -56,7 +66,8 @@ func (rs *readyStreams) next() (reply grains.StreamReply, queue *StreamQueue) {
 	return reply, queue
 }
 
-// charge counts the size of an encoded reply toward the turn of f, unless that has ended.
+// charge counts the size of an encoded reply toward the turn of its queue. The size is known only after next has returned, so that turn
+// may be over already.
 func (rs *readyStreams) charge(queue *StreamQueue, size int) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
@@ -70,9 +81,11 @@ func (rs *readyStreams) charge(queue *StreamQueue, size int) {
 	}
 }
 
+// endTurn removes the first stream from the list. The caller must hold rs.mu.
 func (rs *readyStreams) endTurn() {
 	rs.waiting[0] = nil
-	rs.waiting, rs.spent = rs.waiting[1:], 0
+	rs.waiting = rs.waiting[1:]
+	rs.spent = 0
 }
 
 // close discards the replies that are waiting, and all later ones.
@@ -86,10 +99,11 @@ func (rs *readyStreams) close() {
 	rs.closed = true
 }
 
-// carriesStreams reports whether l sends from the streams. The first of several lanes is kept for the small replies of other calls.
+// carriesStreams reports whether l sends the replies of streams. If there are several lanes, the first does not, because it carries the
+// small replies of ordinary calls, which must not wait.
 func (l *lane) carriesStreams() bool { return len(l.link.lanes) == 1 || l != l.link.lanes[0] }
 
-// sendStreams sends a batch from the link's streams, and reports whether there was one. Only the lane's writer may call it.
+// sendStreams sends one batch of the streams' replies, and reports whether it did. Only the lane's own goroutine may call it.
 func (w *laneWriter) sendStreams() (sent bool, err error) {
 	if !w.lane.carriesStreams() {
 		return false, nil
@@ -100,9 +114,9 @@ func (w *laneWriter) sendStreams() (sent bool, err error) {
 	}
 	defer w.recycle(b)
 	if w.delaysLeaving(b) {
-		return false, nil // the end of the session interrupts the streams
+		return false, nil // b is dropped, and the streams' callers learn of that when the session ends
 	}
-	if w.streamBatch != nil { // b is full, so there may be work for another lane
+	if w.streamBatch != nil { // the replies didn't all fit in b, so there may be work for another lane
 		wakeUp(w.lane.link.streams.wake)
 	}
 	w.sending.Lock()
@@ -110,7 +124,8 @@ func (w *laneWriter) sendStreams() (sent bool, err error) {
 	return true, w.writeBatch(b)
 }
 
-// delaysLeaving counts b if the node is leaving, and reports whether the streams have since supplied more than a full queue.
+// delaysLeaving reports whether b must be dropped so that the node can leave. A leaving node sends what it has left, but a stream may
+// never end. So from then on, the streams may send only as many bytes as the link's queue can hold.
 func (w *laneWriter) delaysLeaving(b *wire.Batch) bool {
 	select {
 	case <-w.endpoint.leaving:
@@ -120,30 +135,31 @@ func (w *laneWriter) delaysLeaving(b *wire.Batch) bool {
 	}
 }
 
-// nextStreamBatch returns the next batch from the link's streams, or nil.
-func (w *laneWriter) nextStreamBatch() (b *wire.Batch) {
-	for b == nil {
+// nextStreamBatch collects replies until a batch is full or there are no more, and returns the batch. It returns nil if there are none.
+func (w *laneWriter) nextStreamBatch() *wire.Batch {
+	for {
 		reply, queue := w.lane.link.streams.next()
 		if queue == nil {
-			b = w.streamBatch
+			partial := w.streamBatch
 			w.streamBatch = nil
-			break
+			return partial
 		}
-		b = w.addReply(queue, reply)
+		if full := w.addReply(queue, reply); full != nil {
+			return full
+		}
 	}
-	return b
 }
 
-// addReply encodes r, a reply of f, into o.gathered. If that takes a new batch, it returns the previous one.
+// addReply encodes a reply from queue, and adds it to w.streamBatch. If it doesn't fit, addReply begins a new batch with it, and returns
+// the full one. Otherwise it returns nil.
 func (w *laneWriter) addReply(queue *StreamQueue, reply grains.StreamReply) (full *wire.Batch) {
 	e := w.endpoint
 	buf := e.encodeBuffers.Get().(*[]byte)
 	defer e.encodeBuffers.Put(buf)
+
 	encoded := wire.EncodedMessage{Target: reply.To, Reply: true, Lend: e.lend}
 	if err := encoded.Pack(e.config.Types, buf, reply.Message, e.config.MaxMessageBytes); err != nil {
-		m := wire.Message{To: reply.To,
-			Message: reply.Message}
-		e.node.Undelivered(w.lane.link.address, m, err)
+		e.node.Undelivered(w.lane.link.address, wire.Message{To: reply.To, Message: reply.Message}, err)
 		return nil
 	}
 	w.lane.link.streams.charge(queue, encoded.Size())
@@ -152,8 +168,8 @@ func (w *laneWriter) addReply(queue *StreamQueue, reply grains.StreamReply) (ful
 		w.streamBatch = e.batches.Get().(*wire.Batch)
 	}
 	w.streamBatch.Add(&encoded)
-	if spare := encoded.Spare(); spare != nil {
-		e.buffers.Put(spare)
+	if unused := encoded.Spare(); unused != nil { // a large reply has borrowed a buffer, which the batch has not taken
+		e.buffers.Put(unused)
 	}
 	return full
 }

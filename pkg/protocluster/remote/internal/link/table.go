@@ -9,32 +9,36 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-const maxDead = 1024
-
-// table records an Endpoint's links and sessions, and the nodes that are permanently
-// gone. It does no I/O. It is safe for concurrent use.
+// A table is an Endpoint's record of its connections. For each peer's address, it has a route, which consists of this node's link to
+// the peer and the session that the peer has opened. Senders look routes up, and links and sessions add and remove themselves.
+//
+// It does no I/O. It is safe for concurrent use.
 type table struct {
-	cache *routeCache
-	_     [64]byte // keeps cache, which every send reads, off the cache line of mu
+	cache *routeCache // lets senders read routes without mu
+	_     [64]byte    // keeps cache, which every send reads, off the cache line of mu
 
 	mu            sync.RWMutex
-	open          bool                // links and inbound sessions may be added
+	open          bool                // true between Open and Leave; only then may links and accepted sessions be added
 	routes        map[string]route    // by address
-	acceptedCount int                 // number of inbound sessions
-	sessions      map[string]*session // all sessions, by secret
-	dead          map[string]error    // systems that are permanently gone, with the reason
+	acceptedCount int                 // the number of sessions that peers have opened
+	sessions      map[string]*session // the sessions in both directions, by their secret
+	dead          map[string]error    // the system IDs of nodes that are gone for good, with the reason
 }
+
+// maxDead limits the size of table.dead.
+const maxDead = 1024
 
 // route returns this node's connections to address.
 func (t *table) route(address string) route { return t.cache.find(address, t.lookUp) }
 
+// lookUp is like route, but bypasses the cache.
 func (t *table) lookUp(address string) route {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	return t.routes[address]
 }
 
-// updateRoute updates this node's connections to address. The caller must hold t.mu.
+// updateRoute applies update to the route of address, and removes the route if that leaves it empty. The caller must hold t.mu.
 func (t *table) updateRoute(address string, update func(r *route)) {
 	r := t.routes[address]
 	update(&r)
@@ -51,10 +55,10 @@ func (t *table) anySession(address string) *session {
 	if r.accepted != nil || r.link == nil {
 		return r.accepted
 	}
-	s, _ := r.link.peer()
-	return s
+	return r.link.currentSession()
 }
 
+// snapshot returns all sessions, and the link of each route.
 func (t *table) snapshot() ([]*session, []*Link) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -67,19 +71,19 @@ func (t *table) snapshot() ([]*session, []*Link) {
 	return slices.Collect(maps.Values(t.sessions)), links
 }
 
+// addDialedSession records a session that this node has opened. Its link is already in the table.
 func (t *table) addDialedSession(s *session) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.sessions[s.secret] = s
 }
 
-// addAcceptedSession registers s, unless there is an older session from the same peer, which it
-// returns instead.
+// addAcceptedSession records a session that a peer has opened, and gives it a link with that many lanes for the messages in the other
+// direction. If the table still has an older session from the same address, it changes nothing, and returns that one.
 func (t *table) addAcceptedSession(s *session, lanes int) (old *session, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	known := t.routes[s.Address]
-	l := known.link
 	switch {
 	case !t.open:
 		return nil, s.endpoint.stoppingError()
@@ -88,22 +92,30 @@ func (t *table) addAcceptedSession(s *session, lanes int) (old *session, err err
 	case t.acceptedCount >= maxSessions:
 		return nil, status.Errorf(codes.ResourceExhausted, "remote: %d nodes are already connected to %s",
 			maxSessions, s.endpoint.node.Address())
-	case s.Client && (l == nil || l.isClosed()):
-		l = newLink(s.endpoint, s.Address, true, lanes)
-	case !s.Client && l != nil:
-		wakeUp(l.redial) // the peer is up, so dial it now
 	}
+
+	l := known.link
 	if s.Client {
+		// A client can't be dialed, so s carries all messages to it. If it is reconnecting, its link still has the queued ones.
+		if l == nil || l.isClosed() {
+			l = newLink(s.endpoint, s.Address, passiveLink, lanes)
+		}
 		s.link = l
 	} else {
+		// s carries only the replies. The peer is evidently up, so this node's own link need not back off any longer.
+		if l != nil {
+			wakeUp(l.redial)
+		}
 		s.replies = newReplyLink(s, lanes)
 	}
+
 	t.sessions[s.secret] = s
 	t.acceptedCount++
-	t.updateRoute(s.Address, func(r *route) { r.accepted, r.link, r.inboundOnly = s, l, false })
+	t.updateRoute(s.Address, func(r *route) { *r = route{accepted: s, link: l} })
 	return nil, nil
 }
 
+// removeSession removes a session that has ended, whichever node has opened it.
 func (t *table) removeSession(s *session) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -123,8 +135,8 @@ func (t *table) removeLink(l *Link) {
 	}
 }
 
-// disconnect records that system, if it is not empty, is permanently gone. It returns the
-// connections to address.
+// disconnect is the table's part of Endpoint.Disconnect. Unless system is empty, it records that the node with that system ID is gone
+// for good. It returns the connections to address, which the caller closes.
 func (t *table) disconnect(address, system string, reason error) route {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -137,14 +149,17 @@ func (t *table) disconnect(address, system string, reason error) route {
 		}
 		t.dead[system] = reason
 	}
+
+	// When the session of an undialable peer ends, its queued messages normally wait for the next one, unless the peer is known to be
+	// gone. Without a system ID, that can't be recorded, so clear the flag that makes them wait.
 	r := t.routes[address]
-	if r.inboundOnly && system == "" { // do not wait for a new session
+	if r.inboundOnly && system == "" {
 		t.updateRoute(address, func(r *route) { r.inboundOnly = false })
 	}
 	return r
 }
 
-// checkAlive returns an error if system is permanently gone.
+// checkAlive returns the status with which to refuse a session if the node with that system ID is gone for good, and otherwise nil.
 func (t *table) checkAlive(system string) error {
 	t.mu.RLock()
 	defer t.mu.RUnlock()

@@ -2,6 +2,7 @@ package link
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -15,37 +16,39 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/renewal"
 )
 
-// Verify checks that the caller of the gRPC call in ctx presented a certificate that this
-// node would accept when dialing host. A certificate that is valid only for client
-// authentication does not qualify, whichever hosts it names, unless
-// Config.ClientCertificates is set.
+// Verify checks that the caller of the gRPC call in ctx really is the node at host. It is called when a peer claims an address. Without
+// TLS, there is no proof, and any claim is accepted.
+//
+// The TLS handshake has only shown that the caller has some trusted certificate. Verify also requires that this node would accept that
+// certificate when dialing host. So it must name host, and it must be valid for a server, which keeps the holder of a client-only
+// certificate from posing as a member. Config.ClientCertificates waives the second requirement.
 func (e *Endpoint) Verify(ctx context.Context, host string) error {
-	conn, ok := grpcpeer.FromContext(ctx)
+	caller, ok := grpcpeer.FromContext(ctx)
 	if !ok {
 		return errors.New("the context does not belong to a gRPC call")
 	}
-	c := e.config.TLS
-	if c == nil {
+	config := e.config.TLS
+	if config == nil {
 		return nil
 	}
-	if c.ServerName != "" {
-		host = c.ServerName
-	}
-	info, ok := conn.AuthInfo.(credentials.TLSInfo)
+
+	info, ok := caller.AuthInfo.(credentials.TLSInfo)
 	if !ok || len(info.State.PeerCertificates) == 0 {
 		return errors.New("no certificate was presented")
 	}
-	if err := info.State.PeerCertificates[0].VerifyHostname(host); err != nil {
+
+	name := cmp.Or(config.ServerName, host) // with a ServerName, all nodes have that name in their certificates
+	if err := info.State.PeerCertificates[0].VerifyHostname(name); err != nil {
 		return err
 	}
-	if err := verifyServer(c, info.State); err != nil && !e.config.ClientCertificates {
+	if err := verifyServer(config, info.State); err != nil && !e.config.ClientCertificates {
 		return fmt.Errorf("a member's certificate must be valid for both server and client authentication: %w", err)
 	}
 	return nil
 }
 
-// verifyServer checks that the peer's certificate is valid for server authentication. It
-// ignores expiry and the removal of a CA since the handshake, so that open connections keep working.
+// verifyServer checks that the certificate of an accepted connection's peer is valid for a server too. An open connection must keep
+// working, so it ignores that a certificate has expired, or an authority has been removed, since the handshake.
 func verifyServer(c *tls.Config, state tls.ConnectionState) error {
 	opts := x509.VerifyOptions{Roots: serverAuthorities(c, state), Intermediates: x509.NewCertPool(), CurrentTime: time.Now()}
 	if c.Time != nil {
@@ -54,6 +57,8 @@ func verifyServer(c *tls.Config, state tls.ConnectionState) error {
 	for _, cert := range state.PeerCertificates[1:] {
 		opts.Intermediates.AddCert(cert)
 	}
+
+	// If a certificate has expired, verify the chain as of the last moment at which it was valid.
 	for _, chain := range state.VerifiedChains {
 		for _, cert := range chain {
 			if cert.NotAfter.Before(opts.CurrentTime) {
@@ -61,51 +66,57 @@ func verifyServer(c *tls.Config, state tls.ConnectionState) error {
 			}
 		}
 	}
+
 	_, err := state.PeerCertificates[0].Verify(opts)
 	return err
 }
 
-// serverAuthorities returns the CAs that may have issued a server's certificate to the peer of an accepted connection.
+// serverAuthorities returns the certificate authorities against which verifyServer checks.
 func serverAuthorities(c *tls.Config, state tls.ConnectionState) *x509.CertPool {
-	files := renewal.FilesOf(c)
+	files := renewal.FilesOf(c) // non-nil if the authorities come from files, which may change while the node runs
 	switch {
 	case files == nil:
 		return c.RootCAs
-	case c.ClientCAs != nil:
+	case c.ClientCAs != nil: // the handshake has used those, so it says nothing about the authorities for servers
 		return files.Authorities()
 	}
 
-	roots := x509.NewCertPool() // the handshake has found them among the RootCAs of its time
+	// The handshake has used the authorities for servers that were in the files at its time. Trust the ones that it has found there.
+	roots := x509.NewCertPool()
 	for _, chain := range state.VerifiedChains {
 		roots.AddCert(chain[len(chain)-1])
 	}
 	return roots
 }
 
-// AcceptsClientCertificates reports whether a listening node configured with c accepts a
-// client-only certificate as proof of an address. It must if it dials with one certificate
-// and serves with another, or does not verify servers, because its peers presumably do the
-// same.
+// AcceptsClientCertificates computes Config.ClientCertificates for a listening node with the configuration c.
+//
+// Normally a node has one certificate for both dialing and serving. But if this one may dial with another certificate than it serves
+// with, or does not verify servers at all, its peers are presumably set up in the same way. Their certificates for dialing may then be
+// valid only for clients, and Verify has to accept that.
 func AcceptsClientCertificates(c *tls.Config) bool {
 	switch {
 	case c.InsecureSkipVerify, len(c.Certificates) > 1:
 		return true
 	case c.GetClientCertificate == nil:
+		// If both are set, it dials with the fixed certificate, and may serve with the one from the callback.
 		return len(c.Certificates) > 0 && c.GetCertificate != nil
 	}
-	var serves *tls.Certificate
+
+	var forServing *tls.Certificate
 	if len(c.Certificates) > 0 {
-		serves = &c.Certificates[0]
+		forServing = &c.Certificates[0]
 	} else if c.GetCertificate != nil {
-		serves = certificateFrom(c.GetCertificate)
+		forServing = certificateFrom(c.GetCertificate)
 	}
-	dials := certificateFrom(c.GetClientCertificate)
-	return serves == nil || dials == nil || len(serves.Certificate) == 0 || len(dials.Certificate) == 0 ||
-		!bytes.Equal(serves.Certificate[0], dials.Certificate[0])
+	forDialing := certificateFrom(c.GetClientCertificate)
+
+	bothKnown := forServing != nil && forDialing != nil && len(forServing.Certificate) > 0 && len(forDialing.Certificate) > 0
+	return !bothKnown || !bytes.Equal(forServing.Certificate[0], forDialing.Certificate[0])
 }
 
-// certificateFrom calls a certificate callback outside a handshake. It returns nil if the callback
-// needs a real handshake.
+// certificateFrom calls one of the certificate callbacks of a tls.Config outside a handshake, with an empty argument. It returns nil if
+// the callback has no certificate for that, or panics.
 func certificateFrom[Info any](get func(*Info) (*tls.Certificate, error)) *tls.Certificate {
 	defer func() { _ = recover() }()
 	cert, _ := get(new(Info))
