@@ -66,7 +66,7 @@ func (p *Pool) watchdog() {
 }
 
 // replaceBlockedWorkers replaces the workers that are still in their recorded turns, continues or ends the series that leads to
-// a surge, and records the turns anew. The caller must hold p.mu.
+// a surge, and records the current turns. The caller must hold p.mu.
 func (p *Pool) replaceBlockedWorkers(hasIdleProcessor bool) {
 	p.busyChecks = 0
 	blockedBefore := p.blocked

@@ -138,7 +138,7 @@ func (w *worker) waitForJob() *Job {
 			return j
 		}
 
-		// Announce that this worker can be woken, and then look once more: a Push just before the announcement has woken nobody.
+		// Announce that this worker can be woken, and then look once more: a Push just before the announcement has woken no worker.
 		p.idle++
 		p.updateCanWake()
 		if p.hasJobs() {
@@ -148,7 +148,7 @@ func (w *worker) waitForJob() *Job {
 		}
 
 		p.wakeUp.Wait()
-		p.seeking.Add(-1) // whoever woke this worker has moved it from the count of idle workers to that of seeking ones
+		p.seeking.Add(-1) // the goroutine that woke this worker has counted it as seeking instead of idle
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ type failureDetector struct {
 	lease *leaseHolder // this node's own lease
 	voter *Voter       // this node's own vote
 
-	postponedUntil  time.Duration            // this node has been paused, and accuses nobody until this time
+	postponedUntil  time.Duration            // this node has been paused, and accuses no peer until this time
 	removals        []*removal               // those that this node is carrying out, one for each target
 	lastAsked       time.Duration            // when this node last sent Exclude requests
 	lastAskedByPeer time.Duration            // when this node last received one

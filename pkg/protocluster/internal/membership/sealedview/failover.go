@@ -37,7 +37,7 @@ func (n *Node) PendingReleases(now time.Duration, owner func(*View) string) (mem
 func (n *Node) Leased(now time.Duration) bool { return now < n.LeasedUntil() }
 
 // A HandoffTracker knows which members may still be running an identity that is now assigned to this one. It remembers the earlier
-// views, which tell who has owned the identity, and the barriers, which tell who has released it since. Its Node passes both on to it.
+// views, which name the identity's previous owners, and the barriers, which show their releases. Its Node passes both on to it.
 //
 // A barrier means "I have installed this view, I run nothing that it assigns to you, and I will never activate under an older
 // view." A barrier to all members says that about everything that the view assigns to others than its sender.
@@ -100,7 +100,7 @@ func (t *HandoffTracker) PendingReleases(owner func(*View) string) (members []st
 func (t *HandoffTracker) previousOwners(owner func(*View) string) (owners []string) {
 	replaced := t.history[:len(t.history)-1]
 	switch {
-	case !t.rules.enforces(barriers): // only in a test: wait for nobody
+	case !t.rules.enforces(barriers): // only in a test: wait for no owner
 		return nil
 	case !t.rules.enforces(allBarriers): // only in a test: wait for the latest owner alone
 		replaced = replaced[max(0, len(replaced)-1):]

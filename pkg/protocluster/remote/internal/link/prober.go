@@ -23,7 +23,7 @@ import (
 //  1. startProbe makes B a suspect, and starts a goroutine, probeLoop, that keeps dialing it.
 //  2. While that fails, reportFailure tells B, over any session that the two still have. It also asks the other nodes to probe B.
 //  3. Those nodes report their own failures to B. If most of B's peers do, B concludes that it is unreachable; see report.go.
-//  4. When a dial succeeds, finishProbe tells B so. The probe also ends when nobody needs its result any more.
+//  4. When a dial succeeds, finishProbe tells B so. The probe also ends when its result is no longer needed.
 type prober struct {
 	config   *Config
 	node     Node
@@ -49,14 +49,14 @@ type suspect struct {
 	othersTold  bool          // the other nodes have been asked to probe it
 }
 
-// A trigger is the reason for a probe. It determines who is told if the probe times out.
+// A trigger is the reason for a probe. It determines which nodes are told if the probe times out.
 //
 // A timeout may only mean that the network is slow, and each report starts further probes, which time out too. To keep that from
 // going on forever, a timeout is reported only to nodes whose resulting probes will have a lower trigger.
 type trigger int
 
 const (
-	peerCannotDialUs trigger = iota // the suspect has reported that it can't dial this node; nobody is told
+	peerCannotDialUs trigger = iota // the suspect has reported that it can't dial this node; no node is told
 	thirdPartyFailed                // another node can't dial the suspect; only the suspect is told
 	ownDialFailed                   // this node's own dial was slow or has failed; all nodes are told
 	peerRequest                     // the suspect has asked to be dialed, and waits for the result; all nodes are told
@@ -68,7 +68,7 @@ const (
 
 	minProbeBackoff  = 250 * time.Millisecond // between two attempts of a probe
 	maxProbeBackoff  = 2 * time.Second
-	minProbeDuration = 1500 * time.Millisecond // a probe that keeps failing goes on for at least this long
+	minProbeDuration = 1500 * time.Millisecond // a probe that keeps failing continues for at least this long
 	reportTTL        = 10 * time.Second        // how long a report or a request from another node remains valid
 	maxSuspects      = 1024
 )
@@ -103,7 +103,7 @@ func (p *prober) probeLoop(ctx context.Context, target *suspect) {
 		if timedOut := status.Code(err) == codes.DeadlineExceeded; timedOut || !mayBeFluke {
 			reportedOver := p.reportFailure(target, diagnose(err), timedOut)
 			if reportedOver != nil && reportedOver != lastReportedOver {
-				// The suspect believes only a second report over the same session, so try again soon.
+				// The suspect believes only a second report over the same session, so retry soon.
 				lastReportedOver = reportedOver
 				backoffStep = 1
 			}
@@ -176,7 +176,7 @@ func (p *prober) reportFailure(target *suspect, why diagnosis, timedOut bool) *s
 		p.notifyChange()
 	}
 
-	// Nobody is told if this process can't open any connection. The trigger decides who is told of a timeout.
+	// No node is told if this process can't open any connection. After a timeout, the trigger decides which ones are.
 	tellTarget := why.side != localProcess && (!timedOut || target.trigger >= thirdPartyFailed)
 	tellOthers := tellTarget && !target.othersTold && (!timedOut || target.trigger >= ownDialFailed)
 	target.othersTold = target.othersTold || tellOthers

@@ -223,7 +223,7 @@ func (s *session) end() {
 	s.requests, s.watches = nil, nil
 	s.mu.Unlock()
 
-	// Nobody can tell whether the peer has handled the unanswered requests.
+	// This node can't tell whether the peer has handled the unanswered requests.
 	for _, f := range requests {
 		f.Fail(s.unknownOutcomeError())
 	}

@@ -48,7 +48,7 @@ func clientTLS(c *tls.Config) credentials.TransportCredentials {
 	return renewingCreds{credentials.NewTLS(c), renewal.Follow(c)}
 }
 
-// renewingCreds are credentials that get the TLS configuration anew for each handshake, because the trusted certificate authorities may
+// renewingCreds are credentials that get the current TLS configuration for each handshake, because the trusted certificate authorities may
 // change while the node runs.
 type renewingCreds struct {
 	credentials.TransportCredentials
