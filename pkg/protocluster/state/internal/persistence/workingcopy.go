@@ -207,7 +207,7 @@ func (w *workingCopy) encode() (encoding, error) {
 	if err != nil {
 		return encoding{}, err
 	}
-	if !normalized { // even if the encoding is the same
+	if !normalized || !w.borrowed.IsZero() { // even if the encoding is the same; a move of borrowed memory changes its owner
 		w.needsNormalizing = true
 	}
 
