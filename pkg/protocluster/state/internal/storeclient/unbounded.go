@@ -16,7 +16,7 @@ import (
 // An unboundedRetry is one store call that is retried until the store answers, however long that takes. An answer is a success or a
 // definite rejection, as opposed to a timeout or a broken connection.
 //
-// An ordinary store call gives up after [Timeout], and the caller of the request then gets an error and can try again. But a one-way
+// An ordinary store call gives up after [Timeout], and the caller of the request then gets an error and can retry. But a one-way
 // message or a timer's tick has no caller, and is never sent again. If its save gave up, its changes would be lost. Such a save, and any
 // read that it depends on, therefore uses an unboundedRetry, while the activation waits.
 //
