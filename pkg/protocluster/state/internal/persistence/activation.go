@@ -107,7 +107,7 @@ func (k *Kind) wrapContinuation(ctx actor.Context, then grains.Continuation) gra
 func (k *Kind) send(next actor.SendFunc) actor.SendFunc {
 	return func(from actor.Context, to *actor.PID, e actor.Envelope) {
 		a := k.activationByHandle(from.Value(grains.ActivationKey{}))
-		if a == nil || !a.replier.intercept(pendingAnswer{from: from, to: to, Envelope: e, sendFunc: next}) {
+		if a == nil || !a.replier.intercept(heldAnswer{from: from, to: to, Envelope: e, sendFunc: next}) {
 			next(from, to, e)
 		}
 	}
@@ -141,7 +141,7 @@ func (a *activation) dispatch(ctx actor.Context, next actor.ReceiveFunc) {
 	if !a.subscriber.Admits(ctx, &a.client, a.saver.erasedAt.Load()) {
 		return
 	}
-	if a.startPending && !a.wake(ctx, next) {
+	if a.startPending && !a.startLazily(ctx, next) {
 		return
 	}
 
@@ -161,7 +161,7 @@ func (a *activation) dispatch(ctx actor.Context, next actor.ReceiveFunc) {
 
 // admit returns the request for a caller's message and the context for its handler, or nil if the handler must not
 // run now. If the message was stashed or forwarded and has returned, resumed is its request.
-func (a *activation) admit(ctx actor.Context, resumed *request) (*request, actor.Context) {
+func (a *activation) admit(ctx actor.Context, resumed *trackedMessage) (*trackedMessage, actor.Context) {
 	// The actor may have stashed a request that it had answered, and then restarted. Onward turns that request into a one-way
 	// message, so that it doesn't count as a repeat of its own idempotency key.
 	if resumed == nil {
@@ -182,16 +182,16 @@ func (a *activation) admit(ctx actor.Context, resumed *request) (*request, actor
 	if a.throttle.delayOrReject(ctx) {
 		return nil, ctx
 	}
-	return a.newRequest(ctx, commit.UnkeyedRequest), ctx
+	return a.newTrackedMessage(ctx, commit.UnkeyedRequest), ctx
 }
 
 // admitOneWay returns the request for a message without a caller, or nil if the message must wait for an overloaded store.
-func (a *activation) admitOneWay(ctx actor.Context) *request {
+func (a *activation) admitOneWay(ctx actor.Context) *trackedMessage {
 	ticket, mayRun := a.throttle.awaitSavePermit(ctx)
 	if !mayRun {
 		return nil
 	}
-	r := a.newRequest(ctx, commit.OneWay)
+	r := a.newTrackedMessage(ctx, commit.OneWay)
 	r.noCallerWaits = true
 	r.saveTicket = ticket
 	return r
@@ -221,8 +221,8 @@ func lateStarterOf(ctx actor.Context) lateStarter {
 	return ctx.Value(grains.ActivationKey{}).(lateStarter)
 }
 
-// wake runs the *actor.Started handler of an activation that starts lazily, and reports whether to handle the message of ctx now.
-func (a *activation) wake(ctx actor.Context, next actor.ReceiveFunc) bool {
+// startLazily runs the *actor.Started handler of an activation that starts lazily, and reports whether to handle the message of ctx now.
+func (a *activation) startLazily(ctx actor.Context, next actor.ReceiveFunc) bool {
 	if _, isIdle := ctx.Message().(*actor.ReceiveTimeout); isIdle { // no message has asked for the grain
 		ctx.Poison(ctx.Self())
 		return false
@@ -236,7 +236,7 @@ func (a *activation) wake(ctx actor.Context, next actor.ReceiveFunc) bool {
 func (a *activation) runStarted(ctx actor.Context, next actor.ReceiveFunc) {
 	a.workingCopy.saveOverdueSnapshot(ctx)
 	var deferred []driver.Reminder
-	r := a.newRequest(ctx, commit.OneWay)
+	r := a.newTrackedMessage(ctx, commit.OneWay)
 	a.runner.handle(ctx, r, func(ctx actor.Context) {
 		next(ctx)
 		s := a.runner.currentStep()
@@ -315,7 +315,7 @@ func (a *activation) stop(ctx actor.Context, next actor.ReceiveFunc) {
 	panicked, _ := ctx.Value(grains.Failed{}).(bool)
 	canSave := a.runner.flush()
 	if canSave && !panicked && !a.runner.needsReload {
-		r := a.newRequest(ctx, commit.OneWay)
+		r := a.newTrackedMessage(ctx, commit.OneWay)
 		r.noCallerWaits = true
 		a.runner.handle(ctx, r, next)
 	}

@@ -18,11 +18,11 @@ import (
 // This file has what a handler sends that could reveal unsaved state, and that therefore waits for the save: replies, forwarded
 // requests, and publications to topics.
 
-// A pendingAnswer is a reply or a forwarded request that may reveal the state, and so waits until the state is saved.
-type pendingAnswer struct {
+// A heldAnswer is a reply or a forwarded request that may reveal the state, and so waits until the state is saved.
+type heldAnswer struct {
 	actor.Envelope
 
-	answerTo      *request // nil if the activation no longer tracks the request
+	answerTo      *trackedMessage // nil if the activation no longer tracks the request
 	from          actor.Context
 	to            *actor.PID
 	sendFunc      actor.SendFunc // nil unless it came through the sender middleware
@@ -30,12 +30,12 @@ type pendingAnswer struct {
 }
 
 // forwards reports whether o passes a request on to another actor.
-func (o *pendingAnswer) forwards() bool {
+func (o *heldAnswer) forwards() bool {
 	return o.Sender != nil && !isFuture(o.to) && !o.Sender.Equal(o.from.Self())
 }
 
 // isForPostedMessage reports whether o answers or forwards a posted message, which the activation may no longer track.
-func (o *pendingAnswer) isForPostedMessage() bool {
+func (o *heldAnswer) isForPostedMessage() bool {
 	if o.answerTo != nil {
 		return o.answerTo.posted != nil
 	}
@@ -43,12 +43,12 @@ func (o *pendingAnswer) isForPostedMessage() bool {
 }
 
 // leavesNode reports whether o goes to another node.
-func (o *pendingAnswer) leavesNode() bool {
+func (o *heldAnswer) leavesNode() bool {
 	return o.to != nil && !slices.Contains([]string{"", "local", o.from.System().Address()}, o.to.Address)
 }
 
 // caller returns the PID that is waiting for o or for the answer to it.
-func (o *pendingAnswer) caller() *actor.PID {
+func (o *heldAnswer) caller() *actor.PID {
 	if o.forwards() {
 		return o.Sender
 	}
@@ -56,7 +56,7 @@ func (o *pendingAnswer) caller() *actor.PID {
 }
 
 // classify returns the kind of answer that o is.
-func (o *pendingAnswer) classify() commit.Answer {
+func (o *heldAnswer) classify() commit.Answer {
 	err, failed := o.Message.(error)
 	_, rejected := err.(*actor.RejectedError) //nolint:errorlint // a wrapped rejection is about another message
 	switch {
@@ -77,7 +77,7 @@ func (o *pendingAnswer) classify() commit.Answer {
 }
 
 // reply returns the message of o in the form that the caller receives for the given outcome.
-func (o *pendingAnswer) reply(outcome commit.Outcome) any {
+func (o *heldAnswer) reply(outcome commit.Outcome) any {
 	message := outbox.WithoutDelay(o.Message)
 	final, wasFinal := message.(*finalError)
 	if wasFinal {
@@ -91,14 +91,14 @@ func (o *pendingAnswer) reply(outcome commit.Outcome) any {
 }
 
 // send passes o on unchanged.
-func (o *pendingAnswer) send() {
+func (o *heldAnswer) send() {
 	if o.sendFunc != nil {
 		o.sendFunc(o.from, o.to, o.Envelope)
 	}
 }
 
 // respond sends reply, in place of o, to the sender of ctx.
-func (o *pendingAnswer) respond(ctx actor.Context, reply any) {
+func (o *heldAnswer) respond(ctx actor.Context, reply any) {
 	if o.sendFunc != nil {
 		o.sendFunc(ctx, ctx.Sender(), actor.Envelope{Message: reply, Sender: o.Sender, Meta: o.Meta})
 	} else {
@@ -108,7 +108,7 @@ func (o *pendingAnswer) respond(ctx actor.Context, reply any) {
 
 // indexOfAnswer returns the index of the answer that answers r, or -1. For a posted message or
 // reminder, any error outranks other answers, and forwarding outranks a reply.
-func (r *request) indexOfAnswer(answers []pendingAnswer) int {
+func (r *trackedMessage) indexOfAnswer(answers []heldAnswer) int {
 	best := -1
 	for i := range answers {
 		switch o := &answers[i]; {
@@ -205,7 +205,7 @@ func (rp *replier) takePublished(s *step, n int) []grains.Publication {
 }
 
 // publish sends the publications of steps, which have been saved.
-func publish(steps []*pendingCommit) {
+func publish(steps []*finishedStep) {
 	var all []grains.Publication
 	for _, e := range steps {
 		all = append(all, e.published...)

@@ -37,7 +37,7 @@ func (rn *runner) awaitAnswer(s *step) {
 		return
 	}
 
-	r := s.request
+	r := s.trackedMessage
 	answered := s.ctx.System().NewFuture(0)
 	r.answerArrived = answered
 	stopWatchingContext := context.AfterFunc(s.ctx, func() { answered.Complete(false) })
@@ -55,7 +55,7 @@ func (rn *runner) awaitAnswer(s *step) {
 }
 
 // markAnswered records that r has been answered.
-func (r *request) markAnswered() {
+func (r *trackedMessage) markAnswered() {
 	r.answersLater = false
 	if r.answerArrived != nil {
 		r.answerArrived.Complete(true)
@@ -64,7 +64,7 @@ func (r *request) markAnswered() {
 
 // deferAndUnlock leaves the answer o for the actor to record. The actor may be busy for a long time, so the answer is
 // also sent now if the request's key is already stored, which keeps a repeat from running. rp.mu must be locked.
-func (rp *replier) deferAndUnlock(o pendingAnswer) {
+func (rp *replier) deferAndUnlock(o heldAnswer) {
 	r := o.answerTo
 	original := o // if the answer is sent now, the caller gets this one, and the actor a copy
 	keyStored := r.HasStoredKey() && r.unsavedSteps == 0
@@ -90,12 +90,12 @@ func (rp *replier) deferAndUnlock(o pendingAnswer) {
 
 // answerAndUnlock reports the answer o to a request that has no unsaved steps. The caller must hold
 // rp.mu.
-func (rp *replier) answerAndUnlock(o pendingAnswer) {
-	r := result{request: o.answerTo, pendingAnswer: o}
+func (rp *replier) answerAndUnlock(o heldAnswer) {
+	r := result{trackedMessage: o.answerTo, heldAnswer: o}
 	r.cause, _ = o.Message.(error)
-	r.outcome = r.request.Answer(o.classify(), r.request.pendingContinuations > 0).Outcome
+	r.outcome = r.trackedMessage.Answer(o.classify(), r.trackedMessage.pendingContinuations > 0).Outcome
 	_, panicked := o.Message.(*actor.PanicError)
-	if panicked && !r.request.reported && !r.request.arrival.IsPostedOrReminder() {
+	if panicked && !r.trackedMessage.reported && !r.trackedMessage.arrival.IsPostedOrReminder() {
 		r.outcome = commit.Send // package actor reports the panic of a continuation to the proxy sender
 	}
 	rp.concludeAndUnlock(&r)
@@ -104,9 +104,9 @@ func (rp *replier) answerAndUnlock(o pendingAnswer) {
 // expectAnswer makes the answer to the request that r forwards come back through the activation, if
 // there is anything to check or store. The caller must hold rp.mu.
 func (rp *replier) expectAnswer(r *result) {
-	req := r.request
+	req := r.trackedMessage
 	if req.key == "" {
-		rp.requests.remove(req)
+		rp.messages.remove(req)
 		nothingToCheck := req.HasStoredNothing() && !req.hasOpenSteps()
 		if nothingToCheck || !isFuture(req.sender) {
 			return
@@ -126,7 +126,7 @@ func (rp *replier) expectAnswer(r *result) {
 // tryDeferRejection postpones the answer o until the next continuation of its request, if o is a rejection and a
 // continuation is pending. A rejection tells the caller that nothing has happened, which the continuation of a Manual kind
 // could still make untrue. tryDeferRejection reports whether it postponed o. The caller must hold rp.mu.
-func (rp *replier) tryDeferRejection(o pendingAnswer) bool {
+func (rp *replier) tryDeferRejection(o heldAnswer) bool {
 	r := o.answerTo
 	if r == nil || r.pendingContinuations == 0 {
 		return false
@@ -143,14 +143,14 @@ func (rp *replier) tryDeferRejection(o pendingAnswer) bool {
 }
 
 // answeredElsewhere records that the step of another message has answered r.
-func (rp *replier) answeredElsewhere(r *request, answer commit.Answer) commit.Plan {
+func (rp *replier) answeredElsewhere(r *trackedMessage, answer commit.Answer) commit.Plan {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	return r.Answer(answer, r.pendingContinuations > 0)
 }
 
 // takeAsyncAnswers removes and returns the answers that wait for the actor.
-func (rp *replier) takeAsyncAnswers() []pendingAnswer {
+func (rp *replier) takeAsyncAnswers() []heldAnswer {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	async := rp.asyncAnswers
@@ -173,28 +173,28 @@ func (rn *runner) recordAsyncAnswers() {
 		return
 	}
 
-	rn.handle(rn.actorCtx.WithMessage(nil), rn.newRequest(rn.actorCtx, commit.OneWay), func(actor.Context) {
+	rn.handle(rn.actorCtx.WithMessage(nil), rn.newTrackedMessage(rn.actorCtx, commit.OneWay), func(actor.Context) {
 		s := rn.currentStep()
 		s.readOnly = true
 		// If the save that deletes a reminder's placeholder gave up, the reminder would be parked although it has succeeded.
-		s.noCallerWaits = slices.ContainsFunc(async, func(o pendingAnswer) bool { return o.answerTo.hasPlaceholder() })
+		s.noCallerWaits = slices.ContainsFunc(async, func(o heldAnswer) bool { return o.answerTo.hasPlaceholder() })
 		rn.replier.addAnswers(s, async)
 	})
 }
 
 // addAnswerToOtherRequest adds to e an answer that the step gave to the caller of another message. If revealsUndone is set, it could
 // reveal changes that were discarded, so an error replaces it.
-func (sf *stepFinisher) addAnswerToOtherRequest(e *pendingCommit, o pendingAnswer, revealsUndone bool) {
+func (sf *stepFinisher) addAnswerToOtherRequest(e *finishedStep, o heldAnswer, revealsUndone bool) {
 	if revealsUndone {
 		if o.answerTo == nil && !isFuture(o.caller()) {
 			return
 		}
-		o = pendingAnswer{answerTo: o.answerTo, from: o.from, to: o.caller(), sendFunc: o.sendFunc, Message: errAnswerDiscarded()}
+		o = heldAnswer{answerTo: o.answerTo, from: o.from, to: o.caller(), sendFunc: o.sendFunc, Message: errAnswerDiscarded()}
 	}
 
 	r := o.answerTo
 	if r == nil {
-		e.results = append(e.results, result{pendingAnswer: o})
+		e.results = append(e.results, result{heldAnswer: o})
 		return
 	}
 
@@ -214,5 +214,5 @@ func (sf *stepFinisher) addAnswerToOtherRequest(e *pendingCommit, o pendingAnswe
 		sf.inbox.Advance(r.posted, plan.Outcome, stashed)
 	}
 	cause, _ := o.Message.(error)
-	e.results = append(e.results, result{request: r, outcome: plan.Outcome, pendingAnswer: o, cause: r.recordFailure(cause)})
+	e.results = append(e.results, result{trackedMessage: r, outcome: plan.Outcome, heldAnswer: o, cause: r.recordFailure(cause)})
 }

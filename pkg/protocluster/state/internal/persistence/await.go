@@ -37,7 +37,7 @@ func (k *Kind) Await(ctx context.Context) (grains.Awaiting, error) {
 		s.invalidErr = cmp.Or(s.invalidErr, errChangedBeforeAwait)
 	}
 
-	s.retryable = s.arrival.IsPostedOrReminder() || s.arrival.HasKey() || k.isIdempotent(s.request)
+	s.retryable = s.arrival.IsPostedOrReminder() || s.arrival.HasKey() || k.isIdempotent(s.trackedMessage)
 	if !s.retryable || s.invalidErr != nil {
 		return grains.Awaiting{}, s.invalidErr
 	}
@@ -49,14 +49,14 @@ func (k *Kind) Await(ctx context.Context) (grains.Awaiting, error) {
 	}
 	k.longMethods.Store(s.method(), true)
 	if s.longCall == nil { // the method was thought to be quick and has already run, so a move must now wait for this call too
-		a.beginLongCall(s.request)
+		a.beginLongCall(s.trackedMessage)
 	}
-	return grains.Awaiting{Class: grains.Durable, Abandoned: a.ended, Working: a.workCounter(s.request)}, nil
+	return grains.Awaiting{Class: grains.Durable, Abandoned: a.ended, Working: a.workCounter(s.trackedMessage)}, nil
 }
 
 // isIdempotent reports whether the caller of r retries it without an idempotency key. In a kind that deduplicates, that is the only
 // reason for a call of a method to have no key.
-func (k *Kind) isIdempotent(r *request) bool {
+func (k *Kind) isIdempotent(r *trackedMessage) bool {
 	method := r.ctx.Method()
 	return r.arrival == commit.UnkeyedRequest && method != "" && (k.deduplicates() || k.readOnlyMethods[method] != nil)
 }

@@ -36,7 +36,7 @@ type batch struct {
 	replier *replier
 
 	mu    sync.Mutex
-	steps []*pendingCommit // in the order in which their steps ended
+	steps []*finishedStep // in the order in which their steps ended
 	// The actor reserves the batch from when it begins to finish a step or to commit, until it has added the step or flushed.
 	// Invariant: at most one of these two fields is set, so a save never overlaps another save or the finishing of a step.
 	reserved    bool
@@ -70,7 +70,7 @@ func (b *batch) awaitTimer() {
 
 // add appends e to the batch, which must be reserved. If e may wait, and the batch has something to save and room
 // for more, add ends the reservation and returns true. Otherwise the caller must flush.
-func (b *batch) add(e *pendingCommit, mayWait bool) (waits bool) {
+func (b *batch) add(e *finishedStep, mayWait bool) (waits bool) {
 	if e.erase { // an erasure must delete the earlier steps' replies and events, so save those first
 		b.commitWaiting()
 	}
@@ -119,12 +119,12 @@ func (b *batch) commitWaiting() (unusable bool) {
 }
 
 // followsFailure reports whether steps must not be saved, because the activation has already failed.
-func (b *batch) followsFailure(steps []*pendingCommit) bool {
+func (b *batch) followsFailure(steps []*finishedStep) bool {
 	return b.replier.fatalError() != nil && !steps[len(steps)-1].savedEarly
 }
 
 // save writes the changes of steps, if there are any, in one transaction.
-func (b *batch) save(steps []*pendingCommit) error {
+func (b *batch) save(steps []*finishedStep) error {
 	last := steps[len(steps)-1]
 	merged := &last.changes
 	if len(steps) > 1 {
@@ -151,7 +151,7 @@ func (b *batch) save(steps []*pendingCommit) error {
 
 // handleFailedSave stops the activation, and reports that the save of steps has failed with err. If the store has refused several
 // steps, it commits each separately instead, to find the one that is at fault.
-func (b *batch) handleFailedSave(steps []*pendingCommit, err error) {
+func (b *batch) handleFailedSave(steps []*finishedStep, err error) {
 	failure := failureOf(err)
 	switch {
 	case failure == commit.Refused && len(steps) > 1:
@@ -237,10 +237,10 @@ func (b *batch) commitOverdue() {
 
 // pacingOf says how the save of steps waits for an overloaded store. If a step has no caller that could retry it, a failure
 // would lose that step, so the whole save queues for its permit and is retried.
-func pacingOf(steps []*pendingCommit) (p storeclient.Pacing) {
+func pacingOf(steps []*finishedStep) (p storeclient.Pacing) {
 	callerWaits := false
 	for _, e := range steps {
-		own := e.results[0].request // any further results are answers for other callers
+		own := e.results[0].trackedMessage // any further results are answers for other callers
 
 		if p.Ticket == nil { // only the first step can have waited for its permit
 			p = own.pacing()

@@ -96,7 +96,7 @@ func (d *deduplicator) filterRepeat(ctx actor.Context, arrival commit.Arrival, a
 		accept()
 		return
 	}
-	d.runner.handle(ctx, d.newRequest(ctx, commit.UnkeyedRequest), func(ctx actor.Context) {
+	d.runner.handle(ctx, d.newTrackedMessage(ctx, commit.UnkeyedRequest), func(ctx actor.Context) {
 		acceptOnce := sync.OnceFunc(accept) // immediately, in case a filter panics at the nil reply
 		filters(func(actor.Context) { acceptOnce() })(ctx)
 	})

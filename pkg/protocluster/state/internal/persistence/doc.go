@@ -23,11 +23,11 @@
 //  1. activation.go dispatches it. A request may turn out to be a repeat (dedupe.go), or be rejected because an overloaded store
 //     could not save it in time (throttle.go). A message without a caller waits for a permit instead. Posted calls come from package
 //     outbox (posted.go), and reminders from package reminder (reminder.go). An erased grain drops the publications of its former
-//     topics (package subscriber). What is admitted becomes a request (request.go).
+//     topics (package subscriber). What is admitted becomes a request (trackedmessage.go).
 //  2. The runner (step.go) sets a savepoint (savepoint.go) and runs a step, which changes the working copy (workingcopy.go).
 //     Package mapfield tracks and undoes the changes to a state.Map.
 //  3. finish.go keeps or discards the step's changes. It leaves a copy of what to save, and the results to report afterward
-//     (pendingcommit.go).
+//     (finishedstep.go).
 //  4. batch.go commits one step, or with BatchCommits several, in one transaction, which saver.go writes.
 //  5. The replier (reply.go) then sends the one-way messages (sends.go) and the replies. If the save has failed, it sends errors
 //     instead, the activation stops, and the later one-way messages of a batch return to the mailbox.

@@ -20,9 +20,9 @@ const (
 	maxRereads  = 30
 )
 
-// A doubt holds the one-way messages and publications of a save whose outcome is unknown, until a later read of the record shows
+// An inDoubtSave holds the one-way messages and publications of a save whose outcome is unknown, until a later read of the record shows
 // whether the store has applied it. They can be neither sent nor dropped before: a caller's retry runs the handler again only if it hasn't.
-type doubt struct {
+type inDoubtSave struct {
 	versionBefore uint64 // the version of the record that the save was to replace
 	writer        uint64 // the Writer that the record has if the save was applied
 	cause         error
@@ -34,7 +34,7 @@ type doubt struct {
 }
 
 // resolve sends what d holds if the save is the latest one in stored, and otherwise reports it as lost.
-func (d *doubt) resolve(stored driver.Record) {
+func (d *inDoubtSave) resolve(stored driver.Record) {
 	d.resolveOnce.Do(func() {
 		d.isResolved.Store(true)
 		applied := stored.Version > d.versionBefore && stored.Writer == d.writer
@@ -56,8 +56,8 @@ func (d *doubt) resolve(stored driver.Record) {
 }
 
 // keepInDoubt takes the messages and publications of steps, whose save has failed with cause and may have been applied.
-func (b *batch) keepInDoubt(steps []*pendingCommit, cause error) {
-	d := &doubt{versionBefore: b.saver.version, writer: b.saver.lastWriter, cause: cause}
+func (b *batch) keepInDoubt(steps []*finishedStep, cause error) {
+	d := &inDoubtSave{versionBefore: b.saver.version, writer: b.saver.lastWriter, cause: cause}
 	for _, e := range steps {
 		b.replier.endSends(e.sends, func(m grains.HeldSend) { d.sends = append(d.sends, m) })
 		d.published = append(d.published, e.published...)
@@ -69,10 +69,10 @@ func (b *batch) keepInDoubt(steps []*pendingCommit, cause error) {
 	}
 
 	k, at := b.Kind, b.nodeIdentity() // so that the task doesn't keep the activation in memory
-	k.doubts.Store(at, d)
+	k.inDoubtSaves.Store(at, d)
 	end := func(stored driver.Record) {
 		d.resolve(stored)
-		k.doubts.CompareAndDelete(at, d)
+		k.inDoubtSaves.CompareAndDelete(at, d)
 	}
 	if !b.client.Node().Internal(hooks.Key{}).Go("save in doubt", func(ctx context.Context) { end(k.reread(ctx, at, d)) }) {
 		end(driver.Record{})
@@ -81,13 +81,13 @@ func (b *batch) keepInDoubt(steps []*pendingCommit, cause error) {
 
 // resolveDoubt resolves any doubt about the identity's previous activation on this member, before the new one can send or save.
 func (i *activationInfo) resolveDoubt(stored driver.Record) {
-	if d, ok := i.doubts.LoadAndDelete(i.nodeIdentity()); ok {
-		d.(*doubt).resolve(stored)
+	if d, ok := i.inDoubtSaves.LoadAndDelete(i.nodeIdentity()); ok {
+		d.(*inDoubtSave).resolve(stored)
 	}
 }
 
 // reread returns the record of the identity once its version has changed. It returns the zero Record if it gives up.
-func (k *Kind) reread(ctx context.Context, at nodeIdentity, d *doubt) driver.Record {
+func (k *Kind) reread(ctx context.Context, at nodeIdentity, d *inDoubtSave) driver.Record {
 	for answers := 0; answers < maxRereads && background.Sleep(ctx, rereadEvery); {
 		if d.isResolved.Load() {
 			break

@@ -42,7 +42,7 @@ func (a *activation) loadState(ctx actor.Context, hint *prefetch.Hint) error {
 
 // admit decides whether the handler runs for the request of ctx, which has an idempotency key. If so, it returns the request and the
 // context for the handler. It returns nil if it has dealt with the request itself, as it does with a repeat.
-func (d *deduplicator) admit(ctx actor.Context) (*request, actor.Context) {
+func (d *deduplicator) admit(ctx actor.Context) (*trackedMessage, actor.Context) {
 	keyed, arrival := dedupe.NewKeyedRequest(ctx, &d.client, d.replyRetention)
 	if d.joinInProgress(ctx, keyed, arrival) {
 		return nil, ctx
@@ -62,7 +62,7 @@ func (d *deduplicator) admit(ctx actor.Context) (*request, actor.Context) {
 		return nil, ctx
 	}
 
-	r := d.newRequest(ctx, arrival)
+	r := d.newTrackedMessage(ctx, arrival)
 	r.keyed = keyed
 	key, _ := keyed.Keys()
 	return r, keyed.HandlerContext(d.replier.register(r, key))
@@ -96,7 +96,7 @@ func (rn *runner) run(s *step, handler actor.ReceiveFunc) {
 
 // commit saves steps in one transaction, and only then sends their replies. If the save fails, their callers get errors instead, and
 // the activation stops, so that the next one starts from what is stored.
-func (b *batch) commit(steps []*pendingCommit) {
+func (b *batch) commit(steps []*finishedStep) {
 	if len(steps) == 0 {
 		return
 	}

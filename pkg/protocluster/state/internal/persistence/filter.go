@@ -98,7 +98,7 @@ func (rn *runner) undoRun(s *step) {
 
 	run.undone = true
 	s.calledAwait = false
-	rn.replier.dropContinuations(s.request, run.awaitCalls)
+	rn.replier.dropContinuations(s.trackedMessage, run.awaitCalls)
 	rn.replier.dropSendsAfter(s, run.sendsBefore)
 	changed := rn.workingCopy.differsFrom(&run.savepoint)
 	if changed && !rn.discard(s, &run.savepoint) {

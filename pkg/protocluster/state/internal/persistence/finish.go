@@ -12,14 +12,14 @@ import (
 )
 
 // This file finishes a step. It gathers the facts about the step, asks package commit for a plan, and carries that out: it keeps or
-// undoes the step's changes, and puts them and its answers into a pendingCommit for the batch.
+// undoes the step's changes, and puts them and its answers into a finishedStep for the batch.
 
 // A stepFinisher turns one step into a pending commit.
 type stepFinisher struct {
 	*runner
 
 	step             *step
-	answers          []pendingAnswer
+	answers          []heldAnswer
 	answerIndex      int // index in answers of the step's answer to its own message, or -1
 	facts            commit.Step
 	stateCompared    bool     // the state has been encoded and compared with the step's savepoint
@@ -34,7 +34,7 @@ type stepFinisher struct {
 
 // finishStep ends s and returns its pending commit, which the caller must pass to addToBatch. If s is calling Save and its
 // changes cannot be stored, or it has been interrupted, finishStep only sets s.invalidErr and returns nil.
-func (rn *runner) finishStep(s *step, end commit.End) *pendingCommit {
+func (rn *runner) finishStep(s *step, end commit.End) *finishedStep {
 	if p := s.posted; p != nil {
 		p.DeferInterrupts()
 		defer p.AllowInterrupts()
@@ -53,7 +53,7 @@ func (rn *runner) finishStep(s *step, end commit.End) *pendingCommit {
 	sf.invalidateIfAwaitMisused()
 	sf.computeIndexKeys()
 
-	e := rn.newPendingCommit(s.ctx)
+	e := rn.newFinishedStep(s.ctx)
 	progress := s.MessageState // a copy, in case the plan turns out to be impossible
 	plan := progress.End(sf.facts)
 	if err := sf.applyPlan(e, plan); err != nil {
@@ -72,7 +72,7 @@ func (rn *runner) finishStep(s *step, end commit.End) *pendingCommit {
 
 	rn.timing.reportStepEnd(began, e, end == commit.CalledSave)
 	rn.timing.reportConsumed(rn.workingCopy.pending.consumedPosts)
-	rn.replier.recordProgress(s.request, progress)
+	rn.replier.recordProgress(s.trackedMessage, progress)
 	sf.addResults(e, plan)
 	sf.notifyParts(e, plan)
 	return e
@@ -161,7 +161,7 @@ func (sf *stepFinisher) succeeded() bool {
 
 // applyPlan moves the changes of the step to e or discards them, and adds the records that plan asks
 // for. If they cannot be stored, it returns an error and has no effect, so the step can still be undone.
-func (sf *stepFinisher) applyPlan(e *pendingCommit, plan commit.Plan) error {
+func (sf *stepFinisher) applyPlan(e *finishedStep, plan commit.Plan) error {
 	s, w := sf.step, sf.workingCopy
 	replies, err := sf.storedAnswer(plan)
 	if err != nil {
@@ -204,13 +204,13 @@ func (sf *stepFinisher) applyPlan(e *pendingCommit, plan commit.Plan) error {
 	}
 	posted.SetPlaceholder(placeholder)
 	if posted != s.posted {
-		sf.replier.continueAsPosted(s.request, posted)
+		sf.replier.continueAsPosted(s.trackedMessage, posted)
 	}
 	return nil
 }
 
 // undoChanges discards the changes of the step. After a panic there is no need, because the actor restarts and reloads its state.
-func (sf *stepFinisher) undoChanges(e *pendingCommit) {
+func (sf *stepFinisher) undoChanges(e *finishedStep) {
 	s := sf.step
 	if sf.facts.Changed && sf.facts.End != commit.Panicked {
 		e.discarded = true
@@ -247,7 +247,7 @@ func (sf *stepFinisher) storedAnswer(plan commit.Plan) ([]driver.Reply, error) {
 }
 
 // addResults adds to e the outcome of the step, and everything else that it has sent.
-func (sf *stepFinisher) addResults(e *pendingCommit, plan commit.Plan) {
+func (sf *stepFinisher) addResults(e *finishedStep, plan commit.Plan) {
 	revealsUndone := !plan.KeepChanges && sf.facts.Changed // what the step has sent may reveal its discarded changes, and must not leave
 	if sf.outputGate != nil {
 		sf.outputGate.EndStep(!revealsUndone)
@@ -262,7 +262,7 @@ func (sf *stepFinisher) addResults(e *pendingCommit, plan commit.Plan) {
 }
 
 // addSends moves the step's publications and one-way messages to e, or drops them.
-func (sf *stepFinisher) addSends(e *pendingCommit, plan commit.Plan, revealsUndone bool) {
+func (sf *stepFinisher) addSends(e *finishedStep, plan commit.Plan, revealsUndone bool) {
 	refusedToStart := !sf.step.savesOnReturn && !sf.savesManually
 	published := sf.replier.takePublished(sf.step, 0)
 	if !revealsUndone && !refusedToStart {
@@ -278,12 +278,12 @@ func (sf *stepFinisher) addSends(e *pendingCommit, plan commit.Plan, revealsUndo
 }
 
 // addOwnResult adds to e the outcome of the step's own message. It reports whether that contains or replaces the step's answer.
-func (sf *stepFinisher) addOwnResult(e *pendingCommit, plan commit.Plan) (usedAnswer bool) {
+func (sf *stepFinisher) addOwnResult(e *finishedStep, plan commit.Plan) (usedAnswer bool) {
 	s := sf.step
-	own := result{request: s.request, outcome: plan.Outcome, cause: sf.recordFailure()}
+	own := result{trackedMessage: s.trackedMessage, outcome: plan.Outcome, cause: sf.recordFailure()}
 	switch plan.Outcome {
 	case commit.Send, commit.SendAsError, commit.SendForward:
-		own.pendingAnswer = sf.answers[sf.answerIndex]
+		own.heldAnswer = sf.answers[sf.answerIndex]
 		usedAnswer = true
 	case commit.CallerRetriesTransient:
 		sf.client.Warn("state: a handler failed after it was canceled or a call of its own got no answer, so its caller was "+
@@ -301,12 +301,12 @@ func (sf *stepFinisher) addOwnResult(e *pendingCommit, plan commit.Plan) (usedAn
 }
 
 // addOtherAnswers adds to e the step's answers to other requests, and any further ones to its own.
-func (sf *stepFinisher) addOtherAnswers(e *pendingCommit, usedAnswer, revealsUndone bool) {
+func (sf *stepFinisher) addOtherAnswers(e *finishedStep, usedAnswer, revealsUndone bool) {
 	s := sf.step
 	for i, o := range sf.answers {
 		isOwnResult := usedAnswer && i == sf.answerIndex
 		switch {
-		case o.answerTo != s.request:
+		case o.answerTo != s.trackedMessage:
 			sf.addAnswerToOtherRequest(e, o, revealsUndone || o.revealsUndone)
 		case isOwnResult, revealsUndone: // nothing more is sent
 		case sf.facts.End == commit.CalledSave, o.sendFunc == nil: // the step keeps it for its next part, or it has no recipient
@@ -314,16 +314,16 @@ func (sf *stepFinisher) addOtherAnswers(e *pendingCommit, usedAnswer, revealsUnd
 			if s.arrival == commit.Posted {
 				o.Sender = nil // no caller waits for a posted message, so the rejection of a forwarded copy would go unnoticed
 			}
-			e.results = append(e.results, result{pendingAnswer: o})
+			e.results = append(e.results, result{heldAnswer: o})
 		}
 	}
 }
 
 // notifyParts tells the other parts of the activation about the step.
-func (sf *stepFinisher) notifyParts(e *pendingCommit, plan commit.Plan) {
+func (sf *stepFinisher) notifyParts(e *finishedStep, plan commit.Plan) {
 	s := sf.step
 	sf.storedReplies.Add(e.replies, e.erase)
-	sf.throttle.noteStep(s.request, !e.empty(), sf.facts.HasContinuations)
+	sf.throttle.noteStep(s.trackedMessage, !e.empty(), sf.facts.HasContinuations)
 	if s.posted != nil {
 		f := sf.facts // a handler that shows no reaction may not know the message's type
 		reacted := f.Changed || f.Answer != commit.None || f.HasContinuations || f.End != commit.Returned || s.readOnly
@@ -331,13 +331,13 @@ func (sf *stepFinisher) notifyParts(e *pendingCommit, plan commit.Plan) {
 		sf.inbox.Advance(s.posted, plan.Outcome, s.stashed)
 	}
 
-	sf.replier.limitForwardedReminder(s.request)
+	sf.replier.limitForwardedReminder(s.trackedMessage)
 	sf.endLongCallIfDone()
 	if len(e.reminders.All) > 0 {
 		sf.inbox.Withdraw(e.consumedPosts, s.posted)
 	}
 	if e.erase {
-		sf.replier.noteErasure(s.request)
+		sf.replier.noteErasure(s.trackedMessage)
 		sf.inbox.Erased(s.posted)
 	}
 }

@@ -100,7 +100,7 @@ func (k *Kind) Stash(ctx context.Context) any {
 	if s := currentStep(ctx); s != nil && s.sender == handler.Sender() {
 		s.calledStash = true
 		if s.arrival.IsPostedOrReminder() {
-			return s.request.ctx.Message()
+			return s.trackedMessage.ctx.Message()
 		}
 	}
 	return handler.Message()

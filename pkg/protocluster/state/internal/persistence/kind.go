@@ -61,10 +61,10 @@ type Kind struct {
 
 	longMethods      sync.Map // by methodKey, whether the method has awaited; see mayRunLong
 	unbatchedUntil   sync.Map // by nodeIdentity, the time.Time until which steps are not batched; see stopBatching
-	doubts           sync.Map // by nodeIdentity, the *doubt that its last activation has left
+	inDoubtSaves     sync.Map // by nodeIdentity, the *inDoubtSave that its last activation has left
 	savingOperations sync.Map // keys are the operations that have saved while the store was overloaded; see throttle.wouldJoinSaveBacklog
 
-	stepPool, commitPool sync.Pool // allocating them takes a tenth of a batched request's time
+	stepPool, finishedStepPool sync.Pool // allocating them takes a tenth of a batched request's time
 
 	mu     sync.RWMutex
 	active map[activationHandle]*activation

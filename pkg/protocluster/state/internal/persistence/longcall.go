@@ -25,7 +25,7 @@ type methodKey struct{ name, messageType string }
 func (i *activationInfo) moveDelayer() grains.Activation { return grains.ActivationOf(i.actorCtx) }
 
 // method returns the method of r, which is a posted or scheduled call.
-func (r *request) method() methodKey {
+func (r *trackedMessage) method() methodKey {
 	key := methodKey{name: r.ctx.Method()}
 	if key.name == "" && r.posted != nil {
 		key.messageType = r.posted.Payload.Type
@@ -43,7 +43,7 @@ func (k *Kind) mayRunLong(m methodKey) bool {
 
 // admitLongCall reports whether the method of a posted or scheduled call may run on this activation. If it may run long, a move waits
 // for it until endLongCall.
-func (i *activationInfo) admitLongCall(r *request) bool {
+func (i *activationInfo) admitLongCall(r *trackedMessage) bool {
 	if !i.mayRunLong(r.method()) || i.beginLongCall(r) {
 		return true
 	}
@@ -52,14 +52,14 @@ func (i *activationInfo) admitLongCall(r *request) bool {
 }
 
 // beginLongCall makes a move wait for r. It reports false if r should be held back instead.
-func (i *activationInfo) beginLongCall(r *request) (admitted bool) {
+func (i *activationInfo) beginLongCall(r *trackedMessage) (admitted bool) {
 	_, known := i.longMethods.Load(r.method())
 	r.longCall = &grains.LongCall{Method: r.ctx.Method(), ID: r.ctx.Header(grains.MessageID), Began: time.Now(), Untried: !known}
 	return i.moveDelayer().BeginCall(r.longCall)
 }
 
 // endLongCall keeps a move from waiting any longer for r.
-func (i *activationInfo) endLongCall(r *request) {
+func (i *activationInfo) endLongCall(r *trackedMessage) {
 	if r.longCall != nil {
 		i.moveDelayer().EndCall(r.longCall)
 		r.longCall = nil
@@ -76,15 +76,17 @@ func (sf *stepFinisher) endLongCallIfDone() {
 	if succeeded := sf.facts.End == commit.Returned && !sf.facts.Answer.Failure() && !sf.facts.Interrupted; succeeded {
 		sf.longMethods.LoadOrStore(s.method(), false) // an untried method is now known to be quick
 	}
-	sf.endLongCall(s.request)
+	sf.endLongCall(s.trackedMessage)
 }
 
 // strandedByShutdown reports whether r is a long-running call that a shutdown may have deprived of a grain that it needs.
-func (r *request) strandedByShutdown() bool { return r.longCall != nil && r.longCall.Stranded.Load() }
+func (r *trackedMessage) strandedByShutdown() bool {
+	return r.longCall != nil && r.longCall.Stranded.Load()
+}
 
 // workCounter returns a function that counts the running work of r against its method's concurrency limit, or nil if there is
 // no limit.
-func (i *activationInfo) workCounter(r *request) func(delta int) {
+func (i *activationInfo) workCounter(r *trackedMessage) func(delta int) {
 	countWork := r.posted.WorkCounter()
 	delayer := i.moveDelayer()
 	if countWork == nil {

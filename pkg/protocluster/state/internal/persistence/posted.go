@@ -37,11 +37,11 @@ func Post(ctx context.Context, p grains.Post) {
 
 // handlePosted passes a posted message to the handler. The request r is nil, unless the handler has stashed the message, and it is now
 // returning.
-func (a *activation) handlePosted(ctx actor.Context, p *outbox.Attempt, r *request, next actor.ReceiveFunc) {
+func (a *activation) handlePosted(ctx actor.Context, p *outbox.Attempt, r *trackedMessage, next actor.ReceiveFunc) {
 	if r != nil {
 		a.inbox.Resume(p)
 	} else {
-		r = a.newRequest(ctx, commit.Posted)
+		r = a.newTrackedMessage(ctx, commit.Posted)
 		r.posted = p
 		if !a.admitLongCall(r) {
 			a.inbox.Defer(p)

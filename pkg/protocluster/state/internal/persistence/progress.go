@@ -13,10 +13,10 @@ import (
 // replier's lock guards that progress.
 
 // resumedBy returns the stashed or forwarded request that has returned from sender, if any. It also returns rp.fatalErr.
-func (rp *replier) resumedBy(sender *actor.PID) (resumed *request, failure error) {
+func (rp *replier) resumedBy(sender *actor.PID) (resumed *trackedMessage, failure error) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	return rp.requests.bySender[sender], rp.fatalErr
+	return rp.messages.bySender[sender], rp.fatalErr
 }
 
 // beginHandler records that s runs the handler of its message.
@@ -40,14 +40,14 @@ func (rp *replier) beginStep(s *step) {
 }
 
 // expectContinuation records that r will have another step.
-func (rp *replier) expectContinuation(r *request) {
+func (rp *replier) expectContinuation(r *trackedMessage) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	r.pendingContinuations++
 }
 
 // dropContinuations records that n of the continuations of r will not run.
-func (rp *replier) dropContinuations(r *request, n int) {
+func (rp *replier) dropContinuations(r *trackedMessage, n int) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	r.pendingContinuations -= n
@@ -79,7 +79,7 @@ func (rp *replier) calledFromHandler(ctx context.Context) bool {
 }
 
 // addAnswers adds answers to those of s.
-func (rp *replier) addAnswers(s *step, answers []pendingAnswer) {
+func (rp *replier) addAnswers(s *step, answers []heldAnswer) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	s.answers = append(s.answers, answers...)
@@ -113,13 +113,13 @@ func (rp *replier) retractAnswers(s *step, n int, revealsUndone bool) {
 
 // endStep returns the answers of s, which has ended. A step that is calling Save stays current, and keeps the answers to its own
 // message for its next part.
-func (rp *replier) endStep(s *step, end commit.End) []pendingAnswer {
+func (rp *replier) endStep(s *step, end commit.End) []heldAnswer {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 
 	answers := s.answers
 	if end == commit.CalledSave {
-		s.answers = slices.DeleteFunc(slices.Clone(answers), func(o pendingAnswer) bool { return !s.isAnswer(o) })
+		s.answers = slices.DeleteFunc(slices.Clone(answers), func(o heldAnswer) bool { return !s.isAnswer(o) })
 		return answers
 	}
 
@@ -129,23 +129,23 @@ func (rp *replier) endStep(s *step, end commit.End) []pendingAnswer {
 		answers = slices.Delete(answers, i, i+1)
 	}
 	if s.outlivesStep(answers) {
-		rp.requests.trackBySender(s.request)
+		rp.messages.trackBySender(s.trackedMessage)
 	}
 	return answers
 }
 
 // recordProgress records that a step has brought r to the given state.
-func (rp *replier) recordProgress(r *request, state commit.MessageState) {
+func (rp *replier) recordProgress(r *trackedMessage, state commit.MessageState) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	r.MessageState = state
 }
 
 // noteErasure keeps the requests in progress, other than eraser, from storing a reply that could hold erased data.
-func (rp *replier) noteErasure(eraser *request) {
+func (rp *replier) noteErasure(eraser *trackedMessage) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	for _, r := range rp.requests.byKey {
+	for _, r := range rp.messages.byKey {
 		if r != eraser && r.keyed != nil && r.Unanswered() {
 			r.keyed.MarkErased()
 		}
@@ -153,12 +153,12 @@ func (rp *replier) noteErasure(eraser *request) {
 }
 
 // markAwaitingSave records that the results of e wait for a save, and returns rp.fatalErr.
-func (rp *replier) markAwaitingSave(e *pendingCommit) error {
+func (rp *replier) markAwaitingSave(e *finishedStep) error {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	for i := range e.results {
 		alreadyCounted := i == 0 && rp.currentStep == nil // the first result is the step's own, and beginStep has counted that step
-		if r := e.results[i].request; r != nil && !alreadyCounted {
+		if r := e.results[i].trackedMessage; r != nil && !alreadyCounted {
 			r.unsavedSteps++
 		}
 	}

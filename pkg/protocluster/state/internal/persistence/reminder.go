@@ -127,7 +127,7 @@ func (a *activation) deferDueReminders(ctx context.Context) (deferred []driver.R
 
 // handleReminder passes a reminder to the handler, unless it is a repeat or has been canceled. r is nil, unless the reminder is
 // returning from the stash.
-func (a *activation) handleReminder(ctx actor.Context, m *statepb.Reminder, r *request, next actor.ReceiveFunc) {
+func (a *activation) handleReminder(ctx actor.Context, m *statepb.Reminder, r *trackedMessage, next actor.ReceiveFunc) {
 	call, scheduled := grains.ParseScheduledCall(m.GetName())
 	if e := ctx.Envelope(); e.Meta != nil && !e.Meta.Deadline.IsZero() {
 		actor.Internal(hooks.Key{}).HandleNext(ctx, []actor.Envelope{withoutDeadline(ctx, m)})
@@ -167,7 +167,7 @@ func (a *activation) handleReminder(ctx actor.Context, m *statepb.Reminder, r *r
 		ctx.System().Send(ctx.Sender(), err)
 		return
 	case r == nil:
-		r = a.newRequest(ctx, commit.Reminder)
+		r = a.newTrackedMessage(ctx, commit.Reminder)
 		r.noCallerWaits = true
 		ctx = a.replier.register(r, key)
 	case err != nil:
@@ -197,18 +197,20 @@ func (sf *stepFinisher) attempt(plan commit.Plan) *outbox.Attempt {
 }
 
 // continueAsPosted records that the reminder r has the placeholder of p from now on.
-func (rp *replier) continueAsPosted(r *request, p *outbox.Attempt) {
+func (rp *replier) continueAsPosted(r *trackedMessage, p *outbox.Attempt) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	r.posted = p
 }
 
 // hasPlaceholder reports whether r is a reminder that has saved changes before its last step.
-func (r *request) hasPlaceholder() bool { return r.arrival == commit.Reminder && r.posted != nil }
+func (r *trackedMessage) hasPlaceholder() bool {
+	return r.arrival == commit.Reminder && r.posted != nil
+}
 
 // limitForwardedReminder makes r fail if it has a placeholder, and the actor to which it is forwarded doesn't answer. The scheduler
 // can't notice that, because the reminder is completed.
-func (rp *replier) limitForwardedReminder(r *request) {
+func (rp *replier) limitForwardedReminder(r *trackedMessage) {
 	if !r.hasPlaceholder() {
 		return
 	}
@@ -298,10 +300,10 @@ func checkDue(m *statepb.Reminder, stored driver.Reminder, waits bool, lookup er
 // result of the earlier attempt. A reminder that was forwarded and not answered runs again.
 func (rp *replier) answerIfRepeatedReminder(ctx actor.Context, key string, m *statepb.Reminder) bool {
 	rp.mu.Lock()
-	first := rp.requests.byKey[key]
-	completed := rp.requests.completed.Has(m)
+	first := rp.messages.byKey[key]
+	completed := rp.messages.completed.Has(m)
 	if first != nil && first.Forwarded() && !first.hasOpenSteps() {
-		rp.requests.remove(first)
+		rp.messages.remove(first)
 		first = nil
 	}
 	rp.mu.Unlock()
@@ -315,7 +317,7 @@ func (rp *replier) answerIfRepeatedReminder(ctx actor.Context, key string, m *st
 }
 
 // reminder returns the message of r if it is a reminder or a scheduled call, and otherwise nil.
-func (r *request) reminder() *statepb.Reminder {
+func (r *trackedMessage) reminder() *statepb.Reminder {
 	if r.arrival != commit.Reminder {
 		return nil
 	}
@@ -323,7 +325,7 @@ func (r *request) reminder() *statepb.Reminder {
 }
 
 // reminderCompletedBy returns the reminder that the given outcome of r completes, or nil.
-func (r *request) reminderCompletedBy(outcome commit.Outcome) *statepb.Reminder {
+func (r *trackedMessage) reminderCompletedBy(outcome commit.Outcome) *statepb.Reminder {
 	if outcome == commit.Done || outcome == commit.Drop {
 		return r.reminder()
 	}

@@ -19,7 +19,7 @@ import (
 // This file keeps a handler's answers until its changes are saved, and then sends them.
 
 // A replier keeps each answer until the changes that it might reveal are saved, and then reports the outcome of its
-// message. progress.go records how far each message has come, request.go finds the requests that await an answer, and
+// message. progress.go records how far each message has come, trackedmessage.go finds the requests that await an answer, and
 // async.go handles answers that come from outside a request's own steps.
 //
 // Any goroutine may send an answer, so a replier is safe for concurrent use.
@@ -33,9 +33,9 @@ type replier struct {
 	mu sync.Mutex
 	// currentStep is the running step, or nil. Only the actor sets it, so the actor reads it without mu.
 	currentStep *step
-	requests    requestTable
+	messages    messageTable
 	// asyncAnswers holds answers from other goroutines. Invariant: if there are any, the actor has been told to call recordAsyncAnswers.
-	asyncAnswers []pendingAnswer
+	asyncAnswers []heldAnswer
 	// postedResults holds the outcomes of posted messages until the next flush, because only the actor may act on them.
 	postedResults []outbox.Result
 	// requeued holds the one-way messages that must run again, in order, until the next flush returns them to the mailbox.
@@ -48,7 +48,7 @@ type replier struct {
 
 // intercept takes over a message that the actor is sending, if it is an answer. It reports whether
 // it did.
-func (rp *replier) intercept(o pendingAnswer) bool {
+func (rp *replier) intercept(o heldAnswer) bool {
 	sender := o.from.Sender()
 	switch {
 	case o.to == nil:
@@ -73,27 +73,27 @@ func (rp *replier) intercept(o pendingAnswer) bool {
 func sameMessage(c, d actor.Context) bool { return c.System().Internal(hooks.Key{}).SameMessage(c, d) }
 
 // noteError records the error o if it is the current step's response to its one-way message.
-func (rp *replier) noteError(o pendingAnswer) {
+func (rp *replier) noteError(o heldAnswer) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	if s := rp.currentStep; s != nil && s.arrival == commit.OneWay && sameMessage(s.ctx, o.from) {
-		s.answers = append(s.answers, pendingAnswer{answerTo: s.request, Envelope: o.Envelope})
+		s.answers = append(s.answers, heldAnswer{answerTo: s.trackedMessage, Envelope: o.Envelope})
 	}
 }
 
 // route sends the answer o as soon as any state that it might reveal has been saved. It returns false
 // if o answers no request that the activation tracks, and the caller should send it now. Any
 // goroutine may call it.
-func (rp *replier) route(o pendingAnswer) bool {
+func (rp *replier) route(o heldAnswer) bool {
 	rp.mu.Lock()
 	s := rp.currentStep
 	caller := o.caller()
 	if o.answerTo == nil {
-		o.answerTo = rp.requestOf(caller, o.from)
+		o.answerTo = rp.messageAwaitedBy(caller, o.from)
 	}
 
 	r := o.answerTo
-	answersCurrentStep := s != nil && r == s.request
+	answersCurrentStep := s != nil && r == s.trackedMessage
 	if !answersCurrentStep && o.forwards() && o.isForPostedMessage() {
 		o.Sender, o.answerTo = nil, nil // no caller waits for a posted message; see stepFinisher.addOtherAnswers
 		if s == nil || !rp.onActorGoroutine() {
@@ -133,18 +133,18 @@ func (rp *replier) route(o pendingAnswer) bool {
 	return true
 }
 
-// requestOf returns the request for which caller waits, or nil. The caller must hold rp.mu.
-func (rp *replier) requestOf(caller *actor.PID, from actor.Context) *request {
+// messageAwaitedBy returns the request for which caller waits, or nil. The caller must hold rp.mu.
+func (rp *replier) messageAwaitedBy(caller *actor.PID, from actor.Context) *trackedMessage {
 	if s := rp.currentStep; s != nil && s.sender.Equal(caller) {
 		if isFuture(caller) || sameMessage(s.ctx, from) { // an actor can be the sender of many messages
-			return s.request
+			return s.trackedMessage
 		}
 	}
-	return rp.requests.bySender[caller]
+	return rp.messages.bySender[caller]
 }
 
 // reportSaved reports the outcomes of steps, which have been saved.
-func (rp *replier) reportSaved(steps []*pendingCommit) {
+func (rp *replier) reportSaved(steps []*finishedStep) {
 	for _, e := range steps {
 		rp.endSends(e.sends, grains.HeldSend.Send)
 	}
@@ -152,14 +152,14 @@ func (rp *replier) reportSaved(steps []*pendingCommit) {
 	for _, e := range steps {
 		for i := range e.results {
 			r := &e.results[i]
-			if r.request == nil {
+			if r.trackedMessage == nil {
 				r.send()
 				continue
 			}
 			rp.mu.Lock()
-			r.request.Saved()
-			r.request.posted.Saved(e.posts)
-			r.request.unsavedSteps--
+			r.trackedMessage.Saved()
+			r.trackedMessage.posted.Saved(e.posts)
+			r.trackedMessage.unsavedSteps--
 			rp.concludeAndUnlock(r)
 		}
 		rp.recycle(e)
@@ -178,7 +178,7 @@ func failureOf(err error) commit.Failure {
 }
 
 // reportNotSaved reports that the save of steps failed with err.
-func (rp *replier) reportNotSaved(steps []*pendingCommit, err error) {
+func (rp *replier) reportNotSaved(steps []*finishedStep, err error) {
 	failure := failureOf(err)
 
 	// Steps that were batched behind a failed save may run again in the next activation, unless the actor was killed: then it has
@@ -188,8 +188,8 @@ func (rp *replier) reportNotSaved(steps []*pendingCommit, err error) {
 		rp.endSends(e.sends, dropSend)
 		for i := range e.results {
 			r := &e.results[i]
-			if r.request == nil {
-				if own := e.results[0].request; r.answerTo != own && isFuture(r.caller()) {
+			if r.trackedMessage == nil {
+				if own := e.results[0].trackedMessage; r.answerTo != own && isFuture(r.caller()) {
 					_ = e.ctx.System().TrySend(r.caller(), errAnswerDiscarded()) // fails if the caller is gone
 				}
 				continue
@@ -197,15 +197,15 @@ func (rp *replier) reportNotSaved(steps []*pendingCommit, err error) {
 			failure, cause := failure, err
 			if i > 0 && failure == commit.Refused { // the store refused the step that answered this request, not its own
 				failure, cause = commit.MaybeWritten, errEarlierSave
-			} else if mayRunAgain && r.request.outlivesActivation() {
+			} else if mayRunAgain && r.trackedMessage.outlivesActivation() {
 				failure = commit.Skipped
 			}
 			rp.mu.Lock()
-			if outcome := r.request.NotSaved(r.outcome, failure); outcome != r.outcome {
+			if outcome := r.trackedMessage.NotSaved(r.outcome, failure); outcome != r.outcome {
 				r.outcome = outcome
 				r.cause = cause
 			}
-			r.request.unsavedSteps--
+			r.trackedMessage.unsavedSteps--
 			rp.concludeAndUnlock(r)
 		}
 	}
@@ -213,11 +213,11 @@ func (rp *replier) reportNotSaved(steps []*pendingCommit, err error) {
 
 // concludeAndUnlock carries out the outcome of r. The caller must hold rp.mu.
 func (rp *replier) concludeAndUnlock(r *result) {
-	req := r.request
+	req := r.trackedMessage
 	switch r.outcome {
 	case commit.Wait, commit.LogLoss:
 		if req.arrival == commit.UnkeyedRequest && req.HasStoredNothing() && !req.hasOpenSteps() { // nothing to store, so stop tracking it
-			rp.requests.remove(req)
+			rp.messages.remove(req)
 		}
 		rp.mu.Unlock()
 		if r.outcome == commit.LogLoss {
@@ -237,7 +237,7 @@ func (rp *replier) concludeAndUnlock(r *result) {
 	}
 
 	reply := r.replyToSender()
-	repeats := rp.requests.finish(req, reply)
+	repeats := rp.messages.finish(req, reply)
 	if _, failed := reply.(error); req.keyed != nil && !failed {
 		req.keyed.MarkAnswered()
 	}
@@ -246,7 +246,7 @@ func (rp *replier) concludeAndUnlock(r *result) {
 		rp.postedResults = append(rp.postedResults,
 			outbox.Result{Attempt: req.posted, Outcome: r.outcome, Cause: r.cause, Panicked: errors.Is(r.cause, errPanicked)})
 	} else if done := req.reminderCompletedBy(r.outcome); done != nil {
-		rp.requests.completed.Add(done)
+		rp.messages.completed.Add(done)
 	}
 
 	replied := req.repliedEarly
@@ -261,7 +261,7 @@ func (rp *replier) concludeAndUnlock(r *result) {
 
 // replyToCaller sends reply to the sender of the request of r.
 func (rp *replier) replyToCaller(r *result, reply any, repeated bool) {
-	req := r.request
+	req := r.trackedMessage
 	rp.timing.reportFailure(r, rp.reminderMessage)
 	switch system := req.ctx.System(); {
 	case req.arrival == commit.Posted, req.arrival == commit.OneWay: // no caller waits
@@ -281,7 +281,7 @@ func (rp *replier) replyToCaller(r *result, reply any, repeated bool) {
 }
 
 // logLoss logs that a step of r was not saved.
-func (rp *replier) logLoss(r *request, err error) {
+func (rp *replier) logLoss(r *trackedMessage, err error) {
 	if _, starting := r.ctx.Message().(*actor.Started); !starting { // a failed start is reported to the waiting callers
 		if r.noCallerWaits && !errors.Is(err, driver.ErrRefused) {
 			grains.ActivationOf(r.ctx).NoteLoss()

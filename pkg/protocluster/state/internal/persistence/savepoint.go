@@ -73,15 +73,15 @@ func (w *workingCopy) copyBeforeEvent() {
 
 // changedSince reports whether the state, whose encoding is e, or the pending changes differ from those at p.
 func (w *workingCopy) changedSince(p *savepoint, e encoding) bool {
-	return e.hash != p.hash || w.draftChangedSince(p)
+	return e.hash != p.hash || w.pendingChangedSince(p)
 }
 
 // changedDataSince is like changedSince, but ignores that nil maps and slices are now empty. The state at p must be the baseline.
 func (w *workingCopy) changedDataSince(p *savepoint, e encoding) bool {
-	return w.changedBeyondAllocation(e) || w.draftChangedSince(p)
+	return w.changedBeyondAllocation(e) || w.pendingChangedSince(p)
 }
 
-func (w *workingCopy) draftChangedSince(p *savepoint) bool {
+func (w *workingCopy) pendingChangedSince(p *savepoint) bool {
 	return w.pending.erase || w.pending.countHandlerChanges() > p.pending.countHandlerChanges()
 }
 

@@ -22,7 +22,7 @@ import (
 // A step is a handler or continuation that is running. If it calls Save, the value is reused for the
 // next step.
 type step struct {
-	*request
+	*trackedMessage
 
 	ctx       actor.Context
 	savepoint savepoint
@@ -46,7 +46,7 @@ type step struct {
 	invalidErr            error // why its changes cannot be stored
 
 	// These are guarded by replier.mu.
-	answers        []pendingAnswer
+	answers        []heldAnswer
 	published      []grains.Publication
 	publishedBytes int
 	sends          *stepSends // nil until it sends a one-way message
@@ -58,12 +58,12 @@ var (
 )
 
 // newStep returns a step of r, which run recycles.
-func (k *Kind) newStep(ctx actor.Context, r *request) *step {
+func (k *Kind) newStep(ctx actor.Context, r *trackedMessage) *step {
 	s, _ := k.stepPool.Get().(*step)
 	if s == nil {
 		s = new(step)
 	}
-	s.request = r
+	s.trackedMessage = r
 	s.ctx = ctx
 	return s
 }
@@ -113,7 +113,7 @@ type runner struct {
 func (rn *runner) currentStep() *step { return rn.replier.currentStep }
 
 // handle runs next as a step of r, which has arrived or has returned to the handler.
-func (rn *runner) handle(ctx actor.Context, r *request, next actor.ReceiveFunc) {
+func (rn *runner) handle(ctx actor.Context, r *trackedMessage, next actor.ReceiveFunc) {
 	s := rn.newStep(ctx, r)
 	rn.replier.beginHandler(s)
 	rn.run(s, next)
@@ -135,7 +135,7 @@ func (rn *runner) wrapContinuation(ctx actor.Context, then grains.Continuation) 
 		then = rn.discardIfRunUndone(parent.lastHandlerRun, then)
 	}
 
-	r := parent.request
+	r := parent.trackedMessage
 	isAwait := parent.calledAwait
 	if isAwait {
 		rn.pendingAwaits++
@@ -225,11 +225,11 @@ func (rn *runner) normalizeAfter(s *step) {
 	case w.history != nil: // only events share its references, and no message owns those
 	case s.pendingContinuations > 0:
 		used, others := w.maps.ValuesByUse()
-		w.borrowed.Add(s.request, w.value, used, others)
+		w.borrowed.Add(s.trackedMessage, w.value, used, others)
 		w.borrowed.FindOwners(w.value, w.maps.OpenValues())
 		w.maps.Close(func(any) bool { return true }) // only forgets the deleted entries, and which ones s has used
 	default:
-		w.borrowed.Release(s.request)
+		w.borrowed.Release(s.trackedMessage)
 		if w.needsNormalizing {
 			w.borrowed.FindOwners(w.value, w.maps.OpenValues())
 			w.separateReferences()
@@ -288,7 +288,7 @@ func (rn *runner) discard(s *step, p *savepoint) bool {
 func (rn *runner) saveNow(ctx context.Context) (err error) {
 	s := rn.currentStep()
 	if s == nil { // the handler of *actor.Restarting or *actor.Stopped is running
-		rn.handle(rn.actorCtx, rn.newRequest(rn.actorCtx, commit.OneWay), func(actor.Context) { err = rn.saveNow(ctx) })
+		rn.handle(rn.actorCtx, rn.newTrackedMessage(rn.actorCtx, commit.OneWay), func(actor.Context) { err = rn.saveNow(ctx) })
 		return err
 	}
 	if s.invalidErr != nil {
@@ -324,7 +324,7 @@ func (rn *runner) refusedError(why error) error {
 }
 
 // mayWaitForBatch reports whether e may wait for later steps to join its batch.
-func (rn *runner) mayWaitForBatch(e *pendingCommit) bool {
+func (rn *runner) mayWaitForBatch(e *finishedStep) bool {
 	if !rn.batch.enabled() || rn.needsReload || index.HasClaims(e.indexKeys) {
 		return false
 	}
@@ -341,13 +341,13 @@ func (rn *runner) mayWaitForBatch(e *pendingCommit) bool {
 }
 
 // commitNow adds e to the batch, and commits the batch at once.
-func (rn *runner) commitNow(e *pendingCommit) {
+func (rn *runner) commitNow(e *finishedStep) {
 	const mayWait = false
 	rn.addToBatch(e, mayWait)
 }
 
 // addToBatch adds e to the batch, and commits the batch, either now or after the messages that are in the mailbox.
-func (rn *runner) addToBatch(e *pendingCommit, mayWait bool) {
+func (rn *runner) addToBatch(e *finishedStep, mayWait bool) {
 	if waits := rn.batch.add(e, mayWait); !waits {
 		rn.flush()
 		return

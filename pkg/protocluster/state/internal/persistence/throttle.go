@@ -40,7 +40,7 @@ func operationOf(ctx actor.Context) operation {
 
 // noteStep records whether a step of r has something to save, so that the throttle learns which operations and timers write.
 // If r continues in a later step, it keeps its permit for that one.
-func (t *throttle) noteStep(r *request, saves, continues bool) {
+func (t *throttle) noteStep(r *trackedMessage, saves, continues bool) {
 	ctx := r.ctx
 	if _, starting := ctx.Message().(*actor.Started); !starting && !t.handledFirstMessage {
 		t.handledFirstMessage = true
@@ -117,9 +117,9 @@ func (t *throttle) rejectIfTooLate(ctx actor.Context, workBegun bool) bool {
 }
 
 // reportMissedDeadlines tells the store's overload control if a request in steps has passed its deadline while saves are being delayed.
-func (b *batch) reportMissedDeadlines(steps []*pendingCommit) {
+func (b *batch) reportMissedDeadlines(steps []*finishedStep) {
 	writes := &b.client.Queues().Writes
-	isLate := func(e *pendingCommit) bool { return background.PastDeadline(e.ctx) }
+	isLate := func(e *finishedStep) bool { return background.PastDeadline(e.ctx) }
 	if writes.Delayed() && slices.ContainsFunc(steps, isLate) {
 		writes.Missed()
 	}

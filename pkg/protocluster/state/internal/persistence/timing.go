@@ -78,7 +78,7 @@ func (t *timing) addEncoding(began time.Duration) {
 
 // reportStepEnd reports the time that it took to prepare a step and turn it into e. began is the result of timeOutsideStore before
 // that work.
-func (t *timing) reportStepEnd(began time.Duration, e *pendingCommit, continues bool) {
+func (t *timing) reportStepEnd(began time.Duration, e *finishedStep, continues bool) {
 	if t != nil {
 		t.timer.Encoded(max(t.encodingTime+t.timeOutsideStore()-began, 0))
 		t.encodingTime = 0
@@ -99,7 +99,7 @@ func (t *timing) reportConsumed(ids []string) {
 // reportFailure reports the error of r, if it is the result of a reminder or posted message and has one. The reporter sees
 // panics and the errors of requests by itself.
 func (t *timing) reportFailure(r *result, reminderMessage func(*statepb.Reminder) any) {
-	req := r.request
+	req := r.trackedMessage
 	switch {
 	case t == nil, r.cause == nil, !req.arrival.IsPostedOrReminder(), errors.Is(r.cause, errPanicked), r.interrupted:
 	case req.arrival == commit.Posted:
@@ -129,7 +129,7 @@ func (c *changes) rowCounts() inspect.Rows {
 }
 
 // reportSaveTime reports the save of c, which ended with err, for each call that has waited for it.
-func (b *batch) reportSaveTime(steps []*pendingCommit, c *changes, err error) {
+func (b *batch) reportSaveTime(steps []*finishedStep, c *changes, err error) {
 	t := b.timing
 	if t == nil {
 		return

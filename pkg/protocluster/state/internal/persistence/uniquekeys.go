@@ -56,14 +56,14 @@ func (sf *stepFinisher) addIndexKeys(c *changes) (err error) {
 
 // saveIfAddsUniqueKey saves e at once if it claims a key in a unique index, and returns an error if another identity has just taken
 // the key. Saving this early means that the step can then still be undone. Any other result is left in e for batch.commit to report.
-func (sf *stepFinisher) saveIfAddsUniqueKey(e *pendingCommit) error {
+func (sf *stepFinisher) saveIfAddsUniqueKey(e *finishedStep) error {
 	if !index.HasClaims(e.indexKeys) || sf.replier.fatalError() != nil {
 		return nil //nolint:nilerr // the commit reports an earlier failure
 	}
 
 	saveErr := sf.uniqueCheckErr
 	if saveErr == nil {
-		answersAnother := func(o pendingAnswer) bool { return o.answerTo != nil && !sf.step.isAnswer(o) }
+		answersAnother := func(o heldAnswer) bool { return o.answerTo != nil && !sf.step.isAnswer(o) }
 		if slices.ContainsFunc(sf.answers, answersAnother) {
 			return nil // the answer to the other request may have to be stored in the same transaction
 		}

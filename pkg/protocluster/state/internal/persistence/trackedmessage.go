@@ -18,14 +18,14 @@ import (
 
 // This file tracks each message from its arrival until its outcome has been reported.
 
-// A request is a message of any kind, from its first step until its outcome has been reported.
-type request struct {
+// A trackedMessage is a message of any kind, from its first step until its outcome has been reported.
+type trackedMessage struct {
 	commit.MessageState
 
 	arrival commit.Arrival
 	ctx     actor.Context // as the message arrived
 	sender  *actor.PID    // as the handler sees it; a proxy sender if the request has a key
-	key     string        // its entry in requestTable.byKey, if it has one
+	key     string        // its entry in messageTable.byKey, if it has one
 
 	keyed      *dedupe.KeyedRequest // set if it has an idempotency key
 	posted     *outbox.Attempt      // set if it is from the outbox, or is a reminder with a placeholder there
@@ -51,7 +51,7 @@ type request struct {
 	// positive, an answer from another goroutine waits for the actor.
 	unsavedSteps int
 
-	deferredRejection *pendingAnswer // an answer that is postponed until the next continuation; see tryDeferRejection
+	deferredRejection *heldAnswer // an answer that is postponed until the next continuation; see tryDeferRejection
 
 	repeats        []actor.Context // later attempts that wait for the outcome
 	repliedEarly   bool            // the first caller has its answer, although that is not stored yet
@@ -60,16 +60,16 @@ type request struct {
 	forwardTimeout *time.Timer     // ends the wait for another actor's answer
 }
 
-func (i *activationInfo) newRequest(ctx actor.Context, arrival commit.Arrival) *request {
+func (i *activationInfo) newTrackedMessage(ctx actor.Context, arrival commit.Arrival) *trackedMessage {
 	policy := commit.Policy{Manual: i.savesManually, NoSideEffects: i.safeToRepeat}
-	return &request{MessageState: commit.New(policy, arrival), arrival: arrival, ctx: ctx, sender: ctx.Sender()}
+	return &trackedMessage{MessageState: commit.New(policy, arrival), arrival: arrival, ctx: ctx, sender: ctx.Sender()}
 }
 
 // isAnswer reports whether o answers r.
-func (r *request) isAnswer(o pendingAnswer) bool { return o.answerTo == r }
+func (r *trackedMessage) isAnswer(o heldAnswer) bool { return o.answerTo == r }
 
 // outlivesActivation reports whether r is a one-way message that the next activation could handle instead.
-func (r *request) outlivesActivation() bool {
+func (r *trackedMessage) outlivesActivation() bool {
 	switch r.ctx.Message().(type) {
 	case *grains.Tick, *actor.Stopping, *actor.Terminated, *actor.ReceiveTimeout:
 		return false
@@ -79,7 +79,7 @@ func (r *request) outlivesActivation() bool {
 
 // recordFailure records that r failed with err, which may be nil, and returns the failure to report.
 // For a posted message or reminder, that is the first one.
-func (r *request) recordFailure(err error) error {
+func (r *trackedMessage) recordFailure(err error) error {
 	if r.failureCause == nil || !r.arrival.IsPostedOrReminder() {
 		r.failureCause = err
 	}
@@ -88,11 +88,11 @@ func (r *request) recordFailure(err error) error {
 
 // hasOpenSteps reports whether r has a step that has yet to run or to be saved. The caller must hold
 // replier.mu.
-func (r *request) hasOpenSteps() bool { return r.pendingContinuations+r.unsavedSteps > 0 }
+func (r *trackedMessage) hasOpenSteps() bool { return r.pendingContinuations+r.unsavedSteps > 0 }
 
 // outlivesStep reports whether r can still be answered, or return to the handler, after a step with the given
 // answers. The caller must hold replier.mu.
-func (r *request) outlivesStep(answers []pendingAnswer) bool {
+func (r *trackedMessage) outlivesStep(answers []heldAnswer) bool {
 	switch {
 	case r.stashed:
 		return true
@@ -110,7 +110,7 @@ func (r *request) outlivesStep(answers []pendingAnswer) bool {
 
 // isAbandoned reports whether nothing is left to do for r, and no caller can be waiting for it. The caller must
 // hold replier.mu.
-func (r *request) isAbandoned() bool {
+func (r *trackedMessage) isAbandoned() bool {
 	switch {
 	case r.hasOpenSteps(), r.stashed && r.arrival != commit.UnkeyedRequest:
 		return false
@@ -124,35 +124,35 @@ func (r *request) isAbandoned() bool {
 }
 
 // withProxySender returns the context of r with a proxy sender. Every reply to the proxy goes to route, from any sender.
-func (rp *replier) withProxySender(r *request) actor.Context {
+func (rp *replier) withProxySender(r *trackedMessage) actor.Context {
 	return r.ctx.System().Internal(hooks.Key{}).WithProxySender(r.ctx, func(reply any) {
-		rp.route(pendingAnswer{answerTo: r, Message: reply})
+		rp.route(heldAnswer{answerTo: r, Message: reply})
 	})
 }
 
 // register gives r a key under which its repeats find it, and returns the context for its handler.
-func (rp *replier) register(r *request, key string) actor.Context {
+func (rp *replier) register(r *trackedMessage, key string) actor.Context {
 	ctx := rp.withProxySender(r)
 	r.key = key
 	r.sender = ctx.Sender()
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	if rp.requests.byKey == nil {
-		rp.requests.byKey = make(map[string]*request)
+	if rp.messages.byKey == nil {
+		rp.messages.byKey = make(map[string]*trackedMessage)
 	}
-	rp.requests.byKey[key] = r
+	rp.messages.byKey[key] = r
 	return ctx
 }
 
 // inProgress returns the request with the given key, or nil if there is none or its outcome has been reported.
-func (rp *replier) inProgress(key string) *request {
+func (rp *replier) inProgress(key string) *trackedMessage {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	return rp.requests.byKey[key]
+	return rp.messages.byKey[key]
 }
 
 // addRepeat makes the caller of repeat receive the outcome of r.
-func (rp *replier) addRepeat(r *request, repeat actor.Context) {
+func (rp *replier) addRepeat(r *trackedMessage, repeat actor.Context) {
 	rp.mu.Lock()
 	reported, outcome := r.reported, r.reportedReply
 	if !reported {
@@ -167,22 +167,22 @@ func (rp *replier) addRepeat(r *request, repeat actor.Context) {
 	}
 }
 
-// A requestTable finds the requests that have no outcome yet.
-type requestTable struct {
-	bySender map[*actor.PID]*request // requests that may still be answered or resumed after a step has ended
-	byKey    map[string]*request     // keyed requests and reminders
-	pruneAt  int                     // size of bySender at which it is next pruned
+// A messageTable finds the requests that have no outcome yet.
+type messageTable struct {
+	bySender map[*actor.PID]*trackedMessage // requests that may still be answered or resumed after a step has ended
+	byKey    map[string]*trackedMessage     // keyed requests and reminders
+	pruneAt  int                            // size of bySender at which it is next pruned
 
 	completed reminder.Completions
 }
 
 // trackBySender adds r to bySender, so that a later answer, or its return from the stash, finds it.
-func (t *requestTable) trackBySender(r *request) {
+func (t *messageTable) trackBySender(r *trackedMessage) {
 	if !isFuture(r.sender) { // only a future identifies one request; an actor can be the sender of many
 		return
 	}
 	if t.bySender == nil {
-		t.bySender = make(map[*actor.PID]*request)
+		t.bySender = make(map[*actor.PID]*trackedMessage)
 	}
 	if len(t.bySender) >= t.pruneAt {
 		t.prune()
@@ -191,7 +191,7 @@ func (t *requestTable) trackBySender(r *request) {
 }
 
 // prune removes the requests that were never answered, and for which no caller can still be waiting.
-func (t *requestTable) prune() {
+func (t *messageTable) prune() {
 	for _, r := range t.bySender {
 		if r.isAbandoned() {
 			r.stashed = false // lets remove delete it; package actor skips a stashed request whose caller has gone
@@ -207,7 +207,7 @@ func (t *requestTable) prune() {
 func (rp *replier) hasStashedKey() bool {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	for _, r := range rp.requests.byKey {
+	for _, r := range rp.messages.byKey {
 		if r.stashed && r.HasStoredKey() {
 			return true
 		}
@@ -215,7 +215,7 @@ func (rp *replier) hasStashedKey() bool {
 	return false
 }
 
-func (t *requestTable) remove(r *request) {
+func (t *messageTable) remove(r *trackedMessage) {
 	if !r.stashed {
 		delete(t.bySender, r.sender)
 	}
@@ -225,7 +225,7 @@ func (t *requestTable) remove(r *request) {
 }
 
 // finish records the outcome of r, and returns the repeats that are waiting for it.
-func (t *requestTable) finish(r *request, outcome any) (repeats []actor.Context) {
+func (t *messageTable) finish(r *trackedMessage, outcome any) (repeats []actor.Context) {
 	t.remove(r)
 	if r.forwardTimeout != nil {
 		r.forwardTimeout.Stop()
@@ -244,7 +244,7 @@ func (rp *replier) abandon() {
 	var waiting []actor.Context
 	rp.mu.Lock()
 	late := rp.asyncAnswers
-	for _, r := range rp.requests.byKey {
+	for _, r := range rp.messages.byKey {
 		if r.arrival == commit.Reminder && len(r.repeats) == 0 && !r.stashed {
 			waiting = append(waiting, r.ctx)
 		}
@@ -253,7 +253,7 @@ func (rp *replier) abandon() {
 	}
 
 	rp.asyncAnswers = nil
-	rp.requests = requestTable{}
+	rp.messages = messageTable{}
 	rp.mu.Unlock()
 	for _, o := range late {
 		rp.route(o)
@@ -267,7 +267,7 @@ func (rp *replier) abandon() {
 }
 
 // pacing says how a save of r waits for an overloaded store. The zero value means that it doesn't queue.
-func (r *request) pacing() storeclient.Pacing {
+func (r *trackedMessage) pacing() storeclient.Pacing {
 	if !r.noCallerWaits {
 		return storeclient.Pacing{}
 	}

@@ -14,9 +14,9 @@ import (
 
 // This file has the data that a finished step leaves for the batch: the changes to save, and the results to report once they are saved.
 
-// A pendingCommit is a step that has ended. It shares no memory with the state, so it can be saved
+// A finishedStep is a step that has ended. It shares no memory with the state, so it can be saved
 // whatever later steps do.
-type pendingCommit struct {
+type finishedStep struct {
 	changes
 
 	ctx                 actor.Context
@@ -33,28 +33,28 @@ type pendingCommit struct {
 	savesAgain bool // its handler has saved before; set only if the dashboard measures the node
 }
 
-// newPendingCommit returns an empty pendingCommit, which recycle takes back once its results are reported.
-func (k *Kind) newPendingCommit(ctx actor.Context) *pendingCommit {
-	pc, _ := k.commitPool.Get().(*pendingCommit)
+// newFinishedStep returns an empty finishedStep, which recycle takes back once its results are reported.
+func (k *Kind) newFinishedStep(ctx actor.Context) *finishedStep {
+	pc, _ := k.finishedStepPool.Get().(*finishedStep)
 	if pc == nil {
-		pc = new(pendingCommit)
+		pc = new(finishedStep)
 	}
 	pc.ctx = ctx
 	return pc
 }
 
-func (k *Kind) recycle(pc *pendingCommit) {
+func (k *Kind) recycle(pc *finishedStep) {
 	clear(pc.results)
-	*pc = pendingCommit{results: pc.results[:0]}
-	k.commitPool.Put(pc)
+	*pc = finishedStep{results: pc.results[:0]}
+	k.finishedStepPool.Put(pc)
 }
 
 // A result is an outcome that waits for a save.
 type result struct {
-	request       *request // nil for an answer that is simply passed on
-	outcome       commit.Outcome
-	pendingAnswer       // the answer, if the outcome needs one
-	cause         error // why the message failed, if it did
+	trackedMessage *trackedMessage // nil for an answer that is simply passed on
+	outcome        commit.Outcome
+	heldAnswer           // the answer, if the outcome needs one
+	cause          error // why the message failed, if it did
 
 	interrupted bool // the library has canceled the message, so cause is not its own failure
 }
