@@ -80,7 +80,7 @@ func replyFor(err error) error {
 		return e.Err
 	case *RejectedError:
 		// A Future marks a rejection as received, after which it counts as an ordinary error if it is sent as a reply. This one
-		// does concern the caller's request, so send a copy without the mark.
+		// does concern the caller's request, so send a copy without the mark, which is the field original.
 		return &RejectedError{Reason: e.Reason, RetryAfter: e.RetryAfter}
 	}
 

@@ -9,7 +9,6 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/base/timers"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/gen/statepb"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/queuestats"
@@ -136,7 +135,7 @@ func (qr *queueRunner) run(ctx context.Context) {
 			qr.askWhatRunsIfDue(ctx, planner, &requests)
 			paused, pauseErr = qr.isPaused(ctx)
 			refreshedAt = time.Now()
-			lastStart := timers.Later(qr.permits.timing().lastStart, planner.LastStart())
+			lastStart := qr.permits.timing().lastStart
 			if pauseErr == nil && !qr.updateCheckpoint(ctx, &saved, lastStart, paused) {
 				return // another member has taken over
 			}

@@ -40,17 +40,17 @@ type unboundedRetry struct {
 }
 
 // retryUntilAnswered calls f until the store answers, or the activation of ctx gives up. It begins like any other call, with the
-// attempts that the policy first allows. If those get no answer, it continues with one attempt at a time, and waits before each.
+// attempts that the initial policy allows. If those get no answer, it continues with one attempt at a time, and waits before each.
 //
 // It returns nil if an attempt succeeds. Otherwise, if any attempt may have taken effect, it returns the error of the first such
 // attempt, because a later failure doesn't prove that the earlier attempt changed nothing. If none may have, it returns the last error.
-func (c *Client) retryUntilAnswered(ctx context.Context, pacing Pacing, first retryPolicy, f func(ctx context.Context) error) error {
+func (c *Client) retryUntilAnswered(ctx context.Context, pacing Pacing, initial retryPolicy, f func(ctx context.Context) error) error {
 	r := &unboundedRetry{Client: c, activation: grains.ActivationOf(ctx), pacing: pacing, attemptOnce: f}
 	if c.queues.Breaker.Down() { // the member already knows that the store is down, so quick retries would only add load
-		first = singleAttempt()
+		initial = singleAttempt()
 	}
 
-	answered, overallErr := r.try(ctx, first)
+	answered, overallErr := r.try(ctx, initial)
 	if answered {
 		return overallErr
 	}
@@ -71,6 +71,7 @@ func (c *Client) retryUntilAnswered(ctx context.Context, pacing Pacing, first re
 		oneAttempt := retryPolicy{timeout: min(Timeout, r.activation.RetryBudget())}
 		answered, attemptErr := r.try(ctx, oneAttempt)
 
+		// Keep the first error of an attempt that may have taken effect, unless this attempt has succeeded.
 		noEarlierEffect := errors.Is(overallErr, actor.ErrNotDelivered)
 		if attemptErr == nil || noEarlierEffect {
 			overallErr = attemptErr

@@ -147,9 +147,6 @@ func (p *Planner) waitOrStop(now, wakeAt time.Time) Action {
 	return Wait{earlier(wakeAt, stopAt)}
 }
 
-// LastStart returns the argument lastStart of NewPlanner.
-func (p *Planner) LastStart() time.Time { return p.capacity.lastStart }
-
 // HasWaitingCalls reports whether a queued call may be waiting for a permit, or is about to claim one that it has been offered. While
 // that is so, a new call must join the queue, or it would go first.
 func (p *Planner) HasWaitingCalls() bool {
