@@ -1,11 +1,8 @@
 package persistence
 
 import (
-	"context"
 	"errors"
-	"fmt"
 	"slices"
-	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
@@ -15,52 +12,49 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox"
 )
 
-// This file has what a handler sends that could reveal unsaved state, and that therefore waits for the save: replies, forwarded
-// requests, and publications to topics.
-
-// A heldAnswer is a reply or a forwarded request that may reveal the state, and so waits until the state is saved.
+// A heldAnswer is a reply or a forwarded request that the replier has intercepted. It may reveal the state, so it waits until the state is
+// saved. It has everything that is needed to send it then.
 type heldAnswer struct {
-	actor.Envelope
+	actor.Envelope // the reply, or the request that is being forwarded
 
-	answerTo      *trackedMessage // nil if the activation no longer tracks the request
-	from          actor.Context
-	to            *actor.PID
-	sendFunc      actor.SendFunc // nil unless it came through the sender middleware
-	revealsUndone bool           // it may reveal changes that have been undone
+	from     actor.Context  // the context through which it was sent
+	to       *actor.PID     // the caller, or the actor to which the request is forwarded
+	sendFunc actor.SendFunc // the rest of the sender middleware; nil if the answer has come another way, as through a proxy sender
+
+	answerTo      *trackedMessage // the message that it answers; nil if the activation no longer tracks that
+	revealsUndone bool            // it was sent by a run of the handler whose changes have been undone
 }
 
-// forwards reports whether o passes a request on to another actor.
-func (o *heldAnswer) forwards() bool {
-	return o.Sender != nil && !isFuture(o.to) && !o.Sender.Equal(o.from.Self())
+// forwards reports whether a passes a request on to another actor. Such a message names a third party, the caller, as its sender.
+func (a *heldAnswer) forwards() bool {
+	return a.Sender != nil && !isFuture(a.to) && !a.Sender.Equal(a.from.Self())
 }
 
-// isForPostedMessage reports whether o answers or forwards a posted message, which the activation may no longer track.
-func (o *heldAnswer) isForPostedMessage() bool {
-	if o.answerTo != nil {
-		return o.answerTo.posted != nil
+// caller returns the PID that is waiting for a, or for the reply to the request that a forwards.
+func (a *heldAnswer) caller() *actor.PID {
+	if a.forwards() {
+		return a.Sender
 	}
-	return o.from.Header(grains.MessageID) != ""
+	return a.to
 }
 
-// leavesNode reports whether o goes to another node.
-func (o *heldAnswer) leavesNode() bool {
-	return o.to != nil && !slices.Contains([]string{"", "local", o.from.System().Address()}, o.to.Address)
-}
+// isFuture reports whether pid refers to a local or remote future, which means that a caller waits for one reply.
+func isFuture(pid *actor.PID) bool { return actor.Internal(hooks.Key{}).IsFuture(pid) }
 
-// caller returns the PID that is waiting for o or for the answer to it.
-func (o *heldAnswer) caller() *actor.PID {
-	if o.forwards() {
-		return o.Sender
+// isForPostedMessage reports whether a answers or forwards a posted message.
+func (a *heldAnswer) isForPostedMessage() bool {
+	if a.answerTo != nil {
+		return a.answerTo.posted != nil
 	}
-	return o.to
+	return a.from.Header(grains.MessageID) != "" // the message is no longer tracked, but its context still has its ID
 }
 
-// classify returns the kind of answer that o is.
-func (o *heldAnswer) classify() commit.Answer {
-	err, failed := o.Message.(error)
+// classify returns what sort of answer a is. From that, package commit decides whether to keep the step's changes and to store the answer.
+func (a *heldAnswer) classify() commit.Answer {
+	err, failed := a.Message.(error)
 	_, rejected := err.(*actor.RejectedError) //nolint:errorlint // a wrapped rejection is about another message
 	switch {
-	case o.forwards():
+	case a.forwards():
 		return commit.Forward
 	case !failed:
 		return commit.Reply
@@ -70,156 +64,70 @@ func (o *heldAnswer) classify() commit.Answer {
 		return commit.Rejection
 	case isFinal(err):
 		return commit.Final
-	case o.answerTo != nil && o.answerTo.keyed != nil && o.answerTo.keyed.IsTemporary(err):
+	case a.answerTo != nil && a.answerTo.keyed != nil && a.answerTo.keyed.IsTemporary(err):
 		return commit.Temporary
 	}
 	return commit.Error
 }
 
-// reply returns the message of o in the form that the caller receives for the given outcome.
-func (o *heldAnswer) reply(outcome commit.Outcome) any {
-	message := outbox.WithoutDelay(o.Message)
+// reply returns the message of a in the form that the caller receives for the given outcome.
+func (a *heldAnswer) reply(outcome commit.Outcome) any {
+	// The wrappers of state.RetryAfter and state.Final are only for this package.
+	message := outbox.WithoutDelay(a.Message)
 	final, wasFinal := message.(*finalError)
 	if wasFinal {
 		message = final.error
 	}
-	ordinary := wasFinal || outcome == commit.SendAsError
-	if rejected, ok := message.(*actor.RejectedError); ok && ordinary {
-		return &actor.ReplyError{Err: rejected}
+
+	// A rejection tells the caller that nothing has happened, and that it may retry. If the error is final, or the request has had an
+	// effect after all, it is sent as an ordinary error instead.
+	rejection, isRejection := message.(*actor.RejectedError)
+	if isRejection && (wasFinal || outcome == commit.SendAsError) {
+		return &actor.ReplyError{Err: rejection}
 	}
 	return message
 }
 
-// send passes o on unchanged.
-func (o *heldAnswer) send() {
-	if o.sendFunc != nil {
-		o.sendFunc(o.from, o.to, o.Envelope)
+// send passes a on unchanged.
+func (a *heldAnswer) send() {
+	if a.sendFunc != nil {
+		a.sendFunc(a.from, a.to, a.Envelope)
 	}
 }
 
-// respond sends reply, in place of o, to the sender of ctx.
-func (o *heldAnswer) respond(ctx actor.Context, reply any) {
-	if o.sendFunc != nil {
-		o.sendFunc(ctx, ctx.Sender(), actor.Envelope{Message: reply, Sender: o.Sender, Meta: o.Meta})
+// respond sends reply, in place of a, to the sender of ctx.
+func (a *heldAnswer) respond(ctx actor.Context, reply any) {
+	if a.sendFunc != nil {
+		a.sendFunc(ctx, ctx.Sender(), actor.Envelope{Message: reply, Sender: a.Sender, Meta: a.Meta})
 	} else {
 		ctx.System().Internal(hooks.Key{}).Reply(ctx, reply)
 	}
 }
 
-// indexOfAnswer returns the index of the answer that answers r, or -1. For a posted message or
-// reminder, any error outranks other answers, and forwarding outranks a reply.
-func (r *trackedMessage) indexOfAnswer(answers []heldAnswer) int {
-	best := -1
-	for i := range answers {
-		switch o := &answers[i]; {
-		case o.answerTo != r: // it is for another request
-		case !r.arrival.IsPostedOrReminder() || o.classify().Failure():
-			return i
-		case best < 0 || o.forwards():
-			best = i
-		}
-	}
-	return best
+// leavesNode reports whether a goes to another node.
+func (a *heldAnswer) leavesNode() bool {
+	return a.to != nil && !slices.Contains([]string{"", "local", a.from.System().Address()}, a.to.Address)
 }
 
-// detachReplies replaces the step's replies with copies, because they may point into the state. A reply to another node is
-// encoded before the next step begins, unless it waits in a batch.
-func (sf *stepFinisher) detachReplies() {
+// copyReplies replaces the replies of a step that has ended with deep copies. A reply may point into the state, which later steps will
+// change while the caller is reading the reply.
+func (sf *stepFinisher) copyReplies() {
 	for i := range sf.answers {
-		o := &sf.answers[i]
-		encodedInTime := !sf.batchesCommits && o.leavesNode()
-		copied := sf.outputGate != nil && sf.outputGate.IsCopy(o.Message)
-		if !o.forwards() && !encodedInTime && !copied {
-			o.Message = deepcopy.Copy(o.Message)
+		answer := &sf.answers[i]
+		encodedInTime := !sf.batchesCommits && answer.leavesNode() // unless it waits in a batch, it is encoded before the next step begins
+		alreadyCopied := sf.outputGate != nil && sf.outputGate.IsCopy(answer.Message)
+		if !answer.forwards() && !encodedInTime && !alreadyCopied {
+			answer.Message = deepcopy.Copy(answer.Message)
 		}
 	}
 }
 
-// An outputGate is an actor with output other than replies, such as the streams of a typed
-// grain. That output must also wait for the save.
+// An outputGate is an actor that has other output than answers, such as a typed grain with its streams. That output may reveal the state
+// too, so the activation tells the actor when to hold it back, and when to send it.
 type outputGate interface {
 	BufferOutput()            // starts holding output back
 	IsCopy(reply any) bool    // reports whether the actor has copied reply in the current step
 	EndStep(keep bool)        // keeps or drops the output of the step
 	ReleaseKept()             // sends the output of the steps that have ended; any goroutine may call it
 	ReleaseOutput(saved bool) // stops holding output back, and sends it if the save has succeeded
-}
-
-// isFuture reports whether pid refers to a local or remote future, which means that a caller waits for one reply.
-func isFuture(pid *actor.PID) bool { return actor.Internal(hooks.Key{}).IsFuture(pid) }
-
-const (
-	// A step may publish maxPublishedBytes bytes, of which each publication takes at least minPublicationBytes.
-	maxPublishedBytes, minPublicationBytes = 64 << 20, 1 << 10
-	// maxPublishWait is how long a commit's replies wait for its publications to reach their topics. That keeps them
-	// ahead of what the callers do next, and of those of the grain's next activation.
-	maxPublishWait = time.Second
-)
-
-var errPublishedTooMuch = fmt.Errorf("%w: the handler's publications exceed 65,536 messages or 64 MiB; call state.Save between them",
-	actor.ErrOverloaded)
-
-// InStep implements grains.Persistence.
-func (*Kind) InStep(ctx context.Context) bool {
-	a := activationOf(ctx)
-	return a != nil && a.replier.calledFromHandler(ctx)
-}
-
-// Publish implements grains.Persistence.
-func (*Kind) Publish(ctx context.Context, p grains.Publication) error {
-	if a := activationOf(ctx); a != nil && a.replier.calledFromHandler(ctx) {
-		if held, err := a.replier.bufferPublication(p); held || err != nil {
-			return err
-		}
-	}
-	p.Send()
-	return nil
-}
-
-// bufferPublication adds p to the running step, if there is one.
-func (rp *replier) bufferPublication(p grains.Publication) (held bool, _ error) {
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	switch s := rp.currentStep; {
-	case s == nil:
-		return false, nil
-	case s.publishedBytes >= maxPublishedBytes:
-		return false, errPublishedTooMuch
-	default:
-		s.published = append(s.published, p)
-		s.publishedBytes += max(p.Size(), minPublicationBytes)
-		return true, nil
-	}
-}
-
-// takePublished removes and returns the publications of s that follow the first n.
-func (rp *replier) takePublished(s *step, n int) []grains.Publication {
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	taken := s.published[n:]
-	s.published = s.published[:n:n]
-	for _, p := range taken {
-		s.publishedBytes -= max(p.Size(), minPublicationBytes)
-	}
-	return taken
-}
-
-// publish sends the publications of steps, which have been saved.
-func publish(steps []*finishedStep) {
-	var all []grains.Publication
-	for _, e := range steps {
-		all = append(all, e.published...)
-	}
-	if len(all) == 0 {
-		return
-	}
-	for _, p := range all {
-		p.Send()
-	}
-
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(steps[0].ctx), maxPublishWait)
-	defer cancel()
-	for _, p := range all {
-		p.Await(ctx)
-	}
 }

@@ -1,218 +1,154 @@
 package persistence
 
 import (
-	"context"
 	"slices"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/dedupe"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/deepcopy"
 )
 
-// This file handles async answers: those that come from a goroutine, from another message's handler, or from the actor to which a
-// request was forwarded, rather than from the request's own step. An async answer may have to
-// be stored under the request's idempotency key, so it is usually queued for the actor, which saves it in a step of its own.
+// This file handles async answers, which come from outside the activation's steps. A handler may start a goroutine that responds later, or
+// forward its request to another actor, whose reply then comes back through a proxy sender.
+//
+// Such an answer may have to be stored under the request's idempotency key, or wait for the save of the request's earlier steps. Only the
+// actor can arrange a save, so the answer usually takes this path:
+//
+//  1. replier.route calls deferAndUnlock, which queues the answer and notifies the actor.
+//  2. Before its next message, the actor calls recordAsyncAnswers, which runs a step without a handler.
+//  3. That step ends like one that has answered other requests. Its commit stores the answers, and then sends them.
+//
+// If there is nothing to store or to wait for, route calls answerAndUnlock instead.
 
-// AnswerLater implements grains.Persistence.
-func (k *Kind) AnswerLater(ctx context.Context) {
-	// The continuation of grain.Await is its answer.
-	if s := currentStep(ctx); s != nil && s.arrival.IsPostedOrReminder() && !s.calledAwait {
-		s.answersLater = true
-	}
-}
+// deferAndUnlock queues answer for the actor. rp.mu must be locked.
+func (rp *replier) deferAndUnlock(answer heldAnswer) {
+	msg := answer.answerTo
 
-// awaitAnswer gives the message of s, which is ending, one more step if it would otherwise be done without the answer that it is
-// owed. That step is a continuation, so the activation treats the wait like any other unfinished work.
-func (rn *runner) awaitAnswer(s *step) {
-	if !s.answersLater || s.answerArrived != nil {
-		return
-	}
-	continues := s.pendingContinuations > 0 || s.calledStash
-	hasFailed := s.invalidErr != nil || s.interrupted() || !s.Unanswered()
-	if continues || hasFailed || rn.replier.hasAnswer(s) {
-		return
-	}
+	// The actor may be busy for a long time. The caller need not wait for it if the request's key is already stored, because that keeps a
+	// repeat from running the handler. An answer that invites a repeat does have to wait, until the stored key allows that repeat to run.
+	keyStored := msg.HasStoredKey() && msg.unsavedSteps == 0
+	callerWaits := msg.Unanswered() && !msg.repliedEarly
+	class := answer.classify()
+	invitesRepeat := class == commit.Rejection || class == commit.Temporary
+	sendNow := keyStored && callerWaits && class != commit.Forward && !invitesRepeat
 
-	r := s.trackedMessage
-	answered := s.ctx.System().NewFuture(0)
-	r.answerArrived = answered
-	stopWatchingContext := context.AfterFunc(s.ctx, func() { answered.Complete(false) })
-	warning := time.AfterFunc(time.Minute, func() {
-		if !answered.Completed() {
-			r.ctx.Logger().Warn("state: a posted call has had no answer for a minute; after grain.ErrLater, call Respond on success too",
-				"identity", rn.client.ID().String(), "method", r.ctx.Method(), "id", r.ctx.Header(grains.MessageID))
-		}
-	})
-	s.ctx.ReenterAfter(answered, func(any, error) {
-		stopWatchingContext()
-		warning.Stop()
-		rn.currentStep().continuationSkipped = r.answersLater // the library has canceled the call before its answer, so it runs again
-	})
-}
-
-// markAnswered records that r has been answered.
-func (r *trackedMessage) markAnswered() {
-	r.answersLater = false
-	if r.answerArrived != nil {
-		r.answerArrived.Complete(true)
-	}
-}
-
-// deferAndUnlock leaves the answer o for the actor to record. The actor may be busy for a long time, so the answer is
-// also sent now if the request's key is already stored, which keeps a repeat from running. rp.mu must be locked.
-func (rp *replier) deferAndUnlock(o heldAnswer) {
-	r := o.answerTo
-	original := o // if the answer is sent now, the caller gets this one, and the actor a copy
-	keyStored := r.HasStoredKey() && r.unsavedSteps == 0
-	waiting := r.Unanswered() && !r.repliedEarly
-	answer := o.classify()
-	allowsRepeat := answer == commit.Rejection || answer == commit.Temporary
-	conclusive := answer != commit.Forward && !allowsRepeat
-	sendNow := keyStored && waiting && conclusive
+	queued := answer
 	if sendNow {
-		o.Message = deepcopy.Copy(o.Message) // the caller may modify its reply before the actor has stored it
+		queued.Message = deepcopy.Copy(answer.Message) // the caller may modify its reply before the actor has stored it
+		msg.repliedEarly = true
 	}
-
-	r.repliedEarly = r.repliedEarly || sendNow
-	rp.asyncAnswers = append(rp.asyncAnswers, o)
-	if len(rp.asyncAnswers) == 1 {
+	rp.asyncAnswers = append(rp.asyncAnswers, queued)
+	if len(rp.asyncAnswers) == 1 { // otherwise the actor has been notified already
 		rp.actorCtx.System().Internal(hooks.Key{}).Interject(rp.actorCtx, rp.recordAsyncAnswers)
 	}
 	rp.mu.Unlock()
+
 	if sendNow {
-		original.respond(r.ctx, original.reply(commit.Send))
+		answer.respond(msg.arrivalCtx, answer.reply(commit.Send))
 	}
 }
 
-// answerAndUnlock reports the answer o to a request that has no unsaved steps. The caller must hold
-// rp.mu.
-func (rp *replier) answerAndUnlock(o heldAnswer) {
-	r := result{trackedMessage: o.answerTo, heldAnswer: o}
-	r.cause, _ = o.Message.(error)
-	r.outcome = r.trackedMessage.Answer(o.classify(), r.trackedMessage.pendingContinuations > 0).Outcome
-	_, panicked := o.Message.(*actor.PanicError)
-	if panicked && !r.trackedMessage.reported && !r.trackedMessage.arrival.IsPostedOrReminder() {
-		r.outcome = commit.Send // package actor reports the panic of a continuation to the proxy sender
-	}
-	rp.concludeAndUnlock(&r)
-}
-
-// expectAnswer makes the answer to the request that r forwards come back through the activation, if
-// there is anything to check or store. The caller must hold rp.mu.
-func (rp *replier) expectAnswer(r *result) {
-	req := r.trackedMessage
-	if req.key == "" {
-		rp.messages.remove(req)
-		nothingToCheck := req.HasStoredNothing() && !req.hasOpenSteps()
-		if nothingToCheck || !isFuture(req.sender) {
-			return
-		}
-		r.Sender = rp.withProxySender(req).Sender()
-	}
-
-	if req.keyed != nil {
-		r.Meta = req.keyed.MetaForForwarding(r.Meta)
-	}
-	if deadline, ok := req.ctx.Deadline(); ok && req.forwardTimeout == nil {
-		proxy := actor.FutureOf(r.Sender)
-		req.forwardTimeout = time.AfterFunc(time.Until(deadline)+dedupe.GeneratedGrace, func() { proxy.Complete(dedupe.ErrNoReply()) })
-	}
-}
-
-// tryDeferRejection postpones the answer o until the next continuation of its request, if o is a rejection and a
-// continuation is pending. A rejection tells the caller that nothing has happened, which the continuation of a Manual kind
-// could still make untrue. tryDeferRejection reports whether it postponed o. The caller must hold rp.mu.
-func (rp *replier) tryDeferRejection(o heldAnswer) bool {
-	r := o.answerTo
-	if r == nil || r.pendingContinuations == 0 {
-		return false
-	}
-	mayStillSave := rp.savesManually && rp.fatalErr == nil
-	hasCaller := r.arrival != commit.OneWay && !r.arrival.IsPostedOrReminder()
-	firstAnswer := r.deferredRejection == nil && r.Unanswered()
-	if !mayStillSave || !hasCaller || !firstAnswer || o.classify() != commit.Rejection {
-		return false
-	}
-	kept := o // a pointer to o would move every answer to the heap
-	r.deferredRejection = &kept
-	return true
-}
-
-// answeredElsewhere records that the step of another message has answered r.
-func (rp *replier) answeredElsewhere(r *trackedMessage, answer commit.Answer) commit.Plan {
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	return r.Answer(answer, r.pendingContinuations > 0)
-}
-
-// takeAsyncAnswers removes and returns the answers that wait for the actor.
-func (rp *replier) takeAsyncAnswers() []heldAnswer {
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	async := rp.asyncAnswers
-	rp.asyncAnswers = nil
-	return async
-}
-
-// recordAsyncAnswers runs a step without a handler for the answers from other goroutines, so that they are stored and sent like any other.
+// recordAsyncAnswers runs a step without a handler for the queued answers, so that they are stored and sent like any others.
 func (rn *runner) recordAsyncAnswers() {
-	async := rn.replier.takeAsyncAnswers()
-	if len(async) == 0 {
+	answers := rn.replier.takeAsyncAnswers()
+	if len(answers) == 0 {
 		return
 	}
 
 	if rn.replier.fatalError() != nil {
+		// Nothing more can be stored. Once the waiting steps have been reported, route deals with the answers without a save.
 		rn.flush()
-		for _, o := range async {
-			rn.replier.route(o)
+		for _, answer := range answers {
+			rn.replier.route(answer)
 		}
 		return
 	}
 
 	rn.handle(rn.actorCtx.WithMessage(nil), rn.newTrackedMessage(rn.actorCtx, commit.OneWay), func(actor.Context) {
-		s := rn.currentStep()
-		s.readOnly = true
-		// If the save that deletes a reminder's placeholder gave up, the reminder would be parked although it has succeeded.
-		s.noCallerWaits = slices.ContainsFunc(async, func(o heldAnswer) bool { return o.answerTo.hasPlaceholder() })
-		rn.replier.addAnswers(s, async)
+		step := rn.currentStep()
+		step.readOnly = true
+		// An answer may delete the placeholder of a reminder. That save must be retried until the store answers. If it gave up, the
+		// reminder would be parked for an operator, although it has succeeded.
+		step.noCallerWaits = slices.ContainsFunc(answers, func(a heldAnswer) bool { return a.answerTo.hasPlaceholder() })
+		rn.replier.addAnswers(step, answers)
 	})
 }
 
-// addAnswerToOtherRequest adds to e an answer that the step gave to the caller of another message. If revealsUndone is set, it could
-// reveal changes that were discarded, so an error replaces it.
-func (sf *stepFinisher) addAnswerToOtherRequest(e *finishedStep, o heldAnswer, revealsUndone bool) {
-	if revealsUndone {
-		if o.answerTo == nil && !isFuture(o.caller()) {
+// takeAsyncAnswers removes and returns the answers that are queued for the actor.
+func (rp *replier) takeAsyncAnswers() []heldAnswer {
+	rp.mu.Lock()
+	defer rp.mu.Unlock()
+	answers := rp.asyncAnswers
+	rp.asyncAnswers = nil
+	return answers
+}
+
+// answerAndUnlock reports answer at once, without a save. Its message must have no unsaved steps. rp.mu must be locked.
+func (rp *replier) answerAndUnlock(answer heldAnswer) {
+	msg := answer.answerTo
+	res := result{msg: msg, heldAnswer: answer}
+	res.cause, _ = answer.Message.(error)
+	res.outcome = msg.Answer(answer.classify(), msg.pendingContinuations > 0).Outcome
+
+	// After a panic, package commit plans no reply, because package actor reports the panic itself. For a continuation, that report goes to
+	// the proxy sender, and so arrives here. It must be passed on to the real caller.
+	_, panicked := answer.Message.(*actor.PanicError)
+	if panicked && !msg.reported && !msg.arrival.IsPostedOrReminder() {
+		res.outcome = commit.Send
+	}
+	rp.concludeAndUnlock(&res)
+}
+
+// expectAnswer is called before res forwards its request to another actor. It makes that actor's answer come back through the activation,
+// unless the request has nothing to store and nothing else in progress. rp.mu must be locked.
+func (rp *replier) expectAnswer(res *result) {
+	msg := res.msg
+	if msg.key == "" { // a message with a key already has a proxy sender
+		rp.messages.remove(msg)
+		mayBypassActivation := msg.HasStoredNothing() && !msg.hasOpenSteps()
+		if mayBypassActivation || !isFuture(msg.sender) {
 			return
 		}
-		o = heldAnswer{answerTo: o.answerTo, from: o.from, to: o.caller(), sendFunc: o.sendFunc, Message: errAnswerDiscarded()}
+		res.Sender = rp.withProxySender(msg).Sender()
 	}
 
-	r := o.answerTo
-	if r == nil {
-		e.results = append(e.results, result{heldAnswer: o})
-		return
+	if msg.keyed != nil { // the other actor gets an idempotency key that is derived from this one
+		res.Meta = msg.keyed.MetaForForwarding(res.Meta)
 	}
 
-	plan := sf.replier.answeredElsewhere(r, o.classify())
-	r.markAnswered()
-	switch plan.Store {
-	case commit.Nothing: // only the outcome is reported
-	case commit.Consumed:
-		e.recordPosted(r.posted, plan.Store, sf.client.Now)
-	default:
-		stored, _ := r.keyed.Encode(plan.Store, o.reply(plan.Outcome), sf.client.Types()) // on error, this is the key alone
-		e.replies = append(e.replies, stored)
+	// The other actor may never answer. The wait then ends some time after the caller's deadline.
+	deadline, hasDeadline := msg.arrivalCtx.Deadline()
+	if hasDeadline && msg.forwardTimeout == nil {
+		msg.limitForwarding(res.Sender, time.Until(deadline)+dedupe.GeneratedGrace)
+	}
+}
+
+// limitForwarding answers m with an error unless its proxy sender gets a reply within timeout. replier.mu must be locked.
+func (m *trackedMessage) limitForwarding(proxySender *actor.PID, timeout time.Duration) {
+	proxy := actor.FutureOf(proxySender)
+	m.forwardTimeout = time.AfterFunc(timeout, func() { proxy.Complete(dedupe.ErrNoReply()) })
+}
+
+// tryDeferRejection postpones a rejection until its request's next continuation, and reports whether it has done so. rp.mu must be locked.
+//
+// A rejection tells the caller that nothing has happened. Other kinds discard a request's later changes after an error, but a Manual kind
+// doesn't, so its pending continuation could still save something, and make the rejection untrue.
+func (rp *replier) tryDeferRejection(answer heldAnswer) bool {
+	msg := answer.answerTo
+	if msg == nil || msg.pendingContinuations == 0 {
+		return false
 	}
 
-	if r.posted != nil && plan.Outcome != commit.Wait {
-		const stashed = false
-		sf.inbox.Advance(r.posted, plan.Outcome, stashed)
+	mayStillSave := rp.savesManually && rp.fatalErr == nil
+	hasCaller := msg.arrival != commit.OneWay && !msg.arrival.IsPostedOrReminder()
+	isFirstAnswer := msg.deferredRejection == nil && msg.Unanswered()
+	if !mayStillSave || !hasCaller || !isFirstAnswer || answer.classify() != commit.Rejection {
+		return false
 	}
-	cause, _ := o.Message.(error)
-	e.results = append(e.results, result{trackedMessage: r, outcome: plan.Outcome, heldAnswer: o, cause: r.recordFailure(cause)})
+
+	msg.deferredRejection = new(answer) // a pointer to the parameter itself would move every answer to the heap
+	return true
 }

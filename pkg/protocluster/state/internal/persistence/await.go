@@ -1,7 +1,6 @@
 package persistence
 
 import (
-	"cmp"
 	"context"
 	"errors"
 
@@ -10,8 +9,14 @@ import (
 )
 
 // This file enforces the rules of grain.Await, which runs slow work in another goroutine. A method that calls it has two steps: the
-// method itself, and the continuation that receives the work's result. They take effect as one: the first step must not change
-// anything, so the whole call can safely run again until the second step is saved.
+// method itself, and the continuation that receives the work's result.
+//
+// The member may crash or move the grain between the two, and the whole call then runs again. That is safe only if the first step has
+// changed nothing, so the rules are these:
+//
+//   - The method must not change anything, before or after its call of Await, and must not reply.
+//   - The work must not change the state.
+//   - If the library has canceled the work, the continuation is skipped, and the call runs again.
 
 var errChangedBeforeAwait = errors.New("state: the method changed the state, posted or scheduled " +
 	"outside the continuation of grain.Await; make the change in the continuation, or in an earlier method that posts this one")
@@ -22,79 +27,89 @@ var errRepliedBeforeAwait = errors.New("state: the call was answered before the 
 var errChangedInWork = errors.New("state: the state was changed between two calls, probably by the work of grain.Await, " +
 	"which runs in another goroutine; return the result from the work, and change the state in the continuation")
 
-// Await implements grains.Persistence. It checks that the current step has changed nothing, and describes how its call is retried.
+// Await is called by grain.Await before the work starts. It fails if the call has already changed anything. Its result says whether and how
+// the call is retried if the work is canceled, and is zero if it is not. Await implements grains.Persistence.
 func (k *Kind) Await(ctx context.Context) (grains.Awaiting, error) {
-	s := currentStep(ctx)
-	if s == nil || k.savesManually { // a Manual kind saves nothing between the steps
+	step := currentStep(ctx)
+	if step == nil || k.savesManually { // a Manual kind saves nothing between the steps, so the rules don't apply
 		return grains.Awaiting{}, nil
 	}
-	s.calledAwait = true
+	step.calledAwait = true
+
 	a := activationOf(ctx)
-	w := &a.workingCopy
-	current, err := w.encode()
-	hasSaved := !s.HasStoredNothing()
-	if hasSaved || err != nil || w.changedDataSince(&s.savepoint, w.ignoreByteOrder(current)) {
-		s.invalidErr = cmp.Or(s.invalidErr, errChangedBeforeAwait)
+	working := &a.workingCopy
+	current, err := working.encode()
+	hasSaved := !step.HasStoredNothing()
+	if hasSaved || err != nil || working.changedDataSince(&step.savepoint, working.ignoreByteOrder(current)) {
+		step.invalidate(errChangedBeforeAwait)
 	}
 
-	s.retryable = s.arrival.IsPostedOrReminder() || s.arrival.HasKey() || k.isIdempotent(s.trackedMessage)
-	if !s.retryable || s.invalidErr != nil {
-		return grains.Awaiting{}, s.invalidErr
+	step.retryable = step.arrival.IsPostedOrReminder() || step.arrival.HasKey() || k.isIdempotent(step.trackedMessage)
+	if !step.retryable || step.invalidErr != nil {
+		return grains.Awaiting{}, step.invalidErr
 	}
+
+	// The work gets a signal for when the activation has ended, and the continuation can no longer run.
 	if a.ended == nil {
 		a.ended, a.signalEnd = context.WithCancel(context.WithoutCancel(a.actorCtx))
 	}
-	if !s.arrival.IsPostedOrReminder() {
+	if !step.arrival.IsPostedOrReminder() { // it is a request, which its caller retries
 		return grains.Awaiting{Class: grains.Requested, Abandoned: a.ended}, nil
 	}
-	k.longMethods.Store(s.method(), true)
-	if s.longCall == nil { // the method was thought to be quick and has already run, so a move must now wait for this call too
-		a.beginLongCall(s.trackedMessage)
+
+	// It is a posted or scheduled call, which the library retries. A move to another member waits for such a call; see longcall.go.
+	k.longMethods.Store(step.method(), true)
+	if step.longCall == nil { // the method was thought to be quick, so the call was not registered before it ran
+		a.beginLongCall(step.trackedMessage)
 	}
-	return grains.Awaiting{Class: grains.Durable, Abandoned: a.ended, Working: a.workCounter(s.trackedMessage)}, nil
+	return grains.Awaiting{Class: grains.Durable, Abandoned: a.ended, Working: a.workCounter(step.trackedMessage)}, nil
 }
 
-// isIdempotent reports whether the caller of r retries it without an idempotency key. In a kind that deduplicates, that is the only
-// reason for a call of a method to have no key.
-func (k *Kind) isIdempotent(r *trackedMessage) bool {
-	method := r.ctx.Method()
-	return r.arrival == commit.UnkeyedRequest && method != "" && (k.deduplicates() || k.readOnlyMethods[method] != nil)
+// isIdempotent reports whether msg is a call of a method that its caller retries without an idempotency key. That holds for a read-only
+// method. It also holds for any call without a key in a kind that deduplicates, where all other calls of methods get a generated key.
+func (k *Kind) isIdempotent(msg *trackedMessage) bool {
+	method := msg.arrivalCtx.Method()
+	return msg.arrival == commit.UnkeyedRequest && method != "" && (k.deduplicates() || k.readOnlyMethods[method] != nil)
 }
 
-// invalidateIfAwaitMisused makes a step invalid if it has called Await and then done what only the continuation may.
+// invalidateIfAwaitMisused makes a step that has ended invalid if it has called Await, and then changed something or replied.
 func (sf *stepFinisher) invalidateIfAwaitMisused() {
-	s := sf.step
-	if !s.calledAwait || s.invalidErr != nil || sf.facts.End == commit.Panicked {
+	step := sf.step
+	if !step.calledAwait || step.invalidErr != nil || sf.facts.End == commit.Panicked {
 		return
 	}
-	if sf.facts.Changed && sf.unstorableErr == nil && !s.undoFailed {
-		sf.facts.Changed = sf.workingCopy.changedDataSince(&s.savepoint, sf.encoded) // a new empty map is saved, but the call may run again
+
+	// Replacing a nil map or slice with an empty one is allowed. It is saved, but the call can still safely run again.
+	if sf.facts.Changed && sf.unstorableErr == nil && !step.undoFailed {
+		sf.facts.Changed = sf.workingCopy.changedDataSince(&step.savepoint, sf.encoded)
 	}
 
 	switch {
 	case sf.facts.Changed:
-		s.invalidErr = errChangedBeforeAwait
-	case sf.facts.Answer == commit.Reply && !s.arrival.IsPostedOrReminder():
-		s.invalidErr = errRepliedBeforeAwait
+		step.invalidErr = errChangedBeforeAwait
+	case sf.facts.Answer == commit.Reply && !step.arrival.IsPostedOrReminder():
+		step.invalidErr = errRepliedBeforeAwait
 	default:
 		return
 	}
 	sf.facts.End = commit.Invalid
 }
 
-// checkChangeOutsideStep warns if the state has changed between steps while a grain.Await is pending, which suggests that Await's
-// goroutine has changed it. Such changes must not be saved, so the steps then fail until the activation is replaced.
-func (rn *runner) checkChangeOutsideStep(s *step) {
+// checkChangeOutsideStep is called at the beginning of step. If the state has changed since the last step while a grain.Await is pending,
+// the work has probably changed it. Such a change must not be saved, so this step and later ones fail until the activation is replaced.
+func (rn *runner) checkChangeOutsideStep(step *step) {
 	needsCheck := !rn.savesManually && rn.Journal() == nil // a Manual kind may have unsaved changes, and a journal has its own audits
 	if needsCheck && rn.pendingAwaits > 0 && !rn.changedOutsideStep {
-		e, err := rn.workingCopy.encode()
-		if changed := err != nil || rn.workingCopy.changedBeyondAllocation(rn.workingCopy.ignoreByteOrder(e)); changed {
+		working := rn.workingCopy
+		current, err := working.encode()
+		if err != nil || working.changedBeyondAllocation(working.ignoreByteOrder(current)) {
 			rn.client.Warn(errChangedInWork.Error())
 			rn.changedOutsideStep = true
 		}
 	}
+
 	if rn.changedOutsideStep {
-		s.invalidErr = cmp.Or(s.invalidErr, errChangedInWork)
+		step.invalidate(errChangedInWork)
 		rn.needsReload = true
 	}
 }
@@ -104,13 +119,16 @@ func (rn *runner) checkChangeOutsideStep(s *step) {
 func (rn *runner) skipIfInterrupted(then grains.Continuation) grains.Continuation {
 	return func(value any, err error) {
 		work, ok := value.(interface{ Failed() bool }) // actor.Reenter passes the work's error in the value
-		succeeded := ok && !work.Failed()
-		s := rn.currentStep()
-		cutShort := s.retryable && errors.Is(s.ctx.Err(), context.Canceled) || s.strandedByShutdown()
+		workSucceeded := ok && !work.Failed()
+		step := rn.currentStep()
+		canceled := step.retryable && errors.Is(step.ctx.Err(), context.Canceled) || step.strandedByShutdown()
+
 		switch {
-		case s.posted != nil && s.posted.Erased(): // the continuation would write to the erased identity
-		case s.interrupted(), cutShort && !succeeded: // it would mistake the interruption for the work's result
-			s.continuationSkipped = true
+		case step.posted != nil && step.posted.Erased():
+			// An erasure has deleted the call, and the continuation would write to the erased grain.
+		case step.interrupted(), canceled && !workSucceeded:
+			// The continuation would mistake the interruption for the work's own failure.
+			step.continuationSkipped = true
 		default:
 			then(value, err)
 		}

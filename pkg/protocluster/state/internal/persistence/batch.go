@@ -12,35 +12,25 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/reminder"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
 
-// This file groups finished steps into transactions. batch.commit, which saves them, is in exactlyonce.go.
-
-// A batch is committed once it has maxBatch steps, or its first step ended maxBatchAge ago. If the
-// actor is too busy to notice, a timer commits the batch after overdueAfter.
-const (
-	maxBatch     = 256
-	maxBatchAge  = 50 * time.Millisecond
-	overdueAfter = 2 * maxBatchAge
-)
-
-// A batch holds the steps that wait for the next commit, and commits them. Without BatchCommits, it has at most one.
+// A batch holds the finished steps that wait for the next commit, and commits them in one transaction. Without state.BatchCommits, it has
+// at most one step. [batch.commit], which has the outline of a commit, is in exactlyonce.go.
 //
-// The actor commits it. If the actor is still busy when the batch is overdue, a timer does, because the
-// running handler may be waiting for one of the batch's callers.
+// Usually the actor commits the batch, by calling flush. If the actor is still busy with another message when the batch is overdue, a timer
+// commits it instead, because the running handler may be waiting for a caller whose reply is in the batch.
 type batch struct {
 	*activationInfo
 
 	saver   *saver
 	replier *replier
 
-	mu    sync.Mutex
-	steps []*finishedStep // in the order in which their steps ended
-	// The actor reserves the batch from when it begins to finish a step or to commit, until it has added the step or flushed.
-	// Invariant: at most one of these two fields is set, so a save never overlaps another save or the finishing of a step.
-	reserved    bool
-	timerCommit *actor.Future // not nil while the timer commits, and completes afterward
+	// The actor and the timer take turns. Invariant: at most one of reserved and timerCommit is set, so a save never overlaps another save
+	// or the finishing of a step.
+	mu          sync.Mutex
+	steps       []*finishedStep // in the order in which they ended
+	reserved    bool            // the actor is finishing a step or committing; it stays set until the step waits or is flushed
+	timerCommit *actor.Future   // not nil while the timer commits, and completes afterward
 
 	// Only the actor uses these.
 	began          time.Time   // when the first step began to wait; zero after a flush
@@ -48,41 +38,38 @@ type batch struct {
 	suspendedUntil time.Time   // no step waits before this time; see stopBatching
 }
 
+// The actor commits a batch once it has maxBatch steps, or its first step has waited for maxBatchAge. If the actor is too busy to notice,
+// the timer commits the batch after overdueAfter.
+const (
+	maxBatch     = 256
+	maxBatchAge  = 50 * time.Millisecond
+	overdueAfter = 2 * maxBatchAge
+)
+
 var errEarlierSave = fmt.Errorf("%w: an earlier save failed, or the actor stopped", actor.ErrNotDelivered)
 
-// reserve keeps the timer from committing, after waiting for any commit in progress.
-func (b *batch) reserve() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.awaitTimer()
-	b.reserved = true
+// enabled reports whether steps may share a commit now.
+func (b *batch) enabled() bool {
+	suspended := !b.suspendedUntil.IsZero() && time.Now().Before(b.suspendedUntil)
+	return b.batchesCommits && !suspended
 }
 
-// awaitTimer waits until the timer is not committing. The caller holds b.mu, which is released during the wait.
-func (b *batch) awaitTimer() {
-	for b.timerCommit != nil {
-		timerCommit := b.timerCommit
-		b.mu.Unlock()
-		_, _ = timerCommit.Wait(context.WithoutCancel(b.actorCtx))
-		b.mu.Lock()
-	}
-}
-
-// add appends e to the batch, which must be reserved. If e may wait, and the batch has something to save and room
+// add appends a finished step to the batch, which must be reserved. If the step may wait, and the batch has something to save and room
 // for more, add ends the reservation and returns true. Otherwise the caller must flush.
-func (b *batch) add(e *finishedStep, mayWait bool) (waits bool) {
-	if e.erase { // an erasure must delete the earlier steps' replies and events, so save those first
+func (b *batch) add(finished *finishedStep, mayWait bool) (waits bool) {
+	if finished.erase { // an erasure must delete the earlier steps' replies and events, so save those first
 		b.commitWaiting()
 	}
+	fatalErr := b.replier.markAwaitingSave(finished)
 
-	failure := b.replier.markAwaitingSave(e)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.steps = append(b.steps, e)
-	mustBeLast := e.erase || e.leavesStateUnusable
-	nothingToSave := b.steps[0].empty()
+	b.steps = append(b.steps, finished)
+
+	mustBeLast := finished.erase || finished.leavesStateUnusable
+	nothingToSave := b.steps[0].empty() // a first step without changes never waits, so it is also the only one
 	switch {
-	case !mayWait, failure != nil, mustBeLast, nothingToSave:
+	case !mayWait, fatalErr != nil, mustBeLast, nothingToSave:
 		return false
 	case len(b.steps) == 1:
 		b.began = time.Now()
@@ -90,35 +77,40 @@ func (b *batch) add(e *finishedStep, mayWait bool) (waits bool) {
 	case len(b.steps) >= maxBatch, time.Since(b.began) >= maxBatchAge:
 		return false
 	}
+
 	b.reserved = false
 	return true
 }
 
-// flush commits the batch and ends the reservation. It reports whether its last step has left the state unusable.
-func (b *batch) flush() (unusable bool) {
+// flush commits the batch and ends the reservation. It reports whether the last step has left the state in memory unusable.
+func (b *batch) flush() (stateUnusable bool) {
 	if b.timer != nil {
 		b.timer.Stop()
 	}
 	b.began = time.Time{}
 	b.timer = nil
-	unusable = b.commitWaiting()
+
+	stateUnusable = b.commitWaiting()
+
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.reserved = false
-	return unusable
+	return stateUnusable
 }
 
 // commitWaiting is like flush, but leaves the batch reserved.
-func (b *batch) commitWaiting() (unusable bool) {
+func (b *batch) commitWaiting() (stateUnusable bool) {
 	b.reserve()
-	steps := b.steps // the timer leaves them alone while the batch is reserved
+	steps := b.steps // this needs no lock, because the timer leaves a reserved batch alone
 	b.steps = nil
-	unusable = len(steps) > 0 && steps[len(steps)-1].leavesStateUnusable
+
+	stateUnusable = len(steps) > 0 && steps[len(steps)-1].leavesStateUnusable
 	b.commit(steps)
-	return unusable
+	return stateUnusable
 }
 
-// followsFailure reports whether steps must not be saved, because the activation has already failed.
+// followsFailure reports whether steps must not be saved, because the activation has already failed. A step that was saved early, to add a
+// key to a unique index, is an exception: its save has happened, and the result must be reported.
 func (b *batch) followsFailure(steps []*finishedStep) bool {
 	return b.replier.fatalError() != nil && !steps[len(steps)-1].savedEarly
 }
@@ -129,12 +121,12 @@ func (b *batch) save(steps []*finishedStep) error {
 	merged := &last.changes
 	if len(steps) > 1 {
 		merged = new(changes)
-		for _, e := range steps {
-			merged.merge(&e.changes)
+		for _, finished := range steps {
+			merged.merge(&finished.changes)
 		}
 	}
 
-	err := last.saveErr
+	err := last.saveErr // nil unless the step was saved early, in which case it is the only one
 	if merged.empty() {
 		return err
 	}
@@ -142,7 +134,7 @@ func (b *batch) save(steps []*finishedStep) error {
 		err = b.saveAndTime(last.ctx, merged, pacingOf(steps))
 	}
 
-	if !errors.Is(err, wire.ErrRowLocked) { // a lock makes its own requests late, however short the store's queue is
+	if !errors.Is(err, wire.ErrRowLocked) { // a locked row makes its own requests late, which doesn't mean that the store is overloaded
 		b.reportMissedDeadlines(steps)
 	}
 	b.reportSaveTime(steps, merged, err)
@@ -162,36 +154,11 @@ func (b *batch) handleFailedSave(steps []*finishedStep, err error) {
 	case failure == commit.Refused:
 		b.stopBatching()
 	case failure == commit.MaybeWritten:
-		b.keepInDoubt(steps, err)
+		b.keepInDoubt(steps, err) // their one-way messages and publications wait until the outcome is known
 	}
+
 	b.replier.failAndStop(err)
 	b.replier.reportNotSaved(steps, err)
-}
-
-// hasPending reports whether any steps are waiting for a commit.
-func (b *batch) hasPending() bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return len(b.steps) > 0
-}
-
-// lastReminderChange returns the last change that the waiting steps make to the reminder with the given name, if there is one.
-func (b *batch) lastReminderChange(name string) (r reminder.Rows, ok bool) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.awaitTimer() // the steps that the timer is committing are neither in b.steps nor in the store
-	for _, e := range slices.Backward(b.steps) {
-		if r, ok := e.reminders.Last(name); ok {
-			return r, true
-		}
-	}
-	return reminder.Rows{}, false
-}
-
-// enabled reports whether steps may share a commit now.
-func (b *batch) enabled() bool {
-	suspended := !b.suspendedUntil.IsZero() && time.Now().Before(b.suspendedUntil)
-	return b.batchesCommits && !suspended
 }
 
 // stopBatching makes the identity's next activations save each step separately for a while. It is called when the store has
@@ -199,12 +166,12 @@ func (b *batch) enabled() bool {
 func (b *batch) stopBatching() {
 	const duration = 2 * time.Minute // outlasts the first retries of a posted message
 	until := time.Now().Add(duration)
-	at := b.nodeIdentity()
-	b.unbatchedUntil.Store(at, until)
-	time.AfterFunc(duration, func() { b.unbatchedUntil.CompareAndDelete(at, until) })
+	id := b.nodeIdentity()
+	b.unbatchedUntil.Store(id, until)
+	time.AfterFunc(duration, func() { b.unbatchedUntil.CompareAndDelete(id, until) })
 }
 
-// startOverdueTimer starts the timer for the waiting steps, because the actor is about to do other work, which may take any time.
+// startOverdueTimer starts the timer if steps are waiting. The actor calls it before it begins other work, which may take any time.
 func (b *batch) startOverdueTimer() {
 	if !b.began.IsZero() && b.timer == nil {
 		b.timer = time.AfterFunc(overdueAfter-time.Since(b.began), b.commitOverdue)
@@ -218,15 +185,15 @@ func (b *batch) commitOverdue() {
 		b.mu.Unlock()
 		return
 	}
-
 	steps := b.steps
 	timerCommit := b.actorCtx.System().NewFuture(0)
 	b.steps = nil
 	b.timerCommit = timerCommit
 	b.mu.Unlock()
+
 	b.commit(steps)
 	if b.outputGate != nil && b.replier.fatalError() == nil {
-		b.outputGate.ReleaseKept()
+		b.outputGate.ReleaseKept() // what those steps have sent to streams may leave now too
 	}
 
 	b.mu.Lock()
@@ -235,18 +202,49 @@ func (b *batch) commitOverdue() {
 	timerCommit.Complete(true)
 }
 
-// pacingOf says how the save of steps waits for an overloaded store. If a step has no caller that could retry it, a failure
-// would lose that step, so the whole save queues for its permit and is retried.
-func pacingOf(steps []*finishedStep) (p storeclient.Pacing) {
-	callerWaits := false
-	for _, e := range steps {
-		own := e.results[0].trackedMessage // any further results are answers for other callers
+// reserve keeps the timer from committing, after waiting for any commit in progress.
+func (b *batch) reserve() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.awaitTimer()
+	b.reserved = true
+}
 
-		if p.Ticket == nil { // only the first step can have waited for its permit
-			p = own.pacing()
-		}
-		callerWaits = callerWaits || !own.noCallerWaits || len(e.results) > 1
+// awaitTimer waits until the timer is not committing. The caller must hold b.mu, which is released during the wait.
+func (b *batch) awaitTimer() {
+	for b.timerCommit != nil {
+		timerCommit := b.timerCommit
+		b.mu.Unlock()
+		_, _ = timerCommit.Wait(context.WithoutCancel(b.actorCtx))
+		b.mu.Lock()
 	}
-	p.CallerWaits = callerWaits && p.Ticket != nil
-	return p
+}
+
+// hasPending reports whether any steps are waiting for a commit.
+func (b *batch) hasPending() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return len(b.steps) > 0
+}
+
+// savedVersion returns the version of the stored record, which the timer may advance while a handler runs.
+func (b *batch) savedVersion() uint64 {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.awaitTimer()
+	return b.saver.version
+}
+
+// lastReminderChange returns the last change that the waiting steps make to the reminder with the given name, if there is one.
+func (b *batch) lastReminderChange(name string) (rows reminder.Rows, ok bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.awaitTimer() // the steps that the timer is committing are neither in b.steps nor in the store
+
+	for _, finished := range slices.Backward(b.steps) {
+		if rows, ok := finished.reminders.Last(name); ok {
+			return rows, true
+		}
+	}
+	return reminder.Rows{}, false
 }

@@ -3,13 +3,13 @@ package persistence
 import (
 	"math/rand/v2"
 	"slices"
-
-	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/prefetch"
+	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
+	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/dedupe"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/prefetch"
 )
 
 // This file follows one request from the load of its actor's state to its reply. It makes the three repairs of the exercise Wallet:
@@ -19,6 +19,8 @@ import (
 //     same write as the state (saver.newChange).
 //  3. A paused member overwrites nothing, because each save names the version that it builds on (saver.newChange), and the store
 //     rejects it unless that is the stored one. See save.go in package memory for the store's side.
+//
+// The functions are in the order in which they run. Each belongs to another part of the activation, whose own file has the special cases.
 
 // loadState reads the state and its version, before the activation handles its first message. The hint lets the store fetch more in
 // the same round trip.
@@ -29,29 +31,34 @@ func (a *activation) loadState(ctx actor.Context, hint *prefetch.Hint) error {
 		return err
 	}
 
-	a.resolveDoubt(record)
+	a.resolveDoubt(record) // the record shows whether the previous activation's last save was applied, if that was unknown
 	if err := a.workingCopy.load(loading, record); err != nil {
 		return err
 	}
 	if err := a.saver.finishErasure(ctx, record); err != nil {
 		return err
 	}
-	a.saver.resumeFrom(record, a.workingCopy.history, a.workingCopy.index)
+
+	a.saver.resumeFrom(record, a.workingCopy.history, a.workingCopy.index) // the next save builds on this version
 	return nil
 }
 
-// admit decides whether the handler runs for the request of ctx, which has an idempotency key. If so, it returns the request and the
-// context for the handler. It returns nil if it has dealt with the request itself, as it does with a repeat.
+// admit decides whether the handler runs for the request of ctx, which has an idempotency key. If so, it returns the trackedMessage and
+// the context for the handler. It returns nil if it has dealt with the request itself, as it does with a repeat.
 func (d *deduplicator) admit(ctx actor.Context) (*trackedMessage, actor.Context) {
+	// If an earlier attempt is still running, this one waits for its reply.
 	keyed, arrival := dedupe.NewKeyedRequest(ctx, &d.client, d.replyRetention)
 	if d.joinInProgress(ctx, keyed, arrival) {
 		return nil, ctx
 	}
-	mayThrottle := arrival != commit.RetriedKey // a retry's caller needs the earlier outcome
+
+	// An overloaded store may cause a rejection, but not of a retry, whose caller needs to learn the earlier outcome.
+	mayThrottle := arrival != commit.RetriedKey
 	if mayThrottle && d.throttle.delayOrReject(ctx) {
 		return nil, ctx
 	}
 
+	// If an earlier attempt has finished, its reply is stored under the key.
 	reply, isRepeat, err := d.storedReplies.FindReply(ctx, keyed, d.upcomingKeys)
 	if err != nil {
 		rejectAfterFailedLookup(ctx, err)
@@ -62,36 +69,39 @@ func (d *deduplicator) admit(ctx actor.Context) (*trackedMessage, actor.Context)
 		return nil, ctx
 	}
 
-	r := d.newTrackedMessage(ctx, arrival)
-	r.keyed = keyed
+	// This is the first attempt. Once it is registered, its repeats find it in progress.
+	msg := d.newTrackedMessage(ctx, arrival)
+	msg.keyed = keyed
 	key, _ := keyed.Keys()
-	return r, keyed.HandlerContext(d.replier.register(r, key))
+	return msg, keyed.HandlerContext(d.replier.register(msg, key))
 }
 
-// run runs the handler as the step s. The handler changes only memory, and replier.intercept keeps its reply from leaving. finishStep
-// then collects the new state, the key and the reply, and addToBatch commits them, unless more steps may share their transaction.
-func (rn *runner) run(s *step, handler actor.ReceiveFunc) {
+// run runs the handler as the given step, and passes the step's changes and its reply to the batch.
+func (rn *runner) run(step *step, handler actor.ReceiveFunc) {
 	rn.bufferOutput()
-	rn.schedules.beginStep()
-	finished := false
+	rn.schedules.stepBegan = time.Now()
+	panicked := true
 	defer func() {
-		if !finished {
-			rn.finishAfterPanic(s)
+		if panicked {
+			rn.finishAfterPanic(step)
 		}
 	}()
 
-	rn.declareReadOnly(s)
-	rn.begin(s)
-	rn.callHandler(s, handler)
-	rn.awaitAnswer(s)
+	// The handler changes only memory, and replier.intercept keeps its reply from leaving.
+	rn.declareReadOnly(step)
+	rn.begin(step) // sets a savepoint, so that a failure can be undone
+	rn.callHandler(step, handler)
+	rn.awaitAnswer(step)
 
-	pending := rn.finishStep(s, s.endOnReturn())
-	mayWait := rn.mayWaitForBatch(pending)
-	rn.normalizeAfter(s)
-	finished = true
+	// Collect the new state, the key and the reply, or undo the changes if the handler has failed.
+	finished := rn.finishStep(step, step.endOnReturn())
+	mayWait := rn.mayWaitForBatch(finished)
+	rn.normalizeAfter(step)
+	panicked = false
 
-	rn.release(s)
-	rn.addToBatch(pending, mayWait)
+	// This calls commit at once, unless later steps may share the transaction.
+	rn.recycleStep(step)
+	rn.addToBatch(finished, mayWait)
 }
 
 // commit saves steps in one transaction, and only then sends their replies. If the save fails, their callers get errors instead, and
@@ -100,7 +110,7 @@ func (b *batch) commit(steps []*finishedStep) {
 	if len(steps) == 0 {
 		return
 	}
-	if b.followsFailure(steps) {
+	if b.followsFailure(steps) { // the steps may build on changes that were never saved
 		b.replier.reportNotSaved(steps, errEarlierSave)
 		return
 	}
@@ -124,8 +134,8 @@ func (sv *saver) newChange(c *changes) *driver.Change {
 		From:    sv.version, // the store rejects the change unless it has this version
 		Version: sv.version + max(1, uint64(len(c.events))),
 
-		Token:  sv.token,              // it also rejects the change once a newer activation has loaded the state
-		Writer: rand.Uint64N(1 << 63), // lets it recognize a retry of this write
+		Token:  sv.token,              // the store also rejects the change once a newer activation has loaded the state
+		Writer: rand.Uint64N(1 << 63), // lets the store recognize a retry of this write
 	}
 	sv.addOtherChanges(change, c)
 	return change

@@ -11,119 +11,132 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/undo"
 )
 
-// This file undoes failed runs of a handler under incoming filters, which are the application's middleware. All the runs belong to one
-// step, whose changes are saved together. A run's answers are its replies and forwarded requests.
-
-// A handlerRun is one call of the handler by the incoming filters. A filter can retry the handler or hide its error, and the
-// step would then save the failed run's changes. A run that fails is therefore undone before the filters see its error.
+// A handlerRun is one call of the handler by the incoming filters, which are the application's middleware.
+//
+// The filters and the handler together are one step, and the error that the outermost filter returns decides whether the step is saved.
+// Suppose that a handler debits an account and then fails, and that a filter retries it. The step would succeed, and save both debits. Each
+// run therefore has a savepoint of its own, and a run that fails is undone before the filters see its error.
 type handlerRun struct {
-	message         any
-	savepoint       savepoint
-	undoLog         undo.Log
-	answersBefore   int  // number of the step's answers that precede the run
-	publishedBefore int  // number of the step's publications that precede the run
-	sendsBefore     int  // number of the step's one-way messages that precede the run
-	awaitCalls      int  // number of the run's calls of grain.Await
-	undone          bool // its changes are discarded, and so are those of its continuations
+	message   any // what the filters have passed to the handler
+	savepoint savepoint
+	undoLog   undo.Log // the memory behind savepoint.undoLog
+
+	// These count what the step had sent before the run. Anything beyond that is the run's own.
+	answersBefore   int
+	publishedBefore int
+	sendsBefore     int
+
+	awaitCalls int  // how often the run has called grain.Await
+	undone     bool // the run's changes are discarded, and so are those of its continuations
 }
 
 var errNotUndone = errors.New("an incoming filter hid a failure whose changes cannot be undone; have the filter return the handler's error")
 
-// SkipReply implements grains.Persistence.
-func (k *Kind) SkipReply(ctx context.Context) {
-	if s := currentStep(ctx); s != nil {
-		s.rejectedByFilter = true
-	}
-}
-
-// RunHandler implements grains.Persistence.
+// RunHandler is called each time the filters reach the handler. It calls handle, which runs the handler on message, and undoes that run
+// unless handle returns true. It implements grains.Persistence.
 func (k *Kind) RunHandler(ctx context.Context, message any, handle func() (ok bool)) {
-	s := currentStep(ctx)
-	if s == nil || !s.canUndo() {
+	step := currentStep(ctx)
+	if step == nil || !step.canUndo() { // an error would not discard the changes even without filters
 		handle()
 		return
 	}
+
 	rn := &activationOf(ctx).runner
-	if s.lastHandlerRun != nil {
-		if equalMessages(s.lastHandlerRun.message, message) { // a retry replaces the earlier run
-			rn.undoRun(s)
+	if step.lastHandlerRun != nil {
+		// A run with the same message is a retry, which replaces the earlier run even if that has succeeded.
+		if equalMessages(step.lastHandlerRun.message, message) {
+			rn.undoRun(step)
 		}
-		k.declareReadOnly(s) // the earlier run may have called ReadOnly
+		k.declareReadOnly(step) // the earlier run may have called state.ReadOnly, which doesn't apply to this one
 	}
-	rn.runUndoably(s, message, handle)
+	rn.runUndoably(step, message, handle)
 }
 
 func equalMessages(x, y any) bool {
-	m, isProto := x.(proto.Message)
-	if other, ok := y.(proto.Message); ok && isProto {
-		return proto.Equal(m, other)
+	protoX, xIsProto := x.(proto.Message)
+	protoY, yIsProto := y.(proto.Message)
+	if xIsProto && yIsProto {
+		return proto.Equal(protoX, protoY)
 	}
 	return reflect.DeepEqual(x, y)
 }
 
-// runUndoably calls handle as a run within s, and undoes it unless it returns true.
-func (rn *runner) runUndoably(s *step, message any, handle func() (ok bool)) {
+// runUndoably calls handle as a new run within step, and undoes that run unless handle returns true.
+func (rn *runner) runUndoably(step *step, message any, handle func() (ok bool)) {
 	run := &handlerRun{message: message}
-	s.lastHandlerRun = run
-	s.inHandlerRun = true
-	rn.beginRun(s)
-	ok := false
-	defer func() { // a filter may recover from a panic
-		if s.lastHandlerRun != run {
+	step.lastHandlerRun = run
+	step.inHandlerRun = true
+	rn.beginRun(step)
+
+	succeeded := false
+	defer func() { // deferred, because the handler may panic, and a filter may recover from that
+		if step.lastHandlerRun != run {
 			return // the filter did not wait for the handler, and the step has ended
 		}
-		s.inHandlerRun = false
-		if !ok {
-			rn.undoRun(s)
+		step.inHandlerRun = false
+		if !succeeded {
+			rn.undoRun(step)
 		}
 	}()
-	ok = handle()
+	succeeded = handle()
 }
 
-// beginRun sets the savepoint to which undoRun rolls back.
-func (rn *runner) beginRun(s *step) {
-	run := s.lastHandlerRun
+// beginRun sets the savepoint of the latest run within step to the present.
+func (rn *runner) beginRun(step *step) {
+	run := step.lastHandlerRun
 	rn.workingCopy.setSavepointAfterChanges(&run.savepoint, &run.undoLog)
 	rn.workingCopy.runStart = &run.savepoint
-	run.answersBefore, run.publishedBefore = rn.replier.countOutputs(s)
-	run.sendsBefore = rn.replier.countSends(s)
+	run.answersBefore, run.publishedBefore = rn.replier.countOutputs(step)
+	run.sendsBefore = rn.replier.countSends(step)
 }
 
-// undoRun discards the changes of the latest run within s, and the answers that could reveal them.
-func (rn *runner) undoRun(s *step) {
-	run := s.lastHandlerRun
-	if run.undone || !s.canUndo() {
+// undoRun discards the changes of the latest run within step, and whatever the run has sent that could reveal them.
+func (rn *runner) undoRun(step *step) {
+	run := step.lastHandlerRun
+	if run.undone || !step.canUndo() {
 		return
 	}
-
 	run.undone = true
-	s.calledAwait = false
-	rn.replier.dropContinuations(s.trackedMessage, run.awaitCalls)
-	rn.replier.dropSendsAfter(s, run.sendsBefore)
+
+	// The continuations of the run's grain.Await will be skipped, and its one-way messages are never sent.
+	step.calledAwait = false
+	rn.replier.countContinuations(step.trackedMessage, -run.awaitCalls)
+	rn.replier.dropSendsAfter(step, run.sendsBefore)
+
+	// Its publications and the messages of its streams are dropped only if there are changes that they could reveal.
 	changed := rn.workingCopy.differsFrom(&run.savepoint)
-	if changed && !rn.discard(s, &run.savepoint) {
-		s.undoFailed = true
-	}
 	if changed {
-		rn.replier.takePublished(s, run.publishedBefore)
+		if !rn.discard(step, &run.savepoint) {
+			step.undoFailed = true
+		}
+		rn.replier.takePublished(step, run.publishedBefore)
+		if rn.outputGate != nil {
+			const keep = false
+			rn.outputGate.EndStep(keep)
+		}
 	}
-	if changed && rn.outputGate != nil {
-		rn.outputGate.EndStep(false)
-	}
-	rn.replier.retractAnswers(s, run.answersBefore, changed)
+	rn.replier.retractAnswers(step, run.answersBefore, changed)
 }
 
-// discardIfRunUndone returns a function that calls then, and discards its changes if run has been undone. It still
-// calls then, which may have to release something.
+// discardIfRunUndone wraps then, a continuation that run has registered. If run has been undone, then is still called, because it may have
+// to release something, but its changes are discarded.
 func (rn *runner) discardIfRunUndone(run *handlerRun, then grains.Continuation) grains.Continuation {
 	return func(value any, err error) {
 		if !run.undone {
 			then(value, err)
 			return
 		}
-		rn.runUndoably(rn.currentStep(), nil, func() bool {
+		rn.runUndoably(rn.currentStep(), nil, func() (ok bool) {
 			then(value, err)
 			return false
 		})
+	}
+}
+
+// SkipReply records that a filter has rejected the request of ctx before its handler ran. That error is not stored under the caller's
+// idempotency key, so a repeat can still succeed. It implements grains.Persistence.
+func (*Kind) SkipReply(ctx context.Context) {
+	if step := currentStep(ctx); step != nil {
+		step.rejectedByFilter = true
 	}
 }

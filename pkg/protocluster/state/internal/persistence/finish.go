@@ -8,133 +8,152 @@ import (
 
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/dedupe"
 )
 
-// This file finishes a step. It gathers the facts about the step, asks package commit for a plan, and carries that out: it keeps or
-// undoes the step's changes, and puts them and its answers into a finishedStep for the batch.
-
-// A stepFinisher turns one step into a pending commit.
+// A stepFinisher turns a step that has ended into a finishedStep for the batch. [runner.finishStep] creates one for each step, and works
+// in four stages:
+//
+//  1. It gathers the facts: how the step has ended, what it has answered, and whether it has changed anything.
+//  2. Package commit turns those facts into a plan. For a successful deposit with an idempotency key, the plan is to keep the changes, to
+//     store the key with the reply, and to send the reply after the save.
+//  3. applyPlan copies the changes into the finishedStep, or undoes them.
+//  4. addResults (results.go) adds what to send once the changes are saved.
 type stepFinisher struct {
 	*runner
 
-	step             *step
-	answers          []heldAnswer
-	answerIndex      int // index in answers of the step's answer to its own message, or -1
-	facts            commit.Step
-	stateCompared    bool     // the state has been encoded and compared with the step's savepoint
-	encoded          encoding // the encoded state, if stateCompared is set
-	unstorableErr    error    // why the state cannot be stored
-	readOnlyViolated bool     // the step is declared read-only, but the state has changed
-	auditSkipped     bool     // a journal's state may have a change without an event
+	step        *step
+	answers     []heldAnswer // all the answers that the step has sent, including those to other messages
+	answerIndex int          // the index in answers of the step's answer to its own message, or -1
+	facts       commit.Step  // the input for package commit
 
-	indexKeys      []driver.IndexKeys // nil unless the kind has indexes and the state has changed
+	stateCompared bool     // the state has been checked for changes, which a read can often skip
+	encoded       encoding // the encoded state, if stateCompared is set
+	unstorableErr error    // why the state cannot be stored, or nil
+
+	readOnlyViolated bool // the step is a read, but the state has changed
+	auditSkipped     bool // the kind is a journal, and a change without an event would have gone unnoticed
+
+	indexKeys      []driver.IndexKeys // the new keys of the state; nil unless the kind has indexes and the state has changed
 	uniqueCheckErr error              // the store's error from checking the unique keys in indexKeys; the save then fails with it
 }
 
-// finishStep ends s and returns its pending commit, which the caller must pass to addToBatch. If s is calling Save and its
-// changes cannot be stored, or it has been interrupted, finishStep only sets s.invalidErr and returns nil.
-func (rn *runner) finishStep(s *step, end commit.End) *finishedStep {
-	if p := s.posted; p != nil {
-		p.DeferInterrupts()
-		defer p.AllowInterrupts()
+// finishStep ends step in the given way. The caller must pass the result to addToBatch.
+//
+// The result is nil only if the step is calling state.Save, and either has been interrupted or has changes that cannot be stored. The
+// step then continues with step.invalidErr set, and fails when its handler returns.
+func (rn *runner) finishStep(step *step, end commit.End) *finishedStep {
+	if attempt := step.posted; attempt != nil { // the step must be either saved or interrupted, so no interruption may arrive halfway
+		attempt.DeferInterrupts()
+		defer attempt.AllowInterrupts()
 	}
-	if end == commit.CalledSave && s.interrupted() {
-		s.invalidErr = context.Cause(s.ctx)
+	if end == commit.CalledSave && step.interrupted() {
+		step.invalidErr = context.Cause(step.ctx)
 		return nil
 	}
 
-	rn.batch.reserve()
-	sf := stepFinisher{runner: rn, step: s, answers: rn.replier.endStep(s, end)}
-	sf.detachReplies()
+	rn.batch.reserve() // the batch's timer must not save while the step is being finished
+	sf := stepFinisher{runner: rn, step: step, answers: rn.replier.endStep(step, end)}
+	sf.copyReplies()
+
 	began := rn.timing.timeOutsideStore()
 	sf.gatherFacts(end)
 	sf.retryIfCanceled()
 	sf.invalidateIfAwaitMisused()
 	sf.computeIndexKeys()
 
-	e := rn.newFinishedStep(s.ctx)
-	progress := s.MessageState // a copy, in case the plan turns out to be impossible
-	plan := progress.End(sf.facts)
-	if err := sf.applyPlan(e, plan); err != nil {
-		s.invalidErr = fmt.Errorf("state: save %s: %w: %w", rn.client.ID(), driver.ErrRefused, err)
-		if end == commit.CalledSave { // the step continues, and fails when it ends
-			rn.replier.addAnswers(s, slices.DeleteFunc(sf.answers, s.isAnswer))
+	finished := rn.newFinishedStep(step.ctx)
+	plan, progress := step.plan(sf.facts)
+	if err := sf.applyPlan(finished, plan); err != nil {
+		step.invalidErr = fmt.Errorf("state: save %s: %w: %w", rn.client.ID(), driver.ErrRefused, err)
+		if end == commit.CalledSave {
+			// The step continues, so it gets back its answers to other messages. It has kept those to its own.
+			rn.replier.addAnswers(step, slices.DeleteFunc(sf.answers, step.isAnswer))
 			rn.flush()
 			return nil
 		}
+
+		// The changes cannot be stored, so ask for a new plan, which discards them.
 		sf.facts.End = commit.Invalid
 		sf.facts.Changed = sf.facts.Changed || sf.unstorableErr != nil || sf.auditSkipped
-		progress = s.MessageState
-		plan = progress.End(sf.facts)
-		_ = sf.applyPlan(e, plan) // an invalid step stores nothing
+		plan, progress = step.plan(sf.facts)
+		_ = sf.applyPlan(finished, plan) // an invalid step stores nothing, so this can't fail
 	}
 
-	rn.timing.reportStepEnd(began, e, end == commit.CalledSave)
+	rn.timing.reportStepEnd(began, finished, end == commit.CalledSave)
 	rn.timing.reportConsumed(rn.workingCopy.pending.consumedPosts)
-	rn.replier.recordProgress(s.trackedMessage, progress)
-	sf.addResults(e, plan)
-	sf.notifyParts(e, plan)
-	return e
+	rn.replier.recordProgress(step.trackedMessage, progress)
+	sf.addResults(finished, plan)
+	sf.notifyParts(finished, plan)
+	return finished
 }
 
-// gatherFacts fills in sf.facts, from which package commit decides what to do with the step.
+// gatherFacts fills in sf.facts, for a step that has ended in the given way.
 func (sf *stepFinisher) gatherFacts(end commit.End) {
-	s := sf.step
+	step := sf.step
+	panicked := end == commit.Panicked
 	sf.facts = commit.Step{
 		End:              end,
-		HasContinuations: s.pendingContinuations > 0,
-		Interrupted:      s.interrupted(),
-		SafeToRepeat:     sf.safeToRepeat || s.readOnly,
+		HasContinuations: step.pendingContinuations > 0,
+		Interrupted:      step.interrupted(),
+		SafeToRepeat:     sf.safeToRepeat || step.readOnly,
 	}
 	sf.classifyAnswer()
-	if end != commit.Panicked {
+
+	// Find out whether the step is invalid.
+	if !panicked {
 		sf.auditMaps()
 	}
-
-	if s.undoFailed && s.invalidErr == nil && !sf.facts.Answer.Failure() {
-		s.invalidErr = sf.refusedError(errNotUndone)
+	if step.undoFailed && !sf.facts.Answer.Failure() { // a filter has hidden a failure whose changes are still in the state
+		step.invalidate(sf.refusedError(errNotUndone))
 	}
 	// If the handler of a posted message answers a duplicate key in a unique index with a final error, the message is
 	// dropped rather than retried as invalid. Its changes are discarded either way.
-	givesUp := s.posted != nil && s.UndoesOnError() && sf.facts.Answer == commit.Final && errors.Is(s.invalidErr, driver.ErrDuplicate)
-	if s.invalidErr != nil && end != commit.Panicked && !givesUp {
+	givesUp := step.posted != nil && step.UndoesOnError() &&
+		sf.facts.Answer == commit.Final && errors.Is(step.invalidErr, driver.ErrDuplicate)
+	if step.invalidErr != nil && !panicked && !givesUp {
 		sf.facts.End = commit.Invalid
 	}
 
-	s.savesOnReturn = s.savesOnReturn || end == commit.CalledSave || sf.workingCopy.pending.erase // even in a Manual kind
-	sf.stateCompared = end != commit.Panicked && sf.mustCompare()
+	// Even a Manual kind saves a step that calls state.Save or erases the grain.
+	step.savesOnReturn = step.savesOnReturn || end == commit.CalledSave || sf.workingCopy.pending.erase
+
+	// Find out whether the step has changed anything. Without a comparison, a step that is invalid or has panicked is assumed to have.
+	sf.stateCompared = !panicked && sf.mustCompare()
 	if !sf.stateCompared {
-		sf.facts.Changed = sf.facts.End == commit.Invalid || end == commit.Panicked // the state was not compared, so assume the worst
+		sf.facts.Changed = sf.facts.End == commit.Invalid || panicked
 		return
 	}
 	sf.encodeAndAudit()
-	sf.facts.Changed = sf.unstorableErr != nil || s.undoFailed || sf.workingCopy.changedSince(&s.savepoint, sf.encoded)
+	sf.facts.Changed = sf.unstorableErr != nil || step.undoFailed || sf.workingCopy.changedSince(&step.savepoint, sf.encoded)
 }
 
-// classifyAnswer finds the step's answer to its own message, and records in sf.facts what kind it is.
+// classifyAnswer finds the step's answer to its own message, and records in sf.facts what sort of answer it is.
 func (sf *stepFinisher) classifyAnswer() {
-	s := sf.step
-	sf.answerIndex = s.indexOfAnswer(sf.answers)
+	step, facts := sf.step, &sf.facts
+	sf.answerIndex = step.indexOfAnswer(sf.answers)
 	if sf.answerIndex >= 0 {
-		sf.facts.Answer = sf.answers[sf.answerIndex].classify()
-		s.markAnswered()
+		facts.Answer = sf.answers[sf.answerIndex].classify()
+		step.markAnswered()
 	}
-	if s.rejectedByFilter && sf.facts.Answer == commit.Error {
-		sf.facts.Answer = commit.Filtered
+	if step.rejectedByFilter && facts.Answer == commit.Error {
+		facts.Answer = commit.Filtered
 	}
-	if s.keyed != nil {
-		if !sf.facts.Answer.Failure() && sf.replier.countSends(s) > 0 {
-			s.keyed.NoteSend()
-		}
-		s.keyed.DescribeCalls(&sf.facts, sf.safeToRepeat)
-		if unclassified := sf.facts.Answer; unclassified == commit.Error || unclassified == commit.Temporary {
-			sf.facts.Answer = s.keyed.Classify(s.ctx, sf.answerError(), unclassified)
-		}
+	if step.keyed == nil {
+		return
+	}
+
+	// A request with an idempotency key may be repeated. What to store for it depends on whether it has had effects on other grains, and on
+	// whether its error was really caused by the library, so that a repeat could succeed.
+	if !facts.Answer.Failure() && sf.replier.countSends(step) > 0 {
+		step.keyed.NoteSend()
+	}
+	step.keyed.DescribeCalls(facts, sf.safeToRepeat)
+	if facts.Answer == commit.Error || facts.Answer == commit.Temporary {
+		facts.Answer = step.keyed.Classify(step.ctx, sf.answerError(), facts.Answer)
 	}
 }
 
-// answerError returns the step's answer to its own message, if that is an error.
+// answerError returns the step's answer to its own message if that is an error, and otherwise nil.
 func (sf *stepFinisher) answerError() (err error) {
 	if sf.answerIndex >= 0 {
 		err, _ = sf.answers[sf.answerIndex].Message.(error)
@@ -142,16 +161,19 @@ func (sf *stepFinisher) answerError() (err error) {
 	return err
 }
 
-// mustCompare reports whether the state has to be encoded to look for changes. Even a read-only step
-// must save the state together with anything else that it stores.
+// mustCompare reports whether the state has to be encoded to look for changes.
 func (sf *stepFinisher) mustCompare() bool {
-	s := sf.step
-	if !s.savesOnReturn {
-		return s.posted != nil
+	step := sf.step
+	if !step.savesOnReturn { // nothing is saved now, but the record of a posted message depends on whether it has changes
+		return step.posted != nil
 	}
-	skipsAudit := s.readOnly && !sf.auditor.decideAudit(s)
-	leavesNoRecord := s.arrival == commit.OneWay || s.arrival == commit.UnkeyedRequest || s.arrival == commit.GeneratedKey
-	return !skipsAudit || !sf.succeeded() || !leavesNoRecord || !sf.workingCopy.pending.empty()
+
+	// A successful read may skip the comparison, but only if it stores nothing at all. Whatever it does store, such as its reply under the
+	// caller's key, must be saved together with the state.
+	skipsAudit := step.readOnly && !sf.auditor.decideAudit(step)
+	leavesNoRecord := step.arrival == commit.OneWay || step.arrival == commit.UnkeyedRequest || step.arrival == commit.GeneratedKey
+	maySkip := skipsAudit && sf.succeeded() && leavesNoRecord && sf.workingCopy.pending.empty()
+	return !maySkip
 }
 
 // succeeded reports whether the handler has returned without answering with an error.
@@ -159,74 +181,85 @@ func (sf *stepFinisher) succeeded() bool {
 	return sf.facts.End == commit.Returned && !sf.facts.Answer.Failure()
 }
 
-// applyPlan moves the changes of the step to e or discards them, and adds the records that plan asks
-// for. If they cannot be stored, it returns an error and has no effect, so the step can still be undone.
-func (sf *stepFinisher) applyPlan(e *finishedStep, plan commit.Plan) error {
-	s, w := sf.step, sf.workingCopy
+// applyPlan copies the step's changes to finished or discards them, and adds what plan stores about the message itself. If any of that
+// cannot be stored, it returns an error and has no effect, so the step can still be undone.
+func (sf *stepFinisher) applyPlan(finished *finishedStep, plan commit.Plan) error {
+	step, working := sf.step, sf.workingCopy
 	replies, err := sf.storedAnswer(plan)
 	if err != nil {
 		return err
 	}
+
 	savesState := plan.KeepChanges && sf.stateCompared
 	switch {
 	case !plan.KeepChanges:
-		sf.undoChanges(e)
-	case !s.savesOnReturn: // a Manual kind: the changes stay pending until Save, and there are no idempotency keys
-		s.posted.SetPlaceholder(w.pending.recordPosted(s.posted, plan.Store, sf.client.Now))
+		sf.undoChanges(finished)
+	case !step.savesOnReturn:
+		// The changes of a Manual kind stay pending until state.Save, and so does the deletion of a posted message's row. Such a kind has
+		// no idempotency keys, so there is no reply to store.
+		step.posted.SetPlaceholder(working.pending.recordPosted(step.posted, plan.Store, sf.client.Now))
 		return nil
 	case sf.unstorableErr != nil:
 		return sf.unstorableErr
 	case savesState:
-		e.changes, err = w.changesToSave(s, sf.encoded)
+		finished.changes, err = working.changesToSave(step, sf.encoded)
 		if err == nil {
-			err = sf.addIndexKeys(&e.changes)
+			err = sf.addIndexKeys(&finished.changes)
 		}
 		if err != nil {
-			e.changes = changes{}
+			finished.changes = changes{}
 			return err
 		}
 	}
-	e.replies = replies // this overwrites nothing, because the pending changes never contain replies
-	posted := sf.attempt(plan)
-	placeholder := e.recordPosted(posted, plan.Store, sf.client.Now)
-	sf.schedules.finishCall(s, plan, &e.changes)
-	e.sortScheduledCalls()
-	sf.completeReminder(plan, &e.changes)
-	version := w.versionAfter(&e.changes)
-	if err := sf.saveIfAddsUniqueKey(e); err != nil {
-		e.changes = changes{}
+
+	// Add the record of the message, which depends on its type: a request's reply, the deletion of a posted message's row, the next call
+	// of its schedule, or the completion of a reminder.
+	finished.replies = replies // this overwrites nothing, because the pending changes never contain replies
+	posted := sf.postedAttempt(plan)
+	placeholder := finished.recordPosted(posted, plan.Store, sf.client.Now)
+	sf.schedules.finishCall(step, plan, &finished.changes)
+	finished.sortScheduledCalls()
+	sf.completeReminder(plan, &finished.changes)
+
+	version := working.versionAfter(&finished.changes) // the early save below would advance the version that this is computed from
+	if err := sf.saveIfAddsUniqueKey(finished); err != nil {
+		finished.changes = changes{}
 		return err
 	}
 
 	// Nothing can fail from here on.
 	if savesState {
-		w.accept(sf.encoded, &e.changes, version)
+		working.accept(sf.encoded, &finished.changes, version)
 	}
 	posted.SetPlaceholder(placeholder)
-	if posted != s.posted {
-		sf.replier.continueAsPosted(s.trackedMessage, posted)
+	if posted != step.posted { // the message is a reminder, and has just got a placeholder
+		sf.replier.continueAsPosted(step.trackedMessage, posted)
 	}
 	return nil
 }
 
 // undoChanges discards the changes of the step. After a panic there is no need, because the actor restarts and reloads its state.
-func (sf *stepFinisher) undoChanges(e *finishedStep) {
-	s := sf.step
+func (sf *stepFinisher) undoChanges(finished *finishedStep) {
+	step := sf.step
 	if sf.facts.Changed && sf.facts.End != commit.Panicked {
-		e.discarded = true
-		restored := sf.discard(s, &s.savepoint)
-		changedByEarlierRead := restored && sf.readOnlyViolated && sf.workingCopy.differsFrom(&s.savepoint)
-		e.leavesStateUnusable = !restored || changedByEarlierRead
+		finished.discarded = true
+		restored := sf.discard(step, &step.savepoint)
+
+		// An audit may have found a change that an earlier read has made. This step's savepoint can't undo that one.
+		changedByEarlierRead := restored && sf.readOnlyViolated && sf.workingCopy.differsFrom(&step.savepoint)
+		finished.leavesStateUnusable = !restored || changedByEarlierRead
 	}
-	if sf.facts.End == commit.Invalid && sf.savesManually && !s.followsUnsavedChanges {
+
+	// A Manual kind replaces its activation after any invalid step, unless that would lose earlier changes.
+	if sf.facts.End == commit.Invalid && sf.savesManually && !step.followsUnsavedChanges {
 		sf.needsReload = true
 	}
 }
 
-// storedAnswer returns what plan stores under the key of the step's request, if anything.
+// storedAnswer returns the row that plan stores under the request's idempotency key. The result has one element, or none.
 func (sf *stepFinisher) storedAnswer(plan commit.Plan) ([]driver.Reply, error) {
-	s := sf.step
-	if s.keyed == nil || plan.Store == commit.Nothing {
+	step := sf.step
+	if step.keyed == nil || plan.Store == commit.Nothing {
 		return nil, nil
 	}
 
@@ -234,128 +267,39 @@ func (sf *stepFinisher) storedAnswer(plan commit.Plan) ([]driver.Reply, error) {
 	if sf.answerIndex >= 0 {
 		answer = sf.answers[sf.answerIndex].reply(plan.Outcome)
 	}
+	row, err := step.keyed.Encode(plan.Store, answer, sf.client.Types())
 
-	r, err := s.keyed.Encode(plan.Store, answer, sf.client.Types())
 	// A reply that cannot be encoded fails the step only if the caller chose the key or the request has had an effect.
 	// Otherwise the key is stored without the reply.
 	keepsChanges := plan.KeepChanges && sf.facts.Changed
-	replyRequired := s.arrival == commit.CallerKey || keepsChanges || !s.HasStoredNothing()
+	replyRequired := step.arrival == commit.CallerKey || keepsChanges || !step.HasStoredNothing()
 	if replyRequired && err != nil {
 		return nil, err
 	}
-	return []driver.Reply{r}, nil
+	return []driver.Reply{row}, nil
 }
 
-// addResults adds to e the outcome of the step, and everything else that it has sent.
-func (sf *stepFinisher) addResults(e *finishedStep, plan commit.Plan) {
-	revealsUndone := !plan.KeepChanges && sf.facts.Changed // what the step has sent may reveal its discarded changes, and must not leave
-	if sf.outputGate != nil {
-		sf.outputGate.EndStep(!revealsUndone)
-	}
-	sf.addSends(e, plan, revealsUndone)
-	usedAnswer := sf.addOwnResult(e, plan)
-	sf.addOtherAnswers(e, usedAnswer, revealsUndone)
+// notifyParts tells the other parts of the activation about the step, which can no longer be undone.
+func (sf *stepFinisher) notifyParts(finished *finishedStep, plan commit.Plan) {
+	step, facts := sf.step, &sf.facts
+	sf.storedReplies.Add(finished.replies, finished.erase)
+	sf.throttle.noteStep(step.trackedMessage, !finished.empty(), facts.HasContinuations)
 
-	stateUsable := !e.leavesStateUnusable && sf.facts.End != commit.Panicked
-	sf.workingCopy.addDueSnapshot(&e.changes, stateUsable)
-	sf.workingCopy.extendHistory(&e.changes)
-}
-
-// addSends moves the step's publications and one-way messages to e, or drops them.
-func (sf *stepFinisher) addSends(e *finishedStep, plan commit.Plan, revealsUndone bool) {
-	refusedToStart := !sf.step.savesOnReturn && !sf.savesManually
-	published := sf.replier.takePublished(sf.step, 0)
-	if !revealsUndone && !refusedToStart {
-		e.published = published
+	if step.posted != nil {
+		// A handler that shows no reaction to a posted message may not know its type, which the inbox warns about.
+		reacted := facts.Changed || facts.Answer != commit.None || facts.HasContinuations || facts.End != commit.Returned || step.readOnly
+		sf.inbox.NoteReaction(step.ctx, step.posted, reacted)
+		sf.inbox.Advance(step.posted, plan.Outcome, step.stashed)
 	}
 
-	sends := sf.replier.takeSends(sf.step)
-	if plan.KeepChanges && !refusedToStart {
-		e.sends = sends
-	} else {
-		sf.replier.endSends(sends, dropSend)
-	}
-}
-
-// addOwnResult adds to e the outcome of the step's own message. It reports whether that contains or replaces the step's answer.
-func (sf *stepFinisher) addOwnResult(e *finishedStep, plan commit.Plan) (usedAnswer bool) {
-	s := sf.step
-	own := result{trackedMessage: s.trackedMessage, outcome: plan.Outcome, cause: sf.recordFailure()}
-	switch plan.Outcome {
-	case commit.Send, commit.SendAsError, commit.SendForward:
-		own.heldAnswer = sf.answers[sf.answerIndex]
-		usedAnswer = true
-	case commit.CallerRetriesTransient:
-		sf.client.Warn("state: a handler failed after it was canceled or a call of its own got no answer, so its caller was "+
-			"told to retry; if the error is unrelated, this needs no change; otherwise wrap its cause with %w, or use state.Final",
-			"error", own.cause)
-		own.cause = dedupe.ErrInPlaceOfMasked(s.ctx)
-		usedAnswer = true
-	case commit.RetryUncounted, commit.CallerRetriesInterrupted:
-		own.interrupted = true
-		sf.logInterruption(s)
-	default:
-	}
-	e.results = append(e.results, own)
-	return usedAnswer
-}
-
-// addOtherAnswers adds to e the step's answers to other requests, and any further ones to its own.
-func (sf *stepFinisher) addOtherAnswers(e *finishedStep, usedAnswer, revealsUndone bool) {
-	s := sf.step
-	for i, o := range sf.answers {
-		isOwnResult := usedAnswer && i == sf.answerIndex
-		switch {
-		case o.answerTo != s.trackedMessage:
-			sf.addAnswerToOtherRequest(e, o, revealsUndone || o.revealsUndone)
-		case isOwnResult, revealsUndone: // nothing more is sent
-		case sf.facts.End == commit.CalledSave, o.sendFunc == nil: // the step keeps it for its next part, or it has no recipient
-		case s.arrival != commit.Reminder || o.forwards():
-			if s.arrival == commit.Posted {
-				o.Sender = nil // no caller waits for a posted message, so the rejection of a forwarded copy would go unnoticed
-			}
-			e.results = append(e.results, result{heldAnswer: o})
-		}
-	}
-}
-
-// notifyParts tells the other parts of the activation about the step.
-func (sf *stepFinisher) notifyParts(e *finishedStep, plan commit.Plan) {
-	s := sf.step
-	sf.storedReplies.Add(e.replies, e.erase)
-	sf.throttle.noteStep(s.trackedMessage, !e.empty(), sf.facts.HasContinuations)
-	if s.posted != nil {
-		f := sf.facts // a handler that shows no reaction may not know the message's type
-		reacted := f.Changed || f.Answer != commit.None || f.HasContinuations || f.End != commit.Returned || s.readOnly
-		sf.inbox.NoteReaction(s.ctx, s.posted, reacted)
-		sf.inbox.Advance(s.posted, plan.Outcome, s.stashed)
-	}
-
-	sf.replier.limitForwardedReminder(s.trackedMessage)
+	sf.replier.limitForwardedReminder(step.trackedMessage)
 	sf.endLongCallIfDone()
-	if len(e.reminders.All) > 0 {
-		sf.inbox.Withdraw(e.consumedPosts, s.posted)
-	}
-	if e.erase {
-		sf.replier.noteErasure(s.trackedMessage)
-		sf.inbox.Erased(s.posted)
-	}
-}
 
-// recordFailure records and returns the reason that the step's message has failed, if it has. For a posted message or reminder, it is the
-// first failure of any of the message's steps.
-func (sf *stepFinisher) recordFailure() error {
-	s := sf.step
-	var err error
-	switch {
-	case sf.facts.End == commit.Panicked:
-		err = errPanicked
-	case sf.facts.Interrupted:
-		err = s.interruption()
-	case s.invalidErr != nil:
-		err = s.invalidErr
-	case sf.facts.Answer.Failure():
-		err = sf.answerError()
+	if len(finished.reminders.All) > 0 { // the step may have canceled a schedule, which deletes its unfinished call
+		sf.inbox.Withdraw(finished.consumedPosts, step.posted)
 	}
-	return s.recordFailure(err)
+	if finished.erase {
+		sf.replier.noteErasure(step.trackedMessage)
+		sf.inbox.Erased(step.posted)
+	}
 }

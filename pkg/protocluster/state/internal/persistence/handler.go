@@ -8,17 +8,13 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/cluster"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/subscriptions"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
-	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/journal/gapcount"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/subscriber"
 )
 
-// This file implements the functions of package state that a handler calls with its context; that package documents them. Most
-// add to the pending changes.
+// This file connects a handler's context to its activation. A function such as state.Of or state.Save gets nothing but that context. It
+// calls its counterpart in this package, which finds the activation, and checks that a handler is running. Functions such as Post and
+// Remind are in the files of their features, and use the same helpers.
 
-// State implements state.Of. It returns nil if the actor has no state.
+// State returns a pointer to the state of ctx's grain, or nil if the actor has no state. It implements state.Of.
 func State(ctx context.Context) any {
 	if a := activationOf(ctx); a != nil {
 		return a.workingCopy.value
@@ -26,7 +22,7 @@ func State(ctx context.Context) any {
 	return nil
 }
 
-// Save implements state.Save.
+// Save saves the changes that the running handler has made so far. It implements state.Save.
 func Save(ctx context.Context) error {
 	a := activationOf(ctx)
 	if a == nil || !a.workingCopy.loaded() {
@@ -38,7 +34,7 @@ func Save(ctx context.Context) error {
 	return a.runner.saveNow(ctx)
 }
 
-// Raise implements state.Raise.
+// Raise applies an event to a journal's state, and saves the event with the running step. It implements state.Raise.
 func Raise(ctx context.Context, event any) {
 	if a := lockPendingChanges(ctx, "Raise"); a != nil {
 		defer a.pendingMu.Unlock()
@@ -48,62 +44,52 @@ func Raise(ctx context.Context, event any) {
 	}
 }
 
-// Erase implements state.Erase.
-func Erase(ctx context.Context) {
-	a := lockPendingChanges(ctx, "Erase")
-	if a == nil {
-		return
+// Stash is called when a handler stashes its message, and returns the value to stash. A posted message or reminder is stashed as it
+// arrived rather than as the handler saw it, so that even a restarted actor can recognize it when it returns. Stash implements
+// grains.Persistence.
+func (*Kind) Stash(ctx context.Context) any {
+	handlerCtx, _ := actor.FromContext(ctx)
+	step := currentStep(ctx)
+	if step != nil && step.sender == handlerCtx.Sender() { // the message is the step's own
+		step.calledStash = true
+		if step.arrival.IsPostedOrReminder() {
+			return step.arrivalCtx.Message()
+		}
 	}
-	defer a.pendingMu.Unlock()
-	a.workingCopy.eraseAll()
+	return handlerCtx.Message()
 }
 
-// Subscribed implements grains.Persistence.
-func (*Kind) Subscribed(ctx context.Context, kind, identity, topic string) {
-	a := activationOf(ctx)
-	if a == nil || a.client.ID() != (cluster.Identity{Kind: kind, Identity: identity}) || !a.replier.calledFromHandler(ctx) {
-		return
+// InStep reports whether ctx belongs to a running handler with state. It implements grains.Persistence.
+func (*Kind) InStep(ctx context.Context) bool { return activationOfHandler(ctx) != nil }
+
+// activationOf returns the activation that ctx belongs to, or nil if it has no persistent state.
+func activationOf(ctx context.Context) *activation {
+	k, _ := ctx.Value(grains.StateKey{}).(*Kind)
+	if k == nil {
+		return nil
 	}
-	a.pendingMu.Lock()
-	defer a.pendingMu.Unlock()
-	if pending := &a.workingCopy.pending; pending.erase {
-		pending.resubscribed = append(pending.resubscribed, topic)
-	}
+	return k.activationByHandle(handleOf(ctx))
 }
 
-// Driver implements subscriptions.Stored.
-func (k *Kind) Driver() driver.Store { return k.backend.Store }
-
-// EraseStored implements state.EraseStored.
-func EraseStored(ctx context.Context, store driver.Store, id cluster.Identity) error {
-	for {
-		r, err := store.Load(ctx, id, actor.Token{})
-		if err == nil {
-			writer := gapcount.Count{}.Writer(r.Version + 1)
-			c := &driver.Change{ID: id, Writer: writer, From: r.Version, Version: r.Version + 1,
-				State: driver.Value{Type: subscriber.ErasedType}}
-			err = subscriptions.Erase(ctx, nil, store, c, nil, func() error { return store.Erase(ctx, c) })
-		}
-		if err == nil {
-			return nil
-		}
-		if !errors.Is(err, driver.ErrStale) {
-			return fmt.Errorf("state: erase %s: %w", id, wire.StoreError(err))
-		}
+// activationOfHandler is like activationOf, but also returns nil if the calling goroutine may not change the state.
+func activationOfHandler(ctx context.Context) *activation {
+	if a := activationOf(ctx); a != nil && a.replier.calledFromHandler(ctx) {
+		return a
 	}
+	return nil
 }
 
-// Stash implements grains.Persistence. It returns the message to stash. A posted message or reminder is stashed as it
-// arrived rather than as the handler saw it, so that even a restarted actor can recognize it when it returns.
-func (k *Kind) Stash(ctx context.Context) any {
-	handler, _ := actor.FromContext(ctx)
-	if s := currentStep(ctx); s != nil && s.sender == handler.Sender() {
-		s.calledStash = true
-		if s.arrival.IsPostedOrReminder() {
-			return s.trackedMessage.ctx.Message()
-		}
+// calledFromHandler reports whether the calling goroutine may change the state. The actor may, and so may a goroutine whose ctx
+// belongs to the running handler, since that handler could be waiting for it.
+func (rp *replier) calledFromHandler(ctx context.Context) bool {
+	if rp.onActorGoroutine() {
+		return true
 	}
-	return handler.Message()
+
+	handlerCtx, _ := actor.FromContext(ctx)
+	rp.mu.Lock()
+	defer rp.mu.Unlock()
+	return rp.currentStep != nil && sameMessage(rp.currentStep.ctx, handlerCtx)
 }
 
 // currentStep returns the step that the actor of ctx is running, or nil.
@@ -114,18 +100,21 @@ func currentStep(ctx context.Context) *step {
 	return nil
 }
 
-// lockPendingChanges returns the activation of ctx with pendingMu locked, for a function such as Post that adds to the pending changes.
-// If ctx doesn't belong to a running handler with state, lockPendingChanges logs why, fails the request of ctx and returns nil.
-// If ctx belongs to no message, it panics, since nothing else would keep a handler that has passed the wrong context from succeeding.
+// lockPendingChanges returns the activation of ctx with pendingMu locked, for the named function of package state, which adds to the
+// pending changes. The caller must unlock it.
+//
+// Those functions return no error. If ctx doesn't belong to a running handler with state, lockPendingChanges therefore reports the mistake
+// itself: it logs the reason, fails the request of ctx, and returns nil. If ctx belongs to no message at all, it panics.
 func lockPendingChanges(ctx context.Context, function string) *activation {
-	if a := activationOf(ctx); a != nil && a.replier.calledFromHandler(ctx) {
+	if a := activationOfHandler(ctx); a != nil {
 		a.pendingMu.Lock()
 		return a
 	}
 
 	var err error
-	switch id, virtual := cluster.IdentityOf(ctx); {
-	case grains.PersistenceOf(ctx) != nil || !virtual:
+	id, isVirtual := cluster.IdentityOf(ctx)
+	switch {
+	case grains.PersistenceOf(ctx) != nil || !isVirtual:
 		err = errOutsideHandler(function)
 	case function == "Raise":
 		err = fmt.Errorf("state: kind %q cannot use state.Raise; add the option state.Durable with a state.Journal", id.Kind)
@@ -133,14 +122,14 @@ func lockPendingChanges(ctx context.Context, function string) *activation {
 		err = fmt.Errorf("state: kind %q cannot use state.%s; add the option state.Durable", id.Kind, function)
 	}
 
-	handler, ok := actor.FromContext(ctx)
+	handlerCtx, ok := actor.FromContext(ctx)
 	if !ok {
 		panic(err) //nolint:forbidigo // the context identifies no step, so only a panic prevents a save that lacks this change
 	}
 
-	handler.Logger().Error(err.Error())
-	if isFuture(handler.Sender()) {
-		handler.Respond(err) // a future keeps its first reply
+	handlerCtx.Logger().Error(err.Error())
+	if isFuture(handlerCtx.Sender()) {
+		handlerCtx.Respond(err) // a future keeps its first reply, so the handler's own reply can't hide the error
 	}
 	return nil
 }
@@ -148,13 +137,4 @@ func lockPendingChanges(ctx context.Context, function string) *activation {
 func errOutsideHandler(function string) error {
 	return fmt.Errorf("state: %s had no effect; call it from a handler or continuation of a virtual actor with state, and pass its context",
 		function)
-}
-
-// activationOf returns the activation that ctx belongs to, or nil if it has no persistent state.
-func activationOf(ctx context.Context) *activation {
-	k, _ := ctx.Value(grains.StateKey{}).(*Kind)
-	if k == nil {
-		return nil
-	}
-	return k.activationByHandle(handleOf(ctx))
 }

@@ -2,8 +2,6 @@ package persistence
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"log/slog"
 	"reflect"
 	"sync"
@@ -19,7 +17,6 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/ops/inspect"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/storerow"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/subscriptions"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/wire"
 	"github.com/protocluster/workshop/pkg/protocluster/state/driver"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/codec"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/format"
@@ -30,47 +27,52 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
 
-// This file installs persistence on a kind of virtual actor, and implements the interfaces through which other packages use it.
-
-// A Kind holds the configuration of one kind, and tracks its activations in this process. Package state configures it
-// before the member starts.
+// A Kind adds persistence to one kind of virtual actor. It holds the kind's settings, finds its activations in this process, and keeps
+// what those activations have learned about the kind's code.
+//
+// Package state creates it with [Install], and configures it before the member starts. The layers below can't import this package, so
+// they call it through interfaces such as grains.Persistence. Each of those methods is in the file of its feature.
 type Kind struct {
-	format.Format
+	format.Format // how the state or the events are encoded
 
-	backend    *storeclient.Backend
-	outbox     *outbox.Kind
+	backend    *storeclient.Backend // the store
+	outbox     *outbox.Kind         // the settings for the posted calls that the kind receives
 	indexes    index.Set
-	schedulers reminder.Waker
+	schedulers reminder.Waker // starts the scheduler that will send a new reminder
 
-	reminderMessage func(*statepb.Reminder) any // returns a *state.Reminder
+	// reminderMessage converts a reminder to the *state.Reminder that a handler receives. This package can't import that type.
+	reminderMessage func(*statepb.Reminder) any
 
-	hasService     bool // it implements a service
-	savesManually  bool
-	batchesCommits bool
+	hasService     bool          // the kind is typed: it implements a protobuf service
+	savesManually  bool          // it is a Manual kind
+	batchesCommits bool          // several steps may share a transaction
 	allowsPruning  bool          // package prune deletes the records of its empty identities, provided that saves are fenced
-	replyRetention time.Duration // of replies; zero unless the kind uses Deduplicate
-	maxSize        int           // in bytes, past which a state may not grow
+	replyRetention time.Duration // how long a reply is stored under its idempotency key; zero unless the kind uses state.Deduplicate
+	maxSize        int           // the size in bytes past which a state may not grow
 
-	warnedOfSize     logs.Throttle
-	keepsMapPointers atomic.Bool // the kind has made a late change, so auditMaps skips no pointer
+	warnedOfSize logs.Throttle // limits the warnings about large states
 
-	readOnlyMethods  map[string]*readOnlyCode
-	readOnlyHandlers *readOnlyCode
-	journalHandlers  readOnlyCode // all handlers, if the kind stores events
-	auditBudget      codec.CheckBudget
+	// These are for the audits in readonly.go.
+	readOnlyMethods  map[string]*readOnlyCode // the methods that are marked NO_SIDE_EFFECTS, by name
+	readOnlyHandlers *readOnlyCode            // stands for all handlers that call state.ReadOnly
+	journalHandlers  readOnlyCode             // stands for all handlers, if the kind is a journal
+	keepsMapPointers atomic.Bool              // a handler has changed an entry of a state.Map through a pointer from an earlier call
+	auditBudget      codec.CheckBudget        // limits the time that all activations together spend on audits
 
-	longMethods      sync.Map // by methodKey, whether the method has awaited; see mayRunLong
-	unbatchedUntil   sync.Map // by nodeIdentity, the time.Time until which steps are not batched; see stopBatching
-	inDoubtSaves     sync.Map // by nodeIdentity, the *inDoubtSave that its last activation has left
-	savingOperations sync.Map // keys are the operations that have saved while the store was overloaded; see throttle.wouldJoinSaveBacklog
+	// These outlast an activation.
+	longMethods      sync.Map // from methodKey to whether the method has called grain.Await; see longcall.go
+	unbatchedUntil   sync.Map // from nodeIdentity to the time.Time until which its steps are not batched; see batch.stopBatching
+	inDoubtSaves     sync.Map // from nodeIdentity to the *inDoubtSave that its last activation has left
+	savingOperations sync.Map // the set of operations that have saved while the store was overloaded; see throttle.go
 
-	stepPool, finishedStepPool sync.Pool // allocating them takes a tenth of a batched request's time
+	// Steps and finished steps are reused, because allocating them takes a tenth of a batched request's time.
+	stepPool, finishedStepPool sync.Pool
 
 	mu     sync.RWMutex
-	active map[activationHandle]*activation
+	active map[activationHandle]*activation // the activations that have loaded their state and not ended
 }
 
-// Other packages find the Kind under grains.StateKey.
+// Other packages find the Kind under grains.StateKey, and use it as one of these.
 var _ interface {
 	grains.Persistence
 	subscriptions.Stored
@@ -78,7 +80,10 @@ var _ interface {
 	inspect.Fixture[driver.Value]
 } = (*Kind)(nil)
 
-// Install gives kind persistent state. The function reminderMessage returns what the handler receives for a reminder.
+const defaultMaxSize = 64 << 20
+
+// Install gives kind persistent state, which is kept in store in the format f. If manual is set, it becomes a Manual kind. The function
+// reminderMessage returns what the handler receives for a reminder.
 func Install(kind *cluster.Kind, store driver.Store, f format.Format, manual bool, reminderMessage func(*statepb.Reminder) any) {
 	k := &Kind{
 		Format:           f,
@@ -92,6 +97,8 @@ func Install(kind *cluster.Kind, store driver.Store, f format.Format, manual boo
 		active:           make(map[activationHandle]*activation),
 	}
 	k.outbox = outbox.NewKind(k.backend)
+
+	// Each member that hosts the kind runs these tasks for its posted calls.
 	cluster.WithBackground(outbox.WatchCrashes)(kind)
 	cluster.WithBackground(func(ctx context.Context, node *cluster.Cluster) {
 		k.outbox.Limiter.Run(ctx, node, grains.NameOfKind(ctx))
@@ -99,11 +106,15 @@ func Install(kind *cluster.Kind, store driver.Store, f format.Format, manual boo
 	cluster.WithBackground(func(ctx context.Context, node *cluster.Cluster) {
 		k.outbox.WatchDrops(ctx, node, storeadmin.New(store))
 	})(kind)
-	kind.Props = kind.Props.With(actor.WithValue(grains.StateKey{}, k),
-		actor.WithReceiverMiddleware(k.receive), actor.Internal(hooks.Key{}).WithReentry(k.wrapContinuation),
+
+	// The middleware sees every message that an actor receives or sends, and every continuation that it registers.
+	kind.Props = kind.Props.With(
+		actor.WithValue(grains.StateKey{}, k),
+		actor.WithReceiverMiddleware(k.receive),
+		actor.Internal(hooks.Key{}).WithReentry(k.wrapContinuation),
 		actor.WithSenderMiddleware(k.send))
 	if !manual {
-		kind.Props = kind.Props.With(actor.WithValue(grains.RollsBack{}, true))
+		kind.Props = kind.Props.With(actor.WithValue(grains.RollsBack{}, true)) // a failed handler's changes are discarded
 	}
 }
 
@@ -113,7 +124,7 @@ func KindOf(kind *cluster.Kind) *Kind {
 	return k
 }
 
-// SafeToRepeat implements state.SafeToRepeat, which may precede Install.
+// SafeToRepeat implements state.SafeToRepeat. That option may be applied before Install, so it is kept in the props and not in the Kind.
 func SafeToRepeat() actor.PropsOption { return actor.WithValue(safeToRepeatKey{}, true) }
 
 type safeToRepeatKey struct{}
@@ -124,13 +135,13 @@ func (k *Kind) Manual() bool { return k.savesManually }
 // Outbox returns the settings for the posted calls that the kind receives.
 func (k *Kind) Outbox() *outbox.Kind { return k.outbox }
 
-// BatchCommits implements state.BatchCommits.
+// BatchCommits lets several steps share a transaction. It implements state.BatchCommits.
 func (k *Kind) BatchCommits() { k.batchesCommits = true }
 
-// Deduplicate implements state.Deduplicate.
+// Deduplicate makes the kind store each reply under its idempotency key for the given time. It implements state.Deduplicate.
 func (k *Kind) Deduplicate(retention time.Duration) { k.replyRetention = retention }
 
-// LimitSize implements state.WithMaxSize.
+// LimitSize sets the size past which a state may not grow. It implements state.WithMaxSize.
 func (k *Kind) LimitSize(bytes int) { k.maxSize = bytes }
 
 // AllowPruning makes the kind's saves safe while package prune deletes its empty records.
@@ -142,20 +153,24 @@ func (k *Kind) AddIndex(ix *index.Index) (maintain func(context.Context, *cluste
 	return maintain, k.indexes.Add(ix, k.Format)
 }
 
-// CheckName implements grains.Persistence.
+// Package cluster calls the next methods while a member starts, and to check the health of its stores.
+
+// CheckName returns an error unless all of the kind's indexes name the given kind.
 func (k *Kind) CheckName(kind string) error { return k.indexes.CheckName(kind) }
 
-// Prepare implements grains.Persistence.
+// Prepare creates the kind's indexes in the store, before the member serves requests.
 func (k *Kind) Prepare(ctx context.Context, log *slog.Logger) error {
 	return k.indexes.Prepare(ctx, k.backend.Store, log)
 }
 
-// DeliveryKinds returns the kinds that package cluster adds to a member with the given ones.
+// DeliveryKinds returns the kinds that deliver reminders and posted calls, which package cluster adds to a member that hosts the given
+// ones.
 func (*Kind) DeliveryKinds(hosted []cluster.Kind) []cluster.Kind {
 	return reminder.DeliveryKinds(hosted)
 }
 
-// Store implements grains.Persistence.
+// Store returns a map key that identifies the kind's store, and the timeout of a call to that store. If the store's value can't be a
+// map key, the kind counts as its only user.
 func (k *Kind) Store() (key any, timeout time.Duration) {
 	if reflect.ValueOf(k.backend.Store).Comparable() {
 		return k.backend.Store, storeclient.Timeout
@@ -163,27 +178,28 @@ func (k *Kind) Store() (key any, timeout time.Duration) {
 	return k, storeclient.Timeout
 }
 
-// StoreRow implements grains.Persistence.
+// StoreRow returns the row in which the store records its ID.
 func (k *Kind) StoreRow() grains.StoreRow { return storerow.Of(k.backend.Store) }
 
-// StoreCalls implements grains.Persistence.
+// StoreCalls returns how many calls of the kind's activations the store has answered, and when one last failed.
 func (k *Kind) StoreCalls() (answered uint64, lastFailure time.Time) { return k.backend.Calls() }
 
-// PingStore implements grains.Persistence.
+// StoreTime returns the time on the store's server, or the zero time if the store has no clock of its own.
+func (k *Kind) StoreTime(ctx context.Context) (time.Time, error) { return k.backend.Time(ctx) }
+
+// PingStore returns nil if the store answers a read of the given kind within a few seconds.
 func (k *Kind) PingStore(ctx context.Context, kind string) error { return k.backend.Ping(ctx, kind) }
 
-// An activationHandle is the cluster's record of an activation, which the handler's context provides. It stays the
-// same when the actor restarts.
+// Driver returns the store, in which topics keep the subscriptions of the kind's grains. It implements subscriptions.Stored.
+func (k *Kind) Driver() driver.Store { return k.backend.Store }
+
+// An activationHandle is the cluster's own record of an activation. Every handler's context carries it, so it is the key by which a
+// function such as state.Of finds its activation. It stays the same when the actor restarts.
 type activationHandle any
 
 func handleOf(ctx context.Context) activationHandle { return ctx.Value(grains.ActivationKey{}) }
 
-// A nodeIdentity is an identity on a node. Several nodes in one process may share a Kind.
-type nodeIdentity struct {
-	node *cluster.Cluster
-	id   cluster.Identity
-}
-
+// activationByHandle returns the registered activation with the given handle, or nil.
 func (k *Kind) activationByHandle(h activationHandle) *activation {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
@@ -202,53 +218,4 @@ func (k *Kind) unregister(a *activation) {
 	if k.active[handleOf(a.actorCtx)] == a {
 		delete(k.active, handleOf(a.actorCtx))
 	}
-}
-
-// Database implements inspect.StatefulKind.
-func (k *Kind) Database() inspect.Database { return storeadmin.New(k.backend.Store) }
-
-// Unreadable implements inspect.StatefulKind.
-func (k *Kind) Unreadable(ctx context.Context, id inspect.Identity) (why string, err error) {
-	r, err := k.backend.Store.Load(ctx, cluster.Identity(id), actor.Token{})
-	if err == nil {
-		_, err = k.Read(ctx, k.backend.Store, cluster.Identity(id), &r)
-	}
-	if errors.Is(err, wire.ErrUnreadable) {
-		return err.Error(), nil
-	}
-	return "", err
-}
-
-// StoreState implements inspect.Fixture.
-func (k *Kind) StoreState(ctx context.Context, kind, identity string, state any) error {
-	if reflect.TypeOf(state) != reflect.TypeOf(k.Codec().Fresh()) {
-		return fmt.Errorf("the state of kind %q is a %s, not a %v", kind, k.Codec().Name(), reflect.TypeOf(state).Elem())
-	}
-
-	id := cluster.Identity{Kind: kind, Identity: identity}
-	value, err := codec.AsValue(k.Codec().PrepareValue(state))
-	if err != nil {
-		return err
-	}
-
-	keys, err := k.indexes.Keys(storeclient.Logger(ctx), state, nil, value.JSON != nil)
-	if err != nil {
-		return err
-	}
-
-	r, err := k.backend.Store.Load(ctx, id, actor.Token{})
-	if err != nil {
-		return err
-	}
-	return k.backend.Store.Save(ctx, &driver.Change{ID: id, From: r.Version, Version: r.Version + 1, State: value, Indexes: keys})
-}
-
-// CopyState implements inspect.Fixture.
-func (k *Kind) CopyState(ctx context.Context) (any, error) {
-	data, err := k.Codec().Encode(activationOf(ctx).workingCopy.value)
-	if err != nil {
-		return nil, err
-	}
-	state := k.Codec().Fresh()
-	return state, k.Codec().Decode(data, state)
 }

@@ -8,90 +8,97 @@ import (
 )
 
 // This file delays an activation's move to another member until its long-running calls have finished. A long-running call is a posted or
-// scheduled call that waits in grain.Await. So that the delay ends, new long-running calls are held back until after the move. That must be
-// decided before their method runs, because a method may acquire something that its work releases.
+// scheduled call that waits in grain.Await. Moving the grain would interrupt the call, and repeat its work.
 //
-// The decision rests on what this process has seen of each method:
+// So that the delay ends, new long-running calls are held back: they stay in the store until after the move. That must be decided before
+// their method runs, because a method may acquire something that its work releases. The decision therefore rests on what this process has
+// seen of each method so far:
 //
 //   - A method that has called grain.Await is long-running.
 //   - One that has only succeeded without it is quick, and always runs.
-//   - Any other is untried. It runs while a move is being delayed, because it may cancel the long-running call. It is held back only if
-//     the move could no longer wait for it.
+//   - Any other is untried. It runs while a move is being delayed, because it may be the call that cancels the long-running one. It is held
+//     back only if the move could no longer wait for it.
+//
+// This file classifies the methods. The cluster's own record of the activation, which moveDelayer returns, decides about each call.
 
-// A methodKey identifies a method. The name is empty for a call that selects its method by the type of its message.
-type methodKey struct{ name, messageType string }
+// admitLongCall reports whether the method of msg, a posted call, may run on this activation. If the method may run long, a move waits for
+// the call until endLongCall.
+func (i *activationInfo) admitLongCall(msg *trackedMessage) bool {
+	if !i.mayRunLong(msg.method()) || i.beginLongCall(msg) {
+		return true
+	}
+	i.endLongCall(msg) // beginLongCall registers a call even if it is held back
+	return false
+}
 
-// moveDelayer returns the part of the cluster that delays this activation's move.
+// mayRunLong reports whether a method is long-running, or is untried and could turn out to be.
+func (k *Kind) mayRunLong(method methodKey) bool {
+	if isLong, known := k.longMethods.Load(method); known {
+		return isLong.(bool)
+	}
+	return k.hasService && !k.savesManually // only a typed grain is expected to await, and a Manual kind's calls never delay a move
+}
+
+// beginLongCall makes a move wait for msg. It reports false if msg should be held back instead.
+func (i *activationInfo) beginLongCall(msg *trackedMessage) (admitted bool) {
+	_, known := i.longMethods.Load(msg.method())
+	ctx := msg.arrivalCtx
+	msg.longCall = &grains.LongCall{Method: ctx.Method(), ID: ctx.Header(grains.MessageID), Began: time.Now(), Untried: !known}
+	return i.moveDelayer().BeginCall(msg.longCall)
+}
+
+// endLongCall keeps a move from waiting any longer for msg.
+func (i *activationInfo) endLongCall(msg *trackedMessage) {
+	if msg.longCall != nil {
+		i.moveDelayer().EndCall(msg.longCall)
+		msg.longCall = nil
+	}
+}
+
+// endLongCallIfDone lets a move go ahead if the step that has ended was the last one that the move had to wait for.
+func (sf *stepFinisher) endLongCallIfDone() {
+	step := sf.step
+	hasMoreSteps := step.hasAwaited && sf.facts.HasContinuations || sf.facts.End == commit.CalledSave
+	if step.longCall == nil || hasMoreSteps {
+		return
+	}
+
+	if sf.succeeded() && !sf.facts.Interrupted {
+		sf.longMethods.LoadOrStore(step.method(), false) // if the method was untried, it is now known to be quick
+	}
+	sf.endLongCall(step.trackedMessage)
+}
+
+// moveDelayer returns the cluster's own record of this activation, which delays its move.
 func (i *activationInfo) moveDelayer() grains.Activation { return grains.ActivationOf(i.actorCtx) }
 
-// method returns the method of r, which is a posted or scheduled call.
-func (r *trackedMessage) method() methodKey {
-	key := methodKey{name: r.ctx.Method()}
-	if key.name == "" && r.posted != nil {
-		key.messageType = r.posted.Payload.Type
+// A methodKey identifies a method. A call without a method's name selects its method by the type of its message.
+type methodKey struct{ name, messageType string }
+
+// method returns the method of m, which is a posted or scheduled call.
+func (m *trackedMessage) method() methodKey {
+	key := methodKey{name: m.arrivalCtx.Method()}
+	if key.name == "" && m.posted != nil {
+		key.messageType = m.posted.Payload.Type
 	}
 	return key
 }
 
-// mayRunLong reports whether m is long-running, or is untried and could call grain.Await.
-func (k *Kind) mayRunLong(m methodKey) bool {
-	if isLong, known := k.longMethods.Load(m); known {
-		return isLong.(bool)
-	}
-	return k.hasService && !k.savesManually
+// strandedByShutdown reports whether m is a long-running call on a member that is shutting down, and has failed to reach a kind whose hosts
+// have all gone. Such a failure is not the call's fault.
+func (m *trackedMessage) strandedByShutdown() bool {
+	return m.longCall != nil && m.longCall.Stranded.Load()
 }
 
-// admitLongCall reports whether the method of a posted or scheduled call may run on this activation. If it may run long, a move waits
-// for it until endLongCall.
-func (i *activationInfo) admitLongCall(r *trackedMessage) bool {
-	if !i.mayRunLong(r.method()) || i.beginLongCall(r) {
-		return true
-	}
-	i.endLongCall(r)
-	return false
-}
-
-// beginLongCall makes a move wait for r. It reports false if r should be held back instead.
-func (i *activationInfo) beginLongCall(r *trackedMessage) (admitted bool) {
-	_, known := i.longMethods.Load(r.method())
-	r.longCall = &grains.LongCall{Method: r.ctx.Method(), ID: r.ctx.Header(grains.MessageID), Began: time.Now(), Untried: !known}
-	return i.moveDelayer().BeginCall(r.longCall)
-}
-
-// endLongCall keeps a move from waiting any longer for r.
-func (i *activationInfo) endLongCall(r *trackedMessage) {
-	if r.longCall != nil {
-		i.moveDelayer().EndCall(r.longCall)
-		r.longCall = nil
-	}
-}
-
-// endLongCallIfDone lets a move go ahead if the step was the last of a long-running call.
-func (sf *stepFinisher) endLongCallIfDone() {
-	s := sf.step
-	hasMoreSteps := s.hasAwaited && sf.facts.HasContinuations || sf.facts.End == commit.CalledSave
-	if s.longCall == nil || hasMoreSteps {
-		return
-	}
-	if succeeded := sf.facts.End == commit.Returned && !sf.facts.Answer.Failure() && !sf.facts.Interrupted; succeeded {
-		sf.longMethods.LoadOrStore(s.method(), false) // an untried method is now known to be quick
-	}
-	sf.endLongCall(s.trackedMessage)
-}
-
-// strandedByShutdown reports whether r is a long-running call that a shutdown may have deprived of a grain that it needs.
-func (r *trackedMessage) strandedByShutdown() bool {
-	return r.longCall != nil && r.longCall.Stranded.Load()
-}
-
-// workCounter returns a function that counts the running work of r against its method's concurrency limit, or nil if there is
-// no limit.
-func (i *activationInfo) workCounter(r *trackedMessage) func(delta int) {
-	countWork := r.posted.WorkCounter()
-	delayer := i.moveDelayer()
+// workCounter returns the function that grain.Await calls with 1 before it runs the work of msg, and with -1 afterward. The work then
+// counts toward the concurrency limit of its method for as long as it runs. The result is nil if there is no such limit.
+func (i *activationInfo) workCounter(msg *trackedMessage) func(delta int) {
+	countWork := msg.posted.WorkCounter()
 	if countWork == nil {
 		return nil
 	}
+
+	delayer := i.moveDelayer()
 	return func(delta int) {
 		countWork(delta)
 		delayer.CountLimitedWork(delta)

@@ -12,63 +12,71 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox"
 )
 
-// This file sends and handles posted messages. state.Post saves a message in the store's outbox table together with the sender's
-// changes. Package outbox delivers it to the recipient's inbox, and the recipient deletes its row in the same transaction as its own
-// changes. If the recipient saves before it has finished, a placeholder row replaces the message, so that it doesn't run again.
+// This file sends and handles posted messages. One that grain A posts to grain B takes this path:
+//
+//  1. A's handler calls Post. The message becomes a row in the store's outbox table, in the same transaction as A's changes.
+//  2. Package outbox notifies B, whose inbox reads the row, and puts an *outbox.Attempt into B's mailbox.
+//  3. handlePosted runs B's handler.
+//  4. recordPosted deletes the row in the same transaction as B's changes, so the message takes effect exactly once.
+//
+// If B saves changes before the message's last step, recordPosted replaces the row with a placeholder, so that it doesn't run again.
 
-// Post implements grains.Persistence.
-func (*Kind) Post(ctx context.Context, p grains.Post) { Post(ctx, p) }
-
-// Post implements state.Post.
-func Post(ctx context.Context, p grains.Post) {
+// Post adds a message to the pending changes of ctx's handler. It implements state.Post.
+func Post(ctx context.Context, post grains.Post) {
 	a := lockPendingChanges(ctx, "Post")
 	if a == nil {
 		return
 	}
 	defer a.pendingMu.Unlock()
-	m, err := outbox.NewMessage(ctx, &a.client, p)
+
+	row, err := outbox.NewMessage(ctx, &a.client, post)
 	if err != nil {
 		a.runner.invalidateStep(err)
 		return
 	}
 	a.warnIfNotServed()
-	a.workingCopy.pending.posts = append(a.workingCopy.pending.posts, m)
+	a.workingCopy.pending.posts = append(a.workingCopy.pending.posts, row)
 }
 
-// handlePosted passes a posted message to the handler. The request r is nil, unless the handler has stashed the message, and it is now
-// returning.
-func (a *activation) handlePosted(ctx actor.Context, p *outbox.Attempt, r *trackedMessage, next actor.ReceiveFunc) {
-	if r != nil {
-		a.inbox.Resume(p)
+// Post is the function Post for package grain, which can't import this package. It implements grains.Persistence.
+func (*Kind) Post(ctx context.Context, post grains.Post) { Post(ctx, post) }
+
+// handlePosted passes a posted message to the handler, unless it has to wait. The argument msg is nil, unless the handler has stashed the
+// message earlier, and it is now returning.
+func (a *activation) handlePosted(ctx actor.Context, attempt *outbox.Attempt, msg *trackedMessage, handler actor.ReceiveFunc) {
+	if msg != nil {
+		a.inbox.Resume(attempt)
 	} else {
-		r = a.newTrackedMessage(ctx, commit.Posted)
-		r.posted = p
-		if !a.admitLongCall(r) {
-			a.inbox.Defer(p)
+		msg = a.newTrackedMessage(ctx, commit.Posted)
+		msg.posted = attempt
+		if !a.admitLongCall(msg) { // the grain is about to move, and the call would delay that
+			a.inbox.Defer(attempt)
 			return
 		}
-		if !a.inbox.Begin(ctx, p) {
-			a.endLongCall(r)
+		if !a.inbox.Begin(ctx, attempt) { // the inbox has a reason of its own not to run it now
+			a.endLongCall(msg)
 			return
 		}
 	}
 
-	a.runner.handle(a.inbox.Interruptible(ctx, p), r, func(ctx actor.Context) {
-		if !p.Interrupted() {
-			a.inbox.Deliver(ctx, p, next)
+	// The inbox can interrupt the attempt by canceling its context, for example when an operator drops the call.
+	a.runner.handle(a.inbox.Interruptible(ctx, attempt), msg, func(ctx actor.Context) {
+		if !attempt.Interrupted() {
+			a.inbox.Deliver(ctx, attempt, handler) // decodes the message, and calls handler
 		}
 	})
 }
 
-// recordPosted adds to c the outbox changes that record asks for: deleting the row of p, or replacing it with a
-// placeholder, which it returns. It does nothing if p is nil.
-func (c *changes) recordPosted(p *outbox.Attempt, record commit.Record, now func() time.Time) (placeholder *driver.Message) {
-	if p == nil {
+// recordPosted adds to c what a step's plan stores about a posted message: the deletion of its row, or the row's replacement with a
+// placeholder. It returns that placeholder, if any. It does nothing if attempt is nil.
+func (c *changes) recordPosted(attempt *outbox.Attempt, record commit.Record, now func() time.Time) (placeholder *driver.Message) {
+	if attempt == nil {
 		return nil
 	}
-	consumed, placeholder := p.Record(record, c.erase, now())
-	if consumed != "" {
-		c.consumedPosts = append(c.consumedPosts, consumed)
+
+	deletedID, placeholder := attempt.Record(record, c.erase, now())
+	if deletedID != "" {
+		c.consumedPosts = append(c.consumedPosts, deletedID)
 	}
 	if placeholder != nil {
 		c.posts = append(c.posts, *placeholder)
@@ -76,7 +84,7 @@ func (c *changes) recordPosted(p *outbox.Attempt, record commit.Record, now func
 	return placeholder
 }
 
-// An inboxOwner adapts an activation to the interface outbox.Activation.
+// An inboxOwner lets the inbox call back into its activation. It implements outbox.Activation, which documents the methods.
 type inboxOwner struct{ a *activation }
 
 func (o inboxOwner) Flush() bool    { return o.a.runner.flush() }

@@ -1,7 +1,6 @@
 package persistence
 
 import (
-	"context"
 	"slices"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -9,169 +8,161 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox"
 )
 
-// This file has the methods through which the runner tells the replier how far each message has come. They exist because the
-// replier's lock guards that progress.
+// This file has the methods through which the actor tells the replier how far each message has come. Another goroutine may answer a message
+// at any time, and what happens to its answer depends on that progress. The replier's lock therefore guards it, and each of these methods
+// makes one small update under that lock.
+//
+// An ordinary step calls beginHandler or beginContinuation, then endStep and recordProgress, and at last markAwaitingSave.
+//
+// Several methods also return the replier's fatalErr, which their callers need next. That spares them a second lock.
 
-// resumedBy returns the stashed or forwarded request that has returned from sender, if any. It also returns rp.fatalErr.
-func (rp *replier) resumedBy(sender *actor.PID) (resumed *trackedMessage, failure error) {
+// resumedBy returns the stashed or forwarded message that has come back with the given sender, or nil if the message is a new one.
+func (rp *replier) resumedBy(sender *actor.PID) (resumed *trackedMessage, fatalErr error) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	return rp.messages.bySender[sender], rp.fatalErr
 }
 
-// beginHandler records that s runs the handler of its message.
-func (rp *replier) beginHandler(s *step) {
+// beginHandler records that step runs the handler of its message. If the message has been there before, it is no longer stashed or
+// forwarded, and any promise to answer later has lapsed.
+func (rp *replier) beginHandler(step *step) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	s.Resume()
-	s.stashed = false
-	s.answersLater = false
-	rp.beginStep(s)
+	step.Resume()
+	step.stashed = false
+	step.answersLater = false
+	rp.beginStep(step)
 }
 
-// beginStep makes s the running step. A caller that has its answer won't repeat the request, so its further steps are
-// treated like those of a one-way message. The caller must hold rp.mu.
-func (rp *replier) beginStep(s *step) {
-	if allSaved := s.unsavedSteps == 0; allSaved && s.reported && !s.arrival.IsPostedOrReminder() {
-		s.noCallerWaits = true
-	}
-	s.unsavedSteps++
-	rp.currentStep = s
-}
-
-// expectContinuation records that r will have another step.
-func (rp *replier) expectContinuation(r *trackedMessage) {
+// beginContinuation records that step runs a continuation of its message.
+func (rp *replier) beginContinuation(step *step) (fatalErr error) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	r.pendingContinuations++
-}
+	step.pendingContinuations--
+	rp.beginStep(step)
 
-// dropContinuations records that n of the continuations of r will not run.
-func (rp *replier) dropContinuations(r *trackedMessage, n int) {
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	r.pendingContinuations -= n
-}
-
-// beginContinuation records that s runs a continuation of its message, and returns rp.fatalErr.
-func (rp *replier) beginContinuation(s *step) error {
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	s.pendingContinuations--
-	rp.beginStep(s)
-	if s.deferredRejection != nil {
-		s.answers = append(s.answers, *s.deferredRejection)
-		s.deferredRejection = nil
+	if step.deferredRejection != nil { // an answer was postponed until this step, and now counts as its own
+		step.answers = append(step.answers, *step.deferredRejection)
+		step.deferredRejection = nil
 	}
 	return rp.fatalErr
 }
 
-// calledFromHandler reports whether the calling goroutine may change the state. The actor may, and so may a goroutine whose ctx
-// belongs to the running handler, since that handler could be waiting for it.
-func (rp *replier) calledFromHandler(ctx context.Context) bool {
-	if rp.onActorGoroutine() {
-		return true
+// beginStep makes step the running one. rp.mu must be locked.
+func (rp *replier) beginStep(step *step) {
+	// A caller that has its answer won't retry the request, so any further steps are saved like those of a one-way message.
+	if step.unsavedSteps == 0 && step.reported && !step.arrival.IsPostedOrReminder() {
+		step.noCallerWaits = true
 	}
-	handler, _ := actor.FromContext(ctx)
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	return rp.currentStep != nil && sameMessage(rp.currentStep.ctx, handler)
+	step.unsavedSteps++
+	rp.currentStep = step
 }
 
-// addAnswers adds answers to those of s.
-func (rp *replier) addAnswers(s *step, answers []heldAnswer) {
+// countContinuations adds delta to the number of continuations of msg that have yet to run.
+func (rp *replier) countContinuations(msg *trackedMessage, delta int) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	s.answers = append(s.answers, answers...)
+	msg.pendingContinuations += delta
 }
 
-// hasAnswer reports whether s has answered its own message.
-func (rp *replier) hasAnswer(s *step) bool {
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	return s.indexOfAnswer(s.answers) >= 0
-}
-
-// countOutputs returns the number of answers and of publications that s has so far.
-func (rp *replier) countOutputs(s *step) (answers, published int) {
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	return len(s.answers), len(s.published)
-}
-
-// retractAnswers removes the answers that s has given to its own message after its first n answers. The argument revealsUndone
-// reports whether its other answers since then may reveal changes that have been undone.
-func (rp *replier) retractAnswers(s *step, n int, revealsUndone bool) {
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	others := slices.DeleteFunc(s.answers[n:], s.isAnswer)
-	for i := range others {
-		others[i].revealsUndone = revealsUndone
-	}
-	s.answers = s.answers[:n+len(others)]
-}
-
-// endStep returns the answers of s, which has ended. A step that is calling Save stays current, and keeps the answers to its own
-// message for its next part.
-func (rp *replier) endStep(s *step, end commit.End) []heldAnswer {
+// endStep records that step has ended in the given way, and returns the answers that it has sent.
+func (rp *replier) endStep(step *step, end commit.End) []heldAnswer {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 
-	answers := s.answers
+	answers := step.answers
 	if end == commit.CalledSave {
-		s.answers = slices.DeleteFunc(slices.Clone(answers), func(o heldAnswer) bool { return !s.isAnswer(o) })
+		// The handler is still running, so the step stays current. It keeps the answers to its own message until the handler returns.
+		step.answers = slices.DeleteFunc(slices.Clone(answers), func(a heldAnswer) bool { return !step.isAnswer(a) })
 		return answers
 	}
 
 	rp.currentStep = nil
-	s.stashed = s.stashed || s.calledStash
-	if i := s.indexOfAnswer(answers); i >= 0 && rp.tryDeferRejection(answers[i]) {
-		answers = slices.Delete(answers, i, i+1)
+	step.stashed = step.stashed || step.calledStash
+
+	own := step.indexOfAnswer(answers)
+	if own >= 0 && rp.tryDeferRejection(answers[own]) {
+		answers = slices.Delete(answers, own, own+1)
 	}
-	if s.outlivesStep(answers) {
-		rp.messages.trackBySender(s.trackedMessage)
+	if step.outlivesStep(answers) {
+		rp.messages.trackBySender(step.trackedMessage)
 	}
 	return answers
 }
 
-// recordProgress records that a step has brought r to the given state.
-func (rp *replier) recordProgress(r *trackedMessage, state commit.MessageState) {
+// recordProgress stores the state to which a step has brought msg.
+func (rp *replier) recordProgress(msg *trackedMessage, progress commit.MessageState) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	r.MessageState = state
+	msg.MessageState = progress
 }
 
-// noteErasure keeps the requests in progress, other than eraser, from storing a reply that could hold erased data.
-func (rp *replier) noteErasure(eraser *trackedMessage) {
+// answeredElsewhere records that the step of another message has answered msg, and returns what to store and report for msg.
+func (rp *replier) answeredElsewhere(msg *trackedMessage, answer commit.Answer) commit.Plan {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	for _, r := range rp.messages.byKey {
-		if r != eraser && r.keyed != nil && r.Unanswered() {
-			r.keyed.MarkErased()
-		}
-	}
+	return msg.Answer(answer, msg.pendingContinuations > 0)
 }
 
-// markAwaitingSave records that the results of e wait for a save, and returns rp.fatalErr.
-func (rp *replier) markAwaitingSave(e *finishedStep) error {
+// markAwaitingSave counts each result of finished as an unsaved step of its message.
+func (rp *replier) markAwaitingSave(finished *finishedStep) (fatalErr error) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	for i := range e.results {
-		alreadyCounted := i == 0 && rp.currentStep == nil // the first result is the step's own, and beginStep has counted that step
-		if r := e.results[i].trackedMessage; r != nil && !alreadyCounted {
-			r.unsavedSteps++
+	for i := range finished.results {
+		// The first result is that of the step's own message. It takes over the count that beginStep has made, unless the handler is still
+		// running after state.Save, and so still needs that count.
+		alreadyCounted := i == 0 && rp.currentStep == nil
+		if msg := finished.results[i].msg; msg != nil && !alreadyCounted {
+			msg.unsavedSteps++
 		}
 	}
 	return rp.fatalErr
 }
 
-// takePostedResults removes and returns the outcomes of posted messages, and also returns rp.fatalErr.
-func (rp *replier) takePostedResults() ([]outbox.Result, error) {
+// The next methods read or change the answers of the running step.
+
+// addAnswers adds answers to those of step.
+func (rp *replier) addAnswers(step *step, answers []heldAnswer) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	handled := rp.postedResults
+	step.answers = append(step.answers, answers...)
+}
+
+// hasAnswer reports whether step has answered its own message.
+func (rp *replier) hasAnswer(step *step) bool {
+	rp.mu.Lock()
+	defer rp.mu.Unlock()
+	return step.indexOfAnswer(step.answers) >= 0
+}
+
+// countOutputs returns the number of answers and of publications that step has so far.
+func (rp *replier) countOutputs(step *step) (answers, published int) {
+	rp.mu.Lock()
+	defer rp.mu.Unlock()
+	return len(step.answers), len(step.published)
+}
+
+// retractAnswers is called when a run of the handler is undone. The first keep answers of step are from before that run. Of the later ones,
+// it removes those to the step's own message. Those to other callers remain, and are marked if they may reveal the undone changes.
+func (rp *replier) retractAnswers(step *step, keep int, revealsUndone bool) {
+	rp.mu.Lock()
+	defer rp.mu.Unlock()
+	toOthers := slices.DeleteFunc(step.answers[keep:], step.isAnswer)
+	for i := range toOthers {
+		toOthers[i].revealsUndone = revealsUndone
+	}
+	step.answers = step.answers[:keep+len(toOthers)]
+}
+
+// After a commit, runner.flush collects the outcomes that only the actor may act on.
+
+// takePostedResults removes and returns the outcomes of posted messages.
+func (rp *replier) takePostedResults() (results []outbox.Result, fatalErr error) {
+	rp.mu.Lock()
+	defer rp.mu.Unlock()
+	results = rp.postedResults
 	rp.postedResults = nil
-	return handled, rp.fatalErr
+	return results, rp.fatalErr
 }
 
 // takeRequeued removes and returns the one-way messages that must run again.
@@ -181,26 +172,4 @@ func (rp *replier) takeRequeued() []actor.Envelope {
 	requeued := rp.requeued
 	rp.requeued = nil
 	return requeued
-}
-
-// fatalError returns the reason that the activation saves nothing more, or nil.
-func (rp *replier) fatalError() error {
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	return rp.fatalErr
-}
-
-// setFatalError keeps the activation from saving anything more.
-func (rp *replier) setFatalError(err error) {
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	if rp.fatalErr == nil {
-		rp.fatalErr = err
-	}
-}
-
-// failAndStop is like setFatalError, and also stops the actor. Any goroutine may call it.
-func (rp *replier) failAndStop(err error) {
-	rp.setFatalError(err)
-	rp.actorCtx.Stop(rp.actorCtx.Self())
 }

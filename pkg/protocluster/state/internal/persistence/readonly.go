@@ -18,62 +18,71 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 )
 
-// This file checks that read-only handlers leave the state alone. A read is a step that is
-// declared not to change the state. An audit encodes the state after a read anyway, and fails the read if the state has changed. Only a
-// large state is spared some of the audits. The same goes for every handler of a journal, whose state only events may change, and for
-// the values of a state.Map that earlier calls have used.
+// This file checks that a read leaves the state alone.
+//
+// Declaring a step read-only spares it the copy for a savepoint, and the encoding of the state afterward. If a read changed the state
+// nevertheless, the change would be visible, but unsaved. An audit therefore encodes the state after a read anyway, and fails the read if
+// the state has changed. A small state is audited after every read, and a large one only after some.
+//
+// Two other mistakes are caught in the same way: a journal's handler that changes the state without an event, and a handler that changes
+// an entry of a state.Map through a pointer from an earlier call.
 
-// A readOnlyCode is the code that has declared a read: a method that is marked NO_SIDE_EFFECTS, or all the handlers of a kind
-// that call ReadOnly. The handlers of a journal count as one more.
+// A readOnlyCode stands for a piece of the application's code that has promised not to change the state. A kind has one for each method
+// that is marked NO_SIDE_EFFECTS, one for all the handlers that call state.ReadOnly, and one for all the handlers of a journal.
 type readOnlyCode struct {
-	changeErr       error       // of a read that has changed the state
-	hasChangedState atomic.Bool // that has happened in this process, so each of its reads is audited, and can be undone
+	changeErr error // the error for a read that has broken the promise
+
+	// hasChangedState is set once the code has been suspected of that in this process. From then on, each of its steps is audited, and gets
+	// a savepoint that can undo it.
+	hasChangedState atomic.Bool
 }
 
 var errChangedInReadOnly = errors.New("state: the state changed during or before a handler that calls state.ReadOnly; " +
 	"remove that call from any handler that changes the state")
 
-// ReadOnly implements state.ReadOnly.
+// ReadOnly makes the running step a read. It implements state.ReadOnly.
 func ReadOnly(ctx context.Context) {
-	if s := currentStep(ctx); s != nil {
-		s.readOnly = true
-		s.readOnlyCode = cmp.Or(s.readOnlyCode, activationOf(ctx).readOnlyHandlers)
+	if step := currentStep(ctx); step != nil {
+		step.readOnly = true
+		step.readOnlyCode = cmp.Or(step.readOnlyCode, activationOf(ctx).readOnlyHandlers)
 	}
 }
 
-// readOnlyMethods returns the methods of service that have no side effects. The service is
-// nil for an untyped kind.
+// readOnlyMethods returns the methods of service that are marked NO_SIDE_EFFECTS, by name. The service is nil for an untyped kind.
 func readOnlyMethods(service protoreflect.ServiceDescriptor) map[string]*readOnlyCode {
 	if service == nil {
 		return nil
 	}
+
 	methods := make(map[string]*readOnlyCode)
 	for i := range service.Methods().Len() {
-		m := service.Methods().Get(i)
-		if o, _ := m.Options().(*descriptorpb.MethodOptions); o.GetIdempotencyLevel() == descriptorpb.MethodOptions_NO_SIDE_EFFECTS {
-			methods[grainoptions.Method(m)] = &readOnlyCode{changeErr: fmt.Errorf(
+		method := service.Methods().Get(i)
+		options, _ := method.Options().(*descriptorpb.MethodOptions)
+		if options.GetIdempotencyLevel() == descriptorpb.MethodOptions_NO_SIDE_EFFECTS {
+			methods[grainoptions.Method(method)] = &readOnlyCode{changeErr: fmt.Errorf(
 				"state: the state changed during or before a call of %s, "+
-					"which is marked NO_SIDE_EFFECTS; remove the option from any method that changes the state", m.Name())}
+					"which is marked NO_SIDE_EFFECTS; remove the option from any method that changes the state", method.Name())}
 		}
 	}
 	return methods
 }
 
-// declareReadOnly makes s a read if its method is marked NO_SIDE_EFFECTS, and otherwise an ordinary step.
-func (k *Kind) declareReadOnly(s *step) {
-	s.readOnlyCode = k.readOnlyMethods[s.ctx.Method()]
-	s.readOnly = s.readOnlyCode != nil
+// declareReadOnly makes step a read if its method is marked NO_SIDE_EFFECTS, and otherwise an ordinary step.
+func (k *Kind) declareReadOnly(step *step) {
+	step.readOnlyCode = k.readOnlyMethods[step.ctx.Method()]
+	step.readOnly = step.readOnlyCode != nil
 }
 
-// alwaysAudited reports whether s is a read whose code has changed the state before.
+// alwaysAudited reports whether s is a read whose code has been suspected of changing the state.
 func (s *step) alwaysAudited() bool {
 	return s.readOnlyCode != nil && s.readOnlyCode.hasChangedState.Load()
 }
 
-// An auditor decides which reads of an activation are audited.
+// An auditor decides which steps of an activation are audited. Its limiters skip some audits of a large state, to limit their cost.
 type auditor struct {
-	limiter    codec.CheckLimiter
-	mapLimiter codec.CheckLimiter // see auditMaps
+	limiter    codec.CheckLimiter // for reads, and for the steps of a journal
+	mapLimiter codec.CheckLimiter // for auditMaps
+
 	// unaudited holds the read-only code that has run since the state was last compared. Any of it may have made the change
 	// that the next audit finds.
 	unaudited []*readOnlyCode
@@ -82,88 +91,87 @@ type auditor struct {
 // due reports whether a step of code needs an audit even if it has succeeded.
 func (a *auditor) due(code *readOnlyCode) bool { return code.hasChangedState.Load() || a.limiter.Due() }
 
-// decideAudit reports whether the step s, which is ending, needs an audit. If not, it remembers the step's code as a suspect.
-func (a *auditor) decideAudit(s *step) bool {
-	if s.readOnlyCode == nil {
+// decideAudit reports whether a read that has ended needs an audit. If not, it remembers the read's code as a suspect.
+func (a *auditor) decideAudit(step *step) bool {
+	code := step.readOnlyCode
+	if code == nil { // the step is the library's own, and has run no handler
 		return false
 	}
-	if a.due(s.readOnlyCode) {
+	if a.due(code) {
 		return true
 	}
-	if !slices.Contains(a.unaudited, s.readOnlyCode) {
-		a.unaudited = append(a.unaudited, s.readOnlyCode)
+
+	if !slices.Contains(a.unaudited, code) {
+		a.unaudited = append(a.unaudited, code)
 	}
 	return false
 }
 
-// encodeAndAudit encodes the state at the end of the step, and makes the step invalid if it is a read that has changed the state.
+// encodeAndAudit sets sf.encoded and sf.unstorableErr for a step that has ended. If the step was not to change the state directly, that
+// encoding is its audit.
 func (sf *stepFinisher) encodeAndAudit() {
-	s, w := sf.step, sf.workingCopy
-	isReadOnly := s.readOnlyCode != nil && !sf.savesManually // a Manual kind's state may have earlier changes
-	if w.history != nil && !isReadOnly && sf.maySkipJournalAudit() {
+	step, working := sf.step, sf.workingCopy
+	isRead := step.readOnlyCode != nil && !sf.savesManually // a Manual kind's state may have earlier changes, so its reads can't be audited
+	isJournal := working.history != nil
+	if isJournal && !isRead && sf.maySkipJournalAudit() {
 		sf.auditSkipped = true
 		return
 	}
 
 	suspects := sf.auditor.unaudited
 	sf.auditor.unaudited = suspects[:0] // this comparison covers them
-	if w.history != nil && !isReadOnly {
-		sf.audit()
-		return
-	}
-	if !isReadOnly {
-		sf.encoded, sf.unstorableErr = w.encode()
-		if s.calledAwait && sf.unstorableErr == nil {
-			sf.encoded = w.ignoreByteOrder(sf.encoded)
-		}
-		return
-	}
 
+	switch {
+	case isRead:
+		sf.auditRead(suspects)
+	case isJournal:
+		sf.audit()
+	default:
+		sf.encoded, sf.unstorableErr = working.encode()
+		if step.calledAwait && sf.unstorableErr == nil { // such a step must change nothing either
+			sf.encoded = working.ignoreByteOrder(sf.encoded)
+		}
+	}
+}
+
+// auditRead makes the step invalid if it is a read that has changed the state. The change may also be the work of one of the suspects, the
+// reads that have run since the last comparison.
+func (sf *stepFinisher) auditRead(suspects []*readOnlyCode) {
+	step, working := sf.step, sf.workingCopy
 	sf.audit()
+
+	// A read may replace a nil map or slice with an empty one. But if it also fails, even that change has to be undone, and only code that
+	// is marked with hasChangedState gets a savepoint for that.
 	failsAnyway := sf.unstorableErr != nil || sf.facts.Answer.Failure()
-	// Only read-only code that is known to change the state gets a savepoint that can undo it.
-	needsUndo := sf.unstorableErr != nil || failsAnyway && w.differsFromBaseline(sf.encoded)
-	pendingChanged := w.pending.erase || len(w.pending.events) > len(s.savepoint.pending.events)
-	sf.readOnlyViolated = needsUndo || pendingChanged || w.changedBeyondAllocation(sf.encoded)
+	needsUndo := sf.unstorableErr != nil || failsAnyway && working.differsFromBaseline(sf.encoded)
+	erasedOrRaised := working.pending.erase || len(working.pending.events) > len(step.savepoint.pending.events)
+	sf.readOnlyViolated = needsUndo || erasedOrRaised || working.changedBeyondAllocation(sf.encoded)
 	if !sf.readOnlyViolated {
 		return
 	}
 
-	for _, r := range append(suspects, s.readOnlyCode) {
-		r.hasChangedState.Store(true)
+	for _, code := range append(suspects, step.readOnlyCode) {
+		code.hasChangedState.Store(true)
 	}
 	if !failsAnyway {
-		s.invalidErr = cmp.Or(s.invalidErr, s.readOnlyCode.changeErr)
+		step.invalidate(step.readOnlyCode.changeErr)
 		sf.facts.End = commit.Invalid
 	}
 }
 
-// maySkipJournalAudit reports whether a step of a journal may end without a comparison of the state with its replica. A change that
-// this misses never reaches a snapshot, but it would reach an index, or outlive a step that is discarded.
-func (sf *stepFinisher) maySkipJournalAudit() bool {
-	if sf.workingCopy.index != nil || !sf.succeeded() || sf.auditor.due(&sf.journalHandlers) {
-		return false
-	}
-
-	// Ask whether the step would be kept if it had changed something. End changes its receiver, so it gets a copy.
-	trial := sf.step.MessageState
-	facts := sf.facts
-	facts.Changed = true
-	return trial.End(facts).KeepChanges
-}
-
-// audit encodes a state that should be unchanged, and charges the time to the auditor.
+// audit encodes a state that should be unchanged, and tells the auditor what that has cost. For a journal, encode compares the state with
+// its replica, a second copy that only events change, and fails if they differ.
 func (sf *stepFinisher) audit() {
-	w := sf.workingCopy
+	working := sf.workingCopy
 	began := time.Now()
-	sf.encoded, sf.unstorableErr = w.encode()
+	sf.encoded, sf.unstorableErr = working.encode()
 	if sf.unstorableErr == nil {
-		sf.encoded = w.ignoreByteOrder(sf.encoded)
+		sf.encoded = working.ignoreByteOrder(sf.encoded)
 	}
 
 	size := len(sf.encoded.data) + sf.encoded.maps.Compared()
-	if w.history != nil {
-		size = w.history.SnapshotSize()
+	if working.history != nil {
+		size = working.history.SnapshotSize()
 		if sf.unstorableErr != nil {
 			sf.journalHandlers.hasChangedState.Store(true)
 		}
@@ -171,22 +179,38 @@ func (sf *stepFinisher) audit() {
 	sf.auditor.limiter.Checked(began, size, &sf.auditBudget)
 }
 
-// auditMaps makes the step invalid if it has used an entry of a state.Map that can't be decoded, or if a value has been changed through a
-// pointer from an earlier call. No save would include such a change. It always checks the latest pointers. Large maps are spared some
-// of the checks of the others, by the same rule as reads, but never the last one.
-func (sf *stepFinisher) auditMaps() {
-	s, w, limiter := sf.step, sf.workingCopy, &sf.auditor.mapLimiter
-	if !w.codec.HasMaps() {
-		return
-	}
-	if err := w.unreadableEntry.Swap(nil); err != nil {
-		s.invalidErr = cmp.Or(s.invalidErr, sf.refusedError(*err))
+// maySkipJournalAudit reports whether a step of a journal may end without an audit. A change that goes unnoticed never reaches a snapshot,
+// which is taken from the replica. But it would reach an index, and it would outlive a step that is discarded, so those cases are audited.
+func (sf *stepFinisher) maySkipJournalAudit() bool {
+	if sf.workingCopy.index != nil || !sf.succeeded() || sf.auditor.due(&sf.journalHandlers) {
+		return false
 	}
 
-	_, isLastStep := s.ctx.Message().(*actor.Stopping)
-	checksAll := isLastStep || sf.keepsMapPointers.Load() || limiter.Due()
+	ifChanged := sf.facts
+	ifChanged.Changed = true
+	return sf.step.wouldKeepChanges(ifChanged)
+}
+
+// auditMaps makes the step invalid if it has misused a state.Map in one of two ways:
+//
+//   - It has used an entry that can't be decoded.
+//   - A value has been changed through a pointer from an earlier call. The map has its own copy by then, so no save would include that.
+//
+// The latest few pointers are checked after every step. The older ones are checked about as often as reads are audited, and always in the
+// activation's last step, or once the kind has made this mistake.
+func (sf *stepFinisher) auditMaps() {
+	step, working := sf.step, sf.workingCopy
+	if !working.codec.HasMaps() {
+		return
+	}
+	if err := working.unreadableEntry.Swap(nil); err != nil {
+		step.invalidate(sf.refusedError(*err))
+	}
+
+	limiter := &sf.auditor.mapLimiter
+	checksAll := messageIs[*actor.Stopping](step.ctx) || sf.keepsMapPointers.Load() || limiter.Due()
 	began := time.Now()
-	size, err := w.maps.Audit(checksAll, w.isInState)
+	size, err := working.maps.Audit(checksAll, working.isInState)
 	if checksAll {
 		limiter.Checked(began, size, &sf.auditBudget)
 	}
@@ -195,8 +219,16 @@ func (sf *stepFinisher) auditMaps() {
 	}
 
 	sf.keepsMapPointers.Store(true)
-	sf.needsReload = true // the actor's own fields may have the pointer
+	sf.needsReload = true // the actor's own fields may still have the pointer
 	err = sf.refusedError(err)
-	sf.client.Warn(err.Error()) // the step may have no caller
-	s.invalidErr = cmp.Or(s.invalidErr, err)
+	sf.client.Warn(err.Error()) // the step may have no caller to tell
+	step.invalidate(err)
+}
+
+// isInState reports whether value, which is a pointer, shares memory with the state. If a handler has put an old pointer back into the
+// state, a change through that pointer is saved after all.
+func (w *workingCopy) isInState(value any) bool {
+	var wholeState codec.Borrowed // a set of addresses
+	wholeState.Add(nil, w.value, w.maps.OpenValues(), nil)
+	return wholeState.SharesMemoryWith(value)
 }

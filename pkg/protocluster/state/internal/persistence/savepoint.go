@@ -8,116 +8,124 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/undo"
 )
 
-// This file rolls back the changes of a failed handler. An undo.Log restores the state's memory, and a copy restores the pending changes.
-
-// A savepoint is a moment to which a working copy can be rolled back: the beginning of a step, or of one run of a
-// handler under incoming filters.
+// A savepoint is a moment to which a working copy can be rolled back, so that a failed handler leaves no changes. The runner sets one at
+// the beginning of each step, and another for each run of the handler by an incoming filter.
+//
+// The pending changes are restored from a plain copy. The state is restored in place by an undo.Log, which has recorded the contents of
+// its memory. That log may be partial, which means that the state refers to memory that the log can't restore. A rollback then encodes the
+// state to check whether at least the stored fields are as they were.
 type savepoint struct {
-	pending changes
+	pending changes            // the pending changes at that moment
+	undoLog *undo.Log          // nil if the state can't be rolled back, because the runner expects no need for that
+	maps    mapfield.Savepoint // restores the entries of each state.Map that have been used since, which undoLog doesn't cover
 
-	hash         [32]byte // hash of the encoded state; a step that ends with another hash has changes to save
-	restoredHash [32]byte // hash that a rollback must restore; differs from hash if the state already had unsaved changes
+	hash         [32]byte // a step whose encoded state ends with another hash has changes to save
+	restoredHash [32]byte // the hash that a rollback must restore; it differs from hash if the state already had unsaved changes
 
-	// undoLog records the state's memory for rollBack, or is nil if no rollback is needed. For a journal, copyBeforeEvent fills it.
-	undoLog *undo.Log
-	maps    mapfield.Savepoint // restores the entries that undoLog doesn't cover
-	// snapshot is a journal's state at this moment. It is set only if log cannot restore all of the state.
-	snapshot *driver.Value
-	// rewinds is set if a journal has changed without a copy in undoLog, so that a rollback must rebuild its state.
-	rewinds bool
+	// These are only for a journal, whose undoLog stays empty until copyBeforeEvent fills it.
+	rewinds  bool          // the state has changed without a copy in undoLog, so a rollback must rebuild it from the events
+	snapshot *driver.Value // the state at that moment, against which a rollback is checked; nil unless undoLog is partial
 }
 
-// setSavepoint sets the savepoint p to the present. Unless log is nil, it prepares log so that rollBack can restore the state.
-func (w *workingCopy) setSavepoint(p *savepoint, log *undo.Log) {
-	*p = savepoint{pending: w.pending, hash: w.baseline.hash, restoredHash: w.baseline.hash, undoLog: log}
-	if log == nil {
+// setSavepoint sets point to the present, at which the state must equal the baseline. Unless undoLog is nil, it records the state there.
+func (w *workingCopy) setSavepoint(point *savepoint, undoLog *undo.Log) {
+	*point = savepoint{pending: w.pending, hash: w.baseline.hash, restoredHash: w.baseline.hash, undoLog: undoLog}
+	if undoLog == nil {
 		return
 	}
-	log.Reset()
+
+	undoLog.Reset()
 	if w.history == nil {
-		log.Add(w.value)
-		p.maps = w.maps.Savepoint(log.Add)
+		undoLog.Add(w.value)
+		point.maps = w.maps.Savepoint(undoLog.Add)
 	}
 }
 
 // setSavepointAfterChanges is like setSavepoint, for a state that may have changed since the baseline.
-func (w *workingCopy) setSavepointAfterChanges(p *savepoint, log *undo.Log) {
-	w.setSavepoint(p, log)
-	if log != nil && log.Partial() { // log cannot restore everything, so rollBack will check its result against this hash
-		e, _ := w.encode() // after an error, the hash is zero and that check fails
-		p.restoredHash = e.hash
+func (w *workingCopy) setSavepointAfterChanges(point *savepoint, undoLog *undo.Log) {
+	w.setSavepoint(point, undoLog)
+	if undoLog != nil && undoLog.Partial() { // rollBack will have to check its result
+		current, _ := w.encode() // after an error, the hash is zero and that check fails
+		point.restoredHash = current.hash
 	}
 }
 
-// copyBeforeEvent copies a journal's state into each current savepoint that has no copy yet. Only events and Erase may
-// change that state, so the copy can wait until the first of them. A large state is not copied, unless it must be restored in place.
+// copyBeforeEvent records a journal's state in each current savepoint that has no copy of it yet. Only events and state.Erase may change
+// that state, so the copy can wait until the first of them.
 func (w *workingCopy) copyBeforeEvent() {
-	for _, p := range [...]*savepoint{w.stepStart, w.runStart} {
-		if p == nil || p.undoLog == nil || !p.undoLog.Empty() {
+	for _, point := range [...]*savepoint{w.stepStart, w.runStart} {
+		if point == nil || point.undoLog == nil || !point.undoLog.Empty() {
 			continue
 		}
+
+		// A large state is rebuilt after a failure, instead of being copied for every step. That moves it to new memory, so it is not
+		// possible while a continuation may point into the old.
 		if w.history.CanRewind() && !w.pointersBorrowed {
-			p.rewinds = true
+			point.rewinds = true
 			continue
 		}
-		p.undoLog.Add(w.value)
-		p.undoLog.Add(w.history.Replica())
-		if !p.undoLog.Partial() {
+
+		point.undoLog.Add(w.value)
+		point.undoLog.Add(w.history.Replica())
+		if !point.undoLog.Partial() {
 			continue
 		}
 		if snapshot, err := w.history.Snapshot(); err == nil {
-			p.snapshot = &snapshot
+			point.snapshot = &snapshot
 		}
 	}
 }
 
-// changedSince reports whether the state, whose encoding is e, or the pending changes differ from those at p.
-func (w *workingCopy) changedSince(p *savepoint, e encoding) bool {
-	return e.hash != p.hash || w.pendingChangedSince(p)
-}
-
-// changedDataSince is like changedSince, but ignores that nil maps and slices are now empty. The state at p must be the baseline.
-func (w *workingCopy) changedDataSince(p *savepoint, e encoding) bool {
-	return w.changedBeyondAllocation(e) || w.pendingChangedSince(p)
-}
-
-func (w *workingCopy) pendingChangedSince(p *savepoint) bool {
-	return w.pending.erase || w.pending.countHandlerChanges() > p.pending.countHandlerChanges()
-}
-
-// differsFrom is like changedSince, but encodes the state itself.
-func (w *workingCopy) differsFrom(p *savepoint) bool {
-	e, err := w.encode()
-	return err != nil || w.changedSince(p, e)
-}
-
-// rollBack undoes the changes made since p. It reports whether the stored fields are restored, and
-// whether everything else in the state is too.
-func (w *workingCopy) rollBack(p *savepoint) (restored, fullyRestored bool) {
-	w.pending = p.pending
-	if p.undoLog == nil {
+// rollBack undoes the changes that have been made since point. It reports whether the stored fields of the state are restored, and whether
+// everything else in the state is too, such as a cache that is not stored.
+func (w *workingCopy) rollBack(point *savepoint) (storedFieldsRestored, fullyRestored bool) {
+	w.pending = point.pending
+	if point.undoLog == nil {
 		return false, false
 	}
-	if p.rewinds {
-		err := w.history.Rewind(w.value, p.pending.erase, p.pending.events)
+	if point.rewinds {
+		err := w.history.Rewind(w.value, point.pending.erase, point.pending.events)
 		return err == nil, err == nil
 	}
 
-	p.undoLog.Restore()
-	mapsRestored := p.maps.Restore()
-	fullyRestored = mapsRestored && !p.undoLog.Partial()
+	point.undoLog.Restore()
+	mapsRestored := point.maps.Restore()
+	fullyRestored = mapsRestored && !point.undoLog.Partial()
 	if w.history == nil && fullyRestored {
 		return true, true
 	}
-	if e, err := w.encode(); err != nil || e.hash != p.restoredHash {
+
+	// The log was partial, or the kind is a journal, whose handler may have changed the state before the copy was taken. Check the result.
+	current, err := w.encode()
+	if err != nil || current.hash != point.restoredHash {
 		return false, fullyRestored
 	}
 	if w.history == nil || fullyRestored {
 		return true, fullyRestored
 	}
 
-	// For a journal, encode only compares the state with its replica. An incomplete rollback leaves both wrong in the
+	// For a journal, encode only compares the state with its replica. A partial rollback leaves both wrong in the
 	// same way, so compare the state with the savepoint's snapshot too.
-	now, err := w.history.Snapshot()
-	return err == nil && p.snapshot != nil && bytes.Equal(now.JSON, p.snapshot.JSON), false
+	snapshot, err := w.history.Snapshot()
+	return err == nil && point.snapshot != nil && bytes.Equal(snapshot.JSON, point.snapshot.JSON), false
+}
+
+// changedSince reports whether the state, whose encoding is current, or the pending changes differ from those at point.
+func (w *workingCopy) changedSince(point *savepoint, current encoding) bool {
+	return current.hash != point.hash || w.pendingChangedSince(point)
+}
+
+// changedDataSince is like changedSince, but ignores nil maps and slices that are now empty. The state at point must be the baseline.
+func (w *workingCopy) changedDataSince(point *savepoint, current encoding) bool {
+	return w.changedBeyondAllocation(current) || w.pendingChangedSince(point)
+}
+
+// differsFrom is like changedSince, but encodes the state itself. A state that can't be encoded counts as changed.
+func (w *workingCopy) differsFrom(point *savepoint) bool {
+	current, err := w.encode()
+	return err != nil || w.changedSince(point, current)
+}
+
+func (w *workingCopy) pendingChangedSince(point *savepoint) bool {
+	return w.pending.erase || w.pending.countHandlerChanges() > point.pending.countHandlerChanges()
 }

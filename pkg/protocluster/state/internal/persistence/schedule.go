@@ -16,101 +16,101 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
 
-// This file lets a grain schedule calls of its own methods. Each schedule is stored as a reminder, a timer in the store, whose name
-// holds the call to make. When it is due, schedule_posted.go posts the call through the outbox. A Manual kind cannot save such a post, so
-// its reminders call the method directly.
+// This file lets a grain schedule calls of its own methods. A generated client's Schedule and Unschedule methods lead here, through
+// grains.Persistence.
+//
+// Each schedule is stored as a reminder, whose name holds the call to make: the method, and its encoded request. Scheduling the same call
+// again therefore replaces the schedule. When the reminder is due, the grain posts the call to itself (schedule_posted.go). A Manual kind
+// cannot save such a post, so its reminders call the method directly.
 
-// callDirectly returns the handler for the reminder of a Manual kind's schedule. The actor's own handler is next.
-func (a *activation) callDirectly(call grains.ScheduledCall, at time.Time, next actor.ReceiveFunc) actor.ReceiveFunc {
-	return func(ctx actor.Context) {
-		if message, err := a.client.Types().Decode(call.Type, call.Data); err != nil {
-			ctx.Respond(err)
-		} else {
-			next(outbox.WithScheduledFor(ctx, at).WithMessage(message))
-		}
-	}
+// Schedule makes the grain of ctx call itself at the time at, or now if that is zero, and then at the interval every, unless that is zero.
+func (k *Kind) Schedule(ctx context.Context, post grains.Post, at time.Time, every time.Duration) {
+	k.setSchedule(ctx, post, schedule.Rule{First: at, Every: every})
 }
 
-// Schedule implements grains.Persistence.
-func (k *Kind) Schedule(ctx context.Context, p grains.Post, at time.Time, every time.Duration) {
-	k.setSchedule(ctx, p, schedule.Rule{First: at, Every: every})
+// ScheduleOn makes the grain of ctx call itself at the times of a cron expression in a time zone.
+func (k *Kind) ScheduleOn(ctx context.Context, post grains.Post, cron, zone string) {
+	k.setSchedule(ctx, post, schedule.Rule{Calendar: schedule.Calendar{Cron: cron, Zone: zone}})
 }
 
-// ScheduleOn implements grains.Persistence.
-func (k *Kind) ScheduleOn(ctx context.Context, p grains.Post, cron, zone string) {
-	k.setSchedule(ctx, p, schedule.Rule{Calendar: schedule.Calendar{Cron: cron, Zone: zone}})
-}
-
-// setSchedule sets the schedule of p, or fails the step if the schedule is invalid.
-func (k *Kind) setSchedule(ctx context.Context, p grains.Post, rule schedule.Rule) {
+// setSchedule sets the times of the call that post describes, or fails the step if the schedule is invalid.
+func (k *Kind) setSchedule(ctx context.Context, post grains.Post, rule schedule.Rule) {
 	a := lockPendingChanges(ctx, "Schedule")
 	if a == nil {
 		return
 	}
 	defer a.pendingMu.Unlock()
+
 	rule.First = a.storedTime(rule.First)
-	call, err := scheduledCall(p)
+	call, err := scheduledCall(post)
 	name := call.Name()
 	switch {
 	case err != nil: // reported below
 	case k.savesManually && rule.Calendar != schedule.Calendar{}:
-		err = fmt.Errorf("schedule %s: a calendar cannot be combined with Type.Manual", p.Method)
+		err = fmt.Errorf("schedule %s: a calendar cannot be combined with Type.Manual", post.Method)
 	case len(name) > storeclient.MaxNameBytes:
 		err = fmt.Errorf("schedule %s: a request of %d bytes is too large; use a shorter name, or post the call with state.After",
-			p.Method, len(call.Data))
+			post.Method, len(call.Data))
 	default:
 		err = reminder.Validate(name, rule.First, rule.Every)
 	}
+	if err != nil {
+		a.runner.invalidateStep(err)
+		return
+	}
 
 	rule.Every = rule.Every.Truncate(time.Millisecond)
-	switch {
-	case err != nil:
-		a.runner.invalidateStep(err)
-	case k.savesManually:
+	if k.savesManually {
 		a.setReminder(ctx, a.newReminder(name, a.orNow(rule.First), rule.Every))
-	default:
-		if err := a.schedules.set(ctx, name, rule); err != nil {
-			a.replier.failAndStop(err)
-		}
+		return
+	}
+	if err := a.schedules.set(ctx, name, rule); err != nil { // the stored schedule could not be read
+		a.replier.failAndStop(err)
 	}
 }
 
-// Unschedule implements grains.Persistence.
-func (k *Kind) Unschedule(ctx context.Context, p grains.Post) {
+// Unschedule cancels the schedule of the call that post describes.
+func (*Kind) Unschedule(ctx context.Context, post grains.Post) {
 	a := lockPendingChanges(ctx, "Unschedule")
 	if a == nil {
 		return
 	}
 	defer a.pendingMu.Unlock()
-	call, err := scheduledCall(p)
-	switch name := call.Name(); {
-	case err != nil:
-		a.runner.invalidateStep(err)
-	case len(name) > storeclient.MaxNameBytes: // setSchedule rejects such a name, so there is nothing to cancel
-	default:
-		if err := a.schedules.cancel(ctx, name); err != nil {
-			a.replier.failAndStop(err)
-		}
-	}
-}
 
-func scheduledCall(p grains.Post) (call grains.ScheduledCall, err error) {
-	data, err := encodeScheduleKey(p.Message)
+	call, err := scheduledCall(post)
 	if err != nil {
-		return call, fmt.Errorf("schedule %s: %v", p.Method, err) //nolint:errorlint // the cause doesn't describe the caller's request
+		a.runner.invalidateStep(err)
+		return
 	}
-	return grains.ScheduledCall{Method: p.Method, Type: digest.TypeName(p.Message), Data: data}, nil
+	name := call.Name()
+	if len(name) > storeclient.MaxNameBytes {
+		return // setSchedule rejects such a name, so there is nothing to cancel
+	}
+
+	if err := a.schedules.cancel(ctx, name); err != nil { // the stored schedule could not be read
+		a.replier.failAndStop(err)
+	}
 }
 
-// encodeScheduleKey encodes the request of a scheduled call, which identifies its schedule. Only one field is allowed,
-// because a later release that sets a further field could no longer cancel the stored schedules.
+// scheduledCall returns the call that post describes, in the form that a reminder's name holds.
+func scheduledCall(post grains.Post) (call grains.ScheduledCall, err error) {
+	data, err := encodeScheduleKey(post.Message)
+	if err != nil {
+		return call, fmt.Errorf("schedule %s: %v", post.Method, err) //nolint:errorlint // the cause doesn't describe the caller's request
+	}
+	return grains.ScheduledCall{Method: post.Method, Type: digest.TypeName(post.Message), Data: data}, nil
+}
+
+// encodeScheduleKey encodes the request of a scheduled call. The bytes identify the schedule, so they must be the same in every release.
+// Only field 1 may be set, because a later release that set a further field could no longer cancel the stored schedules.
 func encodeScheduleKey(request any) ([]byte, error) {
-	m, ok := request.(proto.Message)
+	message, ok := request.(proto.Message)
 	if !ok {
 		return nil, fmt.Errorf("the request is a %T, not a protobuf message", request)
 	}
-	key := m.ProtoReflect().New() // without unknown fields
-	for field, value := range m.ProtoReflect().Range {
+
+	key := message.ProtoReflect().New() // a copy leaves out any unknown fields
+	for field, value := range message.ProtoReflect().Range {
 		if field.Number() != 1 || field.Message() != nil {
 			return nil, fmt.Errorf("the request sets %s, but only a string or number in field 1 can name a schedule; "+
 				"keep other data in the state, or post the call with state.After", field.Name())
@@ -118,4 +118,17 @@ func encodeScheduleKey(request any) ([]byte, error) {
 		key.Set(field, value)
 	}
 	return proto.MarshalOptions{Deterministic: true}.Marshal(key.Interface())
+}
+
+// callDirectly returns the handler for the reminder of a Manual kind's schedule, which is due at the given time. It decodes the call's
+// request, and passes that to the actor's own handler.
+func (a *activation) callDirectly(call grains.ScheduledCall, at time.Time, handler actor.ReceiveFunc) actor.ReceiveFunc {
+	return func(ctx actor.Context) {
+		request, err := a.client.Types().Decode(call.Type, call.Data)
+		if err != nil {
+			ctx.Respond(err)
+			return
+		}
+		handler(outbox.WithScheduledFor(ctx, at).WithMessage(request))
+	}
 }

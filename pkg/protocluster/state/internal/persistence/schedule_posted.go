@@ -16,48 +16,55 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/schedule"
 )
 
-// This file turns a schedule's due times into calls that the grain posts to itself. A schedule is stored in two rows
-// (schedule_rows.go): a reminder for its next time, and a record of its latest call. A call is withdrawn if its schedule is canceled
-// while it runs.
-
-// schedules runs the schedules of one activation. Each method loads a schedule, lets package schedule decide, and adds the result
-// to a step's changes.
+// A schedules value turns the due times of an activation's schedules into calls that the grain posts to itself. Each call is therefore
+// retried, limited and paused like any posted call. A schedule that repeats goes through this cycle:
+//
+//  1. A handler schedules the call, and set stores a reminder for the first time.
+//  2. The reminder fires. The handler from handlerForDue posts the call, and moves the reminder to the next time.
+//  3. The posted call runs. In the same transaction as its last changes, finishCall records that the next call may be made.
+//
+// Each of these methods loads the schedule's rows (schedule_rows.go), lets package schedule compute the next state, and passes that to
+// addChanges. A call is withdrawn if its schedule is canceled while it runs.
 type schedules struct {
 	*activation
 
-	stepBegan time.Time // only its monotonic reading is used
+	stepBegan time.Time // when the running step began; only its monotonic reading is used
 }
 
-// set makes the changes that give the schedule with the given name a new rule.
+// set adds the pending changes that give the named schedule a new rule.
 func (sc *schedules) set(ctx context.Context, name string, rule schedule.Rule) error {
 	pending := &sc.workingCopy.pending
-	s := sc.runner.currentStep()
-	now := sc.client.Now().Truncate(time.Millisecond)
-	if s != nil {
-		// Go back to the beginning of the step, so that a time that the handler has read from the clock is still ahead.
-		now = sc.client.Now().Add(-time.Since(sc.stepBegan)).Truncate(time.Millisecond)
-	}
+	step := sc.runner.currentStep()
 
-	runningCall := s.callOfSchedule(name)
-	withdrawn := runningCall != nil && runningCall.Withdrawn() && s.hasAwaited
-	starting := s.starting() && sc.saver.version > 0
+	// The rule is applied as of the beginning of the step, so that a time that the handler has read from the clock is still ahead.
+	now := sc.client.Now()
+	if step != nil {
+		now = now.Add(-time.Since(sc.stepBegan))
+	}
+	now = now.Truncate(time.Millisecond)
+
+	runningCall := step.callOfSchedule(name) // not nil if the schedule's own call is setting it again
+	withdrawn := runningCall != nil && runningCall.Withdrawn() && step.hasAwaited
+	reactivating := step.starting() && !sc.saver.neverSaved() // the start handler of a grain that may have stored schedules
 	_, hasUnsavedChange := sc.unsavedRows(pending, name)
+
+	// In the usual case, a single call in the future replaces whatever is stored, so nothing needs to be read.
 	oneFutureCall := !rule.Repeats() && rule.First.After(sc.client.Now())
-	if oneFutureCall && !hasUnsavedChange && !starting && !withdrawn { // it replaces whatever is stored, so nothing needs to be read
-		pending.reminders.Add(reminder.Rows{Reminder: sc.newReminder(name, rule.First, 0)})
+	if oneFutureCall && !hasUnsavedChange && !reactivating && !withdrawn {
+		sc.workingCopy.setReminder(sc.newReminder(name, rule.First, 0))
 		return nil
 	}
 
-	rows, err := sc.loadScheduleWith(s.readContext(ctx), pending, name)
-	// A schedule may look new although an old release has run it.
+	rows, err := sc.loadScheduleWith(step.readContext(ctx), pending, name)
 	if err == nil && rule.Repeats() && !rows.ScheduleState().HasRepeated && !pending.erase {
-		err = sc.mergeLegacyRecord(s.readContext(ctx), &rows)
+		err = sc.mergeLegacyRecord(step.readContext(ctx), &rows) // the schedule looks new, but an old release may have run it
 	}
 	if err != nil {
 		return err
 	}
-	if stillCanceled := withdrawn && rows.At.IsZero(); stillCanceled {
-		return nil // the schedule was canceled while this call ran, so the call must not renew it
+
+	if withdrawn && rows.At.IsZero() {
+		return nil // the schedule was canceled while this call was waiting, and is still canceled, so the call must not renew it
 	}
 	if runningCall != nil && !rule.Repeats() && rule.First.Equal(runningCall.Due) {
 		rule.First = time.Time{} // the call has scheduled itself for its own time, which means "again, now"
@@ -65,7 +72,7 @@ func (sc *schedules) set(ctx context.Context, name string, rule schedule.Rule) e
 
 	var next schedule.State
 	var callAt time.Time
-	if starting {
+	if reactivating {
 		next, callAt = sc.setOnStart(ctx, rows.ScheduleState(), rule, now)
 	} else {
 		next, callAt = rows.ScheduleState().Set(rule, now)
@@ -74,28 +81,34 @@ func (sc *schedules) set(ctx context.Context, name string, rule schedule.Rule) e
 	return nil
 }
 
-// setOnStart is like State.SetOnStart, but first waits for a time that is almost due, if rule would replace it. A scheduler
-// whose clock is ahead of this member's may have activated the grain for that time, which would then never get its call.
+// setOnStart applies a rule that the *actor.Started handler has set. schedule.State.SetOnStart makes sure that a time which is due gets its
+// call before the rule replaces it, because that time may be what has activated the grain.
+//
+// A scheduler whose clock is ahead of this member's can also activate the grain for a time that is only almost due. If the rule would
+// replace such a time, setOnStart therefore sleeps until it has come, and applies the rule then.
 func (sc *schedules) setOnStart(ctx context.Context, before schedule.State, rule schedule.Rule, now time.Time) (
 	next schedule.State, callAt time.Time,
 ) {
 	next, callAt = before.SetOnStart(rule, now)
+	storedTime := before.Remaining.First
 	almostDue := before.CallStatus == schedule.Finished && !before.Due(now) && before.Due(now.Add(reminder.Lookahead))
-	if !almostDue || next.Remaining.First.Equal(before.Remaining.First) {
+	if !almostDue || next.Remaining.First.Equal(storedTime) {
 		return next, callAt
 	}
-	defer sc.actorCtx.System().Internal(hooks.Key{}).Yield(ctx)()
-	background.Sleep(context.WithoutCancel(ctx), before.Remaining.First.Sub(sc.client.Now()))
-	return before.SetOnStart(rule, before.Remaining.First)
+
+	defer sc.actorCtx.System().Internal(hooks.Key{}).Yield(ctx)() // another worker runs other actors during the sleep
+	background.Sleep(context.WithoutCancel(ctx), storedTime.Sub(sc.client.Now()))
+	return before.SetOnStart(rule, storedTime)
 }
 
-// cancel makes the changes that end a schedule, and deletes its unfinished call.
+// cancel adds the pending changes that end the named schedule, and that delete its unfinished call.
 func (sc *schedules) cancel(ctx context.Context, name string) error {
 	pending := &sc.workingCopy.pending
 	rows, err := sc.loadScheduleWith(sc.runner.currentStep().readContext(ctx), pending, name)
 	if err != nil {
 		return err
 	}
+
 	if callID := rows.Record.Call; callID != "" {
 		pending.consumedPosts = append(pending.consumedPosts, callID)
 	}
@@ -103,88 +116,99 @@ func (sc *schedules) cancel(ctx context.Context, name string) error {
 	return nil
 }
 
-// handlerForDue returns a handler that posts the schedule's call, or an error if the previous call is unfinished. It ignores an
-// operator's pause, which stops the posted call instead.
-func (sc *schedules) handlerForDue(ctx actor.Context, m *statepb.Reminder) (actor.ReceiveFunc, error) {
-	rows, err := sc.loadScheduleWith(ctx, &changes{}, m.GetName())
+// handlerForDue returns the handler for a schedule's reminder, which posts the schedule's call. It returns an error if the reminder must
+// not run now, as when the previous call is unfinished. It ignores an operator's pause, which stops the posted call instead.
+func (sc *schedules) handlerForDue(ctx actor.Context, due *statepb.Reminder) (actor.ReceiveFunc, error) {
+	rows, err := sc.loadScheduleWith(ctx, &changes{}, due.GetName())
 	lastCallUnfinished := rows.ScheduleState().CallStatus != schedule.Finished
-	if err = checkDue(m, rows.Reminder, lastCallUnfinished, err); err != nil {
+	if err := checkDue(due, rows.Reminder, lastCallUnfinished, err); err != nil {
 		return nil, err
 	}
-	return func(actor.Context) {
+
+	postCall := func(actor.Context) {
 		now := sc.client.Now()
 		if now.Before(rows.At) { // the scheduler's clock is ahead of this member's, and takes precedence
 			now = rows.At
 		}
 		next, callAt := rows.ScheduleState().Tick(now)
 		sc.addChanges(&sc.workingCopy.pending, rows, next, callAt)
-	}, rows.CheckCalendar()
+	}
+	return postCall, rows.CheckCalendar() // this member may be unable to read the calendar, for example if it lacks the time zone
 }
 
-func (sc *schedules) beginStep() { sc.stepBegan = time.Now() }
-
-// finishCall tells a schedule that its call is done, if plan completes one, and adds the consequences to c.
-func (sc *schedules) finishCall(s *step, plan commit.Plan, c *changes) {
-	m := s.finishedCall(plan)
-	if m == nil {
+// finishCall is called for each step that ends. If plan completes a call that a schedule has posted, it tells that schedule, and adds the
+// consequences to toSave. They may include the next call.
+func (sc *schedules) finishCall(step *step, plan commit.Plan, toSave *changes) {
+	completesPosted := plan.Store == commit.Consumed && step.posted != nil && !step.posted.Erased()
+	if !completesPosted || !outbox.IsScheduled(&step.posted.Message) {
 		return
 	}
-	rows, err := sc.loadScheduleWith(s.ctx, c, outbox.ScheduleName(m))
-	rows.RunningCallAt = m.Due
-	latestCallID := rows.Record.Call
-	superseded := latestCallID != "" && outbox.OriginalID(latestCallID) != outbox.OriginalID(m.ID)
+
+	call := &step.posted.Message
+	rows, err := sc.loadScheduleWith(step.ctx, toSave, outbox.ScheduleName(call))
 	if err != nil {
 		sc.replier.failAndStop(err)
-	} else if !superseded && rows.CheckCalendar() == nil { // otherwise the next occurrence finds the call finished
+		return
+	}
+	rows.RunningCallAt = call.Due
+
+	// The schedule is left alone if it has posted a newer call since, or if this member can't read its calendar. Its next occurrence then
+	// finds that this call has finished.
+	latestCallID := rows.Record.Call
+	superseded := latestCallID != "" && outbox.OriginalID(latestCallID) != outbox.OriginalID(call.ID)
+	if !superseded && rows.CheckCalendar() == nil {
 		next, callAt := rows.ScheduleState().Finish(sc.client.Now())
-		sc.addChanges(c, rows, next, callAt)
+		sc.addChanges(toSave, rows, next, callAt)
 	}
 }
 
-// addChanges adds to c the changes that bring the schedule in rows to the state next. Unless callAt is zero, it also posts a call for
+// addChanges adds to toSave the changes that bring the schedule in rows to the state next. Unless callAt is zero, it also posts a call for
 // that time.
-func (sc *schedules) addChanges(c *changes, rows reminder.Rows, next schedule.State, callAt time.Time) {
-	before := rows.ScheduleState()
-	record := *rows.Record
+func (sc *schedules) addChanges(toSave *changes, rows reminder.Rows, next schedule.State, callAt time.Time) {
+	oldTimes, newTimes := rows.ScheduleState().Remaining, next.Remaining
+	record := *rows.Record // a copy, because others may share the old record
+
+	// The record names the call that is posted and unfinished, if any.
 	if next.CallStatus != schedule.Posted {
 		record.Call = ""
 	}
 	if !callAt.IsZero() {
 		record.Call = reminder.OccurrenceID(rows.Reminder)
-		c.posts = append(c.posts, outbox.NewScheduled(&sc.client, rows.Name, record.Call, callAt))
+		toSave.posts = append(toSave.posts, outbox.NewScheduled(&sc.client, rows.Name, record.Call, callAt))
 	}
 
-	was, now := before.Remaining, next.Remaining
-	timesChanged := !now.First.Equal(was.First) || now.Every != was.Every || now.Calendar != was.Calendar
-	if timesChanged { // a new reminder has a new serial number, which makes the scheduler's own update of the old reminder have no effect
-		rows.Reminder = sc.newReminder(rows.Name, next.Remaining.First, next.Remaining.Every)
+	// New times need a new reminder. Its new serial number makes the scheduler's own update of the old reminder have no effect.
+	timesChanged := !newTimes.First.Equal(oldTimes.First) || newTimes.Every != oldTimes.Every || newTimes.Calendar != oldTimes.Calendar
+	if timesChanged {
+		rows.Reminder = sc.newReminder(rows.Name, newTimes.First, newTimes.Every)
 	}
 
 	record.Repeated = next.HasRepeated
 	record.Last = next.LastCallAt
-	record.Cron = next.Remaining.Calendar.Cron
-	record.Zone = next.Remaining.Calendar.Zone
+	record.Cron = newTimes.Calendar.Cron
+	record.Zone = newTimes.Calendar.Zone
 	record.Serial = rows.Serial
-	if changed := timesChanged || record != *rows.Record; changed {
+	if timesChanged || record != *rows.Record {
 		rows.ID = sc.client.ID()
-		rows.Wake = rows.At // the scheduler may have postponed the reminder
+		rows.Wake = rows.At // undoes any postponement of the reminder by the scheduler
 		rows.Record = &record
-		c.reminders.Add(rows)
+		toSave.reminders.Add(rows)
 	}
 }
 
-// sortScheduledCalls orders the calls that schedules have posted by the times that they are for, and makes none wake later than the
-// next. The other messages keep their places.
+// sortScheduledCalls orders the calls that several schedules have posted in one step, so that they run in the order of the times that they
+// are for. The other posted messages keep their positions.
 func (c *changes) sortScheduledCalls() {
-	if len(c.reminders.All) < 2 { // each call comes with a change of its reminder
+	if len(c.reminders.All) < 2 { // each call comes with a change of its reminder, so there is at most one call
 		return
 	}
-	var places []int
+
+	var positions []int
 	var calls []driver.Message
 	for i := range c.posts {
-		if m := &c.posts[i]; outbox.IsScheduled(m) && !outbox.IsPlaceholder(m) {
-			places = append(places, i)
-			calls = append(calls, *m)
+		if post := &c.posts[i]; outbox.IsScheduled(post) && !outbox.IsPlaceholder(post) {
+			positions = append(positions, i)
+			calls = append(calls, *post)
 		}
 	}
 	if len(calls) < 2 {
@@ -192,37 +216,21 @@ func (c *changes) sortScheduledCalls() {
 	}
 
 	slices.SortStableFunc(calls, func(a, b driver.Message) int { return a.Due.Compare(b.Due) })
-	c.posts = slices.Clone(c.posts) // a savepoint may share them
+	c.posts = slices.Clone(c.posts) // a savepoint may share the slice
 	for i := range slices.Backward(calls) {
+		// Wake is the time of a call's next attempt, which must not be later than that of the call behind it.
 		if next := i + 1; next < len(calls) && calls[i].Wake.After(calls[next].Wake) {
 			calls[i].Wake = calls[next].Wake
 		}
-		c.posts[places[i]] = calls[i]
+		c.posts[positions[i]] = calls[i]
 	}
 }
 
-// finishedCall returns the message of s if it is a call that a schedule has posted, and plan completes it. Otherwise it returns nil.
-func (s *step) finishedCall(plan commit.Plan) *driver.Message {
-	if plan.Store != commit.Consumed || s.posted == nil || s.posted.Erased() || !outbox.IsScheduled(&s.posted.Message) {
-		return nil
-	}
-	return &s.posted.Message
-}
-
-// callOfSchedule returns the message of s if it is a call of the schedule with the given name, and otherwise nil. s may be nil.
-// A call that has been erased belongs to no schedule.
+// callOfSchedule returns the message of s if it is a call of the named schedule, and otherwise nil. The step may be nil. A call that has
+// been erased belongs to no schedule.
 func (s *step) callOfSchedule(name string) *outbox.Attempt {
 	if s != nil && s.posted != nil && !s.posted.Erased() && outbox.ScheduleName(&s.posted.Message) == name {
 		return s.posted
 	}
 	return nil
-}
-
-// starting reports whether s handles *actor.Started. s may be nil.
-func (s *step) starting() bool {
-	if s == nil {
-		return false
-	}
-	_, started := s.ctx.Message().(*actor.Started)
-	return started
 }

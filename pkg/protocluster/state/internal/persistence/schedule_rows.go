@@ -11,102 +11,94 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/reminder"
 )
 
-// This file reads the two rows in which a schedule is stored: a reminder, which holds its next time, and a record, which holds its
-// calendar and the ID and time of its latest call. Unsaved changes, of the running handler or of the batch, override the stored rows.
+// This file reads a schedule, which is stored in two rows (reminder.Rows): a reminder, which holds its next time, and a record, which holds
+// its calendar and the ID and time of its latest call.
+//
+// The store alone may be out of date. The newest version of the rows is in the first of these that has one: the changes of the running
+// step, the steps that wait in the batch, and the store.
 
-// addReminders adds the given rows to c.
-func (i *activationInfo) addReminders(c *driver.Change, all []reminder.Rows) {
-	for _, rows := range all {
-		c.Appointments = append(c.Appointments, rows.Reminder)
-		if rows.Record != nil {
-			c.Schedules = append(c.Schedules, *rows.Record)
-		}
-	}
-}
-
-// unsavedRows returns the last change to a schedule that c or the waiting steps make, if there is one.
-func (a *activation) unsavedRows(c *changes, name string) (rows reminder.Rows, ok bool) {
-	if rows, ok := c.reminders.Last(name); ok || c.erase {
-		return rows, ok
-	}
-	return a.batch.lastReminderChange(name)
-}
-
-// loadScheduleWith returns a schedule as it will be once c is saved. Its record is not nil.
-func (a *activation) loadScheduleWith(ctx context.Context, c *changes, name string) (rows reminder.Rows, err error) {
-	rows, changed := a.unsavedRows(c, name)
+// loadScheduleWith returns the named schedule as it will be once the batch and then unsaved have been saved. Its record is not nil.
+func (a *activation) loadScheduleWith(ctx context.Context, unsaved *changes, name string) (rows reminder.Rows, err error) {
+	rows, hasUnsavedChange := a.unsavedRows(unsaved, name)
 	switch {
 	case rows.Record != nil: // the unsaved change has both rows
-	case c.erase:
+	case unsaved.erase: // the stored rows are about to be deleted
 		rows.Name = name
 		rows.Record = &driver.Schedule{Name: name}
-	default:
-		unsaved := rows.Reminder
+	default: // the record comes from the store, and so does the reminder, unless that has an unsaved change
+		unsavedReminder := rows.Reminder
 		rows, err = a.findRows(a.withReadAhead(ctx), name)
-		if changed {
-			rows.Reminder = unsaved
+		if hasUnsavedChange {
+			rows.Reminder = unsavedReminder
 		}
 	}
 
+	// Canceling a schedule removes its call from the record, although that call may still be running. Only the activation knows about it.
 	if runningCall := a.runner.currentStep().callOfSchedule(name); runningCall != nil {
 		rows.RunningCallAt = runningCall.Due
-	} else if !c.erase { // an erasure deletes the calls of other steps
+	} else if !unsaved.erase { // an erasure deletes the calls of other steps
 		rows.RunningCallAt = a.inbox.Running(name)
 	}
 	return rows, err
 }
 
-// scheduleReads holds what the store has read ahead for a step that looks up many schedules.
-type scheduleReads struct {
-	hint    prefetch.Schedules
-	version uint64 // of the stored record; any save makes the hint out of date
-}
-
-// withReadAhead returns the context for looking up a stored schedule.
-func (a *activation) withReadAhead(ctx context.Context) context.Context {
-	s := a.runner.currentStep()
-	if s == nil {
-		return ctx
+// unsavedRows returns the last change to the named reminder or schedule in unsaved, or else in the batch, and whether there is one. If
+// unsaved is an erasure, the batch's earlier changes don't count.
+func (a *activation) unsavedRows(unsaved *changes, name string) (rows reminder.Rows, ok bool) {
+	rows, ok = unsaved.reminders.Last(name)
+	if ok || unsaved.erase {
+		return rows, ok
 	}
-	if version := a.batch.savedVersion(); s.scheduleReads == nil || s.scheduleReads.version != version {
-		s.scheduleReads = &scheduleReads{version: version}
-	}
-	return prefetch.WithSchedules(ctx, &s.scheduleReads.hint)
+	return a.batch.lastReminderChange(name)
 }
 
-// savedVersion returns the version of the stored record, which the timer may advance while a handler runs.
-func (b *batch) savedVersion() uint64 {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.awaitTimer()
-	return b.saver.version
-}
-
-// findRows returns the stored schedule with the given name. Its record is not nil.
+// findRows reads the named schedule from the store. Its record is not nil, even if nothing is stored.
 func (i *activationInfo) findRows(ctx context.Context, name string) (rows reminder.Rows, err error) {
 	var record driver.Schedule
 	err = i.client.Read(ctx, func(ctx context.Context) (err error) {
 		rows.Reminder, record, err = i.client.Store.FindSchedule(ctx, i.client.ID(), name)
 		return err
 	})
+
 	rows.Name = name
 	record.Name = name
 	rows.Record = &record
 	return rows, err
 }
 
-// Releases up to v0.16.0 could store the record of a repeating schedule as a driver.Reply. The data of this legacy record
-// is the latest call's time and the last occurrence that it covered, in Unix ms.
-const legacyRecordFormat = "%d %d"
+// A scheduleReads spares a step that looks up many schedules a round trip for each. The store may read ahead, keep the result in hint, and
+// answer the step's later lookups from there.
+type scheduleReads struct {
+	hint    prefetch.Schedules
+	version uint64 // the version of the identity's record when hint was created; any save makes the hint out of date
+}
 
-// legacyRecordKey returns the key of a schedule's legacy record. It cannot collide with an idempotency key, which never has the byte 0xff.
-func legacyRecordKey(name string) string { return digest.Of([]byte("\xff" + name)) }
+// withReadAhead returns the context for looking up a stored schedule, which carries the running step's hint.
+func (a *activation) withReadAhead(ctx context.Context) context.Context {
+	step := a.runner.currentStep()
+	if step == nil {
+		return ctx
+	}
+
+	version := a.batch.savedVersion()
+	if step.scheduleReads == nil || step.scheduleReads.version != version {
+		step.scheduleReads = &scheduleReads{version: version}
+	}
+	return prefetch.WithSchedules(ctx, &step.scheduleReads.hint)
+}
+
+// Releases up to v0.16.0 could store the record of a repeating schedule among the replies to idempotency keys. The data of such a legacy
+// record is the latest call's time and the last occurrence that it covered, both in Unix milliseconds.
+const legacyRecordFormat = "%d %d"
 
 // mergeLegacyRecord completes the record in rows from the schedule's legacy record, if one is stored.
 func (a *activation) mergeLegacyRecord(ctx context.Context, rows *reminder.Rows) error {
-	stored, err := a.deduplicator.storedReplies.FindStored(ctx, legacyRecordKey(rows.Name))
+	key := digest.Of([]byte("\xff" + rows.Name)) // it cannot collide with an idempotency key, which never has the byte 0xff
+	stored, err := a.deduplicator.storedReplies.FindStored(ctx, key)
+
 	var lastCall, lastCovered int64
-	if _, parseErr := fmt.Sscanf(string(stored.Payload.Data), legacyRecordFormat, &lastCall, &lastCovered); parseErr == nil {
+	_, parseErr := fmt.Sscanf(string(stored.Payload.Data), legacyRecordFormat, &lastCall, &lastCovered)
+	if parseErr == nil { // otherwise there is no legacy record
 		record := *rows.Record
 		record.Repeated = true
 		record.Last = time.UnixMilli(max(lastCovered, record.Last.UnixMilli()))

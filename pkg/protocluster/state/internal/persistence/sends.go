@@ -12,65 +12,103 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 )
 
-// This file keeps the one-way messages of a step until it is saved.
-
-// A step may send maxSentBytes bytes, of which each message takes at least minSendBytes.
-const maxSentBytes, minSendBytes = 64 << 20, 256
-
-var errSentTooMuch = fmt.Errorf("%w (%w): the handler's one-way messages exceed 262,144 messages or 64 MiB; call state.Save between them",
-	actor.ErrOverloaded, actor.ErrPermanent)
-
-// stepSends holds the messages of one step. replier.mu guards it, and it is in replier.unsent until done is closed.
+// A stepSends holds the one-way messages that one step has sent, until that step is saved. If they left at once, a handler that fails or
+// runs again would still have had its effect on other grains.
+//
+// cluster.Send first waits until the receiver has room, and then calls HoldSend. When the step ends, endSends drops the messages, or sends
+// them after the save. In between, package cluster has two more needs:
+//
+//   - The held messages count toward their receiver's limits, so it asks for their size with UnsavedSends.
+//   - A request must not overtake an earlier one-way message to the same grain. Before a handler makes one, ReleaseSends therefore sends
+//     the messages for that grain, without waiting for the running step's save.
+//
+// replier.mu guards a stepSends, and it is in replier.unsent until done is closed.
 type stepSends struct {
-	all     []grains.HeldSend            // in order; some may have been released or dropped
-	waiting map[cluster.Identity]sendsTo // by receiver; those that have not been released
-	bytes   int                          // of all
-	done    chan struct{}
+	all     []grains.HeldSend            // in order; some may have been sent or dropped early, which makes doing so again have no effect
+	waiting map[cluster.Identity]sendsTo // those that ReleaseSends has not sent, by receiver
+	bytes   int                          // what all counts toward maxSentBytes
+	done    chan struct{}                // closed by endSends
 }
 
-// sendsTo holds the messages of one step for one receiver.
+// A sendsTo holds the messages of one step for one receiver.
 type sendsTo struct {
 	messages []grains.HeldSend
 	bytes    int
 }
 
-// HoldSend implements grains.Persistence.
-func (*Kind) HoldSend(ctx context.Context, m grains.HeldSend) error {
-	if a := activationOf(ctx); a != nil && a.replier.calledFromHandler(ctx) {
-		if held, err := a.replier.holdSend(m, m.Size()); held || err != nil {
+// A step may send maxSentBytes bytes. Each message counts as at least minSendBytes, which also limits their number.
+const maxSentBytes, minSendBytes = 64 << 20, 256
+
+var errSentTooMuch = fmt.Errorf("%w (%w): the handler's one-way messages exceed 262,144 messages or 64 MiB; call state.Save between them",
+	actor.ErrOverloaded, actor.ErrPermanent)
+
+// HoldSend sends message once the running step is saved, or now if ctx belongs to no running step. It implements grains.Persistence.
+func (*Kind) HoldSend(ctx context.Context, message grains.HeldSend) error {
+	if a := activationOfHandler(ctx); a != nil {
+		held, err := a.replier.holdSend(message, message.Size())
+		if held || err != nil {
 			return err
 		}
 	}
-	m.Send()
+	message.Send()
 	return nil
 }
 
-// holdSend adds m, which has the given size, to the running step, if there is one.
-func (rp *replier) holdSend(m grains.HeldSend, bytes int) (held bool, _ error) {
+// holdSend adds message, which has the given size, to the running step, if there is one.
+func (rp *replier) holdSend(message grains.HeldSend, bytes int) (held bool, _ error) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	s := rp.currentStep
-	if s == nil {
+	step := rp.currentStep
+	if step == nil {
 		return false, nil
 	}
-	if s.sends == nil {
-		s.sends = &stepSends{waiting: make(map[cluster.Identity]sendsTo), done: make(chan struct{})}
-		rp.unsent = append(rp.unsent, s.sends)
+	if step.sends == nil {
+		step.sends = &stepSends{waiting: make(map[cluster.Identity]sendsTo), done: make(chan struct{})}
+		rp.unsent = append(rp.unsent, step.sends)
 	}
-	if s.sends.bytes >= maxSentBytes {
+	sends := step.sends
+	if sends.bytes >= maxSentBytes {
 		return false, errSentTooMuch
 	}
 
-	var to cluster.Identity
-	to.Kind, to.Identity = m.Receiver()
-	s.sends.all = append(s.sends.all, m)
-	earlier := s.sends.waiting[to]
-	s.sends.waiting[to] = sendsTo{append(earlier.messages, m), earlier.bytes + bytes}
-	s.sends.bytes += max(bytes, minSendBytes)
+	sends.all = append(sends.all, message)
+	sends.bytes += max(bytes, minSendBytes)
+
+	var receiver cluster.Identity
+	receiver.Kind, receiver.Identity = message.Receiver()
+	earlier := sends.waiting[receiver]
+	sends.waiting[receiver] = sendsTo{append(earlier.messages, message), earlier.bytes + bytes}
 	return true, nil
 }
 
-// UnsavedSends implements grains.Persistence.
+// takeSends removes and returns the messages of a step that has ended. The result may be nil. The caller must pass it to endSends.
+func (rp *replier) takeSends(step *step) *stepSends {
+	rp.mu.Lock()
+	defer rp.mu.Unlock()
+	sends := step.sends
+	step.sends = nil
+	return sends
+}
+
+// endSends calls sendOrDrop for each message of a step that has ended, and then forgets them. The argument sends may be nil.
+func (rp *replier) endSends(sends *stepSends, sendOrDrop func(grains.HeldSend)) {
+	if sends == nil {
+		return
+	}
+	for _, message := range sends.all {
+		sendOrDrop(message)
+	}
+
+	rp.mu.Lock()
+	defer rp.mu.Unlock()
+	rp.unsent = slices.DeleteFunc(rp.unsent, func(other *stepSends) bool { return other == sends })
+	close(sends.done)
+}
+
+// dropSend drops a message whose step is known not to have been saved.
+func dropSend(message grains.HeldSend) { message.Drop(nil) }
+
+// UnsavedSends counts the messages for the given grain that the actor of ctx is holding. It implements grains.Persistence.
 func (*Kind) UnsavedSends(ctx context.Context, kind, identity string) (unsaved grains.Unsaved) {
 	if a := activationOf(ctx); a != nil {
 		unsaved, _ = a.replier.findSends(cluster.Identity{Kind: kind, Identity: identity})
@@ -78,37 +116,44 @@ func (*Kind) UnsavedSends(ctx context.Context, kind, identity string) (unsaved g
 	return unsaved
 }
 
-// findSends counts the messages for to. If finished steps have some, saved is closed once those have left.
-func (rp *replier) findSends(to cluster.Identity) (unsaved grains.Unsaved, saved <-chan struct{}) {
+// findSends counts the held messages for receiver. If some of them belong to steps that have ended and wait in the batch, it also returns
+// a channel that is closed once the last of those has left.
+func (rp *replier) findSends(receiver cluster.Identity) (unsaved grains.Unsaved, earlierSent <-chan struct{}) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	for _, sends := range rp.unsent {
-		waiting, ok := sends.waiting[to]
+		waiting, hasAny := sends.waiting[receiver]
 		unsaved.Messages += len(waiting.messages)
 		unsaved.Bytes += waiting.bytes
-		if running := rp.currentStep != nil && rp.currentStep.sends == sends; ok && !running {
-			unsaved.Earlier, saved = true, sends.done
+
+		stepIsRunning := rp.currentStep != nil && rp.currentStep.sends == sends
+		if hasAny && !stepIsRunning {
+			unsaved.Earlier = true
+			earlierSent = sends.done
 		}
 	}
-	return unsaved, saved
+	return unsaved, earlierSent
 }
 
-// AwaitEarlierSends implements grains.Persistence.
+// AwaitEarlierSends waits until no step but the running one holds messages for the given grain. It fails if ctx is done or until passes
+// first. It implements grains.Persistence.
 func (*Kind) AwaitEarlierSends(ctx context.Context, until time.Time, kind, identity string) error {
 	a := activationOf(ctx)
 	if a == nil {
 		return nil
 	}
-	_, saved := a.replier.findSends(cluster.Identity{Kind: kind, Identity: identity})
-	if saved == nil {
+	_, earlierSent := a.replier.findSends(cluster.Identity{Kind: kind, Identity: identity})
+	if earlierSent == nil {
 		return nil
 	}
 
+	// The earlier steps wait in the batch, which the actor can't commit while its handler is waiting here. Another goroutine does it now.
 	time.AfterFunc(0, a.batch.commitOverdue)
+
 	ctx, cancel := timers.Bound(ctx, until)
 	defer cancel()
 	select {
-	case <-saved:
+	case <-earlierSent:
 		return nil
 	case <-ctx.Done():
 		return fmt.Errorf("%w: state: earlier one-way messages to the same grain are waiting for their save: %w",
@@ -116,7 +161,8 @@ func (*Kind) AwaitEarlierSends(ctx context.Context, until time.Time, kind, ident
 	}
 }
 
-// ReleaseSends implements grains.Persistence.
+// ReleaseSends is like AwaitEarlierSends. If ctx belongs to the running step, it then also sends that step's messages for the grain, ahead
+// of the step's save. It implements grains.Persistence.
 func (k *Kind) ReleaseSends(ctx context.Context, until time.Time, kind, identity string) error {
 	if k.UnsavedSends(ctx, kind, identity).Messages == 0 {
 		return nil
@@ -124,83 +170,59 @@ func (k *Kind) ReleaseSends(ctx context.Context, until time.Time, kind, identity
 	if err := k.AwaitEarlierSends(ctx, until, kind, identity); err != nil {
 		return err
 	}
-	if a := activationOf(ctx); a != nil && a.replier.calledFromHandler(ctx) {
+
+	if a := activationOfHandler(ctx); a != nil {
 		a.replier.releaseSends(cluster.Identity{Kind: kind, Identity: identity})
 	}
 	return nil
 }
 
-// releaseSends sends the messages of the running step for to, ahead of its save.
-func (rp *replier) releaseSends(to cluster.Identity) {
+// releaseSends sends the running step's messages for receiver.
+func (rp *replier) releaseSends(receiver cluster.Identity) {
 	rp.mu.Lock()
-	s := rp.currentStep
-	if s == nil || s.sends == nil || len(s.sends.waiting[to].messages) == 0 {
+	step := rp.currentStep
+	if step == nil || step.sends == nil || len(step.sends.waiting[receiver].messages) == 0 {
 		rp.mu.Unlock()
 		return
 	}
-	sends := s.sends
-	released := sends.waiting[to].messages
-	if s.keyed != nil {
-		s.keyed.NoteSend()
+	sends := step.sends
+	released := sends.waiting[receiver].messages
+	if step.keyed != nil {
+		step.keyed.NoteSend() // the request now has an effect, which a second run would repeat
 	}
 	rp.mu.Unlock()
 
-	for _, m := range released {
-		m.Send()
+	for _, message := range released {
+		message.Send()
 	}
 
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	if len(sends.waiting[to].messages) == len(released) { // otherwise another goroutine of the handler has added or released some
-		delete(sends.waiting, to)
+	if len(sends.waiting[receiver].messages) == len(released) { // otherwise another goroutine of the handler has added or released some
+		delete(sends.waiting, receiver)
 	}
 }
 
-// countSends returns the number of messages that s has sent so far.
-func (rp *replier) countSends(s *step) int {
+// countSends returns the number of messages that step has sent so far.
+func (rp *replier) countSends(step *step) int {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	if s.sends == nil {
+	if step.sends == nil {
 		return 0
 	}
-	return len(s.sends.all)
+	return len(step.sends.all)
 }
 
-// dropSendsAfter drops the messages of s that follow the first n.
-func (rp *replier) dropSendsAfter(s *step, n int) {
+// dropSendsAfter drops the messages of step, except for the first keep of them. It is called when a run of the handler is undone.
+func (rp *replier) dropSendsAfter(step *step, keep int) {
 	var dropped []grains.HeldSend
 	rp.mu.Lock()
-	if s.sends != nil {
-		dropped = s.sends.all[n:]
+	if step.sends != nil {
+		dropped = step.sends.all[keep:]
 	}
 	rp.mu.Unlock()
 
-	for _, m := range dropped {
-		m.Drop(nil)
+	for _, message := range dropped {
+		dropSend(message)
 	}
-}
-
-func dropSend(m grains.HeldSend) { m.Drop(nil) }
-
-// takeSends removes and returns the messages of s, which the caller must pass to endSends. The result may be nil.
-func (rp *replier) takeSends(s *step) (sends *stepSends) {
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	sends, s.sends = s.sends, nil
-	return sends
-}
-
-// endSends calls end, which sends or drops a message, for those of a finished step. The argument sends may be nil.
-func (rp *replier) endSends(sends *stepSends, end func(grains.HeldSend)) {
-	if sends == nil {
-		return
-	}
-	for _, m := range sends.all {
-		end(m)
-	}
-
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	rp.unsent = slices.DeleteFunc(rp.unsent, func(other *stepSends) bool { return other == sends })
-	close(sends.done)
 }

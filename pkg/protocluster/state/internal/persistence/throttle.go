@@ -13,22 +13,26 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
 
-// This file protects an overloaded store. A request whose save would come too late is rejected before its handler runs. A message
-// without a caller, such as a timer's tick, cannot be rejected, so it queues for a permit to save: the member's
-// admission.ConcurrencyLimiter limits how many such saves run at once.
-
-// While the store is overloaded, a request is delayed for at most maxWait. The load is checked about every waitPoll.
-const maxWait, waitPoll = 3 * time.Second, 100 * time.Millisecond
-
-// A throttle delays or rejects an activation's messages while the store is overloaded. Only the actor uses it.
+// A throttle protects an overloaded store, by holding back an activation's messages before their handlers run. The activation asks it about
+// each request and each one-way message:
+//
+//   - A request whose save would come too late for its caller is rejected, perhaps after a short delay (delayOrReject).
+//   - A one-way message, such as a timer's tick, has no caller that could retry it. It queues for a permit instead (awaitSavePermit). The
+//     member's SaveLimiter has a limited number of permits, and a ticket is a message's place in the queue for one.
+//
+// Reads should keep working meanwhile, but no one knows in advance whether a handler will save. The throttle therefore learns which
+// operations do (noteStep), and lets the others pass. Only the actor uses it.
 type throttle struct {
 	*activationInfo
 
 	batch               *batch
-	handledFirstMessage bool // a step other than *actor.Started has ended
+	handledFirstMessage bool // a step other than that of *actor.Started has ended
 }
 
-// An operation is a method, or a type of message.
+// While the store is overloaded, a request is delayed for at most maxWait. The load is checked about every waitPoll.
+const maxWait, waitPoll = 3 * time.Second, 100 * time.Millisecond
+
+// An operation is what the throttle learns about: a method, and the type of its message. The method is empty for an untyped kind.
 type operation struct {
 	method  string
 	message reflect.Type
@@ -38,23 +42,35 @@ func operationOf(ctx actor.Context) operation {
 	return operation{ctx.Method(), reflect.TypeOf(ctx.Message())}
 }
 
-// noteStep records whether a step of r has something to save, so that the throttle learns which operations and timers write.
-// If r continues in a later step, it keeps its permit for that one.
-func (t *throttle) noteStep(r *trackedMessage, saves, continues bool) {
-	ctx := r.ctx
-	if _, starting := ctx.Message().(*actor.Started); !starting && !t.handledFirstMessage {
+// wouldJoinSaveBacklog reports whether saves are being delayed, and the message of ctx may need a save too. An operation that has
+// never saved during such a delay is assumed not to.
+func (t *throttle) wouldJoinSaveBacklog(ctx actor.Context) bool {
+	if !t.client.Queues().Writes.Delayed() {
+		return false
+	}
+	_, saves := t.savingOperations.Load(operationOf(ctx))
+	return saves
+}
+
+// noteStep is called when a step of msg has ended. The arguments say whether the step has something to save, and whether msg has
+// continuations that have yet to run.
+func (t *throttle) noteStep(msg *trackedMessage, saves, continues bool) {
+	ctx := msg.arrivalCtx
+	queues := t.client.Queues()
+	if !t.handledFirstMessage && !messageIs[*actor.Started](ctx) {
 		t.handledFirstMessage = true
-		t.client.Queues().Started(saves)
+		queues.Started(saves) // the member learns how likely a new activation is to need a save
 	}
 
-	switch tick, isTick := ctx.Message().(*grains.Tick); {
+	tick, isTick := ctx.Message().(*grains.Tick)
+	switch {
 	case !saves:
-		if r.saveTicket != nil && !continues {
-			t.client.Queues().SaveLimiter.Cancel(r.saveTicket)
+		if msg.saveTicket != nil && !continues { // no later step needs its permit either
+			queues.SaveLimiter.Cancel(msg.saveTicket)
 		}
-	case isTick: // all timers share this type, so each keeps its own record
+	case isTick: // the ticks of all timers are the same operation, so each timer keeps its own record
 		tick.Saved = true
-	case t.client.Queues().Writes.Delayed():
+	case queues.Writes.Delayed():
 		if _, known := t.savingOperations.Load(operationOf(ctx)); !known {
 			t.savingOperations.Store(operationOf(ctx), nil)
 		}
@@ -68,6 +84,8 @@ func (t *throttle) delayOrReject(ctx actor.Context) bool {
 		return false
 	}
 
+	// While it is doubtful whether the save would be in time, it is safer to wait here, where the request can still be rejected. It may use
+	// up to a third of its remaining time for that.
 	timeLeft, mayReject := ctx.System().Internal(hooks.Key{}).Sheds(ctx)
 	worthWaiting := func(waited time.Duration) bool {
 		canWait := waited+waitPoll < min(timeLeft/3, maxWait)
@@ -76,37 +94,32 @@ func (t *throttle) delayOrReject(ctx actor.Context) bool {
 	if mayReject && !t.delayWhile(ctx, worthWaiting) {
 		return true
 	}
-	return t.rejectIfTooLate(ctx, !t.handledFirstMessage) // loading the state counts as work already done for the first request
+
+	workBegun := !t.handledFirstMessage // loading the state counts as work that has been done for the first request
+	return t.rejectIfTooLate(ctx, workBegun)
 }
 
-// wouldJoinSaveBacklog reports whether saves are being delayed, and the message of ctx may need a save too. An operation that has
-// never saved during such a delay is assumed not to, so reads keep working.
-func (t *throttle) wouldJoinSaveBacklog(ctx actor.Context) bool {
-	if !t.client.Queues().Writes.Delayed() {
-		return false
-	}
-	_, writes := t.savingOperations.Load(operationOf(ctx))
-	return writes
-}
-
-// delayWhile waits while busy returns true, given how long it has waited. A message that joins a batch adds no save, so it
-// never waits. If the actor is stopped or suspended meanwhile, delayWhile returns the message to the mailbox, and returns false.
-func (t *throttle) delayWhile(ctx actor.Context, busy func(waited time.Duration) bool) bool {
-	if t.batch.hasPending() || !busy(0) {
+// delayWhile waits for as long as worthWaiting returns true, and then returns true. If the actor is stopped or suspended meanwhile, it
+// returns the message of ctx to the mailbox, and returns false.
+func (t *throttle) delayWhile(ctx actor.Context, worthWaiting func(waited time.Duration) bool) (mayRun bool) {
+	if t.batch.hasPending() || !worthWaiting(0) { // a message that joins a batch adds no save, so it never waits
 		return true
 	}
-	defer ctx.System().Internal(hooks.Key{}).Yield(ctx)()
-	for began := time.Now(); background.Sleep(ctx, backoff.Half(waitPoll)) && ctx.Err() == nil; {
-		if !busy(time.Since(began)) {
+
+	defer ctx.System().Internal(hooks.Key{}).Yield(ctx)() // another worker runs other actors during the wait
+	began := time.Now()
+	for background.Sleep(ctx, backoff.Half(waitPoll)) && ctx.Err() == nil {
+		if !worthWaiting(time.Since(began)) {
 			return true
 		}
 	}
-	actor.Internal(hooks.Key{}).HandleNext(ctx, []actor.Envelope{ctx.Envelope()})
+
+	returnToMailbox(ctx, ctx.Envelope())
 	return false
 }
 
 // rejectIfTooLate reports whether the store could not save the changes of ctx's request in time, and if so tells the caller.
-// The argument workBegun reports whether work has already been done for the request.
+// The argument workBegun reports whether work has already been done for the request, which a rejection would waste.
 func (t *throttle) rejectIfTooLate(ctx actor.Context, workBegun bool) bool {
 	system := ctx.System().Internal(hooks.Key{})
 	err := system.Admit(ctx, &t.client.Queues().Writes.Queue, workBegun)
@@ -116,49 +129,89 @@ func (t *throttle) rejectIfTooLate(ctx actor.Context, workBegun bool) bool {
 	return err != nil
 }
 
-// reportMissedDeadlines tells the store's overload control if a request in steps has passed its deadline while saves are being delayed.
+// reportMissedDeadlines is called after the save of steps. If saves are being delayed, and one of these requests was admitted but has
+// missed its deadline, it tells the member's overload control.
 func (b *batch) reportMissedDeadlines(steps []*finishedStep) {
 	writes := &b.client.Queues().Writes
-	isLate := func(e *finishedStep) bool { return background.PastDeadline(e.ctx) }
+	isLate := func(finished *finishedStep) bool { return background.PastDeadline(finished.ctx) }
 	if writes.Delayed() && slices.ContainsFunc(steps, isLate) {
 		writes.Missed()
 	}
 }
 
-// awaitSavePermit reports whether the one-way message of ctx may run now, and returns its ticket if it has waited for a permit. A message
-// that is likely to save waits before it runs, where a stop loses nothing. Any other waits when it saves.
-func (t *throttle) awaitSavePermit(ctx actor.Context) (ticket *storeclient.Ticket, ok bool) {
-	if tick, ok := ctx.Message().(*grains.Tick); ok {
+// awaitSavePermit reports whether the one-way message of ctx may run now, and returns its ticket if it has queued for a permit.
+//
+// A message that is likely to save waits here, before it runs, where a stop of the actor loses nothing. Any other runs at once, and queues
+// only if it does save.
+func (t *throttle) awaitSavePermit(ctx actor.Context) (ticket *storeclient.Ticket, mayRun bool) {
+	if tick, isTick := ctx.Message().(*grains.Tick); isTick {
 		return t.awaitSavePermitForTick(ctx, tick)
 	}
+
 	limiter := &t.client.Queues().SaveLimiter
 	if !t.wouldJoinSaveBacklog(ctx) || t.batch.hasPending() || !limiter.Full() { // a message that joins a batch adds no save
 		return nil, true
 	}
+
 	ticket = new(storeclient.Ticket)
 	t.client.AwaitPermit(ctx, ticket)
 	if ctx.Err() != nil { // the actor has been stopped or suspended
 		limiter.Cancel(ticket)
-		actor.Internal(hooks.Key{}).HandleNext(ctx, []actor.Envelope{ctx.Envelope()})
+		returnToMailbox(ctx, ctx.Envelope())
 		return nil, false
 	}
 	return ticket, true
 }
 
-// awaitSavePermitForTick is like awaitSavePermit for a tick. Other messages may overtake a tick, so it waits outside the mailbox,
-// and the grain carries on.
-func (t *throttle) awaitSavePermitForTick(ctx actor.Context, tick *grains.Tick) (ticket *storeclient.Ticket, ok bool) {
+// awaitSavePermitForTick is like awaitSavePermit for a timer's tick. Other messages may overtake a tick, so the actor doesn't wait. The
+// tick leaves the mailbox instead, and the limiter sends it again once it has a permit.
+func (t *throttle) awaitSavePermitForTick(ctx actor.Context, tick *grains.Tick) (ticket *storeclient.Ticket, mayRun bool) {
 	limiter := &t.client.Queues().SaveLimiter
-	if hasWaited := tick.Ticket != nil; tick.Saved && !hasWaited && limiter.Full() {
+	hasQueued := tick.Ticket != nil
+	if tick.Saved && !hasQueued && limiter.Full() { // the timer's previous tick has saved, so this one probably will
 		tick.Ticket = new(storeclient.Ticket)
 		resend := func() bool { return ctx.System().Internal(hooks.Key{}).Resend(ctx, actor.Envelope{Message: tick}) }
 		const urgent = false
-		if queued := limiter.Join(tick.Ticket, urgent, resend); queued {
+		queued := limiter.Join(tick.Ticket, urgent, resend)
+		if queued {
 			return nil, false
 		}
 	}
+
 	ticket = tick.Ticket
 	tick.Ticket = nil
 	tick.Saved = false
 	return ticket, true
+}
+
+// pacing says how a save of m waits for an overloaded store. If a caller could retry m, the result is zero, and the save doesn't queue.
+// Otherwise it has a ticket, which makes the save queue for a permit, and be retried until the store answers.
+func (m *trackedMessage) pacing() storeclient.Pacing {
+	if !m.noCallerWaits {
+		return storeclient.Pacing{}
+	}
+
+	pacing := storeclient.Pacing{Ticket: m.saveTicket, Stopping: messageIs[*actor.Stopping](m.arrivalCtx)}
+	if pacing.Ticket == nil {
+		pacing.Ticket = new(storeclient.Ticket)
+	}
+	return pacing
+}
+
+// pacingOf is like pacing for the shared save of several steps. If any of them has no caller that could retry it, a failure would lose that
+// step, so the whole save gets a ticket.
+func pacingOf(steps []*finishedStep) (pacing storeclient.Pacing) {
+	callerWaits := false
+	for _, finished := range steps {
+		own := finished.results[0].msg
+		if pacing.Ticket == nil { // only the first step can already have a permit, because a message that joins a batch doesn't queue
+			pacing = own.pacing()
+		}
+
+		answersOthers := len(finished.results) > 1
+		callerWaits = callerWaits || !own.noCallerWaits || answersOthers
+	}
+
+	pacing.CallerWaits = callerWaits && pacing.Ticket != nil
+	return pacing
 }

@@ -1,289 +1,157 @@
 package persistence
 
 import (
-	"context"
-	"slices"
 	"time"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/base/background"
-	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks"
 	"github.com/protocluster/workshop/pkg/protocluster/internal/hooks/grains"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/dedupe"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/outbox"
-	"github.com/protocluster/workshop/pkg/protocluster/state/internal/reminder"
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/storeclient"
 )
 
-// This file tracks each message from its arrival until its outcome has been reported.
-
-// A trackedMessage is a message of any kind, from its first step until its outcome has been reported.
+// A trackedMessage is the activation's record of one message, from its first step until its outcome has been reported. The message may be
+// a request, a one-way message, a posted message or a reminder.
+//
+// Most messages have a single step. One that waits for a continuation, is stashed, or calls state.Save has several, and this record carries
+// over from each step to the next. The activation creates it when it admits the message, and the replier reports its outcome.
 type trackedMessage struct {
-	commit.MessageState
+	commit.MessageState // package commit's state machine for the message; guarded by replier.mu
 
-	arrival commit.Arrival
-	ctx     actor.Context // as the message arrived
-	sender  *actor.PID    // as the handler sees it; a proxy sender if the request has a key
-	key     string        // its entry in messageTable.byKey, if it has one
+	arrival    commit.Arrival // what sort of message it is
+	arrivalCtx actor.Context  // the context with which it arrived, before any proxy replaced its sender
+	sender     *actor.PID     // the sender that the handler sees; a proxy sender if key is set
+	key        string         // the key under which its repeats find it in messageTable.byKey, or ""
 
-	keyed      *dedupe.KeyedRequest // set if it has an idempotency key
-	posted     *outbox.Attempt      // set if it is from the outbox, or is a reminder with a placeholder there
-	longCall   *grains.LongCall     // set while a move to another member would wait for it
-	saveTicket *storeclient.Ticket  // set if it has waited for the store before it ran
+	// Each of these is nil unless the message is of the sort that it describes.
+	keyed       *dedupe.KeyedRequest // a request with an idempotency key
+	posted      *outbox.Attempt      // a posted message, or a reminder that has stored a placeholder
+	dueReminder *dueReminder         // a reminder from state.Remind, unless the kind is Manual
+	longCall    *grains.LongCall     // a call that a move to another member would wait for
+	saveTicket  *storeclient.Ticket  // a one-way message that has queued for an overloaded store before it ran
 
-	dueReminder *dueReminder // set if it is a plain reminder, unless the kind is Manual
-
-	// These are for a posted or scheduled call whose method has returned grain.ErrLater; see awaitAnswer.
-	answersLater  bool          // it is not done until it is answered
-	answerArrived *actor.Future // completes once it is; nil until its other steps have ended
-
-	noCallerWaits bool // its saves queue (see throttle.go) and are retried until the store answers
+	// noCallerWaits is set if no caller could retry the message. Its saves then queue for an overloaded store (throttle.go), and are
+	// retried until the store answers.
+	noCallerWaits bool
 
 	hasAwaited   bool  // it has called grain.Await, so only its last step may change anything
-	retryable    bool  // it has called grain.Await, and runs again if the continuation doesn't
-	failureCause error // its first failure
+	retryable    bool  // it has called grain.Await, and runs again if its continuation is skipped
+	failureCause error // why it has failed, or nil; see recordFailure
 
-	// Guarded by replier.mu, like Message.
-	pendingContinuations int  // continuations that have yet to run
-	stashed              bool // it will return to the handler
-	// unsavedSteps counts the request's running step, plus its results that wait for a save. Invariant: while it is
-	// positive, an answer from another goroutine waits for the actor.
+	// These are for a posted or scheduled call whose method has returned grain.ErrLater; see answerlater.go.
+	answersLater  bool          // the call is not done until it is answered
+	answerArrived *actor.Future // completes once it is answered; nil until its other steps have ended
+
+	// The remaining fields are guarded by replier.mu.
+
+	pendingContinuations int  // the number of its continuations that have yet to run
+	stashed              bool // the handler has set it aside, and will receive it again
+	// unsavedSteps counts its running step, plus its results that wait for a save. Invariant: while it is positive, an answer from another
+	// goroutine waits for the actor.
 	unsavedSteps int
 
 	deferredRejection *heldAnswer // an answer that is postponed until the next continuation; see tryDeferRejection
+	forwardTimeout    *time.Timer // ends the wait for the answer of an actor to which it was forwarded
 
-	repeats        []actor.Context // later attempts that wait for the outcome
-	repliedEarly   bool            // the first caller has its answer, although that is not stored yet
-	reported       bool            // the outcome has been reported
-	reportedReply  any             // the reply that reported it
-	forwardTimeout *time.Timer     // ends the wait for another actor's answer
+	repeats       []actor.Context // later attempts that wait for its outcome
+	repliedEarly  bool            // the first caller has its answer, although that is not stored yet
+	reported      bool            // the outcome has been reported
+	reportedReply any             // the reply that reported it
 }
 
 func (i *activationInfo) newTrackedMessage(ctx actor.Context, arrival commit.Arrival) *trackedMessage {
 	policy := commit.Policy{Manual: i.savesManually, NoSideEffects: i.safeToRepeat}
-	return &trackedMessage{MessageState: commit.New(policy, arrival), arrival: arrival, ctx: ctx, sender: ctx.Sender()}
+	return &trackedMessage{MessageState: commit.New(policy, arrival), arrival: arrival, arrivalCtx: ctx, sender: ctx.Sender()}
 }
 
-// isAnswer reports whether o answers r.
-func (r *trackedMessage) isAnswer(o heldAnswer) bool { return o.answerTo == r }
+// plan asks package commit what to do with a step of m that has the given facts. It also returns the state that m then has, but leaves m
+// unchanged, because the plan may turn out to be impossible.
+func (m *trackedMessage) plan(facts commit.Step) (plan commit.Plan, progress commit.MessageState) {
+	progress = m.MessageState
+	plan = progress.End(facts)
+	return plan, progress
+}
 
-// outlivesActivation reports whether r is a one-way message that the next activation could handle instead.
-func (r *trackedMessage) outlivesActivation() bool {
-	switch r.ctx.Message().(type) {
+// wouldKeepChanges reports whether the changes of a step of m with the given facts would be kept.
+func (m *trackedMessage) wouldKeepChanges(facts commit.Step) bool {
+	plan, _ := m.plan(facts)
+	return plan.KeepChanges
+}
+
+// isAnswer reports whether answer is for m.
+func (m *trackedMessage) isAnswer(answer heldAnswer) bool { return answer.answerTo == m }
+
+// indexOfAnswer returns the index of the answer that counts for m, or -1 if none is for m. For a request, that is the first one. A posted
+// message or a reminder has no caller that would take the first, so an error outranks other answers, and forwarding outranks a reply.
+func (m *trackedMessage) indexOfAnswer(answers []heldAnswer) int {
+	best := -1
+	for i := range answers {
+		answer := &answers[i]
+		switch {
+		case answer.answerTo != m: // it is for another message
+		case !m.arrival.IsPostedOrReminder(), answer.classify().Failure():
+			return i
+		case best < 0, answer.forwards():
+			best = i
+		}
+	}
+	return best
+}
+
+// recordFailure records the result of a step of m, which is nil for a success, and returns the failure to report. For a posted message or a
+// reminder, that is the first failure of any of its steps. For any other message, it is err.
+func (m *trackedMessage) recordFailure(err error) error {
+	if m.failureCause == nil || !m.arrival.IsPostedOrReminder() {
+		m.failureCause = err
+	}
+	return m.failureCause
+}
+
+// hasOpenSteps reports whether m has a step that has yet to run or to be saved. replier.mu must be locked.
+func (m *trackedMessage) hasOpenSteps() bool { return m.pendingContinuations+m.unsavedSteps > 0 }
+
+// outlivesStep reports whether m can still be answered, or return to the handler, after a step that has sent the given answers. If so, the
+// replier must be able to find it again. replier.mu must be locked.
+func (m *trackedMessage) outlivesStep(answers []heldAnswer) bool {
+	switch {
+	case m.stashed:
+		return true
+	case m.arrival.IsPostedOrReminder():
+		return m.pendingContinuations > 0 || m.arrival == commit.Reminder
+	case !m.Unanswered(): // an earlier step has answered it
+		return false
+	}
+
+	own := m.indexOfAnswer(answers)
+	if own < 0 {
+		return true // it still has no answer
+	}
+	return m.keyed != nil && answers[own].forwards() // the other actor's answer has to be stored under the key
+}
+
+// outlivesActivation reports whether m is a one-way message that the next activation could handle instead. That rules out the messages that
+// concern only this actor instance.
+func (m *trackedMessage) outlivesActivation() bool {
+	switch m.arrivalCtx.Message().(type) {
 	case *grains.Tick, *actor.Stopping, *actor.Terminated, *actor.ReceiveTimeout:
 		return false
 	}
-	return r.arrival == commit.OneWay && r.noCallerWaits
+	return m.arrival == commit.OneWay && m.noCallerWaits
 }
 
-// recordFailure records that r failed with err, which may be nil, and returns the failure to report.
-// For a posted message or reminder, that is the first one.
-func (r *trackedMessage) recordFailure(err error) error {
-	if r.failureCause == nil || !r.arrival.IsPostedOrReminder() {
-		r.failureCause = err
-	}
-	return r.failureCause
-}
-
-// hasOpenSteps reports whether r has a step that has yet to run or to be saved. The caller must hold
-// replier.mu.
-func (r *trackedMessage) hasOpenSteps() bool { return r.pendingContinuations+r.unsavedSteps > 0 }
-
-// outlivesStep reports whether r can still be answered, or return to the handler, after a step with the given
-// answers. The caller must hold replier.mu.
-func (r *trackedMessage) outlivesStep(answers []heldAnswer) bool {
+// isAbandoned reports whether nothing is left to do for m, and no caller can be waiting for it. replier.mu must be locked.
+func (m *trackedMessage) isAbandoned() bool {
 	switch {
-	case r.stashed:
-		return true
-	case r.arrival.IsPostedOrReminder():
-		return r.pendingContinuations > 0 || r.arrival == commit.Reminder
-	case !r.Unanswered():
+	case m.hasOpenSteps(), m.stashed && m.arrival != commit.UnkeyedRequest: // it has more steps to run or to save
 		return false
-	}
-	answer := r.indexOfAnswer(answers)
-	if answer < 0 {
+	case m.keyed != nil: // a repeat may arrive for as long as the key is valid
+		return m.keyed.Expired()
+	case background.PastDeadline(m.arrivalCtx):
 		return true
 	}
-	return r.keyed != nil && answers[answer].forwards() // the other actor's answer has to be stored
-}
 
-// isAbandoned reports whether nothing is left to do for r, and no caller can be waiting for it. The caller must
-// hold replier.mu.
-func (r *trackedMessage) isAbandoned() bool {
-	switch {
-	case r.hasOpenSteps(), r.stashed && r.arrival != commit.UnkeyedRequest:
-		return false
-	case r.keyed != nil:
-		return r.keyed.Expired()
-	case background.PastDeadline(r.ctx):
-		return true
-	}
-	f := actor.FutureOf(r.sender)
-	return f != nil && f.Completed()
-}
-
-// withProxySender returns the context of r with a proxy sender. Every reply to the proxy goes to route, from any sender.
-func (rp *replier) withProxySender(r *trackedMessage) actor.Context {
-	return r.ctx.System().Internal(hooks.Key{}).WithProxySender(r.ctx, func(reply any) {
-		rp.route(heldAnswer{answerTo: r, Message: reply})
-	})
-}
-
-// register gives r a key under which its repeats find it, and returns the context for its handler.
-func (rp *replier) register(r *trackedMessage, key string) actor.Context {
-	ctx := rp.withProxySender(r)
-	r.key = key
-	r.sender = ctx.Sender()
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	if rp.messages.byKey == nil {
-		rp.messages.byKey = make(map[string]*trackedMessage)
-	}
-	rp.messages.byKey[key] = r
-	return ctx
-}
-
-// inProgress returns the request with the given key, or nil if there is none or its outcome has been reported.
-func (rp *replier) inProgress(key string) *trackedMessage {
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	return rp.messages.byKey[key]
-}
-
-// addRepeat makes the caller of repeat receive the outcome of r.
-func (rp *replier) addRepeat(r *trackedMessage, repeat actor.Context) {
-	rp.mu.Lock()
-	reported, outcome := r.reported, r.reportedReply
-	if !reported {
-		if r.arrival == commit.Reminder {
-			r.repeats = nil // the scheduler waits only for its latest attempt
-		}
-		r.repeats = append(slices.DeleteFunc(r.repeats, func(c actor.Context) bool { return background.PastDeadline(c) }), repeat)
-	}
-	rp.mu.Unlock()
-	if reported {
-		repeat.System().Send(repeat.Sender(), outcome)
-	}
-}
-
-// A messageTable finds the requests that have no outcome yet.
-type messageTable struct {
-	bySender map[*actor.PID]*trackedMessage // requests that may still be answered or resumed after a step has ended
-	byKey    map[string]*trackedMessage     // keyed requests and reminders
-	pruneAt  int                            // size of bySender at which it is next pruned
-
-	completed reminder.Completions
-}
-
-// trackBySender adds r to bySender, so that a later answer, or its return from the stash, finds it.
-func (t *messageTable) trackBySender(r *trackedMessage) {
-	if !isFuture(r.sender) { // only a future identifies one request; an actor can be the sender of many
-		return
-	}
-	if t.bySender == nil {
-		t.bySender = make(map[*actor.PID]*trackedMessage)
-	}
-	if len(t.bySender) >= t.pruneAt {
-		t.prune()
-	}
-	t.bySender[r.sender] = r
-}
-
-// prune removes the requests that were never answered, and for which no caller can still be waiting.
-func (t *messageTable) prune() {
-	for _, r := range t.bySender {
-		if r.isAbandoned() {
-			r.stashed = false // lets remove delete it; package actor skips a stashed request whose caller has gone
-			t.remove(r)
-		}
-	}
-	const slack = 16 // keeps a small table from being pruned at every addition
-	t.pruneAt = 2*len(t.bySender) + slack
-}
-
-// hasStashedKey reports whether a stashed request has stored its key, in which case another activation would take it
-// for a repeat and never finish it.
-func (rp *replier) hasStashedKey() bool {
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	for _, r := range rp.messages.byKey {
-		if r.stashed && r.HasStoredKey() {
-			return true
-		}
-	}
-	return false
-}
-
-func (t *messageTable) remove(r *trackedMessage) {
-	if !r.stashed {
-		delete(t.bySender, r.sender)
-	}
-	if r.key != "" && t.byKey[r.key] == r {
-		delete(t.byKey, r.key)
-	}
-}
-
-// finish records the outcome of r, and returns the repeats that are waiting for it.
-func (t *messageTable) finish(r *trackedMessage, outcome any) (repeats []actor.Context) {
-	t.remove(r)
-	if r.forwardTimeout != nil {
-		r.forwardTimeout.Stop()
-	}
-	repeats = r.repeats
-	r.repeats = nil
-	r.reported = true
-	r.reportedReply = outcome
-	return repeats
-}
-
-// abandon tells the waiting repeats and schedulers to retry, because the activation has ended. The first caller of a
-// request keeps waiting, since a goroutine or another actor may still answer it.
-func (rp *replier) abandon() {
-	rp.setFatalError(errEnded)
-	var waiting []actor.Context
-	rp.mu.Lock()
-	late := rp.asyncAnswers
-	for _, r := range rp.messages.byKey {
-		if r.arrival == commit.Reminder && len(r.repeats) == 0 && !r.stashed {
-			waiting = append(waiting, r.ctx)
-		}
-		waiting = append(waiting, r.repeats...)
-		r.repeats = nil
-	}
-
-	rp.asyncAnswers = nil
-	rp.messages = messageTable{}
-	rp.mu.Unlock()
-	for _, o := range late {
-		rp.route(o)
-	}
-
-	for _, ctx := range waiting {
-		if isFuture(ctx.Sender()) {
-			_ = ctx.System().TrySend(ctx.Sender(), dedupe.ErrNoReply()) // fails if the caller is gone
-		}
-	}
-}
-
-// pacing says how a save of r waits for an overloaded store. The zero value means that it doesn't queue.
-func (r *trackedMessage) pacing() storeclient.Pacing {
-	if !r.noCallerWaits {
-		return storeclient.Pacing{}
-	}
-	p := storeclient.Pacing{Ticket: r.saveTicket}
-	if p.Ticket == nil {
-		p.Ticket = new(storeclient.Ticket)
-	}
-	_, p.Stopping = r.ctx.Message().(*actor.Stopping)
-	return p
-}
-
-// readContext returns the context for a read that the save of s depends on. If no caller could retry s, the read is retried until the
-// store answers. s may be nil.
-func (s *step) readContext(ctx context.Context) context.Context {
-	if s == nil || !s.noCallerWaits {
-		return ctx
-	}
-	return storeclient.UntilAnswered(ctx)
+	future := actor.FutureOf(m.sender) // nil unless the caller waits in this process
+	return future != nil && future.Completed()
 }

@@ -10,71 +10,79 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/index"
 )
 
-// This file computes a step's index keys, and enforces unique indexes. A step claims a key if it gives its identity a new key in a
-// unique index. Such a step is saved at once and alone, so that it can still be undone if another identity has the key.
-
-// computeIndexKeys computes the index keys of a step that has changed the state and will be saved. It sets sf.unstorableErr if the
-// keys cannot be stored.
+// This file computes a step's index keys, and enforces unique indexes.
 //
-// It also checks that no other identity has a key that the step claims in a unique index. The store's own constraint
-// decides only between simultaneous claims; see saveIfAddsUniqueKey.
+// A step claims a key if it gives its identity a new key in a unique index, such as an email address. Only the store can tell whether
+// another identity has that key. An ordinary save would find out too late, when the step can no longer be undone and the activation would
+// have to stop. A step with a claim is therefore treated differently while it is being finished:
+//
+//  1. computeIndexKeys asks the store whether the key is taken. If so, the step fails.
+//  2. saveIfAddsUniqueKey saves the step at once and alone. The store's own constraint then decides between simultaneous claims, and the
+//     step that loses can still be undone.
+
+// computeIndexKeys sets sf.indexKeys for a step that has changed the state and will be saved. It sets sf.unstorableErr if the keys cannot
+// be stored, or if one that the step claims is taken.
 func (sf *stepFinisher) computeIndexKeys() {
-	s, w := sf.step, sf.workingCopy
-	if w.index == nil || !sf.stateCompared || !s.savesOnReturn || sf.unstorableErr != nil {
+	step, working := sf.step, sf.workingCopy
+	if working.index == nil || !sf.stateCompared || !step.savesOnReturn || sf.unstorableErr != nil {
 		return
 	}
-	if unchanged := !w.differsFromBaseline(sf.encoded) && !w.pending.erase && len(w.pending.events) == 0; unchanged {
-		return
-	}
-	if trial := s.MessageState; !trial.End(sf.facts).KeepChanges { // End changes its receiver, so ask a copy whether the step will be saved
+	hasEvents := len(working.pending.events) > 0
+	stateChanged := working.differsFromBaseline(sf.encoded) || working.pending.erase || hasEvents
+	if !stateChanged || !step.wouldKeepChanges(sf.facts) {
 		return
 	}
 
-	exists := len(w.pending.events) > 0 || !w.pending.erase && !w.staysUnsaved(s)
-	sf.indexKeys, sf.unstorableErr = w.index.KeysWithClaims(w.value, sf.encoded.data, exists)
+	// An identity that has nothing stored has no keys, not even those of the zero state.
+	exists := hasEvents || !working.pending.erase && !working.staysUnsaved(step)
+	sf.indexKeys, sf.unstorableErr = working.index.KeysWithClaims(working.value, sf.encoded.data, exists)
 	if !index.HasClaims(sf.indexKeys) {
 		return
 	}
 
-	sf.batch.commitWaiting() // a step with a claim is saved alone
+	sf.batch.commitWaiting() // a step with a claim is saved alone, so the earlier steps go first
 	if sf.replier.fatalError() != nil {
 		return
 	}
-	sf.unstorableErr, sf.uniqueCheckErr = w.index.CheckClaims(s.readContext(s.ctx), &sf.client, sf.indexKeys)
+	sf.unstorableErr, sf.uniqueCheckErr = working.index.CheckClaims(step.readContext(step.ctx), &sf.client, sf.indexKeys)
 }
 
-// addIndexKeys adds the step's index keys to c. A zero state is usually deleted, which deletes its entries too, so
-// one that has keys is stored instead.
-func (sf *stepFinisher) addIndexKeys(c *changes) (err error) {
-	c.indexKeys = sf.indexKeys
-	deletesState := c.hasState && c.state.JSON == nil
-	if deletesState && slices.ContainsFunc(c.indexKeys, func(k driver.IndexKeys) bool { return len(k.Keys) > 0 }) {
-		c.state, err = codec.AsValue(sf.workingCopy.codec.PrepareValue(sf.workingCopy.value))
+// addIndexKeys adds the step's index keys to toSave. A state that has become zero is usually deleted, which deletes its index entries too.
+// If the zero state has keys, it is therefore stored instead.
+func (sf *stepFinisher) addIndexKeys(toSave *changes) (err error) {
+	toSave.indexKeys = sf.indexKeys
+
+	deletesState := toSave.hasState && toSave.state.JSON == nil
+	hasKeys := func(k driver.IndexKeys) bool { return len(k.Keys) > 0 }
+	if deletesState && slices.ContainsFunc(toSave.indexKeys, hasKeys) {
+		toSave.state, err = codec.AsValue(sf.workingCopy.codec.PrepareValue(sf.workingCopy.value))
 	}
 	return err
 }
 
-// saveIfAddsUniqueKey saves e at once if it claims a key in a unique index, and returns an error if another identity has just taken
-// the key. Saving this early means that the step can then still be undone. Any other result is left in e for batch.commit to report.
-func (sf *stepFinisher) saveIfAddsUniqueKey(e *finishedStep) error {
-	if !index.HasClaims(e.indexKeys) || sf.replier.fatalError() != nil {
+// saveIfAddsUniqueKey saves finished at once if it claims a key. It returns an error only if another identity has just taken that key. Any
+// other result of the save is left in finished, for batch.commit to report in the usual way.
+func (sf *stepFinisher) saveIfAddsUniqueKey(finished *finishedStep) error {
+	if !index.HasClaims(finished.indexKeys) || sf.replier.fatalError() != nil {
 		return nil //nolint:nilerr // the commit reports an earlier failure
 	}
 
-	saveErr := sf.uniqueCheckErr
+	saveErr := sf.uniqueCheckErr // if the store has failed during the check, the save counts as having failed in the same way
 	if saveErr == nil {
-		answersAnother := func(o heldAnswer) bool { return o.answerTo != nil && !sf.step.isAnswer(o) }
+		// The step's answer to another request may have to be stored in the same transaction, and is not part of finished yet. Such a step
+		// is left to the ordinary commit.
+		answersAnother := func(a heldAnswer) bool { return a.answerTo != nil && !sf.step.isAnswer(a) }
 		if slices.ContainsFunc(sf.answers, answersAnother) {
-			return nil // the answer to the other request may have to be stored in the same transaction
+			return nil
 		}
-		saveErr = sf.batch.saveAndTime(sf.step.ctx, &e.changes, sf.step.pacing())
+		saveErr = sf.batch.saveAndTime(sf.step.ctx, &finished.changes, sf.step.pacing())
 	}
 
 	if errors.Is(saveErr, driver.ErrDuplicate) {
-		sf.unstorableErr = fmt.Errorf("%w: %s", driver.ErrDuplicate, index.ClaimedIndexes(e.indexKeys))
+		sf.unstorableErr = fmt.Errorf("%w: %s", driver.ErrDuplicate, index.ClaimedIndexes(finished.indexKeys))
 		return sf.unstorableErr
 	}
-	e.savedEarly = true
-	e.saveErr = saveErr
+	finished.savedEarly = true
+	finished.saveErr = saveErr
 	return nil
 }

@@ -1,0 +1,152 @@
+package persistence
+
+import (
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/commit"
+	"github.com/protocluster/workshop/pkg/protocluster/state/internal/dedupe"
+)
+
+// This file is the last stage of finishing a step. By now the step's changes have been kept or undone. What remains is everything that the
+// step has sent: replies, forwarded requests, one-way messages, publications, and the messages of streams.
+//
+// If the changes were kept, all of that leaves after the save. If they were undone, it could reveal a state that never came to be, so it is
+// dropped, and any other caller that the step has answered gets an error instead.
+
+// addResults adds to finished the outcome of the step's message, and whatever else is to be sent after the save.
+func (sf *stepFinisher) addResults(finished *finishedStep, plan commit.Plan) {
+	revealsUndone := !plan.KeepChanges && sf.facts.Changed
+	if sf.outputGate != nil {
+		sf.outputGate.EndStep(!revealsUndone)
+	}
+	sf.addSends(finished, plan, revealsUndone)
+	usedAnswer := sf.addOwnResult(finished, plan)
+	sf.addOtherAnswers(finished, usedAnswer, revealsUndone)
+
+	// The changes to save are complete only now, because an answer to another request may have added a stored reply. A journal can
+	// therefore decide whether this save should carry a snapshot.
+	stateUsable := !finished.leavesStateUnusable && sf.facts.End != commit.Panicked
+	sf.workingCopy.addDueSnapshot(&finished.changes, stateUsable)
+	sf.workingCopy.extendHistory(&finished.changes)
+}
+
+// addSends moves the step's publications and one-way messages to finished, or drops them. A discarded step sends no one-way messages, but
+// it still publishes if it has changed nothing. An *actor.Started handler that has refused to start does neither.
+func (sf *stepFinisher) addSends(finished *finishedStep, plan commit.Plan, revealsUndone bool) {
+	refusedToStart := !sf.step.savesOnReturn && !sf.savesManually
+
+	published := sf.replier.takePublished(sf.step, 0)
+	if !revealsUndone && !refusedToStart {
+		finished.published = published
+	}
+
+	sends := sf.replier.takeSends(sf.step)
+	if plan.KeepChanges && !refusedToStart {
+		finished.sends = sends
+	} else {
+		sf.replier.endSends(sends, dropSend)
+	}
+}
+
+// addOwnResult adds to finished the outcome of the step's own message, which is always its first result. It reports whether that result
+// contains or replaces the handler's answer, which then must not be sent separately.
+func (sf *stepFinisher) addOwnResult(finished *finishedStep, plan commit.Plan) (usedAnswer bool) {
+	step := sf.step
+	own := result{msg: step.trackedMessage, outcome: plan.Outcome, cause: step.recordFailure(sf.failure())}
+
+	switch plan.Outcome {
+	case commit.Send, commit.SendAsError, commit.SendForward:
+		own.heldAnswer = sf.answers[sf.answerIndex]
+		usedAnswer = true
+	case commit.CallerRetriesTransient: // the handler's error hides that the library has caused it
+		sf.client.Warn("state: a handler failed after it was canceled or a call of its own got no answer, so its caller was "+
+			"told to retry; if the error is unrelated, this needs no change; otherwise wrap its cause with %w, or use state.Final",
+			"error", own.cause)
+		own.cause = dedupe.ErrInPlaceOfMasked(step.ctx)
+		usedAnswer = true
+	case commit.RetryUncounted, commit.CallerRetriesInterrupted:
+		own.interrupted = true
+		sf.logInterruption(step)
+	default:
+	}
+
+	finished.results = append(finished.results, own)
+	return usedAnswer
+}
+
+// failure returns the reason why the step has failed, or nil if it has not.
+func (sf *stepFinisher) failure() error {
+	switch {
+	case sf.facts.End == commit.Panicked:
+		return errPanicked
+	case sf.facts.Interrupted:
+		return sf.step.interruption()
+	case sf.step.invalidErr != nil:
+		return sf.step.invalidErr
+	case sf.facts.Answer.Failure():
+		return sf.answerError()
+	}
+	return nil
+}
+
+// addOtherAnswers adds to finished the answers that addOwnResult has not used: those to other messages, and any further ones to the step's
+// own message.
+func (sf *stepFinisher) addOtherAnswers(finished *finishedStep, usedAnswer, revealsUndone bool) {
+	step := sf.step
+	for i, answer := range sf.answers {
+		isOwnResult := usedAnswer && i == sf.answerIndex
+		switch {
+		case answer.answerTo != step.trackedMessage:
+			sf.addAnswerToOtherRequest(finished, answer, revealsUndone || answer.revealsUndone)
+		case isOwnResult, revealsUndone:
+			// The answer is already among the results, or must not leave.
+		case sf.facts.End == commit.CalledSave:
+			// The handler is still running, and keeps the answer for its next step.
+		case answer.sendFunc == nil:
+			// The answer has no recipient.
+		case step.arrival == commit.Reminder && !answer.forwards():
+			// A reminder's scheduler gets only the library's own reply.
+		default:
+			if step.arrival == commit.Posted {
+				answer.Sender = nil // no caller waits for a posted message, so the rejection of a forwarded copy would go unnoticed
+			}
+			finished.results = append(finished.results, result{heldAnswer: answer})
+		}
+	}
+}
+
+// addAnswerToOtherRequest adds to finished an answer that the step has given to the caller of another message. For example, the handler of
+// Unlock may answer an earlier call of Lock. If revealsUndone is set, that caller gets an error instead.
+func (sf *stepFinisher) addAnswerToOtherRequest(finished *finishedStep, answer heldAnswer, revealsUndone bool) {
+	msg := answer.answerTo
+	if revealsUndone {
+		if msg == nil && !isFuture(answer.caller()) {
+			return // no caller is waiting for a reply, so there is no one to tell
+		}
+		answer = heldAnswer{answerTo: msg, from: answer.from, to: answer.caller(), sendFunc: answer.sendFunc, Message: errAnswerDiscarded()}
+	}
+
+	if msg == nil { // the activation no longer tracks the other message, so there is nothing to store
+		finished.results = append(finished.results, result{heldAnswer: answer})
+		return
+	}
+
+	// The other message has a plan of its own. What that plan stores goes into this step's transaction.
+	plan := sf.replier.answeredElsewhere(msg, answer.classify())
+	msg.markAnswered()
+	switch plan.Store {
+	case commit.Nothing:
+	case commit.Consumed:
+		finished.recordPosted(msg.posted, plan.Store, sf.client.Now)
+	default:
+		row, _ := msg.keyed.Encode(plan.Store, answer.reply(plan.Outcome), sf.client.Types()) // after an error, the row has only the key
+		finished.replies = append(finished.replies, row)
+	}
+
+	if msg.posted != nil && plan.Outcome != commit.Wait {
+		const stashed = false
+		sf.inbox.Advance(msg.posted, plan.Outcome, stashed)
+	}
+
+	cause, _ := answer.Message.(error)
+	cause = msg.recordFailure(cause)
+	finished.results = append(finished.results, result{msg: msg, outcome: plan.Outcome, heldAnswer: answer, cause: cause})
+}
