@@ -21,8 +21,8 @@ const Callers = "protocluster-callers"
 // Callers header: the handler's own actor and the actors waiting for it.
 type Waiting struct{}
 
-// MessageNumber is the context key of a uint64 that tells the messages of one actor apart.
-type MessageNumber struct{}
+// OneWayNumber is the context key of a uint64 that grows with each message of an actor. A request or a [Tick] has no value for it.
+type OneWayNumber struct{}
 
 // ID returns the actor ID for an identity. The name is escaped, so that the ID is valid
 // UTF-8 and cannot be mistaken for the ID of a child actor.
