@@ -18,7 +18,8 @@ import (
 // here. Suppose that a handler returns fmt.Errorf("checkout: %w", ErrSoldOut). The caller expects errors.Is(err, ErrSoldOut) to be true.
 //
 // PackFailure encodes only the text and the library's own sentinels. packReply therefore also walks the tree of wrapped errors, and
-// lists each one that the other node can identify. Those are the causes, and each is sent in one of three forms:
+// lists each one that the other node can identify. Those are the causes. The form in which a cause is sent depends on whether the
+// application has registered it, or its type, with remote.WithTypes:
 //
 //   - An error from errors.New or fmt.Errorf, or a registered sentinel, is sent as its key, which consists of its type and its text.
 //   - An error of a registered type, or one that is a protobuf message, is encoded like any message.
@@ -27,10 +28,13 @@ import (
 // The tree's structure is not kept. unpackReply joins the causes into one error.
 func (t *Types) packReply(err error) *remotepb.Failure {
 	failure := PackFailure(err)
+
+	// A network error has none of those forms. The sentinel errNetwork stands for it, so that NetworkFailed works on the other node.
 	if _, isNetworkError := errors.AsType[net.Error](err); isNetworkError {
-		failure.Causes = append(failure.Causes, keyCause(keyOf(errNetwork))) // lets NetworkFailed recognize it on the other node
+		failure.Causes = append(failure.Causes, keyCause(keyOf(errNetwork)))
 	}
 
+	// Add the causes that fit within the limits.
 	const framing = 8 // bytes for the tags and lengths of a cause
 	bytesLeft := maxCauseBytes
 	t.eachCause(err, func(c *remotepb.Cause) bool {
@@ -55,10 +59,10 @@ const statusType = "google.rpc.Status"
 // eachCause calls yield for each error in err's tree that another node can identify. It stops and returns false as soon as yield does.
 func (t *Types) eachCause(err error, yield func(*remotepb.Cause) bool) bool {
 	if isClass(err) {
-		return true // a sentinel such as actor.ErrStopped, which PackFailure has encoded
+		return true // err is nil, or a sentinel such as actor.ErrStopped, which PackFailure has encoded
 	}
 
-	// The library's own error types need special treatment.
+	// The library's own error types need special treatment. The first three wrap errors without offering them through Unwrap.
 	switch e := err.(type) { //nolint:errorlint // walks the tree explicitly
 	case *actor.ReplyError:
 		return t.eachCause(e.Err, yield)
@@ -66,13 +70,16 @@ func (t *Types) eachCause(err error, yield func(*remotepb.Cause) bool) bool {
 		return t.eachCause(e.error, yield)
 	case *Error: // it has come from yet another node, so pass on its causes
 		return t.eachCause(e.cause, yield)
-	case remotePlainError:
+	case remotePlainError: // it has arrived here as a key, so pass on that key
 		return yield(keyCause(e.errorKey))
 	case *actor.CycleError:
-		// The receiver can rebuild a deadlock's error from its list of actors, but only in the form for a request that was not delivered.
-		key := errorKey{cycleType, strings.Join(e.Actors, cycleSeparator)}
-		if e.Is(actor.ErrNotDelivered) && !yield(keyCause(key)) {
-			return false
+		// A deadlock's error is sent as a key that lists its actors. The error that the receiver rebuilds from that always claims that the
+		// request was not delivered, so the key is sent only if that is true.
+		if e.Is(actor.ErrNotDelivered) {
+			key := errorKey{cycleType, strings.Join(e.Actors, cycleSeparator)}
+			if !yield(keyCause(key)) {
+				return false
+			}
 		}
 	}
 
@@ -103,16 +110,19 @@ func (t *Types) yieldOwnCause(err error, yield func(*remotepb.Cause) bool) bool 
 	_, hasStatus := err.(statusCarrier) //nolint:errorlint // as above
 	var message any
 	switch {
-	case isProto, t.byType[reflect.TypeOf(err)] != nil:
+	case isProto, t.byType[reflect.TypeOf(err)] != nil: // it is a protobuf message, or its type is registered
 		message = err
 	case hasStatus:
 		message = OriginalStatus(err).Proto()
 	default:
-		return true
+		return true // the other node could not identify it
 	}
 
 	typeName, content, encodeErr := t.Encode(message)
-	return encodeErr != nil || yield(&remotepb.Cause{Type: typeName, Content: content}) // a cause that can't be encoded is omitted
+	if encodeErr != nil {
+		return true // a cause that can't be encoded is omitted
+	}
+	return yield(&remotepb.Cause{Type: typeName, Content: content})
 }
 
 // keyCause returns the cause for an error that is sent as its key. Such a cause has no Type.
@@ -124,17 +134,19 @@ func keyCause(key errorKey) *remotepb.Cause {
 func (t *Types) unpackReply(failure *remotepb.Failure) error {
 	err := UnpackFailure(failure)
 	cause := t.decodeCauses(failure.GetCauses())
-	if cause == nil && len(failure.GetMarkers().GetCodes()) == 0 {
-		return err // it wraps nothing, and matches none of the sentinels in markers.go
+	hasMarkers := len(failure.GetMarkers().GetCodes()) > 0 // the original has matched some of the library's sentinels in markers.go
+	if cause == nil && !hasMarkers {
+		return err
 	}
 
-	// Attach the causes to the Error within err. A panic has none yet, but since it has causes or markers, its value was an error.
-	e, ok := errors.AsType[*Error](err)
+	// UnpackFailure returns a panic's value as text. Only an error has causes or markers, so make the value an error again.
 	if panicked, isPanic := errors.AsType[*actor.PanicError](err); isPanic {
-		e, ok = &Error{Message: failure.Text, markers: failure.GetMarkers()}, true
-		panicked.Value = e
+		panicked.Value = &Error{Message: failure.Text, markers: failure.GetMarkers(), cause: cause}
+		return err
 	}
-	if ok {
+
+	// Otherwise err is or wraps an Error, which lacks only the causes.
+	if e, ok := errors.AsType[*Error](err); ok {
 		e.cause = cause
 	}
 	return err
@@ -155,14 +167,14 @@ func (t *Types) decodeCause(c *remotepb.Cause) error {
 	case "": // a key
 		typeName, text, _ := strings.Cut(string(c.Content), "\n")
 		key := errorKey{typeName, text}
-		if err := t.sentinels[key]; err != nil {
+		if err := t.sentinels[key]; err != nil { // this node has registered the sentinel
 			return err
 		}
 		return remotePlainError{key} // matches any local error that has the same key
-	case "error":
-		return nil // it would be another Failure with causes of its own, and a peer could nest those without limit
+	case "error": // the type name of an encoded Failure
+		return nil // it would have causes of its own, and a peer could nest those without limit
 	case statusType:
-		s := status.New(codes.OK, "").Proto()
+		s := status.New(codes.OK, "").Proto() // an empty message to decode into
 		if proto.Unmarshal(c.Content, s) != nil {
 			return nil //nolint:nilerr // an undecodable cause is ignored
 		}

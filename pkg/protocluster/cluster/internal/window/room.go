@@ -4,6 +4,10 @@ import "container/list"
 
 // This file bounds the memory of a [Sender]. Before package oneway adds a message, it asks [Sender.HasRoom]. If there is no room, the
 // goroutine that called cluster.Send becomes a [Waiter], and waiters are admitted in order as acks make room.
+//
+// Room is limited at two levels. Each grain's messages are in a queue, which Limits.Queue bounds. The queues with one [Destination], such
+// as those for one kind on one host, form a pool, whose total size Limits.Pool bounds. The first message for a grain needs room in the
+// pool, and a further one needs room in the grain's queue.
 
 // A Request describes a message that needs room.
 type Request[K comparable] struct {
@@ -11,10 +15,13 @@ type Request[K comparable] struct {
 	To    Destination // matters only if the grain has no queue yet
 	Size  int
 
-	Overdraft bool // the message is added without room, and one message may then exceed the grain's limits on its host too
+	// Overdraft is set if the message is added although there is no room, so that full grains don't wait for each other forever. The
+	// grain's host then takes one message beyond its own limits too.
+	Overdraft bool
 
-	// Unsaved is the size of the messages that the same handler has already sent to the grain, and that wait for the handler's save
-	// outside the Sender. They count for at most half of the queue's limit, or the handler could wait for its own messages forever.
+	// Unsaved is the size of the messages that the sending handler has already sent to the grain, but that are not in the queue yet,
+	// because they wait for the handler's state to be saved. They count toward the queue's limit, but for at most half of it. They can't
+	// leave while the handler is blocked, so if they could fill the queue by themselves, the handler would wait forever.
 	Unsaved int
 }
 
@@ -24,17 +31,20 @@ func (s *Sender[K, M]) HasRoom(r Request[K]) bool {
 	return !othersWait && s.fits(r)
 }
 
-// fits reports whether the limits allow r. Its own size doesn't count, so a message of any size fits sooner or later.
+// fits reports whether the limits allow r. The size of r itself doesn't count, so a message of any size fits sooner or later.
 func (s *Sender[K, M]) fits(r Request[K]) bool {
 	q := s.queues[r.Grain]
 	if q == nil {
 		return s.poolSize(r.To) < s.limits.Pool
 	}
+	if q.full { // the host's latest ack has said that the grain is full
+		return false
+	}
 	limit := s.limits.queueLimit(q.pool.size)
-	return !q.full && q.size+min(r.Unsaved, limit/2) < limit
+	return q.size+min(r.Unsaved, limit/2) < limit
 }
 
-// IsOverdrawn reports whether the host of grain has yet to take an overdraft.
+// IsOverdrawn reports whether the queue of grain has an overdraft that the host has not taken yet.
 func (s *Sender[K, M]) IsOverdrawn(grain K) bool {
 	q := s.queues[grain]
 	return q != nil && q.overdrafts > 0
@@ -47,7 +57,7 @@ func (s *Sender[K, M]) poolSize(to Destination) int {
 	return 0
 }
 
-// In a crowded pool, a queue may hold 1/shareParts of the room that is left for growth.
+// Once a pool is half full, each of its queues may hold 1/shareParts of the room that is left until the pool is three quarters full.
 const shareParts = 64
 
 // queueLimit returns the size below which a queue may grow, in a pool of the given size. The limit shrinks as the pool fills, so that
@@ -63,11 +73,11 @@ func (l Limits) queueLimit(poolSize int) int {
 	return min((l.Pool*3/4-poolSize)/shareParts, l.Queue)
 }
 
-// MarkFailing moves the queue of grain, whose start has failed, to a separate pool for all such grains of its kind. The queue may
-// stay for a long time, and would otherwise take room from healthy grains.
+// MarkFailing is called when grain has failed to start. It moves the grain's queue to a separate pool for all such grains of its kind. The
+// queue may stay for a long time, and would otherwise take room from healthy grains.
 func (s *Sender[K, M]) MarkFailing(grain K) {
 	q := s.queues[grain]
-	s.noteRoom(q)
+	s.noteRoom(q) // its old pool is about to get room
 	s.leavePool(q)
 	s.joinPool(q, Destination{Kind: q.pool.key.Kind, failing: true})
 }
@@ -117,7 +127,7 @@ func (s *Sender[K, M]) Cancel(w *Waiter[K]) bool {
 		return false
 	}
 	s.dequeue(w)
-	s.noteChange(w.key)
+	s.noteChange(w.key) // the waiter behind w may fit
 	return true
 }
 
@@ -146,7 +156,7 @@ func (s *Sender[K, M]) wakeList(key waitKey[K]) {
 	for s.waiting[key] != nil {
 		w := s.waiting[key].Front().Value.(*Waiter[K])
 		fits := s.fits(w.Request)
-		if !fits && s.waitKeyOf(w.Request) == key {
+		if !fits && s.waitKeyOf(w.Request) == key { // it still needs room here, so it stays first in this list
 			return
 		}
 
@@ -154,7 +164,7 @@ func (s *Sender[K, M]) wakeList(key waitKey[K]) {
 		if fits {
 			w.Admit()
 		} else {
-			s.Wait(w)
+			s.Wait(w) // in another list
 		}
 	}
 }

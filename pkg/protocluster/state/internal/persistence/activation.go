@@ -75,7 +75,8 @@ func newActivation(k *Kind) *activation {
 	return a
 }
 
-// receive is the receiver middleware. Package actor calls it when an actor starts, and again each time the actor restarts.
+// receive is the receiver middleware. Package actor calls it when an actor starts, and again each time the actor restarts, so each actor
+// instance gets an activation of its own.
 func (k *Kind) receive(handler actor.ReceiveFunc) actor.ReceiveFunc {
 	a := newActivation(k)
 	return func(ctx actor.Context) { a.receive(ctx, handler) }
@@ -89,7 +90,7 @@ func (a *activation) receive(ctx actor.Context, handler actor.ReceiveFunc) {
 	case *actor.Stopping:
 		a.stop(ctx, handler)
 	case *actor.Restarting, *actor.Stopped:
-		a.subscriber.Release(ctx) // the next activation gets any publications that the filter has set aside
+		a.subscriber.Release(ctx) // returns any publications that were set aside to the mailbox, for the next activation
 		a.end(ctx, handler)
 	default:
 		a.dispatch(ctx, handler)
@@ -100,7 +101,7 @@ func (a *activation) receive(ctx actor.Context, handler actor.ReceiveFunc) {
 func (a *activation) dispatch(ctx actor.Context, handler actor.ReceiveFunc) {
 	a.batch.startOverdueTimer() // this message may take long, and must not delay the save of earlier ones indefinitely
 
-	// A message that was stashed or forwarded may come back. It then continues as the same trackedMessage.
+	// A message that was stashed or forwarded may come back. resumed is then its trackedMessage, and otherwise nil.
 	resumed, fatalErr := a.replier.resumedBy(ctx.Sender())
 	if fatalErr != nil {
 		// This activation can save nothing more, for example because a supervisor has resumed the actor after a panic. The message is
@@ -110,7 +111,8 @@ func (a *activation) dispatch(ctx actor.Context, handler actor.ReceiveFunc) {
 		return
 	}
 
-	// These two checks matter only for an erased grain, which a late publication must not bring back.
+	// A late publication must not bring an erased grain back. Such a publication is dropped here, and the grain's postponed
+	// *actor.Started handler runs only for a message that gets past that check.
 	if !a.subscriber.Admits(ctx, &a.client, a.saver.erasedAt.Load()) {
 		return
 	}
@@ -119,7 +121,7 @@ func (a *activation) dispatch(ctx actor.Context, handler actor.ReceiveFunc) {
 	}
 
 	switch message := ctx.Message().(type) {
-	case *statepb.Reminder:
+	case *statepb.Reminder: // a reminder that is due
 		a.handleReminder(ctx, message, resumed, handler)
 	case *statepb.Look: // a notification that posted messages are waiting in the store
 		a.inbox.Look(ctx, message)
@@ -138,7 +140,7 @@ func (a *activation) dispatch(ctx actor.Context, handler actor.ReceiveFunc) {
 // message has come back after it was stashed or forwarded.
 func (a *activation) admit(ctx actor.Context, resumed *trackedMessage) (*trackedMessage, actor.Context) {
 	if resumed != nil {
-		if resumed.keyed != nil {
+		if resumed.keyed != nil { // the calls that its handler makes get keys that are derived from the request's own
 			ctx = resumed.keyed.HandlerContext(ctx)
 		}
 		return resumed, ctx
@@ -148,12 +150,15 @@ func (a *activation) admit(ctx actor.Context, resumed *trackedMessage) (*tracked
 	// message, so that it doesn't count as a repeat of its own idempotency key.
 	ctx = ctx.System().Internal(hooks.Key{}).Onward(ctx)
 
-	switch {
-	case ctx.Sender() == nil:
+	if ctx.Sender() == nil {
 		return a.admitOneWay(ctx), ctx
-	case a.isKeyed(ctx.Envelope().Meta):
+	}
+	if a.isKeyed(ctx.Envelope().Meta) {
 		return a.deduplicator.admit(ctx)
-	case a.throttle.delayOrReject(ctx):
+	}
+
+	// It is a request without a key, which only an overloaded store keeps from running.
+	if a.throttle.delayOrReject(ctx) {
 		return nil, ctx
 	}
 	return a.newTrackedMessage(ctx, commit.UnkeyedRequest), ctx
@@ -161,6 +166,7 @@ func (a *activation) admit(ctx actor.Context, resumed *trackedMessage) (*tracked
 
 // admitOneWay is admit for a message without a caller. It returns nil if the message has been postponed because the store is overloaded.
 func (a *activation) admitOneWay(ctx actor.Context) *trackedMessage {
+	// If the message has had to queue for the store, the ticket lets its save use the permit that it has waited for.
 	ticket, mayRun := a.throttle.awaitSavePermit(ctx)
 	if !mayRun {
 		return nil

@@ -13,7 +13,7 @@ import (
 )
 
 // A heldAnswer is a reply or a forwarded request that the replier has intercepted. It may reveal the state, so it waits until the state is
-// saved. It has everything that is needed to send it then.
+// saved. Its fields are what is needed to send it then.
 type heldAnswer struct {
 	actor.Envelope // the reply, or the request that is being forwarded
 
@@ -22,12 +22,15 @@ type heldAnswer struct {
 	sendFunc actor.SendFunc // the rest of the sender middleware; nil if the answer has come another way, as through a proxy sender
 
 	answerTo      *trackedMessage // the message that it answers; nil if the activation no longer tracks that
-	revealsUndone bool            // it was sent by a run of the handler whose changes have been undone
+	revealsUndone bool            // it was sent by a run of the handler that an incoming filter has started, and that was undone
 }
 
 // forwards reports whether a passes a request on to another actor. Such a message names a third party, the caller, as its sender.
 func (a *heldAnswer) forwards() bool {
-	return a.Sender != nil && !isFuture(a.to) && !a.Sender.Equal(a.from.Self())
+	if a.Sender == nil || isFuture(a.to) { // a future takes only a reply
+		return false
+	}
+	return !a.Sender.Equal(a.from.Self())
 }
 
 // caller returns the PID that is waiting for a, or for the reply to the request that a forwards.
@@ -62,9 +65,13 @@ func (a *heldAnswer) classify() commit.Answer {
 		return commit.Unknown
 	case rejected:
 		return commit.Rejection
-	case isFinal(err):
+	case isFinal(err): // the handler has marked it with state.Final
 		return commit.Final
-	case a.answerTo != nil && a.answerTo.keyed != nil && a.answerTo.keyed.IsTemporary(err):
+	}
+
+	// An error is stored under its request's key, unless it says that a repeat may succeed.
+	isForKeyedRequest := a.answerTo != nil && a.answerTo.keyed != nil
+	if isForKeyedRequest && a.answerTo.keyed.IsTemporary(err) {
 		return commit.Temporary
 	}
 	return commit.Error
@@ -72,7 +79,7 @@ func (a *heldAnswer) classify() commit.Answer {
 
 // reply returns the message of a in the form that the caller receives for the given outcome.
 func (a *heldAnswer) reply(outcome commit.Outcome) any {
-	// The wrappers of state.RetryAfter and state.Final are only for this package.
+	// Remove the wrappers of state.RetryAfter and state.Final, which are only for the library.
 	message := outbox.WithoutDelay(a.Message)
 	final, wasFinal := message.(*finalError)
 	if wasFinal {
@@ -80,7 +87,7 @@ func (a *heldAnswer) reply(outcome commit.Outcome) any {
 	}
 
 	// A rejection tells the caller that nothing has happened, and that it may retry. If the error is final, or the request has had an
-	// effect after all, it is sent as an ordinary error instead.
+	// effect after all (commit.SendAsError), the rejection is sent as an ordinary error instead.
 	rejection, isRejection := message.(*actor.RejectedError)
 	if isRejection && (wasFinal || outcome == commit.SendAsError) {
 		return &actor.ReplyError{Err: rejection}
@@ -106,7 +113,11 @@ func (a *heldAnswer) respond(ctx actor.Context, reply any) {
 
 // leavesNode reports whether a goes to another node.
 func (a *heldAnswer) leavesNode() bool {
-	return a.to != nil && !slices.Contains([]string{"", "local", a.from.System().Address()}, a.to.Address)
+	if a.to == nil {
+		return false
+	}
+	localAddresses := []string{"", "local", a.from.System().Address()} // a PID may name this node in any of these ways
+	return !slices.Contains(localAddresses, a.to.Address)
 }
 
 // copyReplies replaces the replies of a step that has ended with deep copies. A reply may point into the state, which later steps will
@@ -114,9 +125,14 @@ func (a *heldAnswer) leavesNode() bool {
 func (sf *stepFinisher) copyReplies() {
 	for i := range sf.answers {
 		answer := &sf.answers[i]
-		encodedInTime := !sf.batchesCommits && answer.leavesNode() // unless it waits in a batch, it is encoded before the next step begins
-		alreadyCopied := sf.outputGate != nil && sf.outputGate.IsCopy(answer.Message)
-		if !answer.forwards() && !encodedInTime && !alreadyCopied {
+		switch {
+		case answer.forwards():
+			// It is a request, and not a reply.
+		case !sf.batchesCommits && answer.leavesNode():
+			// It doesn't wait in a batch, so it is encoded for the network before the next step begins.
+		case sf.outputGate != nil && sf.outputGate.IsCopy(answer.Message):
+			// The actor has copied it already.
+		default:
 			answer.Message = deepcopy.Copy(answer.Message)
 		}
 	}
@@ -127,7 +143,7 @@ func (sf *stepFinisher) copyReplies() {
 type outputGate interface {
 	BufferOutput()            // starts holding output back
 	IsCopy(reply any) bool    // reports whether the actor has copied reply in the current step
-	EndStep(keep bool)        // keeps or drops the output of the step
-	ReleaseKept()             // sends the output of the steps that have ended; any goroutine may call it
+	EndStep(keep bool)        // keeps the step's output for a later release, or drops it
+	ReleaseKept()             // sends the output that EndStep has kept, and still holds back the rest; any goroutine may call it
 	ReleaseOutput(saved bool) // stops holding output back, and sends it if the save has succeeded
 }

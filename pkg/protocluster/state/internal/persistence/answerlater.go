@@ -22,24 +22,32 @@ func (*Kind) AnswerLater(ctx context.Context) {
 	}
 }
 
-// awaitAnswer is called when the handler of step has returned. It registers the continuation if the call would otherwise be done without
-// the answer that it has promised.
+// awaitAnswer is called when the handler of step has returned. If the call would otherwise be done without the answer that it has
+// promised, awaitAnswer registers the continuation that waits for that answer.
 func (rn *runner) awaitAnswer(step *step) {
-	if !step.answersLater || step.answerArrived != nil {
-		return
+	if !step.answersLater {
+		return // no answer was promised, or it has been given
 	}
-	hasMoreSteps := step.pendingContinuations > 0 || step.calledStash // the check is repeated after those
-	hasFailed := step.invalidErr != nil || step.interrupted() || !step.Unanswered()
-	if hasMoreSteps || hasFailed || rn.replier.hasAnswer(step) {
-		return
+	if step.answerArrived != nil {
+		return // the continuation has been registered before
+	}
+	if step.pendingContinuations > 0 || step.calledStash {
+		return // the call has more steps, after which awaitAnswer is called again
+	}
+	if step.invalidErr != nil || step.interrupted() {
+		return // this step fails, so the call doesn't count as done
+	}
+	if !step.Unanswered() || rn.replier.hasAnswer(step) {
+		return // an earlier step has failed, or this one has answered
 	}
 
-	// The wait ends when the answer arrives, or when the library cancels the call.
+	// The wait has no timeout. It ends when the answer arrives, or when the library cancels the call.
 	msg := step.trackedMessage
 	answered := step.ctx.System().NewFuture(0)
 	msg.answerArrived = answered
 	stopWatchingContext := context.AfterFunc(step.ctx, func() { answered.Complete(false) })
 
+	// A method that forgets to answer would wait forever, so warn about a long wait.
 	warning := time.AfterFunc(time.Minute, func() {
 		if !answered.Completed() {
 			ctx := msg.arrivalCtx
@@ -51,8 +59,10 @@ func (rn *runner) awaitAnswer(step *step) {
 	step.ctx.ReenterAfter(answered, func(any, error) {
 		stopWatchingContext()
 		warning.Stop()
-		// If the answer is still missing, the call was canceled. It then counts as interrupted, and runs again.
-		rn.currentStep().continuationSkipped = msg.answersLater
+
+		// If the answer is still missing, the call was canceled. A skipped continuation makes it count as interrupted, so it runs again.
+		answerMissing := msg.answersLater
+		rn.currentStep().continuationSkipped = answerMissing
 	})
 }
 

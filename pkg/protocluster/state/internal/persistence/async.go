@@ -17,23 +17,17 @@ import (
 // Such an answer may have to be stored under the request's idempotency key, or wait for the save of the request's earlier steps. Only the
 // actor can arrange a save, so the answer usually takes this path:
 //
-//  1. replier.route calls deferAndUnlock, which queues the answer and notifies the actor.
+//  1. replier.route, which gets every answer, calls deferAndUnlock, which queues the answer and notifies the actor.
 //  2. Before its next message, the actor calls recordAsyncAnswers, which runs a step without a handler.
 //  3. That step ends like one that has answered other requests. Its commit stores the answers, and then sends them.
 //
 // If there is nothing to store or to wait for, route calls answerAndUnlock instead.
 
-// deferAndUnlock queues answer for the actor. rp.mu must be locked.
+// deferAndUnlock queues answer for the actor to store. The actor may be busy for a long time, so the caller gets the answer at once if that
+// is safe. rp.mu must be locked.
 func (rp *replier) deferAndUnlock(answer heldAnswer) {
 	msg := answer.answerTo
-
-	// The actor may be busy for a long time. The caller need not wait for it if the request's key is already stored, because that keeps a
-	// repeat from running the handler. An answer that invites a repeat does have to wait, until the stored key allows that repeat to run.
-	keyStored := msg.HasStoredKey() && msg.unsavedSteps == 0
-	callerWaits := msg.Unanswered() && !msg.repliedEarly
-	class := answer.classify()
-	invitesRepeat := class == commit.Rejection || class == commit.Temporary
-	sendNow := keyStored && callerWaits && class != commit.Forward && !invitesRepeat
+	sendNow := answer.mayLeaveBeforeStored()
 
 	queued := answer
 	if sendNow {
@@ -41,7 +35,7 @@ func (rp *replier) deferAndUnlock(answer heldAnswer) {
 		msg.repliedEarly = true
 	}
 	rp.asyncAnswers = append(rp.asyncAnswers, queued)
-	if len(rp.asyncAnswers) == 1 { // otherwise the actor has been notified already
+	if len(rp.asyncAnswers) == 1 { // make the actor call recordAsyncAnswers; for any further answer, it has been told already
 		rp.actorCtx.System().Internal(hooks.Key{}).Interject(rp.actorCtx, rp.recordAsyncAnswers)
 	}
 	rp.mu.Unlock()
@@ -49,6 +43,26 @@ func (rp *replier) deferAndUnlock(answer heldAnswer) {
 	if sendNow {
 		answer.respond(msg.arrivalCtx, answer.reply(commit.Send))
 	}
+}
+
+// mayLeaveBeforeStored reports whether the caller may get a, an async answer, before the actor has stored it. replier.mu must be locked.
+func (a *heldAnswer) mayLeaveBeforeStored() bool {
+	msg := a.answerTo
+	callerWaits := msg.Unanswered() && !msg.repliedEarly
+	if !callerWaits {
+		return false
+	}
+
+	// The request's key must be in the store already, where it keeps a repeat from running the handler.
+	keyStored := msg.HasStoredKey() && msg.unsavedSteps == 0
+	if !keyStored {
+		return false
+	}
+
+	// An answer that invites a repeat must wait until the stored key allows that repeat to run. A forwarded request is not for the caller.
+	class := a.classify()
+	invitesRepeat := class == commit.Rejection || class == commit.Temporary
+	return !invitesRepeat && class != commit.Forward
 }
 
 // recordAsyncAnswers runs a step without a handler for the queued answers, so that they are stored and sent like any others.
@@ -69,9 +83,10 @@ func (rn *runner) recordAsyncAnswers() {
 
 	rn.handle(rn.actorCtx.WithMessage(nil), rn.newTrackedMessage(rn.actorCtx, commit.OneWay), func(actor.Context) {
 		step := rn.currentStep()
-		step.readOnly = true
-		// An answer may delete the placeholder of a reminder. That save must be retried until the store answers. If it gave up, the
-		// reminder would be parked for an operator, although it has succeeded.
+		step.readOnly = true // no code of the application runs, so the state needs no check
+
+		// An answer may delete the placeholder of a reminder. Setting noCallerWaits then makes the save be retried until the store answers.
+		// If the save gave up, the placeholder would stay, and an operator would find the reminder unfinished although it has succeeded.
 		step.noCallerWaits = slices.ContainsFunc(answers, func(a heldAnswer) bool { return a.answerTo.hasPlaceholder() })
 		rn.replier.addAnswers(step, answers)
 	})
@@ -91,12 +106,14 @@ func (rp *replier) answerAndUnlock(answer heldAnswer) {
 	msg := answer.answerTo
 	res := result{msg: msg, heldAnswer: answer}
 	res.cause, _ = answer.Message.(error)
-	res.outcome = msg.Answer(answer.classify(), msg.pendingContinuations > 0).Outcome
+	hasContinuations := msg.pendingContinuations > 0
+	res.outcome = msg.Answer(answer.classify(), hasContinuations).Outcome // package commit records the answer, and plans the outcome
 
 	// After a panic, package commit plans no reply, because package actor reports the panic itself. For a continuation, that report goes to
 	// the proxy sender, and so arrives here. It must be passed on to the real caller.
 	_, panicked := answer.Message.(*actor.PanicError)
-	if panicked && !msg.reported && !msg.arrival.IsPostedOrReminder() {
+	callerWaits := !msg.reported && !msg.arrival.IsPostedOrReminder()
+	if panicked && callerWaits {
 		res.outcome = commit.Send
 	}
 	rp.concludeAndUnlock(&res)
@@ -106,10 +123,11 @@ func (rp *replier) answerAndUnlock(answer heldAnswer) {
 // unless the request has nothing to store and nothing else in progress. rp.mu must be locked.
 func (rp *replier) expectAnswer(res *result) {
 	msg := res.msg
-	if msg.key == "" { // a message with a key already has a proxy sender
-		rp.messages.remove(msg)
+	hasProxySender := msg.key != "" // a keyed request or a reminder has got one when it was admitted
+	if !hasProxySender {
+		rp.messages.remove(msg) // the answer needs no lookup, because it either comes through a proxy or bypasses the activation
 		mayBypassActivation := msg.HasStoredNothing() && !msg.hasOpenSteps()
-		if mayBypassActivation || !isFuture(msg.sender) {
+		if mayBypassActivation || !isFuture(msg.sender) { // only a caller that waits for one reply gets a proxy
 			return
 		}
 		res.Sender = rp.withProxySender(msg).Sender()
@@ -134,8 +152,8 @@ func (m *trackedMessage) limitForwarding(proxySender *actor.PID, timeout time.Du
 
 // tryDeferRejection postpones a rejection until its request's next continuation, and reports whether it has done so. rp.mu must be locked.
 //
-// A rejection tells the caller that nothing has happened. Other kinds discard a request's later changes after an error, but a Manual kind
-// doesn't, so its pending continuation could still save something, and make the rejection untrue.
+// A rejection tells the caller that nothing has happened. Most kinds discard a request's later changes after an error. A Manual kind
+// doesn't, so the request's pending continuation could still save something, and make the rejection untrue.
 func (rp *replier) tryDeferRejection(answer heldAnswer) bool {
 	msg := answer.answerTo
 	if msg == nil || msg.pendingContinuations == 0 {
@@ -143,9 +161,15 @@ func (rp *replier) tryDeferRejection(answer heldAnswer) bool {
 	}
 
 	mayStillSave := rp.savesManually && rp.fatalErr == nil
+	if !mayStillSave {
+		return false
+	}
+
+	// Only the answer that a caller will get matters, which is the first one.
 	hasCaller := msg.arrival != commit.OneWay && !msg.arrival.IsPostedOrReminder()
 	isFirstAnswer := msg.deferredRejection == nil && msg.Unanswered()
-	if !mayStillSave || !hasCaller || !isFirstAnswer || answer.classify() != commit.Rejection {
+	reachesCaller := hasCaller && isFirstAnswer
+	if !reachesCaller || answer.classify() != commit.Rejection {
 		return false
 	}
 

@@ -27,8 +27,8 @@ var errRepliedBeforeAwait = errors.New("state: the call was answered before the 
 var errChangedInWork = errors.New("state: the state was changed between two calls, probably by the work of grain.Await, " +
 	"which runs in another goroutine; return the result from the work, and change the state in the continuation")
 
-// Await is called by grain.Await before the work starts. It fails if the call has already changed anything. Its result says whether and how
-// the call is retried if the work is canceled, and is zero if it is not. Await implements grains.Persistence.
+// Await is called by grain.Await before the work starts. It fails if the call has already changed anything. Its result says who retries the
+// call if the work is canceled. The zero result means that no one does. Await implements grains.Persistence.
 func (k *Kind) Await(ctx context.Context) (grains.Awaiting, error) {
 	step := currentStep(ctx)
 	if step == nil || k.savesManually { // a Manual kind saves nothing between the steps, so the rules don't apply
@@ -37,19 +37,17 @@ func (k *Kind) Await(ctx context.Context) (grains.Awaiting, error) {
 	step.calledAwait = true
 
 	a := activationOf(ctx)
-	working := &a.workingCopy
-	current, err := working.encode()
-	hasSaved := !step.HasStoredNothing()
-	if hasSaved || err != nil || working.changedDataSince(&step.savepoint, working.ignoreByteOrder(current)) {
+	if a.workingCopy.changedBeforeAwait(step) {
 		step.invalidate(errChangedBeforeAwait)
 	}
 
+	// The library retries a posted or scheduled call. A caller retries a request if it has a key or needs none.
 	step.retryable = step.arrival.IsPostedOrReminder() || step.arrival.HasKey() || k.isIdempotent(step.trackedMessage)
 	if !step.retryable || step.invalidErr != nil {
 		return grains.Awaiting{}, step.invalidErr
 	}
 
-	// The work gets a signal for when the activation has ended, and the continuation can no longer run.
+	// a.ended tells the work when the activation has ended, and the continuation can no longer run.
 	if a.ended == nil {
 		a.ended, a.signalEnd = context.WithCancel(context.WithoutCancel(a.actorCtx))
 	}
@@ -58,36 +56,53 @@ func (k *Kind) Await(ctx context.Context) (grains.Awaiting, error) {
 	}
 
 	// It is a posted or scheduled call, which the library retries. A move to another member waits for such a call; see longcall.go.
-	k.longMethods.Store(step.method(), true)
-	if step.longCall == nil { // the method was thought to be quick, so the call was not registered before it ran
+	k.longMethods.Store(step.method(), true) // the method is now known to be long-running
+	if step.longCall == nil {                // the method was thought to be quick, so the call was not registered before it ran
 		a.beginLongCall(step.trackedMessage)
 	}
 	return grains.Awaiting{Class: grains.Durable, Abandoned: a.ended, Working: a.workCounter(step.trackedMessage)}, nil
 }
 
+// changedBeforeAwait reports whether the call of step has changed anything so far, in this step or in one that has been saved.
+func (w *workingCopy) changedBeforeAwait(step *step) bool {
+	current, err := w.encode()
+	if err != nil { // the state could be encoded before, so it has changed
+		return true
+	}
+	hasSaved := !step.HasStoredNothing()
+	return hasSaved || w.changedDataSince(&step.savepoint, w.ignoreByteOrder(current))
+}
+
 // isIdempotent reports whether msg is a call of a method that its caller retries without an idempotency key. That holds for a read-only
-// method. It also holds for any call without a key in a kind that deduplicates, where all other calls of methods get a generated key.
+// method. In a kind that deduplicates, it holds for every call that arrives without a key, because the library generates one for each
+// call that needs it.
 func (k *Kind) isIdempotent(msg *trackedMessage) bool {
 	method := msg.arrivalCtx.Method()
-	return msg.arrival == commit.UnkeyedRequest && method != "" && (k.deduplicates() || k.readOnlyMethods[method] != nil)
+	if msg.arrival != commit.UnkeyedRequest || method == "" {
+		return false
+	}
+	return k.deduplicates() || k.readOnlyMethods[method] != nil
 }
 
 // invalidateIfAwaitMisused makes a step that has ended invalid if it has called Await, and then changed something or replied.
 func (sf *stepFinisher) invalidateIfAwaitMisused() {
 	step := sf.step
-	if !step.calledAwait || step.invalidErr != nil || sf.facts.End == commit.Panicked {
+	hasFailedAlready := step.invalidErr != nil || sf.facts.End == commit.Panicked
+	if !step.calledAwait || hasFailedAlready {
 		return
 	}
 
-	// Replacing a nil map or slice with an empty one is allowed. It is saved, but the call can still safely run again.
-	if sf.facts.Changed && sf.unstorableErr == nil && !step.undoFailed {
+	// Replacing a nil map or slice with an empty one is allowed, so compare again without that difference. It is saved, but the call can
+	// still safely run again. A state that can't be stored, or has the remains of a failed undo, has changed in any case.
+	mayBeHarmless := sf.unstorableErr == nil && !step.undoFailed
+	if sf.facts.Changed && mayBeHarmless {
 		sf.facts.Changed = sf.workingCopy.changedDataSince(&step.savepoint, sf.encoded)
 	}
 
 	switch {
 	case sf.facts.Changed:
 		step.invalidErr = errChangedBeforeAwait
-	case sf.facts.Answer == commit.Reply && !step.arrival.IsPostedOrReminder():
+	case sf.facts.Answer == commit.Reply && !step.arrival.IsPostedOrReminder(): // only a request has a caller that would get the reply
 		step.invalidErr = errRepliedBeforeAwait
 	default:
 		return
@@ -98,8 +113,12 @@ func (sf *stepFinisher) invalidateIfAwaitMisused() {
 // checkChangeOutsideStep is called at the beginning of step. If the state has changed since the last step while a grain.Await is pending,
 // the work has probably changed it. Such a change must not be saved, so this step and later ones fail until the activation is replaced.
 func (rn *runner) checkChangeOutsideStep(step *step) {
-	needsCheck := !rn.savesManually && rn.Journal() == nil // a Manual kind may have unsaved changes, and a journal has its own audits
-	if needsCheck && rn.pendingAwaits > 0 && !rn.changedOutsideStep {
+	if rn.savesManually || rn.Journal() != nil { // a Manual kind may have unsaved changes, and a journal has its own audits
+		return
+	}
+
+	if rn.pendingAwaits > 0 && !rn.changedOutsideStep {
+		// Compare the state with the one that the last step has left, ignoring harmless differences.
 		working := rn.workingCopy
 		current, err := working.encode()
 		if err != nil || working.changedBeyondAllocation(working.ignoreByteOrder(current)) {
@@ -110,27 +129,35 @@ func (rn *runner) checkChangeOutsideStep(step *step) {
 
 	if rn.changedOutsideStep {
 		step.invalidate(errChangedInWork)
-		rn.needsReload = true
+		rn.needsReload = true // flush replaces the activation once no work is in progress
 	}
 }
 
-// skipIfInterrupted wraps then, the continuation of grain.Await, so that it is skipped if its call was erased or interrupted. Work
-// that returns no error despite a cancellation has a result, and is not repeated.
+// skipIfInterrupted wraps then, the continuation of grain.Await, so that it is skipped if its call was erased or interrupted.
 func (rn *runner) skipIfInterrupted(then grains.Continuation) grains.Continuation {
 	return func(value any, err error) {
-		work, ok := value.(interface{ Failed() bool }) // actor.Reenter passes the work's error in the value
-		workSucceeded := ok && !work.Failed()
 		step := rn.currentStep()
-		canceled := step.retryable && errors.Is(step.ctx.Err(), context.Canceled) || step.strandedByShutdown()
-
 		switch {
 		case step.posted != nil && step.posted.Erased():
 			// An erasure has deleted the call, and the continuation would write to the erased grain.
-		case step.interrupted(), canceled && !workSucceeded:
+		case step.workWasCanceled(value), step.interrupted():
 			// The continuation would mistake the interruption for the work's own failure.
 			step.continuationSkipped = true
 		default:
 			then(value, err)
 		}
 	}
+}
+
+// workWasCanceled reports whether the work of grain.Await, whose continuation s is, has failed after the library has canceled it. The
+// argument workResult is the value that the continuation gets. Work that has succeeded despite a cancellation is not repeated.
+func (s *step) workWasCanceled(workResult any) bool {
+	work, ok := workResult.(interface{ Failed() bool }) // actor.Reenter passes the work's error in the value
+	if ok && !work.Failed() {
+		return false
+	}
+
+	// A cancellation counts only if someone will retry the call. A stranded call is treated as canceled; see interrupt.go.
+	canceled := s.retryable && errors.Is(s.ctx.Err(), context.Canceled)
+	return canceled || s.strandedByShutdown()
 }

@@ -25,11 +25,12 @@ type batch struct {
 	saver   *saver
 	replier *replier
 
-	// The actor and the timer take turns. Invariant: at most one of reserved and timerCommit is set, so a save never overlaps another save
-	// or the finishing of a step.
+	// The actor and the timer take turns. The actor reserves the batch before it finishes a step or commits, and the timer leaves a
+	// reserved batch alone. Invariant: at most one of reserved and timerCommit is set, so a save never overlaps another save or the
+	// finishing of a step.
 	mu          sync.Mutex
 	steps       []*finishedStep // in the order in which they ended
-	reserved    bool            // the actor is finishing a step or committing; it stays set until the step waits or is flushed
+	reserved    bool            // set by reserve, and cleared when add lets a step wait, or by flush
 	timerCommit *actor.Future   // not nil while the timer commits, and completes afterward
 
 	// Only the actor uses these.
@@ -54,27 +55,29 @@ func (b *batch) enabled() bool {
 	return b.batchesCommits && !suspended
 }
 
-// add appends a finished step to the batch, which must be reserved. If the step may wait, and the batch has something to save and room
-// for more, add ends the reservation and returns true. Otherwise the caller must flush.
+// add appends a finished step to the batch, which must be reserved. It reports whether the step waits for later ones, which it can do only
+// if mayWait is set. If so, add ends the reservation. Otherwise the caller must flush.
 func (b *batch) add(finished *finishedStep, mayWait bool) (waits bool) {
 	if finished.erase { // an erasure must delete the earlier steps' replies and events, so save those first
 		b.commitWaiting()
 	}
-	fatalErr := b.replier.markAwaitingSave(finished)
+	fatalErr := b.replier.markAwaitingSave(finished) // answers from other goroutines must now wait for this save too
 
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.steps = append(b.steps, finished)
 
-	mustBeLast := finished.erase || finished.leavesStateUnusable
-	nothingToSave := b.steps[0].empty() // a first step without changes never waits, so it is also the only one
 	switch {
-	case !mayWait, fatalErr != nil, mustBeLast, nothingToSave:
+	case !mayWait, fatalErr != nil:
 		return false
-	case len(b.steps) == 1:
+	case finished.erase, finished.leavesStateUnusable: // no later step may share its transaction
+		return false
+	case b.steps[0].empty(): // there is nothing to save: a first step without changes never waits, so it is also the only one
+		return false
+	case len(b.steps) == 1: // the step begins a new batch
 		b.began = time.Now()
 		b.timer = nil // any earlier timer has fired
-	case len(b.steps) >= maxBatch, time.Since(b.began) >= maxBatchAge:
+	case len(b.steps) >= maxBatch, time.Since(b.began) >= maxBatchAge: // the batch is full or old
 		return false
 	}
 
@@ -82,7 +85,8 @@ func (b *batch) add(finished *finishedStep, mayWait bool) (waits bool) {
 	return true
 }
 
-// flush commits the batch and ends the reservation. It reports whether the last step has left the state in memory unusable.
+// flush commits the batch and ends the reservation. It reports whether the last step has left the state in memory unusable, because its
+// changes could not be undone.
 func (b *batch) flush() (stateUnusable bool) {
 	if b.timer != nil {
 		b.timer.Stop()
@@ -126,23 +130,26 @@ func (b *batch) save(steps []*finishedStep) error {
 		}
 	}
 
-	err := last.saveErr // nil unless the step was saved early, in which case it is the only one
+	// A step that was saved early is the only one in its batch, and has its result in saveErr. For any other step, saveErr is nil.
+	err := last.saveErr
 	if merged.empty() {
 		return err
 	}
 	if !last.savedEarly {
-		err = b.saveAndTime(last.ctx, merged, pacingOf(steps))
+		err = b.saveAndTime(last.ctx, merged, pacingOf(steps)) // the pacing says how to wait for an overloaded store
 	}
 
-	if !errors.Is(err, wire.ErrRowLocked) { // a locked row makes its own requests late, which doesn't mean that the store is overloaded
+	// Requests that have missed their deadlines suggest that the store is overloaded, unless they have only waited for a locked row.
+	if !errors.Is(err, wire.ErrRowLocked) {
 		b.reportMissedDeadlines(steps)
 	}
-	b.reportSaveTime(steps, merged, err)
+	b.reportSaveTime(steps, merged, err) // for the dashboard
 	return err
 }
 
-// handleFailedSave stops the activation, and reports that the save of steps has failed with err. If the store has refused several
-// steps, it commits each separately instead, to find the one that is at fault.
+// handleFailedSave stops the activation, and reports that the save of steps has failed with err. A refusal means that the store has
+// written nothing, and would refuse the same changes again. After the refusal of several steps, handleFailedSave commits each separately
+// instead, to find the one that is at fault.
 func (b *batch) handleFailedSave(steps []*finishedStep, err error) {
 	failure := failureOf(err)
 	switch {
@@ -167,13 +174,14 @@ func (b *batch) stopBatching() {
 	const duration = 2 * time.Minute // outlasts the first retries of a posted message
 	until := time.Now().Add(duration)
 	id := b.nodeIdentity()
-	b.unbatchedUntil.Store(id, until)
+	b.unbatchedUntil.Store(id, until) // the next activation copies it to suspendedUntil
 	time.AfterFunc(duration, func() { b.unbatchedUntil.CompareAndDelete(id, until) })
 }
 
 // startOverdueTimer starts the timer if steps are waiting. The actor calls it before it begins other work, which may take any time.
 func (b *batch) startOverdueTimer() {
-	if !b.began.IsZero() && b.timer == nil {
+	stepsWait := !b.began.IsZero()
+	if stepsWait && b.timer == nil {
 		b.timer = time.AfterFunc(overdueAfter-time.Since(b.began), b.commitOverdue)
 	}
 }
@@ -181,7 +189,8 @@ func (b *batch) startOverdueTimer() {
 // commitOverdue commits the batch from the timer's goroutine, unless the actor is about to.
 func (b *batch) commitOverdue() {
 	b.mu.Lock()
-	if b.reserved || b.timerCommit != nil || len(b.steps) == 0 {
+	isBusy := b.reserved || b.timerCommit != nil // the actor has the batch, or an earlier timer is still committing
+	if isBusy || len(b.steps) == 0 {
 		b.mu.Unlock()
 		return
 	}
@@ -199,7 +208,7 @@ func (b *batch) commitOverdue() {
 	b.mu.Lock()
 	b.timerCommit = nil
 	b.mu.Unlock()
-	timerCommit.Complete(true)
+	timerCommit.Complete(true) // wakes the actor if it is in awaitTimer
 }
 
 // reserve keeps the timer from committing, after waiting for any commit in progress.
@@ -215,7 +224,7 @@ func (b *batch) awaitTimer() {
 	for b.timerCommit != nil {
 		timerCommit := b.timerCommit
 		b.mu.Unlock()
-		_, _ = timerCommit.Wait(context.WithoutCancel(b.actorCtx))
+		_, _ = timerCommit.Wait(context.WithoutCancel(b.actorCtx)) // even an actor that is stopping must wait
 		b.mu.Lock()
 	}
 }

@@ -9,12 +9,12 @@ import (
 )
 
 // A changes value is what one or more steps add to a transaction. A handler builds one up in workingCopy.pending. When the step ends, that
-// value moves into a finishedStep, together with the encoded state. The batch merges those of its steps, and the saver writes the result.
+// value moves into a finishedStep, together with the encoded state. The batch merges its steps' changes, and the saver writes them.
 //
 // Invariant: its slices are only appended to, so a savepoint needs only a copy of the struct to undo later additions.
 //
-// To add a new sort of change, add a field, and cover it in countHandlerChanges, merge and saver.addOtherChanges. An erasure drops it from
-// the pending changes, unless workingCopy.eraseAll keeps it.
+// To add a new sort of change, add a field, and cover it in countHandlerChanges, merge and saver.addOtherChanges. Also decide whether
+// it survives an erasure: workingCopy.eraseAll resets every field that it doesn't name.
 type changes struct {
 	hasState    bool            // the save replaces the stored state; otherwise it leaves that alone
 	state       driver.Value    // the new state, or a journal's snapshot; an empty value deletes the stored one
@@ -35,7 +35,8 @@ type changes struct {
 
 // empty reports whether there is nothing to save.
 func (c *changes) empty() bool {
-	return !c.hasState && !c.erase && c.countHandlerChanges()+len(c.consumedPosts)+len(c.replies) == 0
+	otherChanges := c.countHandlerChanges() + len(c.consumedPosts) + len(c.replies)
+	return !c.hasState && !c.erase && otherChanges == 0
 }
 
 // countHandlerChanges returns the number of changes that handlers have asked for, other than to the state.
@@ -45,10 +46,13 @@ func (c *changes) countHandlerChanges() int {
 
 // merge appends the changes of a later step, which must not be an erasure.
 //
-// It bypasses reminder.Changes.Add, which keeps an index by name, so c must get its reminders only from merge.
+// merge appends to c.reminders.All directly, without updating the index by name that reminder.Changes.Add keeps. Don't call Add on a
+// value that merge has filled.
 func (c *changes) merge(later *changes) {
-	// A later state replaces an earlier one. Later events make an earlier snapshot out of date, even if they bring none of their own.
-	if later.hasState || later.snapshotErr != nil || len(later.events) > 0 {
+	// A later state replaces an earlier one. In a journal, a later step that has events or has failed to take a snapshot makes the earlier
+	// snapshot out of date. That snapshot is then dropped, even though the later step brings none.
+	outdatesSnapshot := len(later.events) > 0 || later.snapshotErr != nil
+	if later.hasState || outdatesSnapshot {
 		c.state = later.state
 		c.hasState = later.hasState
 		c.snapshotErr = later.snapshotErr

@@ -9,8 +9,8 @@ import (
 // actor.Context.ReenterAfter, and that the actor runs later, between other messages. It may change the state and answer the message just
 // as the handler may, so it needs the same savepoint and the same save.
 
-// wrapContinuation is the hook that package actor calls whenever a handler registers the continuation then. It returns the function that
-// the actor runs in place of then.
+// wrapContinuation is the hook that package actor calls whenever a handler registers a continuation, here named then. It returns the
+// function that the actor runs in its place.
 func (k *Kind) wrapContinuation(ctx actor.Context, then grains.Continuation) grains.Continuation {
 	if a := k.activationByHandle(handleOf(ctx)); a != nil {
 		return a.runner.wrapContinuation(ctx, then)
@@ -20,16 +20,16 @@ func (k *Kind) wrapContinuation(ctx actor.Context, then grains.Continuation) gra
 
 // wrapContinuation returns a function that runs then as a further step of the current message.
 func (rn *runner) wrapContinuation(ctx actor.Context, then grains.Continuation) grains.Continuation {
-	parent := rn.currentStep()
-	if rn.registeringInternal || parent == nil {
+	parent := rn.currentStep()                   // the step that is registering the continuation
+	if parent == nil || rn.registeringInternal { // it belongs to no message, or is the runner's own; see runAfterMailbox
 		return then
 	}
 	msg := parent.trackedMessage
 	isAwait := parent.calledAwait
 
-	// An incoming filter may undo the run of the handler that is registering the continuation (filter.go). The continuation of grain.Await
-	// is then skipped. Any other still runs, but its changes are discarded.
-	var awaitingRun *handlerRun
+	// If an incoming filter has called the handler, that run of the handler may be undone later (filter.go). A continuation of grain.Await
+	// is then skipped. Any other continuation still runs, but its changes are discarded.
+	var awaitingRun *handlerRun // the run that has called grain.Await, if a filter has started it
 	switch {
 	case parent.inHandlerRun && isAwait:
 		awaitingRun = parent.lastHandlerRun
@@ -38,6 +38,7 @@ func (rn *runner) wrapContinuation(ctx actor.Context, then grains.Continuation) 
 		then = rn.discardIfRunUndone(parent.lastHandlerRun, then)
 	}
 
+	// Count the continuation as pending, for the activation and for its message.
 	if isAwait {
 		rn.pendingAwaits++
 		msg.hasAwaited = true
@@ -47,24 +48,30 @@ func (rn *runner) wrapContinuation(ctx actor.Context, then grains.Continuation) 
 	rn.replier.countContinuations(msg, 1)
 
 	return func(value any, err error) {
-		rn.batch.startOverdueTimer()
+		rn.batch.startOverdueTimer() // the continuation may take long, and must not delay the save of earlier steps indefinitely
 		rn.pendingContinuations--
 		if isAwait {
-			defer func() { rn.pendingAwaits-- }()
-		}
-		if awaitingRun != nil && awaitingRun.undone {
-			rn.flush() // an activation that needs a reload may have been waiting only for this continuation
-			return
+			defer func() { rn.pendingAwaits-- }() // it counts while it runs too; see checkChangeOutsideStep
 		}
 
-		step := rn.newStep(ctx, msg)
-		fatalErr := rn.replier.beginContinuation(step)
-		rn.run(step, func(actor.Context) {
-			if fatalErr == nil {
-				then(value, err)
-			} else { // nothing more can be saved, so the step ends like one whose save fails
-				rn.replier.failAndStop(fatalErr)
-			}
-		})
+		if awaitingRun != nil && awaitingRun.undone {
+			rn.flush() // if the activation is to be replaced, it may have been waiting only for this continuation
+			return
+		}
+		rn.runContinuation(ctx, msg, func() { then(value, err) })
 	}
+}
+
+// runContinuation runs continuation as a step of msg. If the activation can save nothing more, the step skips the continuation, and ends
+// like one whose save has failed.
+func (rn *runner) runContinuation(ctx actor.Context, msg *trackedMessage, continuation func()) {
+	step := rn.newStep(ctx, msg)
+	fatalErr := rn.replier.beginContinuation(step)
+	rn.run(step, func(actor.Context) {
+		if fatalErr == nil {
+			continuation()
+		} else {
+			rn.replier.failAndStop(fatalErr)
+		}
+	})
 }

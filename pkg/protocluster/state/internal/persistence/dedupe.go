@@ -19,8 +19,8 @@ import (
 // (commit.GeneratedKey) and reuses for its retries (commit.RetriedKey). A caller's key may also have an alias: another spelling of it,
 // under which the same request may be in progress or stored.
 //
-// Invariant: a repeat always finds the key of an admitted request. The replier lists the key as in progress until the answer is saved,
-// and storedReplies has the key from before that save, so there is no gap between the two.
+// Invariant: a repeat always finds the key of an admitted request. The replier lists the key as in progress until the answer is saved.
+// storedReplies gets the key earlier, when the step that stores it ends, so at least one of them has it at all times.
 type deduplicator struct {
 	*activationInfo
 
@@ -37,18 +37,23 @@ func (k *Kind) deduplicates() bool { return k.replyRetention > 0 }
 // isKeyed reports whether a request with the given metadata, which may be nil, goes through the deduplicator. A read-only method can safely
 // run twice, so its key is ignored.
 func (k *Kind) isKeyed(meta *actor.Meta) bool {
-	return k.deduplicates() && meta != nil && meta.Header[grains.Key] != "" && k.readOnlyMethods[meta.Method] == nil
+	if !k.deduplicates() || meta == nil {
+		return false
+	}
+	hasKey := meta.Header[grains.Key] != ""
+	return hasKey && k.readOnlyMethods[meta.Method] == nil
 }
 
 // joinInProgress reports whether an earlier request with the same key as the request of ctx is in progress. If so, the caller of ctx will
-// get the outcome of that request, or an error if it has reused the key for a different one.
+// get the outcome of that request, or an error if it has reused the key for a different request. The argument keyed describes the
+// request of ctx, and arrival says what sort of key it has.
 func (d *deduplicator) joinInProgress(ctx actor.Context, keyed *dedupe.KeyedRequest, arrival commit.Arrival) bool {
 	key, alias := keyed.Keys()
 	first := d.replier.inProgress(key)
 	if first == nil && alias != "" {
 		first = d.replier.inProgress(alias)
 	}
-	if first == nil || first.keyed == nil {
+	if first == nil || first.keyed == nil { // the replier lists reminders under keys too
 		return false
 	}
 
@@ -75,8 +80,11 @@ func (d *deduplicator) filterRepeat(ctx actor.Context, arrival commit.Arrival, a
 		return
 	}
 
-	// The filters run as an ordinary step, with accept in place of the handler. A filter may call the handler several times. accept runs at
-	// the first call, and not after the filters have returned, because one of them may panic when it finds no reply.
+	// The filters run as a step, with accept in place of the handler. The step counts as a request without a key, so that it stores nothing
+	// under the key.
+	//
+	// A filter may call the handler several times, and accept runs at the first call. It can't wait until the filters have returned,
+	// because a filter may panic when it finds that the handler has not replied.
 	d.runner.handle(ctx, d.newTrackedMessage(ctx, commit.UnkeyedRequest), func(ctx actor.Context) {
 		acceptOnce := sync.OnceFunc(accept)
 		filters(func(actor.Context) { acceptOnce() })(ctx)

@@ -7,15 +7,19 @@
 //
 //   - A step is one run of a handler, or of a continuation: a callback that the actor runs later for the same message, as after
 //     grain.Await. A call of state.Save ends one step and begins the next. A handler may also stash its message, which sets the
-//     message aside to be handled again later.
+//     message aside to be handled again later. A step is invalid if it has broken a rule, or its changes can't be stored. It then fails.
 //   - The working copy is the state in memory. The pending changes are everything else to save with it, such as events and reminders.
 //     A savepoint can undo both. If discarded changes may remain in memory, the activation stops, and the next one reloads the state.
+//   - An activation's fatal error is the reason why it saves nothing more, such as a failed save or a panic.
 //   - An answer is a reply, an error, or the forwarding of a request to another actor. A proxy sender is a PID that replaces a
 //     request's sender, so that the answer passes through the activation even if another actor sends it.
-//   - A repeat is a request whose idempotency key has been seen before.
+//   - A keyed request has an idempotency key. A repeat is a request whose key has been seen before.
 //   - A posted message is one that a handler has sent with state.Post, through the store's outbox table. A reminder is a timer in the
 //     store, which a scheduler sends to the grain. Both stay stored, and are retried until they are done. If one saves changes before its
 //     last step, it also stores a placeholder: an outbox row which says that the message has begun, and must not run again.
+//   - A posted call is a posted message that calls a method. A scheduled call is one that a grain's schedule makes.
+//   - A publication is a message to the subscribers of a topic. To erase a grain is to delete its stored data and its subscriptions.
+//   - An incoming filter is the application's middleware around the handler.
 //   - A read is a step that is declared not to change the state. An audit checks that a step has kept such a promise.
 //   - A Manual kind saves only when a handler calls state.Save.
 //   - A journal is a kind that stores events, and from time to time a snapshot of its state (package journal).

@@ -23,17 +23,17 @@ import (
 // That read is made by a background task, or by the identity's next activation on this member, whichever comes first.
 type inDoubtSave struct {
 	versionBefore uint64 // the version of the record that the save was to replace
-	writer        uint64 // the save's random Writer, which the record has if the save was applied
+	writer        uint64 // the number that identifies the save; the record has it as its Writer if the save was applied
 	cause         error  // the error with which the save has failed
 
-	sends     []grains.HeldSend
+	sends     []grains.HeldSend // the one-way messages
 	published []grains.Publication
 
 	resolveOnce sync.Once
 	isResolved  atomic.Bool // set within resolveOnce, so that the background task can stop
 }
 
-// The background task reads the record every rereadEvery. If maxRereads answers show no change, the store is unlikely to apply the save.
+// The background task reads the record every rereadEvery. After maxRereads reads that show no change, it assumes that the save has failed.
 const (
 	rereadEvery = 2 * time.Second
 	maxRereads  = 30
@@ -53,6 +53,7 @@ func (b *batch) keepInDoubt(steps []*finishedStep, cause error) {
 		return
 	}
 
+	// Leave the save in the Kind, where the next activation looks for it.
 	kind, id := b.Kind, b.nodeIdentity() // the task must not refer to b, which would keep the whole activation in memory
 	kind.inDoubtSaves.Store(id, save)
 	resolve := func(stored driver.Record) {
@@ -61,17 +62,23 @@ func (b *batch) keepInDoubt(steps []*finishedStep, cause error) {
 	}
 
 	started := b.client.Node().Internal(hooks.Key{}).Go("save in doubt", func(ctx context.Context) { resolve(kind.reread(ctx, id, save)) })
-	if !started { // the node is shutting down
+	if !started { // the node is shutting down, so give up: the zero Record counts as a save that was not applied
 		resolve(driver.Record{})
 	}
 }
 
 // reread is the background task. It returns the identity's record once its version has changed, or the zero Record if it gives up.
 func (k *Kind) reread(ctx context.Context, where nodeIdentity, save *inDoubtSave) driver.Record {
-	answers := 0
-	for answers < maxRereads && background.Sleep(ctx, rereadEvery) && !save.isResolved.Load() {
+	for unchangedReads := 0; unchangedReads < maxRereads; {
+		if !background.Sleep(ctx, rereadEvery) {
+			break // the node is shutting down
+		}
+		if save.isResolved.Load() {
+			break // the next activation was first
+		}
+
 		attempt, cancel := context.WithTimeout(ctx, storeclient.Timeout)
-		stored, err := k.backend.Store.Load(attempt, where.id, actor.Token{})
+		stored, err := k.backend.Store.Load(attempt, where.id, actor.Token{}) // without a token, the read fences no activation
 		cancel()
 		if err != nil {
 			continue // an outage doesn't count toward maxRereads
@@ -80,21 +87,21 @@ func (k *Kind) reread(ctx context.Context, where nodeIdentity, save *inDoubtSave
 		if stored.Version != save.versionBefore {
 			return stored
 		}
-		answers++
+		unchangedReads++
 	}
 	return driver.Record{}
 }
 
-// resolveDoubt is called when an activation has loaded the record stored. It resolves any save that the previous activation on this member
-// has left in doubt, before the new one can send or save anything.
+// resolveDoubt resolves any save that the previous activation on this member has left in doubt. The new activation calls it with the
+// record that it has loaded, before it can send or save anything.
 func (i *activationInfo) resolveDoubt(stored driver.Record) {
 	if save, ok := i.inDoubtSaves.LoadAndDelete(i.nodeIdentity()); ok {
 		save.(*inDoubtSave).resolve(stored)
 	}
 }
 
-// resolve sends the messages and publications if the save is the latest one in stored, and otherwise reports them as lost. Only its first
-// call has an effect.
+// resolve sends the messages and publications if s is the last save that the stored record has received, and otherwise reports them as
+// lost. Only its first call has an effect.
 func (s *inDoubtSave) resolve(stored driver.Record) {
 	s.resolveOnce.Do(func() {
 		s.isResolved.Store(true)

@@ -9,7 +9,7 @@ import (
 )
 
 // An encoding is the state as JSON, with the hashes that reveal a change. A handler doesn't say what it has changed, so the working copy
-// encodes the state after a step, and compares the hash with that of its baseline.
+// encodes the state after a step, and compares the hash with that of its baseline, which is the state before the step.
 //
 // The entries of a state.Map are not encoded each time. The JSON has a marker in their place, and package mapfield reports which of them
 // have changed. A journal's encoding is always zero, because its changes are its events.
@@ -22,13 +22,14 @@ type encoding struct {
 
 	// These two are for the more lenient comparisons at the end of this file.
 	unorderedHash uint64   // a hash of data that ignores the order of the bytes
-	plainHash     [32]byte // like dataHash, but without the empty maps that protobuf or omitempty leaves out
+	plainHash     [32]byte // the hash of the plain JSON, which unlike data lacks the empty maps that protobuf or omitempty leaves out
 }
 
 // size returns the approximate length of the whole state's JSON.
 func (e encoding) size() int { return len(e.data) + e.maps.Size() }
 
-// A baseline describes the state as it was loaded, or as the last accepted step has left it. Its hashes are those of that encoding.
+// A baseline describes the state as it was loaded, or as the last step whose changes were kept has left it. Its hashes and its size are
+// those of that state's encoding.
 type baseline struct {
 	hash           [32]byte
 	plainHash      [32]byte
@@ -40,7 +41,7 @@ type baseline struct {
 // setBaseline makes the present state, whose encoding is current, the baseline.
 func (w *workingCopy) setBaseline(current encoding) {
 	w.baseline = baseline{
-		hash:           current.dataHash, // from now on, the maps count as unchanged
+		hash:           current.dataHash, // not current.hash, because from now on each state.Map counts as unchanged
 		plainHash:      current.plainHash,
 		unorderedHash:  current.unorderedHash,
 		size:           current.size(),
@@ -48,14 +49,14 @@ func (w *workingCopy) setBaseline(current encoding) {
 	}
 }
 
-// encode encodes the state. It fails if the state has changed in a way that would not be stored. For a journal, that is any change that
-// no event has made.
+// encode encodes the state. It fails if the state has changed in a way that would not be stored. It also notes whether the state needs
+// normalizing, which separates references that share memory, as a reload would (normalize.go).
 func (w *workingCopy) encode() (encoding, error) {
-	if w.history != nil {
+	if w.history != nil { // the kind is a journal, so only check that the state has no change that an event has not made
 		return encoding{}, w.history.CheckReplica(w.value)
 	}
 
-	data, err := w.codec.EncodeWithMarkers(w.value)
+	plain, err := w.codec.EncodeWithMarkers(w.value)
 	if err != nil {
 		return encoding{}, err
 	}
@@ -64,24 +65,27 @@ func (w *workingCopy) encode() (encoding, error) {
 		return encoding{}, err
 	}
 
-	// Even if the JSON is unchanged, two references may now share memory. The check of a state with protobuf messages can rule that out as
-	// a side effect. While a continuation is pending, normalizing is needed anyway, to follow the memory that the continuation holds.
+	// Fail if a protobuf message in the state has unknown fields, which the JSON would lack. This check walks a state that has such
+	// messages, and so can also rule out that two references share memory.
 	sharesNothing, err := w.codec.CheckProtobufFields(w.value)
 	if err != nil {
 		return encoding{}, err
 	}
+
+	// References may have come to share memory even if the JSON is unchanged, so normalize unless that has been ruled out. While a
+	// continuation may hold pointers into the state, normalizing is needed anyway, to keep track of that borrowed memory.
 	if !sharesNothing || !w.borrowed.IsZero() {
 		w.needsNormalizing = true
 	}
 
-	current, err := w.encodingOf(data, maps)
+	current, err := w.encodingOf(plain, maps)
 	if err == nil && !w.differsFromBaseline(current) { // the handler may still have changed a field that JSON leaves out
 		err = w.codec.VerifyUnchanged(w.value, current.data)
 	}
 	return current, err
 }
 
-// encodingOf returns the state's encoding. The argument plain is the result of EncodeWithMarkers, which may lack some empty maps.
+// encodingOf returns the state's encoding. The argument plain is the plain JSON, as EncodeWithMarkers returns it.
 func (w *workingCopy) encodingOf(plain []byte, maps mapfield.Difference) (encoding, error) {
 	data, err := w.codec.WithEmptyMaps(w.value, plain)
 	if err != nil {
@@ -103,8 +107,9 @@ func (w *workingCopy) encodingOf(plain []byte, maps mapfield.Difference) (encodi
 	return current, nil
 }
 
-// hash returns the hash of data, the state's JSON, together with the stored fields that the state's type lacks. Each such field belongs to
-// a struct in the state. A handler that replaces the struct with one that looks equal drops the field, and that is a change.
+// hash returns the hash of data, the state's JSON, together with the unknown fields: those that a newer release has stored, and that the
+// state's type lacks. Each belongs to a struct in the state. A handler that replaces the struct with one that looks equal drops the field,
+// and that is a change.
 func (w *workingCopy) hash(data []byte) [32]byte {
 	return sha256.Sum256(w.codec.Merge(w.value, data, w.unknownFields()))
 }
@@ -127,8 +132,12 @@ func (w *workingCopy) hasUnsavedChanges() bool {
 // MarshalJSON method ranges over a map. Swapping two values in such a state looks the same, so use it only where no change is allowed. A
 // change that it hides is saved with a later step.
 func (w *workingCopy) ignoreByteOrder(current encoding) encoding {
+	if !w.differsFromBaseline(current) {
+		return current
+	}
+
 	sameBytes := current.unorderedHash == w.baseline.unorderedHash && current.maps.Empty()
-	if w.differsFromBaseline(current) && sameBytes && w.codec.EncodingVaries(w.value) {
+	if sameBytes && w.codec.EncodingVaries(w.value) { // encoding this very state several times gives different results too
 		current.dataHash = w.baseline.hash
 		current.hash = w.baseline.hash
 		current.plainHash = w.baseline.plainHash
@@ -144,5 +153,8 @@ func (w *workingCopy) changedBeyondAllocation(current encoding) bool {
 
 	// Encode the state again, as if those maps and slices were still nil.
 	data, err := w.codec.EncodeWithNils(w.value, w.baseline.nilCollections)
-	return err != nil || w.hash(data) != w.baseline.plainHash || w.maps.ChangesData(current.maps)
+	if err != nil || w.hash(data) != w.baseline.plainHash {
+		return true
+	}
+	return w.maps.ChangesData(current.maps) // the same question for the entries of each state.Map
 }

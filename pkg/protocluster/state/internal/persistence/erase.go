@@ -31,14 +31,14 @@ func Erase(ctx context.Context) {
 
 // eraseAll resets the state and the pending changes.
 func (w *workingCopy) eraseAll() {
-	if w.history != nil { // a journal's second copy of the state must stay equal to the first
-		w.copyBeforeEvent()
+	if w.history != nil { // a journal keeps a replica of the state, which must stay equal to it
+		w.copyBeforeEvent() // records both in the savepoint, so that the erasure can be undone
 		reflect.ValueOf(w.history.Replica()).Elem().SetZero()
 	}
 	reflect.ValueOf(w.value).Elem().SetZero()
-	w.maps.Allocate()
+	w.maps.Allocate() // makes each state.Map in the zero state ready for use
 
-	// The messages that the handler has posted to other grains are still sent, and the rows that were to be deleted still are.
+	// Two sorts of pending changes survive: the messages posted to other grains, and the deletion of the posted messages that are done.
 	toOthers := slices.DeleteFunc(slices.Clone(w.pending.posts), func(m driver.Message) bool { return m.To == w.client.ID() })
 	w.pending = changes{erase: true, posts: toOthers, consumedPosts: w.pending.consumedPosts}
 }
@@ -58,24 +58,27 @@ func (*Kind) Subscribed(ctx context.Context, kind, identity, topic string) {
 	}
 }
 
-// noteErasure is called when a step of the message eraser has erased the grain. It keeps the other requests in progress from storing their
-// replies, which could hold erased data.
+// noteErasure is called when a step has erased the grain. The argument eraser is that step's message. The other keyed requests in
+// progress then store only their keys, because their replies could hold erased data.
 func (rp *replier) noteErasure(eraser *trackedMessage) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	for _, msg := range rp.messages.byKey {
-		if msg != eraser && msg.keyed != nil && msg.Unanswered() {
+		isOtherRequest := msg != eraser && msg.keyed != nil // the table has reminders too
+		if isOtherRequest && msg.Unanswered() {
 			msg.keyed.MarkErased()
 		}
 	}
 }
 
-// finishErasure is called when an activation has loaded the record stored. A store can't delete the data and end the subscriptions in one
+// finishErasure is called with the record that an activation has loaded. A store can't delete the data and end the subscriptions in one
 // transaction, so a crash in between can leave an erased grain with subscriptions. finishErasure ends those.
 func (sv *saver) finishErasure(ctx context.Context, stored driver.Record) error {
-	if stored.State.Type != subscriber.ErasedType {
+	if stored.State.Type != subscriber.ErasedType { // this type marks the record of an erased grain
 		return nil
 	}
+
+	// The erasure has noted the number that identifies its save, the Writer, in each subscription that it was about to end.
 	return sv.client.Read(ctx, func(ctx context.Context) error {
 		return subscriptions.Resume(ctx, sv.client.Node(), sv.client.Store, sv.client.ID(), stored.Writer)
 	})
@@ -85,19 +88,7 @@ func (sv *saver) finishErasure(ctx context.Context, stored driver.Record) error 
 // state.EraseStored.
 func EraseStored(ctx context.Context, store driver.Store, id cluster.Identity) error {
 	for {
-		record, err := store.Load(ctx, id, actor.Token{})
-		if err == nil {
-			version := record.Version + 1
-			erasure := &driver.Change{
-				ID:      id,
-				Writer:  gapcount.Count{}.Writer(version), // the kind may be a journal, which keeps a count in the Writer of each save
-				From:    record.Version,
-				Version: version,
-				State:   driver.Value{Type: subscriber.ErasedType},
-			}
-			err = subscriptions.Erase(ctx, nil, store, erasure, nil, func() error { return store.Erase(ctx, erasure) })
-		}
-
+		err := tryEraseStored(ctx, store, id)
 		if err == nil {
 			return nil
 		}
@@ -105,4 +96,24 @@ func EraseStored(ctx context.Context, store driver.Store, id cluster.Identity) e
 			return fmt.Errorf("state: erase %s: %w", id, wire.StoreError(err))
 		}
 	}
+}
+
+// tryEraseStored reads the record of id, and erases that version of it.
+func tryEraseStored(ctx context.Context, store driver.Store, id cluster.Identity) error {
+	record, err := store.Load(ctx, id, actor.Token{})
+	if err != nil {
+		return err
+	}
+
+	version := record.Version + 1
+	erasure := &driver.Change{
+		ID:      id,
+		Writer:  gapcount.Count{}.Writer(version), // a journal counts its events in the Writer of each save, and none are left
+		From:    record.Version,
+		Version: version,
+		State:   driver.Value{Type: subscriber.ErasedType},
+	}
+
+	// Write the erasure, and then end all subscriptions. There is no node to notify, and no topic to keep.
+	return subscriptions.Erase(ctx, nil, store, erasure, nil, func() error { return store.Erase(ctx, erasure) })
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/prefetch"
 )
 
-// This file follows one request from the load of its actor's state to its reply. It makes the three repairs of the exercise Wallet:
+// This file follows one request from the load of its actor's state to its reply. It makes the three repairs that the workshop's
+// exercise Wallet asks for:
 //
 //  1. A crash loses nothing that was acknowledged, because the reply leaves only after the save (batch.commit).
 //  2. A retry doesn't run the handler again (deduplicator.admit), because the request's idempotency key and its reply are saved in the
@@ -26,16 +27,18 @@ import (
 // the same round trip.
 func (a *activation) loadState(ctx actor.Context, hint *prefetch.Hint) error {
 	loading := prefetch.With(ctx, hint)
-	record, err := a.saver.read(loading, ctx.Fence())
+	record, err := a.saver.read(loading, ctx.Fence()) // the fencing token makes the store reject the saves of earlier activations
 	if err != nil {
 		return err
 	}
 
-	a.resolveDoubt(record) // the record shows whether the previous activation's last save was applied, if that was unknown
-	if err := a.workingCopy.load(loading, record); err != nil {
+	// The record shows whether the previous activation's last save was applied, if that was unknown.
+	a.resolveDoubt(record)
+
+	if err := a.workingCopy.load(loading, record); err != nil { // decodes the state
 		return err
 	}
-	if err := a.saver.finishErasure(ctx, record); err != nil {
+	if err := a.saver.finishErasure(ctx, record); err != nil { // in case a crash has interrupted state.Erase
 		return err
 	}
 
@@ -46,8 +49,10 @@ func (a *activation) loadState(ctx actor.Context, hint *prefetch.Hint) error {
 // admit decides whether the handler runs for the request of ctx, which has an idempotency key. If so, it returns the trackedMessage and
 // the context for the handler. It returns nil if it has dealt with the request itself, as it does with a repeat.
 func (d *deduplicator) admit(ctx actor.Context) (*trackedMessage, actor.Context) {
-	// If an earlier attempt is still running, this one waits for its reply.
+	// keyed describes the request. arrival says whether its key is the caller's own, or the library's for a first attempt or a retry.
 	keyed, arrival := dedupe.NewKeyedRequest(ctx, &d.client, d.replyRetention)
+
+	// If an earlier attempt is still running, this one waits for its reply.
 	if d.joinInProgress(ctx, keyed, arrival) {
 		return nil, ctx
 	}
@@ -58,7 +63,7 @@ func (d *deduplicator) admit(ctx actor.Context) (*trackedMessage, actor.Context)
 		return nil, ctx
 	}
 
-	// If an earlier attempt has finished, its reply is stored under the key.
+	// If an earlier attempt has finished, its reply is stored under the key. The same query may look up the next requests' keys.
 	reply, isRepeat, err := d.storedReplies.FindReply(ctx, keyed, d.upcomingKeys)
 	if err != nil {
 		rejectAfterFailedLookup(ctx, err)
@@ -73,14 +78,16 @@ func (d *deduplicator) admit(ctx actor.Context) (*trackedMessage, actor.Context)
 	msg := d.newTrackedMessage(ctx, arrival)
 	msg.keyed = keyed
 	key, _ := keyed.Keys()
-	return msg, keyed.HandlerContext(d.replier.register(msg, key))
+	handlerCtx := d.replier.register(msg, key)
+	return msg, keyed.HandlerContext(handlerCtx) // the handler's own calls get keys that are derived from this one
 }
 
 // run runs the handler as the given step, and passes the step's changes and its reply to the batch.
 func (rn *runner) run(step *step, handler actor.ReceiveFunc) {
-	rn.bufferOutput()
-	rn.schedules.stepBegan = time.Now()
-	panicked := true
+	rn.bufferOutput()                   // what the handler sends to streams waits for the save, like its reply
+	rn.schedules.stepBegan = time.Now() // for the grain's schedules, if it has any
+
+	panicked := true // until the step has been finished
 	defer func() {
 		if panicked {
 			rn.finishAfterPanic(step)
@@ -88,19 +95,19 @@ func (rn *runner) run(step *step, handler actor.ReceiveFunc) {
 	}()
 
 	// The handler changes only memory, and replier.intercept keeps its reply from leaving.
-	rn.declareReadOnly(step)
-	rn.begin(step) // sets a savepoint, so that a failure can be undone
+	rn.declareReadOnly(step) // notes whether the step is a read
+	rn.begin(step)           // sets a savepoint, so that a failure can be undone
 	rn.callHandler(step, handler)
-	rn.awaitAnswer(step)
+	rn.awaitAnswer(step) // keeps a posted call open if it has promised to answer later
 
 	// Collect the new state, the key and the reply, or undo the changes if the handler has failed.
 	finished := rn.finishStep(step, step.endOnReturn())
 	mayWait := rn.mayWaitForBatch(finished)
-	rn.normalizeAfter(step)
+	rn.normalizeAfter(step) // gives the state in memory the form in which a load would return it
 	panicked = false
+	rn.recycleStep(step)
 
 	// This calls commit at once, unless later steps may share the transaction.
-	rn.recycleStep(step)
 	rn.addToBatch(finished, mayWait)
 }
 
@@ -123,7 +130,8 @@ func (b *batch) commit(steps []*finishedStep) {
 }
 
 // newChange returns the write that stores c. The store applies all of it or nothing, so no crash can separate a key from the state
-// that its request has changed. The version sv.version is that of the load, or of this activation's last save.
+// that its request has changed. The version sv.version is that of the load, or of this activation's last save. A save advances it
+// by one, or by the number of a journal's events.
 func (sv *saver) newChange(c *changes) *driver.Change {
 	change := &driver.Change{
 		ID: sv.client.ID(),

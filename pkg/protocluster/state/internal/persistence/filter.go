@@ -21,7 +21,7 @@ type handlerRun struct {
 	savepoint savepoint
 	undoLog   undo.Log // the memory behind savepoint.undoLog
 
-	// These count what the step had sent before the run. Anything beyond that is the run's own.
+	// These count the answers, publications and one-way messages that the step had sent before the run. Any further ones are the run's own.
 	answersBefore   int
 	publishedBefore int
 	sendsBefore     int
@@ -42,12 +42,14 @@ func (k *Kind) RunHandler(ctx context.Context, message any, handle func() (ok bo
 	}
 
 	rn := &activationOf(ctx).runner
-	if step.lastHandlerRun != nil {
+	if step.lastHandlerRun != nil { // the filters have called the handler before
 		// A run with the same message is a retry, which replaces the earlier run even if that has succeeded.
 		if equalMessages(step.lastHandlerRun.message, message) {
 			rn.undoRun(step)
 		}
-		k.declareReadOnly(step) // the earlier run may have called state.ReadOnly, which doesn't apply to this one
+
+		// The earlier run may have called state.ReadOnly, which doesn't apply to this one. Go by the method's own declaration again.
+		k.declareReadOnly(step)
 	}
 	rn.runUndoably(step, message, handle)
 }
@@ -84,7 +86,7 @@ func (rn *runner) runUndoably(step *step, message any, handle func() (ok bool)) 
 // beginRun sets the savepoint of the latest run within step to the present.
 func (rn *runner) beginRun(step *step) {
 	run := step.lastHandlerRun
-	rn.workingCopy.setSavepointAfterChanges(&run.savepoint, &run.undoLog)
+	rn.workingCopy.setSavepointAfterChanges(&run.savepoint, &run.undoLog) // a filter or an earlier run may have changed the state
 	rn.workingCopy.runStart = &run.savepoint
 	run.answersBefore, run.publishedBefore = rn.replier.countOutputs(step)
 	run.sendsBefore = rn.replier.countSends(step)
@@ -106,20 +108,23 @@ func (rn *runner) undoRun(step *step) {
 	// Its publications and the messages of its streams are dropped only if there are changes that they could reveal.
 	changed := rn.workingCopy.differsFrom(&run.savepoint)
 	if changed {
-		if !rn.discard(step, &run.savepoint) {
-			step.undoFailed = true
+		restored := rn.discard(step, &run.savepoint)
+		if !restored {
+			step.undoFailed = true // the step must now fail, or it ends with errNotUndone
 		}
-		rn.replier.takePublished(step, run.publishedBefore)
+		rn.replier.takePublished(step, run.publishedBefore) // ignoring the result drops them
 		if rn.outputGate != nil {
 			const keep = false
 			rn.outputGate.EndStep(keep)
 		}
 	}
+
+	// Its answers to the step's own message are dropped. If it has made changes, any other callers that it has answered get errors.
 	rn.replier.retractAnswers(step, run.answersBefore, changed)
 }
 
-// discardIfRunUndone wraps then, a continuation that run has registered. If run has been undone, then is still called, because it may have
-// to release something, but its changes are discarded.
+// discardIfRunUndone wraps then, a continuation that run has registered. If run has been undone, the continuation is still called,
+// because it may have to release something, but its changes are discarded.
 func (rn *runner) discardIfRunUndone(run *handlerRun, then grains.Continuation) grains.Continuation {
 	return func(value any, err error) {
 		if !run.undone {
@@ -128,7 +133,7 @@ func (rn *runner) discardIfRunUndone(run *handlerRun, then grains.Continuation) 
 		}
 		rn.runUndoably(rn.currentStep(), nil, func() (ok bool) {
 			then(value, err)
-			return false
+			return false // undoes the continuation's changes
 		})
 	}
 }

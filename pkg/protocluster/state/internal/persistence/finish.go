@@ -24,16 +24,16 @@ type stepFinisher struct {
 	step        *step
 	answers     []heldAnswer // all the answers that the step has sent, including those to other messages
 	answerIndex int          // the index in answers of the step's answer to its own message, or -1
-	facts       commit.Step  // the input for package commit
+	facts       commit.Step  // the input for package commit, which describes the step
 
 	stateCompared bool     // the state has been checked for changes, which a read can often skip
 	encoded       encoding // the encoded state, if stateCompared is set
 	unstorableErr error    // why the state cannot be stored, or nil
 
 	readOnlyViolated bool // the step is a read, but the state has changed
-	auditSkipped     bool // the kind is a journal, and a change without an event would have gone unnoticed
+	auditSkipped     bool // the kind is a journal, and the state was not checked for a change that no event has made
 
-	indexKeys      []driver.IndexKeys // the new keys of the state; nil unless the kind has indexes and the state has changed
+	indexKeys      []driver.IndexKeys // the state's new keys in the indexes; nil unless the kind has indexes and the state has changed
 	uniqueCheckErr error              // the store's error from checking the unique keys in indexKeys; the save then fails with it
 }
 
@@ -42,7 +42,8 @@ type stepFinisher struct {
 // The result is nil only if the step is calling state.Save, and either has been interrupted or has changes that cannot be stored. The
 // step then continues with step.invalidErr set, and fails when its handler returns.
 func (rn *runner) finishStep(step *step, end commit.End) *finishedStep {
-	if attempt := step.posted; attempt != nil { // the step must be either saved or interrupted, so no interruption may arrive halfway
+	// The inbox may interrupt a posted message at any time. The step must be either saved or interrupted, so that must not happen halfway.
+	if attempt := step.posted; attempt != nil {
 		attempt.DeferInterrupts()
 		defer attempt.AllowInterrupts()
 	}
@@ -55,32 +56,38 @@ func (rn *runner) finishStep(step *step, end commit.End) *finishedStep {
 	sf := stepFinisher{runner: rn, step: step, answers: rn.replier.endStep(step, end)}
 	sf.copyReplies()
 
-	began := rn.timing.timeOutsideStore()
+	// Stage 1: gather the facts, and correct them for the special cases.
+	began := rn.timing.timeOutsideStore() // for the dashboard
 	sf.gatherFacts(end)
 	sf.retryIfCanceled()
 	sf.invalidateIfAwaitMisused()
 	sf.computeIndexKeys()
 
+	// Stages 2 and 3: make a plan, and apply it. progress is how far the plan brings the message, which is recorded once the plan is final.
 	finished := rn.newFinishedStep(step.ctx)
 	plan, progress := step.plan(sf.facts)
 	if err := sf.applyPlan(finished, plan); err != nil {
 		step.invalidErr = fmt.Errorf("state: save %s: %w: %w", rn.client.ID(), driver.ErrRefused, err)
 		if end == commit.CalledSave {
-			// The step continues, so it gets back its answers to other messages. It has kept those to its own.
+			// The handler is still running, so the step gets back its answers to other messages. It has kept those to its own message.
 			rn.replier.addAnswers(step, slices.DeleteFunc(sf.answers, step.isAnswer))
-			rn.flush()
+			rn.flush() // ends the reservation of the batch
 			return nil
 		}
 
-		// The changes cannot be stored, so ask for a new plan, which discards them.
+		// The changes cannot be stored, so ask for a new plan, which discards them. A state that could not be encoded, or was not checked,
+		// counts as changed, so that it is rolled back.
 		sf.facts.End = commit.Invalid
 		sf.facts.Changed = sf.facts.Changed || sf.unstorableErr != nil || sf.auditSkipped
 		plan, progress = step.plan(sf.facts)
 		_ = sf.applyPlan(finished, plan) // an invalid step stores nothing, so this can't fail
 	}
 
+	// Tell the dashboard how long this has taken, and which posted messages a Manual kind has handled without saving.
 	rn.timing.reportStepEnd(began, finished, end == commit.CalledSave)
 	rn.timing.reportConsumed(rn.workingCopy.pending.consumedPosts)
+
+	// Stage 4: the plan is final, so record it, and add what to send after the save.
 	rn.replier.recordProgress(step.trackedMessage, progress)
 	sf.addResults(finished, plan)
 	sf.notifyParts(finished, plan)
@@ -98,19 +105,7 @@ func (sf *stepFinisher) gatherFacts(end commit.End) {
 		SafeToRepeat:     sf.safeToRepeat || step.readOnly,
 	}
 	sf.classifyAnswer()
-
-	// Find out whether the step is invalid.
-	if !panicked {
-		sf.auditMaps()
-	}
-	if step.undoFailed && !sf.facts.Answer.Failure() { // a filter has hidden a failure whose changes are still in the state
-		step.invalidate(sf.refusedError(errNotUndone))
-	}
-	// If the handler of a posted message answers a duplicate key in a unique index with a final error, the message is
-	// dropped rather than retried as invalid. Its changes are discarded either way.
-	givesUp := step.posted != nil && step.UndoesOnError() &&
-		sf.facts.Answer == commit.Final && errors.Is(step.invalidErr, driver.ErrDuplicate)
-	if step.invalidErr != nil && !panicked && !givesUp {
+	if sf.checkInvalid(panicked) {
 		sf.facts.End = commit.Invalid
 	}
 
@@ -123,8 +118,33 @@ func (sf *stepFinisher) gatherFacts(end commit.End) {
 		sf.facts.Changed = sf.facts.End == commit.Invalid || panicked
 		return
 	}
-	sf.encodeAndAudit()
-	sf.facts.Changed = sf.unstorableErr != nil || step.undoFailed || sf.workingCopy.changedSince(&step.savepoint, sf.encoded)
+	sf.encodeAndAudit() // sets sf.encoded and sf.unstorableErr
+
+	// A state that can't be stored, or has the remains of a failed undo, has changed whatever its encoding shows.
+	knownChanged := sf.unstorableErr != nil || step.undoFailed
+	sf.facts.Changed = knownChanged || sf.workingCopy.changedSince(&step.savepoint, sf.encoded)
+}
+
+// checkInvalid looks for the mistakes that show only when a step has ended, and reports whether the step ends as an invalid one. A step
+// that has panicked never does.
+func (sf *stepFinisher) checkInvalid(panicked bool) bool {
+	step := sf.step
+	if !panicked {
+		sf.auditMaps() // sets step.invalidErr if the step has misused a state.Map
+	}
+	if step.undoFailed && !sf.facts.Answer.Failure() { // a filter has hidden a failure whose changes are still in the state
+		step.invalidate(sf.refusedError(errNotUndone))
+	}
+	if panicked || step.invalidErr == nil {
+		return false
+	}
+
+	// There is one exception. The handler of a posted message may find that its key in a unique index is taken, and give up with a final
+	// error. The message is then dropped, rather than retried as invalid. That is safe if the error discards the step's changes too.
+	givesUp := step.posted != nil && sf.facts.Answer == commit.Final
+	givesUpOnTakenKey := givesUp && errors.Is(step.invalidErr, driver.ErrDuplicate)
+	isDropped := givesUpOnTakenKey && step.UndoesOnError()
+	return !isDropped
 }
 
 // classifyAnswer finds the step's answer to its own message, and records in sf.facts what sort of answer it is.
@@ -133,7 +153,7 @@ func (sf *stepFinisher) classifyAnswer() {
 	sf.answerIndex = step.indexOfAnswer(sf.answers)
 	if sf.answerIndex >= 0 {
 		facts.Answer = sf.answers[sf.answerIndex].classify()
-		step.markAnswered()
+		step.markAnswered() // ends any wait for an answer that was promised with grain.ErrLater
 	}
 	if step.rejectedByFilter && facts.Answer == commit.Error {
 		facts.Answer = commit.Filtered
@@ -142,12 +162,14 @@ func (sf *stepFinisher) classifyAnswer() {
 		return
 	}
 
-	// A request with an idempotency key may be repeated. What to store for it depends on whether it has had effects on other grains, and on
-	// whether its error was really caused by the library, so that a repeat could succeed.
+	// A keyed request may be repeated. What to store for it depends on whether it has had effects on other grains, through one-way messages
+	// or calls. DescribeCalls adds that to the facts.
 	if !facts.Answer.Failure() && sf.replier.countSends(step) > 0 {
 		step.keyed.NoteSend()
 	}
 	step.keyed.DescribeCalls(facts, sf.safeToRepeat)
+
+	// It also depends on whether the handler's error was really caused by the library, so that a repeat could succeed.
 	if facts.Answer == commit.Error || facts.Answer == commit.Temporary {
 		facts.Answer = step.keyed.Classify(step.ctx, sf.answerError(), facts.Answer)
 	}
@@ -164,16 +186,20 @@ func (sf *stepFinisher) answerError() (err error) {
 // mustCompare reports whether the state has to be encoded to look for changes.
 func (sf *stepFinisher) mustCompare() bool {
 	step := sf.step
-	if !step.savesOnReturn { // nothing is saved now, but the record of a posted message depends on whether it has changes
+	if !step.savesOnReturn { // nothing is saved now, but what is later stored about a posted message depends on whether it has changes
 		return step.posted != nil
 	}
 
-	// A successful read may skip the comparison, but only if it stores nothing at all. Whatever it does store, such as its reply under the
-	// caller's key, must be saved together with the state.
+	// Only a successful read may skip the comparison, and only if it is not chosen for an audit.
 	skipsAudit := step.readOnly && !sf.auditor.decideAudit(step)
+	if !skipsAudit || !sf.succeeded() {
+		return true
+	}
+
+	// The read must also store nothing at all. Whatever it does store, such as its reply under the caller's own key, must be saved together
+	// with the state. A read normally stores no reply under a key that the library has generated for a first attempt.
 	leavesNoRecord := step.arrival == commit.OneWay || step.arrival == commit.UnkeyedRequest || step.arrival == commit.GeneratedKey
-	maySkip := skipsAudit && sf.succeeded() && leavesNoRecord && sf.workingCopy.pending.empty()
-	return !maySkip
+	return !leavesNoRecord || !sf.workingCopy.pending.empty()
 }
 
 // succeeded reports whether the handler has returned without answering with an error.
@@ -190,6 +216,7 @@ func (sf *stepFinisher) applyPlan(finished *finishedStep, plan commit.Plan) erro
 		return err
 	}
 
+	// Discard the step's changes, or copy them. A read that has skipped the comparison of the state has none to copy.
 	savesState := plan.KeepChanges && sf.stateCompared
 	switch {
 	case !plan.KeepChanges:
@@ -197,7 +224,8 @@ func (sf *stepFinisher) applyPlan(finished *finishedStep, plan commit.Plan) erro
 	case !step.savesOnReturn:
 		// The changes of a Manual kind stay pending until state.Save, and so does the deletion of a posted message's row. Such a kind has
 		// no idempotency keys, so there is no reply to store.
-		step.posted.SetPlaceholder(working.pending.recordPosted(step.posted, plan.Store, sf.client.Now))
+		placeholder := working.pending.recordPosted(step.posted, plan.Store, sf.client.Now) // nil for any other message
+		step.posted.SetPlaceholder(placeholder)
 		return nil
 	case sf.unstorableErr != nil:
 		return sf.unstorableErr
@@ -212,16 +240,19 @@ func (sf *stepFinisher) applyPlan(finished *finishedStep, plan commit.Plan) erro
 		}
 	}
 
-	// Add the record of the message, which depends on its type: a request's reply, the deletion of a posted message's row, the next call
-	// of its schedule, or the completion of a reminder.
-	finished.replies = replies // this overwrites nothing, because the pending changes never contain replies
-	posted := sf.postedAttempt(plan)
+	// Add what the plan stores about the message. Each of these calls does nothing unless the message is of its sort.
+	finished.replies = replies // a keyed request's reply; this overwrites nothing, because the pending changes never contain replies
+
+	posted := sf.postedAttempt(plan) // step.posted, or a new posted message for a reminder that is to continue as one
 	placeholder := finished.recordPosted(posted, plan.Store, sf.client.Now)
-	sf.schedules.finishCall(step, plan, &finished.changes)
+
+	sf.schedules.finishCall(step, plan, &finished.changes) // a scheduled call may lead to the schedule's next call
 	finished.sortScheduledCalls()
 	sf.completeReminder(plan, &finished.changes)
 
-	version := working.versionAfter(&finished.changes) // the early save below would advance the version that this is computed from
+	// A step that adds a key to a unique index is saved now, while it can still be undone. That save would advance the stored version, so
+	// first compute from it the version that the step leads to.
+	version := working.versionAfter(&finished.changes)
 	if err := sf.saveIfAddsUniqueKey(finished); err != nil {
 		finished.changes = changes{}
 		return err
@@ -229,7 +260,7 @@ func (sf *stepFinisher) applyPlan(finished *finishedStep, plan commit.Plan) erro
 
 	// Nothing can fail from here on.
 	if savesState {
-		working.accept(sf.encoded, &finished.changes, version)
+		working.accept(sf.encoded, &finished.changes, version) // the next step is compared with this state
 	}
 	posted.SetPlaceholder(placeholder)
 	if posted != step.posted { // the message is a reminder, and has just got a placeholder
@@ -245,13 +276,15 @@ func (sf *stepFinisher) undoChanges(finished *finishedStep) {
 		finished.discarded = true
 		restored := sf.discard(step, &step.savepoint)
 
-		// An audit may have found a change that an earlier read has made. This step's savepoint can't undo that one.
+		// An audit may have found a change that an earlier read has made. This step's savepoint can't undo that one, so the state still
+		// differs after the rollback.
 		changedByEarlierRead := restored && sf.readOnlyViolated && sf.workingCopy.differsFrom(&step.savepoint)
 		finished.leavesStateUnusable = !restored || changedByEarlierRead
 	}
 
-	// A Manual kind replaces its activation after any invalid step, unless that would lose earlier changes.
-	if sf.facts.End == commit.Invalid && sf.savesManually && !step.followsUnsavedChanges {
+	// A Manual kind replaces its activation after any invalid step, unless that would lose the unsaved changes of earlier steps.
+	invalidInManualKind := sf.facts.End == commit.Invalid && sf.savesManually
+	if invalidInManualKind && !step.followsUnsavedChanges {
 		sf.needsReload = true
 	}
 }
@@ -269,10 +302,11 @@ func (sf *stepFinisher) storedAnswer(plan commit.Plan) ([]driver.Reply, error) {
 	}
 	row, err := step.keyed.Encode(plan.Store, answer, sf.client.Types())
 
-	// A reply that cannot be encoded fails the step only if the caller chose the key or the request has had an effect.
-	// Otherwise the key is stored without the reply.
+	// A reply that cannot be encoded fails the step only if the caller chose the key, or the request has had an effect in this step or an
+	// earlier one. Otherwise the row has the key without the reply.
 	keepsChanges := plan.KeepChanges && sf.facts.Changed
-	replyRequired := step.arrival == commit.CallerKey || keepsChanges || !step.HasStoredNothing()
+	hasEffect := keepsChanges || !step.HasStoredNothing()
+	replyRequired := step.arrival == commit.CallerKey || hasEffect
 	if replyRequired && err != nil {
 		return nil, err
 	}
@@ -282,20 +316,24 @@ func (sf *stepFinisher) storedAnswer(plan commit.Plan) ([]driver.Reply, error) {
 // notifyParts tells the other parts of the activation about the step, which can no longer be undone.
 func (sf *stepFinisher) notifyParts(finished *finishedStep, plan commit.Plan) {
 	step, facts := sf.step, &sf.facts
-	sf.storedReplies.Add(finished.replies, finished.erase)
-	sf.throttle.noteStep(step.trackedMessage, !finished.empty(), facts.HasContinuations)
+	sf.storedReplies.Add(finished.replies, finished.erase) // so that a repeat finds the reply
+
+	saves := !finished.empty()
+	sf.throttle.noteStep(step.trackedMessage, saves, facts.HasContinuations) // the throttle learns which operations save
 
 	if step.posted != nil {
 		// A handler that shows no reaction to a posted message may not know its type, which the inbox warns about.
 		reacted := facts.Changed || facts.Answer != commit.None || facts.HasContinuations || facts.End != commit.Returned || step.readOnly
 		sf.inbox.NoteReaction(step.ctx, step.posted, reacted)
-		sf.inbox.Advance(step.posted, plan.Outcome, step.stashed)
+		sf.inbox.Advance(step.posted, plan.Outcome, step.stashed) // the inbox learns whether the message is finished
 	}
 
-	sf.replier.limitForwardedReminder(step.trackedMessage)
-	sf.endLongCallIfDone()
+	sf.replier.limitForwardedReminder(step.trackedMessage) // a forwarded reminder must not wait forever for its answer
+	sf.endLongCallIfDone()                                 // a move to another member may have been waiting for this call
 
-	if len(finished.reminders.All) > 0 { // the step may have canceled a schedule, which deletes its unfinished call
+	// The step may have deleted the rows of other posted messages, which the inbox must then give up. Canceling a schedule, which is a
+	// change of its reminder, deletes the schedule's unfinished call. An erasure deletes the rows of such calls too.
+	if len(finished.reminders.All) > 0 {
 		sf.inbox.Withdraw(finished.consumedPosts, step.posted)
 	}
 	if finished.erase {

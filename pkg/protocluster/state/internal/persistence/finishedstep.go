@@ -10,7 +10,7 @@ import (
 // A finishedStep is what remains of a step that has ended: the changes to save, and what to send once they are saved. A stepFinisher
 // creates it, the batch saves it, and the replier then reports its results.
 //
-// It shares no memory with the state, so it can be saved whatever later steps do.
+// A finishedStep shares no memory with the state, so it can be saved whatever later steps do.
 type finishedStep struct {
 	changes
 
@@ -22,13 +22,14 @@ type finishedStep struct {
 	sends     *stepSends // the one-way messages; may be nil
 
 	discarded           bool // the step has made changes that were undone
-	leavesStateUnusable bool // undoing them has failed, so the activation must stop after this commit
+	leavesStateUnusable bool // the state in memory still has discarded changes, so the activation must stop after this commit
 
-	// A step that adds a key to a unique index is saved early, while it can still be undone; see saveIfAddsUniqueKey.
+	// A step that adds a key to a unique index is saved early, before it joins the batch, so that it can still be undone if another
+	// identity has that key; see saveIfAddsUniqueKey.
 	savedEarly bool  // that save has been attempted, so the batch only reports its result
 	saveErr    error // the result of that save
 
-	savesAgain bool // the same run of the handler has saved before; set only if the dashboard measures the node
+	savesAgain bool // for the dashboard: the handler has already saved once in this run, with state.Save
 }
 
 // newFinishedStep returns an empty finishedStep. It may be one that recycle has taken back.
@@ -48,8 +49,8 @@ func (k *Kind) recycle(finished *finishedStep) {
 	k.finishedStepPool.Put(finished)
 }
 
-// A result is something to report after a save. Usually it is the outcome of a message, such as "send this reply". If msg is nil, it is
-// only an answer to pass on.
+// A result is something to report after a save. Usually it is the outcome of a message, such as "send this reply". A result whose msg is
+// nil has no outcome, and only carries an answer to pass on.
 type result struct {
 	heldAnswer // the handler's answer, if the outcome needs one
 
@@ -67,19 +68,19 @@ func (r *result) replyToSender() any {
 	}
 
 	switch r.outcome {
-	case commit.Send, commit.SendAsError:
+	case commit.Send, commit.SendAsError: // the handler's own answer
 		return r.reply(r.outcome)
-	case commit.CallerRetriesTransient:
+	case commit.CallerRetriesTransient: // the library has made the handler fail, and cause is an error that invites a retry
 		return r.cause
 	case commit.ReportUnstorable: // a retry would fail too, so the error is sent as the actor's own, which the cluster doesn't retry
 		return &actor.ReplyError{Err: unstorableError{r.cause}}
-	case commit.NotDelivered:
+	case commit.NotDelivered: // the save has failed, and the request has had no effect
 		return &actor.RejectedError{Reason: r.cause}
-	case commit.Done, commit.Drop, commit.Park: // the scheduler has nothing more to do
+	case commit.Done, commit.Drop, commit.Park: // the reminder is not to be retried, so its scheduler has nothing more to do
 		return &statepb.Done{}
 	case commit.RetryAfterFailure: // the scheduler must back off, even if the handler's error was a rejection
 		return &actor.ReplyError{Err: r.cause}
-	default:
+	default: // the save has failed, and the message may have had an effect
 		return errUnknownOutcome(r.cause)
 	}
 }

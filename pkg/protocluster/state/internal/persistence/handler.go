@@ -39,18 +39,18 @@ func Raise(ctx context.Context, event any) {
 	if a := lockPendingChanges(ctx, "Raise"); a != nil {
 		defer a.pendingMu.Unlock()
 		if err := a.workingCopy.raise(event); err != nil {
-			a.runner.invalidateStep(err)
+			a.runner.invalidateStep(err) // state.Raise returns no error, so the step fails when it ends
 		}
 	}
 }
 
-// Stash is called when a handler stashes its message, and returns the value to stash. A posted message or reminder is stashed as it
-// arrived rather than as the handler saw it, so that even a restarted actor can recognize it when it returns. Stash implements
-// grains.Persistence.
+// Stash is called when a handler stashes its message, and returns the value to stash. The handler sees a posted message or a reminder
+// in a decoded form, but the library's original message is stashed, so that even a restarted actor recognizes it when it returns. Stash
+// implements grains.Persistence.
 func (*Kind) Stash(ctx context.Context) any {
 	handlerCtx, _ := actor.FromContext(ctx)
 	step := currentStep(ctx)
-	if step != nil && step.sender == handlerCtx.Sender() { // the message is the step's own
+	if step != nil && step.sender == handlerCtx.Sender() { // ctx is about the running step's message, and not about an earlier one
 		step.calledStash = true
 		if step.arrival.IsPostedOrReminder() {
 			return step.arrivalCtx.Message()
@@ -64,7 +64,7 @@ func (*Kind) InStep(ctx context.Context) bool { return activationOfHandler(ctx) 
 
 // activationOf returns the activation that ctx belongs to, or nil if it has no persistent state.
 func activationOf(ctx context.Context) *activation {
-	k, _ := ctx.Value(grains.StateKey{}).(*Kind)
+	k, _ := ctx.Value(grains.StateKey{}).(*Kind) // Install has put it there
 	if k == nil {
 		return nil
 	}
@@ -100,8 +100,8 @@ func currentStep(ctx context.Context) *step {
 	return nil
 }
 
-// lockPendingChanges returns the activation of ctx with pendingMu locked, for the named function of package state, which adds to the
-// pending changes. The caller must unlock it.
+// lockPendingChanges returns the activation of ctx with its pendingMu locked, which the caller must unlock. It serves the functions of
+// package state that add to the pending changes. The argument function is the name of such a function, like "Raise".
 //
 // Those functions return no error. If ctx doesn't belong to a running handler with state, lockPendingChanges therefore reports the mistake
 // itself: it logs the reason, fails the request of ctx, and returns nil. If ctx belongs to no message at all, it panics.
@@ -111,27 +111,31 @@ func lockPendingChanges(ctx context.Context, function string) *activation {
 		return a
 	}
 
-	var err error
-	id, isVirtual := cluster.IdentityOf(ctx)
-	switch {
-	case grains.PersistenceOf(ctx) != nil || !isVirtual:
-		err = errOutsideHandler(function)
-	case function == "Raise":
-		err = fmt.Errorf("state: kind %q cannot use state.Raise; add the option state.Durable with a state.Journal", id.Kind)
-	default:
-		err = fmt.Errorf("state: kind %q cannot use state.%s; add the option state.Durable", id.Kind, function)
-	}
-
+	err := errNoPendingChanges(ctx, function)
 	handlerCtx, ok := actor.FromContext(ctx)
 	if !ok {
 		panic(err) //nolint:forbidigo // the context identifies no step, so only a panic prevents a save that lacks this change
 	}
 
 	handlerCtx.Logger().Error(err.Error())
-	if isFuture(handlerCtx.Sender()) {
+	if isFuture(handlerCtx.Sender()) { // a caller is waiting
 		handlerCtx.Respond(err) // a future keeps its first reply, so the handler's own reply can't hide the error
 	}
 	return nil
+}
+
+// errNoPendingChanges explains why the named function of package state can't add to any pending changes through ctx.
+func errNoPendingChanges(ctx context.Context, function string) error {
+	id, isVirtual := cluster.IdentityOf(ctx)
+	kindLacksState := isVirtual && grains.PersistenceOf(ctx) == nil
+	switch {
+	case !kindLacksState:
+		return errOutsideHandler(function)
+	case function == "Raise":
+		return fmt.Errorf("state: kind %q cannot use state.Raise; add the option state.Durable with a state.Journal", id.Kind)
+	default:
+		return fmt.Errorf("state: kind %q cannot use state.%s; add the option state.Durable", id.Kind, function)
+	}
 }
 
 func errOutsideHandler(function string) error {

@@ -25,9 +25,9 @@ func (k *Kind) Database() inspect.Database { return storeadmin.New(k.backend.Sto
 // Unreadable returns the reason why this release can't decode the stored state of id, or "" if it can. An error means that the check
 // itself has failed.
 func (k *Kind) Unreadable(ctx context.Context, id inspect.Identity) (why string, err error) {
-	record, err := k.backend.Store.Load(ctx, cluster.Identity(id), actor.Token{})
+	record, err := k.backend.Store.Load(ctx, cluster.Identity(id), actor.Token{}) // without a token, the read fences no activation
 	if err == nil {
-		_, err = k.Read(ctx, k.backend.Store, cluster.Identity(id), &record)
+		_, err = k.Read(ctx, k.backend.Store, cluster.Identity(id), &record) // decodes the state, or replays a journal's events
 	}
 	if errors.Is(err, wire.ErrUnreadable) {
 		return err.Error(), nil
@@ -41,11 +41,13 @@ func (k *Kind) StoreState(ctx context.Context, kind, identity string, state any)
 		return fmt.Errorf("the state of kind %q is a %s, not a %v", kind, k.Codec().Name(), reflect.TypeOf(state).Elem())
 	}
 
+	// Encode the state, and compute its keys in the kind's indexes.
 	value, err := codec.AsValue(k.Codec().PrepareValue(state))
 	if err != nil {
 		return err
 	}
-	indexKeys, err := k.indexes.Keys(storeclient.Logger(ctx), state, nil, value.JSON != nil)
+	exists := value.JSON != nil // an identity without a stored state has no keys
+	indexKeys, err := k.indexes.Keys(storeclient.Logger(ctx), state, nil, exists)
 	if err != nil {
 		return err
 	}

@@ -13,10 +13,10 @@ import (
 // A journal's handler doesn't change the state itself. It raises events, which are applied to the state and saved. From time to time, a
 // save also carries a snapshot of the state, so that the next activation need not replay all events.
 //
-// The working copy's history keeps a replica: a second copy of the state that only events change. Snapshots are taken from the replica, and
-// a state that differs from its replica reveals a handler that has changed it directly.
+// The field workingCopy.history is nil unless the kind is a journal. It keeps a replica: a second copy of the state that only events
+// change. Snapshots are taken from the replica, and a state that differs from its replica reveals a handler that has changed it directly.
 
-// raise applies an event to the state, and adds it to the pending changes. It implements state.Raise.
+// raise applies the event that raised points to, and adds it to the pending changes. It implements state.Raise.
 func (w *workingCopy) raise(raised any) error {
 	var event any
 	if w.history != nil {
@@ -26,20 +26,20 @@ func (w *workingCopy) raise(raised any) error {
 		return fmt.Errorf("the kind has no events of type %v; declare the type in its state.Journal", reflect.TypeOf(raised).Elem())
 	}
 
-	stored, err := codec.AsValue(w.Journal().Events().PrepareValue(event))
+	stored, err := codec.AsValue(w.Journal().Events().PrepareValue(event)) // the event's JSON
 	if err != nil {
 		return err
 	}
 
-	w.copyBeforeEvent() // so that the event can be undone
+	w.copyBeforeEvent() // records the state in the savepoint, so that the event can be undone
 	w.pending.events = append(w.pending.events, stored)
-	return w.history.Apply(w.value, event, stored)
+	return w.history.Apply(w.value, event, stored) // changes the state and the replica
 }
 
-// addSnapshot adds a snapshot to toSave if one is due at the given version, which is about the one that the save will lead to.
+// addSnapshot adds a snapshot to toSave if one is due. The argument version estimates the record's version after the save.
 //
 // A snapshot is usually optional, so a failure to take one is only noted in toSave. The exception is an erasure that is followed by new
-// events. It always needs a snapshot, without which the next activation would skip those events.
+// events. Its save always needs a snapshot, without which the next activation would skip those events.
 func (w *workingCopy) addSnapshot(toSave *changes, version uint64) error {
 	if toSave.erase && len(toSave.events) == 0 {
 		toSave.hasState = true // saving an empty state deletes the old snapshot
@@ -60,17 +60,23 @@ func (w *workingCopy) addSnapshot(toSave *changes, version uint64) error {
 	toSave.state = snapshot
 	toSave.hasState = true
 
-	// References that share memory in the state would not share it after a load of this snapshot, so the state must be normalized. That may
-	// have to wait until after later events, whose sharing a load would keep, so it is requested only if it is needed now.
+	// If two references in the state share memory, they would not after a load of this snapshot. The state in memory must behave the same,
+	// so it is normalized, which gives each reference its own copy (normalize.go). That may happen only after later events, and would then
+	// also separate references that a replay of those events leaves shared. It is therefore requested only if this snapshot needs it.
 	w.needsNormalizing = w.needsNormalizing || !w.codec.LoadsIntact(w.history.Replica())
 	return nil
 }
 
-// addDueSnapshot is like addSnapshot for a save without events, such as that of a stored reply, which changesToSave doesn't cover. Unless
-// stateUsable is set, the state in memory no longer matches the events, so only a snapshot from the beginning of the step will do.
+// addDueSnapshot is like addSnapshot for a save without events, such as one that only stores a reply.
+//
+// The argument stateUsable is false if the step has panicked or could not be undone. The state in memory may then not match the events,
+// so the save can carry only a snapshot from the beginning of the step, if the savepoint has one.
 func (w *workingCopy) addDueSnapshot(toSave *changes, stateUsable bool) {
-	if w.history == nil || toSave.erase || len(toSave.events) > 0 || toSave.empty() {
+	if w.history == nil || toSave.empty() {
 		return
+	}
+	if toSave.erase || len(toSave.events) > 0 {
+		return // changesToSave has called addSnapshot already
 	}
 
 	if stateUsable {
@@ -81,10 +87,11 @@ func (w *workingCopy) addDueSnapshot(toSave *changes, stateUsable bool) {
 	}
 }
 
-// extendHistory tells the history about the events and the snapshot of a step that can no longer be undone.
+// extendHistory tells the history about the events and the snapshot of a step that can no longer be undone. From those, the history can
+// rebuild the state if a later step fails.
 func (w *workingCopy) extendHistory(toSave *changes) {
 	switch {
-	case w.history == nil:
+	case w.history == nil: // the kind is not a journal
 	case toSave.hasState:
 		w.history.Extend(toSave.events, &toSave.state, nil)
 	default:
@@ -103,11 +110,11 @@ func (w *workingCopy) saveOverdueSnapshot(ctx context.Context) {
 		return
 	}
 
-	w.saver.trySnapshot(ctx, snapshot)
+	w.saver.trySnapshot(ctx, snapshot) // a failure doesn't stop the activation
 	w.history.Extend(nil, &snapshot, nil)
-	w.acceptedVersion = w.saver.version
+	w.acceptedVersion = w.saver.version // the save may have advanced the version
 
-	// The next activation will load the snapshot, so this one must behave as if it had too.
+	// The next activation will load the snapshot, so give the state in memory the form in which that load would return it.
 	w.needsNormalizing = true
 	w.normalize()
 }

@@ -46,13 +46,13 @@ type Kind struct {
 	hasService     bool          // the kind is typed: it implements a protobuf service
 	savesManually  bool          // it is a Manual kind
 	batchesCommits bool          // several steps may share a transaction
-	allowsPruning  bool          // package prune deletes the records of its empty identities, provided that saves are fenced
+	allowsPruning  bool          // package prune may delete its empty records, so a fenced save must notice if its record has gone
 	replyRetention time.Duration // how long a reply is stored under its idempotency key; zero unless the kind uses state.Deduplicate
 	maxSize        int           // the size in bytes past which a state may not grow
 
 	warnedOfSize logs.Throttle // limits the warnings about large states
 
-	// These are for the audits in readonly.go.
+	// These are for the audits in readonly.go. A readOnlyCode remembers whether some code has broken its promise not to change the state.
 	readOnlyMethods  map[string]*readOnlyCode // the methods that are marked NO_SIDE_EFFECTS, by name
 	readOnlyHandlers *readOnlyCode            // stands for all handlers that call state.ReadOnly
 	journalHandlers  readOnlyCode             // stands for all handlers, if the kind is a journal
@@ -63,7 +63,7 @@ type Kind struct {
 	longMethods      sync.Map // from methodKey to whether the method has called grain.Await; see longcall.go
 	unbatchedUntil   sync.Map // from nodeIdentity to the time.Time until which its steps are not batched; see batch.stopBatching
 	inDoubtSaves     sync.Map // from nodeIdentity to the *inDoubtSave that its last activation has left
-	savingOperations sync.Map // the set of operations that have saved while the store was overloaded; see throttle.go
+	savingOperations sync.Map // the methods and message types that have saved while the store was overloaded; see throttle.go
 
 	// Steps and finished steps are reused, because allocating them takes a tenth of a batched request's time.
 	stepPool, finishedStepPool sync.Pool
@@ -98,7 +98,8 @@ func Install(kind *cluster.Kind, store driver.Store, f format.Format, manual boo
 	}
 	k.outbox = outbox.NewKind(k.backend)
 
-	// Each member that hosts the kind runs these tasks for its posted calls.
+	// Each member that hosts the kind runs three tasks for its posted calls. The first notes when members crash, which a call may have
+	// caused. The second enforces the limits on methods. The third interrupts the running calls that an operator has dropped.
 	cluster.WithBackground(outbox.WatchCrashes)(kind)
 	cluster.WithBackground(func(ctx context.Context, node *cluster.Cluster) {
 		k.outbox.Limiter.Run(ctx, node, grains.NameOfKind(ctx))
@@ -113,8 +114,8 @@ func Install(kind *cluster.Kind, store driver.Store, f format.Format, manual boo
 		actor.WithReceiverMiddleware(k.receive),
 		actor.Internal(hooks.Key{}).WithReentry(k.wrapContinuation),
 		actor.WithSenderMiddleware(k.send))
-	if !manual {
-		kind.Props = kind.Props.With(actor.WithValue(grains.RollsBack{}, true)) // a failed handler's changes are discarded
+	if !manual { // tell package grain that a failed handler's changes are discarded
+		kind.Props = kind.Props.With(actor.WithValue(grains.RollsBack{}, true))
 	}
 }
 
@@ -147,7 +148,7 @@ func (k *Kind) LimitSize(bytes int) { k.maxSize = bytes }
 // AllowPruning makes the kind's saves safe while package prune deletes its empty records.
 func (k *Kind) AllowPruning() { k.allowsPruning = true }
 
-// AddIndex makes the kind keep the entries of ix with each save. It returns the function that maintains ix in the background.
+// AddIndex makes each save update its identity's entries in ix. It returns the function that maintains ix in the background.
 func (k *Kind) AddIndex(ix *index.Index) (maintain func(context.Context, *cluster.Cluster), _ error) {
 	maintain = func(ctx context.Context, node *cluster.Cluster) { ix.Maintain(ctx, node, k.backend.Store) }
 	return maintain, k.indexes.Add(ix, k.Format)
@@ -163,14 +164,14 @@ func (k *Kind) Prepare(ctx context.Context, log *slog.Logger) error {
 	return k.indexes.Prepare(ctx, k.backend.Store, log)
 }
 
-// DeliveryKinds returns the kinds that deliver reminders and posted calls, which package cluster adds to a member that hosts the given
-// ones.
+// DeliveryKinds returns the library's own kinds that deliver reminders and posted calls for the hosted kinds. Package cluster adds them to
+// the member.
 func (*Kind) DeliveryKinds(hosted []cluster.Kind) []cluster.Kind {
 	return reminder.DeliveryKinds(hosted)
 }
 
-// Store returns a map key that identifies the kind's store, and the timeout of a call to that store. If the store's value can't be a
-// map key, the kind counts as its only user.
+// Store returns a map key that is equal for the kinds that share a store, and the timeout of a call to that store. If the store's value
+// can't be a map key, the key is the Kind itself, as if no other kind used the store.
 func (k *Kind) Store() (key any, timeout time.Duration) {
 	if reflect.ValueOf(k.backend.Store).Comparable() {
 		return k.backend.Store, storeclient.Timeout

@@ -32,6 +32,7 @@ func (a *activation) start(ctx actor.Context, handler actor.ReceiveFunc) {
 		return
 	}
 
+	// The cluster may forbid the postponement, for example after a restart.
 	a.startPending = a.saver.record.erased && lazyStarterOf(ctx).MayStartLate()
 	if !a.startPending {
 		a.runStarted(ctx, handler)
@@ -40,6 +41,7 @@ func (a *activation) start(ctx actor.Context, handler actor.ReceiveFunc) {
 
 // load connects the activation's parts to the store, loads the state, and registers the activation with its Kind.
 func (a *activation) load(ctx actor.Context) error {
+	// Create the client for the store. If the dashboard measures this node, the client reports how long each read takes.
 	var onRead func(began time.Time)
 	a.timing = newTiming(ctx)
 	if a.timing != nil {
@@ -51,12 +53,14 @@ func (a *activation) load(ctx actor.Context) error {
 	}
 	a.client = client
 
-	// The hint invites the store to fetch the events and the idempotency keys in the same round trip as the state.
+	// The hint invites the store to fetch the events and the idempotency keys in the same round trip as the state. Patient
+	// lets the load of a large state take as long as data keeps arriving.
 	hint := &prefetch.Hint{Events: a.Journal() != nil, Keys: a.deduplicates(), Now: a.client.Now(), Patient: true}
 	if err := a.loadState(ctx, hint); err != nil {
 		return fmt.Errorf("state: load %s: %w", a.client.ID(), err)
 	}
 
+	// Create the parts that need the client: the inbox for posted messages, and the table of stored replies.
 	a.actorCtx = ctx
 	a.inbox = a.outbox.NewInbox(ctx, &a.client, inboxOwner{a})
 	a.deduplicator.storedReplies = dedupe.NewTable(&a.client, a.saver.neverSaved(), a.warnIfNotServed)
@@ -64,24 +68,26 @@ func (a *activation) load(ctx actor.Context) error {
 		a.deduplicator.storedReplies.Preload(prefetch.With(ctx, hint))
 	}
 
+	// Read the settings that come from the actor rather than from the Kind's own fields.
 	a.safeToRepeat = ctx.Value(safeToRepeatKey{}) != nil
 	a.outputGate, _ = ctx.Actor().(outputGate)
+
 	if until, ok := a.unbatchedUntil.Load(a.nodeIdentity()); ok { // an earlier activation has turned batching off for a while
 		a.batch.suspendedUntil = until.(time.Time)
 	}
 
 	a.timing.reportLoad(ctx)
 	a.timing.reportVersion(a.saver.version)
-	a.register(a)
+	a.register(a) // from now on, functions such as state.Of find the activation
 	return nil
 }
 
 // runStarted runs the *actor.Started handler as a step, and saves its changes. If the step or its save fails, so does the start.
 func (a *activation) runStarted(ctx actor.Context, handler actor.ReceiveFunc) {
-	a.workingCopy.saveOverdueSnapshot(ctx)
+	a.workingCopy.saveOverdueSnapshot(ctx) // only for a journal that was slow to load
 
-	// The handler may set a reminder that would replace a stored one that is due, and keep it from ever firing. Such reminders are left out
-	// of this step's save, and go into the next save.
+	// The handler may set a reminder with the name of a stored one that is due. Saving it would replace the due reminder, which might then
+	// never fire. Such a reminder is deferred: it is left out of this step's save, and goes into the next save.
 	var deferred []driver.Reminder
 	msg := a.newTrackedMessage(ctx, commit.OneWay)
 	a.runner.handle(ctx, msg, func(ctx actor.Context) {
@@ -91,7 +97,8 @@ func (a *activation) runStarted(ctx actor.Context, handler actor.ReceiveFunc) {
 		if ctx.Err() != nil { // the handler may have refused to start, by stopping the actor
 			step.savesOnReturn = false
 		}
-		if !step.savesOnReturn || step.invalidErr != nil {
+		willBeSaved := step.savesOnReturn && step.invalidErr == nil
+		if !willBeSaved {
 			return
 		}
 
@@ -102,6 +109,7 @@ func (a *activation) runStarted(ctx actor.Context, handler actor.ReceiveFunc) {
 		}
 	})
 
+	// If the step or its save has failed, tell the waiting callers and stop.
 	err := a.replier.fatalError()
 	if msg.Broken() { // the step was discarded, for example because its changes can't be stored
 		err = msg.failureCause
@@ -113,14 +121,14 @@ func (a *activation) runStarted(ctx actor.Context, handler actor.ReceiveFunc) {
 		a.replier.failAndStop(err)
 	}
 
-	for _, r := range deferred {
+	for _, r := range deferred { // they become pending changes again, for the next save
 		a.workingCopy.setReminder(r)
 	}
 }
 
 // startLazily runs the *actor.Started handler that start has postponed, and reports whether to handle the message of ctx now.
 func (a *activation) startLazily(ctx actor.Context, handler actor.ReceiveFunc) bool {
-	if messageIs[*actor.ReceiveTimeout](ctx) { // the grain has become idle without any message that needed it
+	if messageIs[*actor.ReceiveTimeout](ctx) { // the grain has become idle without any message that needed it, so stop it unstarted
 		ctx.Poison(ctx.Self())
 		return false
 	}
@@ -139,17 +147,19 @@ func lazyStarterOf(ctx actor.Context) lazyStarter {
 	return handleOf(ctx).(lazyStarter)
 }
 
-// stop saves the steps that are waiting, and then runs the *actor.Stopping handler as a last step. It skips that handler if the state in
-// memory may not match the store.
+// stop saves the steps that are waiting, and then runs the *actor.Stopping handler as a last step.
 func (a *activation) stop(ctx actor.Context, handler actor.ReceiveFunc) {
-	if !a.workingCopy.loaded() || a.startPending {
+	if !a.workingCopy.loaded() || a.startPending { // the *actor.Started handler has not run
 		return
 	}
 
-	a.runner.recordAsyncAnswers()
+	a.runner.recordAsyncAnswers() // stores any answers that other goroutines have queued
 	panicked, _ := ctx.Value(grains.Failed{}).(bool)
 	canSave := a.runner.flush()
-	if canSave && !panicked && !a.runner.needsReload {
+
+	// After a panic, a failed save or an incomplete undo, the state in memory may have changes that must not be saved.
+	stateIsSound := canSave && !panicked && !a.runner.needsReload
+	if stateIsSound {
 		msg := a.newTrackedMessage(ctx, commit.OneWay)
 		msg.noCallerWaits = true
 		a.runner.handle(ctx, msg, handler)
@@ -165,23 +175,25 @@ func (a *activation) end(ctx actor.Context, handler actor.ReceiveFunc) {
 		a.signalEnd() // the work of grain.Await can stop, because its continuation will not run
 	}
 
-	// The cleanup is deferred, so that it runs after the handler, even if that panics.
+	// Long-running calls may have delayed the grain's move to another member (longcall.go). They no longer do.
 	moveWasDelayed := a.moveDelayer().EndAllCalls()
+
+	// The cleanup is deferred, so that it runs after the handler, even if that panics. It runs from the bottom up.
 	if moveWasDelayed {
 		defer a.inbox.HandOff() // tells the next activation about the posted messages that were held back
 	}
-	defer a.inbox.CancelContexts()
+	defer a.inbox.CancelContexts() // those of the unfinished posted messages
 	defer a.unregister(a)
-	defer a.replier.abandon()
-	defer a.inbox.Abandon()
+	defer a.replier.abandon() // tells the senders of repeats and reminders to retry
+	defer a.inbox.Abandon()   // ends the attempts at posted messages
 
 	// A graceful stop would have saved the batch. If steps are still waiting, the actor was killed, and must not save them.
 	if messageIs[*actor.Stopped](ctx) && a.batch.hasPending() {
 		a.replier.setFatalError(errEnded)
 	}
-	a.runner.flush()
+	a.runner.flush() // after a fatal error, this only reports the steps as not saved
 
-	if !a.startPending {
+	if !a.startPending { // a handler that has not seen the start doesn't see the end either
 		handler(ctx)
 	}
 }

@@ -16,19 +16,23 @@ import (
 //
 //   - A method that has called grain.Await is long-running.
 //   - One that has only succeeded without it is quick, and always runs.
-//   - Any other is untried. It runs while a move is being delayed, because it may be the call that cancels the long-running one. It is held
-//     back only if the move could no longer wait for it.
+//   - Any other is untried. Its calls run while a move is being delayed, because one of them may cancel the long-running call. They are
+//     held back only once the move could no longer wait for them.
 //
 // This file classifies the methods. The cluster's own record of the activation, which moveDelayer returns, decides about each call.
 
 // admitLongCall reports whether the method of msg, a posted call, may run on this activation. If the method may run long, a move waits for
 // the call until endLongCall.
 func (i *activationInfo) admitLongCall(msg *trackedMessage) bool {
-	if !i.mayRunLong(msg.method()) || i.beginLongCall(msg) {
+	if !i.mayRunLong(msg.method()) {
 		return true
 	}
-	i.endLongCall(msg) // beginLongCall registers a call even if it is held back
-	return false
+
+	admitted := i.beginLongCall(msg)
+	if !admitted {
+		i.endLongCall(msg) // beginLongCall registers a call even if it is held back
+	}
+	return admitted
 }
 
 // mayRunLong reports whether a method is long-running, or is untried and could turn out to be.
@@ -36,7 +40,9 @@ func (k *Kind) mayRunLong(method methodKey) bool {
 	if isLong, known := k.longMethods.Load(method); known {
 		return isLong.(bool)
 	}
-	return k.hasService && !k.savesManually // only a typed grain is expected to await, and a Manual kind's calls never delay a move
+
+	// Only a typed grain, which implements a protobuf service, is expected to await. A Manual kind's calls never delay a move.
+	return k.hasService && !k.savesManually
 }
 
 // beginLongCall makes a move wait for msg. It reports false if msg should be held back instead.
@@ -58,13 +64,18 @@ func (i *activationInfo) endLongCall(msg *trackedMessage) {
 // endLongCallIfDone lets a move go ahead if the step that has ended was the last one that the move had to wait for.
 func (sf *stepFinisher) endLongCallIfDone() {
 	step := sf.step
-	hasMoreSteps := step.hasAwaited && sf.facts.HasContinuations || sf.facts.End == commit.CalledSave
-	if step.longCall == nil || hasMoreSteps {
+	if step.longCall == nil {
+		return // no move waits for this message
+	}
+	awaitsContinuation := step.hasAwaited && sf.facts.HasContinuations
+	handlerStillRuns := sf.facts.End == commit.CalledSave
+	if awaitsContinuation || handlerStillRuns {
 		return
 	}
 
 	if sf.succeeded() && !sf.facts.Interrupted {
-		sf.longMethods.LoadOrStore(step.method(), false) // if the method was untried, it is now known to be quick
+		const isLong = false
+		sf.longMethods.LoadOrStore(step.method(), isLong) // if the method was untried, it is now known to be quick
 	}
 	sf.endLongCall(step.trackedMessage)
 }
@@ -72,7 +83,7 @@ func (sf *stepFinisher) endLongCallIfDone() {
 // moveDelayer returns the cluster's own record of this activation, which delays its move.
 func (i *activationInfo) moveDelayer() grains.Activation { return grains.ActivationOf(i.actorCtx) }
 
-// A methodKey identifies a method. A call without a method's name selects its method by the type of its message.
+// A methodKey identifies a method. If a call names no method, the type of its message stands for the method.
 type methodKey struct{ name, messageType string }
 
 // method returns the method of m, which is a posted or scheduled call.
@@ -90,8 +101,8 @@ func (m *trackedMessage) strandedByShutdown() bool {
 	return m.longCall != nil && m.longCall.Stranded.Load()
 }
 
-// workCounter returns the function that grain.Await calls with 1 before it runs the work of msg, and with -1 afterward. The work then
-// counts toward the concurrency limit of its method for as long as it runs. The result is nil if there is no such limit.
+// workCounter returns the function that grain.Await calls with 1 before it runs the work of msg, and with -1 afterward. If the application
+// has limited how many calls of the method may run at once, the work counts toward that limit while it runs. Otherwise the result is nil.
 func (i *activationInfo) workCounter(msg *trackedMessage) func(delta int) {
 	countWork := msg.posted.WorkCounter()
 	if countWork == nil {

@@ -42,7 +42,8 @@ func (rp *replier) register(msg *trackedMessage, key string) actor.Context {
 	return ctx
 }
 
-// withProxySender returns the context of msg with a proxy sender, which passes the reply that it gets to replier.route.
+// withProxySender returns the context of msg with a proxy sender. The proxy passes the reply that it gets to replier.route, which sends it
+// to the real caller once it may leave.
 func (rp *replier) withProxySender(msg *trackedMessage) actor.Context {
 	return msg.arrivalCtx.System().Internal(hooks.Key{}).WithProxySender(msg.arrivalCtx, func(reply any) {
 		rp.route(heldAnswer{answerTo: msg, Message: reply})
@@ -56,10 +57,10 @@ func (rp *replier) inProgress(key string) *trackedMessage {
 	return rp.messages.byKey[key]
 }
 
-// addRepeat makes the sender of repeat receive the outcome of first. That outcome may have been reported since first was looked up.
+// addRepeat makes the sender of repeat receive the outcome of first, the earlier attempt with the same key.
 func (rp *replier) addRepeat(first *trackedMessage, repeat actor.Context) {
 	rp.mu.Lock()
-	if first.reported {
+	if first.reported { // its outcome has been reported since the caller looked it up
 		reply := first.reportedReply
 		rp.mu.Unlock()
 		replyDirectly(repeat, reply)
@@ -67,7 +68,8 @@ func (rp *replier) addRepeat(first *trackedMessage, repeat actor.Context) {
 	}
 	defer rp.mu.Unlock()
 
-	// Forget the earlier repeats for which no one is waiting. A reminder's scheduler waits only for its latest attempt.
+	// Forget the earlier repeats for which no one is waiting. A reminder's scheduler waits only for its latest attempt, and a caller only
+	// until its deadline.
 	if first.arrival == commit.Reminder {
 		first.repeats = nil
 	}
@@ -104,10 +106,10 @@ func (t *messageTable) prune() {
 	t.pruneAt = 2*len(t.bySender) + slack
 }
 
-// finish records that reply reports the outcome of msg, and removes msg. It returns the repeats that are waiting for that reply.
+// finish removes msg, and records reply as its outcome. It returns the repeats that are waiting for that reply.
 func (t *messageTable) finish(msg *trackedMessage, reply any) (repeats []actor.Context) {
 	t.remove(msg)
-	if msg.forwardTimeout != nil {
+	if msg.forwardTimeout != nil { // msg was forwarded, and the wait for the other actor's answer is over
 		msg.forwardTimeout.Stop()
 	}
 
@@ -123,7 +125,7 @@ func (t *messageTable) remove(msg *trackedMessage) {
 	if !msg.stashed {
 		delete(t.bySender, msg.sender)
 	}
-	if msg.key != "" && t.byKey[msg.key] == msg {
+	if msg.key != "" && t.byKey[msg.key] == msg { // a later attempt may have taken over the key
 		delete(t.byKey, msg.key)
 	}
 }
@@ -146,6 +148,7 @@ func (rp *replier) hasStashedKey() bool {
 func (rp *replier) abandon() {
 	rp.setFatalError(errEnded)
 
+	// Empty the table, and collect the senders that must retry. A scheduler that has sent no repeat is waiting for its first attempt.
 	var waiting []actor.Context
 	rp.mu.Lock()
 	for _, msg := range rp.messages.byKey {
@@ -161,9 +164,12 @@ func (rp *replier) abandon() {
 	rp.messages = messageTable{}
 	rp.mu.Unlock()
 
-	for _, answer := range asyncAnswers { // the actor will never store these, so route reports them without a save
+	// The actor will never store the answers that other goroutines have queued for it, so route reports them without a save.
+	for _, answer := range asyncAnswers {
 		rp.route(answer)
 	}
+
+	// ErrNoReply says that the outcome is unknown. The retry then finds out what has been stored.
 	for _, ctx := range waiting {
 		if isFuture(ctx.Sender()) {
 			_ = ctx.System().TrySend(ctx.Sender(), dedupe.ErrNoReply()) // fails if the caller is gone
