@@ -21,7 +21,7 @@ type loan struct {
 // After every step, Audit checks the latest recentLoans loans of each map, or fewer once it has compared recentBytes.
 const recentLoans, recentBytes = 4, 4 << 10
 
-// HasOpenEntries reports whether Close has anything to do.
+// HasOpenEntries reports whether CloseExcept has anything to do.
 func (tr *Tracker) HasOpenEntries() bool {
 	for _, t := range tr.tables() {
 		if len(t.open) > 0 {
@@ -43,7 +43,7 @@ func (tr *Tracker) OpenValues() (values []*any) {
 	return values
 }
 
-// ValuesByUse divides the result of OpenValues into the values that have been used since the last Close, and the others.
+// ValuesByUse divides the result of OpenValues into the values that have been used since the last CloseExcept, and the others.
 func (tr *Tracker) ValuesByUse() (used, others []*any) {
 	for _, t := range tr.tables() {
 		for _, e := range t.open {
@@ -59,9 +59,10 @@ func (tr *Tracker) ValuesByUse() (used, others []*any) {
 	return used, others
 }
 
-// Close turns the values of the open entries into JSON, and closes those that have no changes left to accept. It skips each value that
-// isHeld reports a continuation may use, or that can't be stored. Call it between two steps, once the values share no memory.
-func (tr *Tracker) Close(isHeld func(value any) bool) {
+// CloseExcept turns the values of the open entries into JSON, except for those that a continuation may use, according to isHeld, and those
+// that can't be stored. It then closes the entries that have neither a value nor changes left to accept, and marks every entry as unused.
+// Call it between two steps, once the values share no memory.
+func (tr *Tracker) CloseExcept(isHeld func(value any) bool) {
 	for f, t := range tr.tables() {
 		t.open = slices.DeleteFunc(t.open, func(e openEntry) bool {
 			if e.Value != nil && !isHeld(e.Value) {

@@ -24,7 +24,7 @@ import (
 // Post adds a message to the pending changes of ctx's handler. It implements state.Post.
 func Post(ctx context.Context, post grains.Post) {
 	a := lockPendingChanges(ctx, "Post")
-	if a == nil {
+	if a == nil { // ctx belongs to no running handler, which has been reported
 		return
 	}
 	defer a.pendingMu.Unlock()
@@ -34,7 +34,7 @@ func Post(ctx context.Context, post grains.Post) {
 		a.runner.invalidateStep(err)
 		return
 	}
-	a.warnIfNotServed()
+	a.warnIfNotServed() // warns if nothing on this member delivers posted messages
 	a.workingCopy.pending.posts = append(a.workingCopy.pending.posts, row)
 }
 
@@ -44,17 +44,18 @@ func (*Kind) Post(ctx context.Context, post grains.Post) { Post(ctx, post) }
 // handlePosted passes a posted message to the handler, unless it has to wait. The argument msg is nil, unless the handler has stashed the
 // message earlier, and it is now returning.
 func (a *activation) handlePosted(ctx actor.Context, attempt *outbox.Attempt, msg *trackedMessage, handler actor.ReceiveFunc) {
+	// Tell the inbox that the message resumes or begins. Only a new one can be made to wait.
 	if msg != nil {
 		a.inbox.Resume(attempt)
 	} else {
 		msg = a.newTrackedMessage(ctx, commit.Posted)
 		msg.posted = attempt
-		if !a.admitLongCall(msg) { // the grain is about to move, and the call would delay that
+		if !a.admitLongCall(msg) { // the grain is about to move to another member, and this call may be slow enough to delay that
 			a.inbox.Defer(attempt)
 			return
 		}
-		if !a.inbox.Begin(ctx, attempt) { // the inbox has a reason of its own not to run it now
-			a.endLongCall(msg)
+		if !a.inbox.Begin(ctx, attempt) { // for example, an earlier message must run first, or the method is paused
+			a.endLongCall(msg) // undoes admitLongCall
 			return
 		}
 	}
@@ -67,8 +68,8 @@ func (a *activation) handlePosted(ctx actor.Context, attempt *outbox.Attempt, ms
 	})
 }
 
-// recordPosted adds to c what a step's plan stores about a posted message: the deletion of its row, or the row's replacement with a
-// placeholder. It returns that placeholder, if any. It does nothing if attempt is nil.
+// recordPosted adds to c what package commit has decided to record about a posted message: the deletion of its row, the row's replacement
+// with a placeholder, or nothing. It returns the placeholder, if any. It does nothing if attempt is nil.
 func (c *changes) recordPosted(attempt *outbox.Attempt, record commit.Record, now func() time.Time) (placeholder *driver.Message) {
 	if attempt == nil {
 		return nil
@@ -91,7 +92,7 @@ func (o inboxOwner) Flush() bool    { return o.a.runner.flush() }
 func (o inboxOwner) Later(f func()) { o.a.runner.runAfterMailbox(f) }
 
 func (o inboxOwner) Rejects(ctx actor.Context) bool {
-	const workBegun = true
+	const workBegun = true // a rejection would waste work that has been done for the request
 	return o.a.throttle.rejectIfTooLate(ctx, workBegun)
 }
 

@@ -14,7 +14,10 @@ import (
 //
 // An ordinary step calls beginHandler or beginContinuation, then endStep and recordProgress, and at last markAwaitingSave.
 //
-// Several methods also return the replier's fatalErr, which their callers need next. That spares them a second lock.
+// Several methods also return the replier's fatalErr: the reason that the activation saves nothing more, or nil. Their callers need it
+// next, and are spared a second lock.
+//
+// A step embeds its trackedMessage, so most of the fields that are set through a step here belong to its message.
 
 // resumedBy returns the stashed or forwarded message that has come back with the given sender, or nil if the message is a new one.
 func (rp *replier) resumedBy(sender *actor.PID) (resumed *trackedMessage, fatalErr error) {
@@ -28,7 +31,7 @@ func (rp *replier) resumedBy(sender *actor.PID) (resumed *trackedMessage, fatalE
 func (rp *replier) beginHandler(step *step) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	step.Resume()
+	step.Resume() // updates package commit's state of the message
 	step.stashed = false
 	step.answersLater = false
 	rp.beginStep(step)
@@ -41,7 +44,8 @@ func (rp *replier) beginContinuation(step *step) (fatalErr error) {
 	step.pendingContinuations--
 	rp.beginStep(step)
 
-	if step.deferredRejection != nil { // an answer was postponed until this step, and now counts as its own
+	// A rejection that tryDeferRejection has postponed until this continuation now counts as the step's own answer.
+	if step.deferredRejection != nil {
 		step.answers = append(step.answers, *step.deferredRejection)
 		step.deferredRejection = nil
 	}
@@ -51,7 +55,8 @@ func (rp *replier) beginContinuation(step *step) (fatalErr error) {
 // beginStep makes step the running one. rp.mu must be locked.
 func (rp *replier) beginStep(step *step) {
 	// A caller that has its answer won't retry the request, so any further steps are saved like those of a one-way message.
-	if step.unsavedSteps == 0 && step.reported && !step.arrival.IsPostedOrReminder() {
+	answeredAndSaved := step.reported && step.unsavedSteps == 0
+	if answeredAndSaved && !step.arrival.IsPostedOrReminder() {
 		step.noCallerWaits = true
 	}
 	step.unsavedSteps++
@@ -80,17 +85,20 @@ func (rp *replier) endStep(step *step, end commit.End) []heldAnswer {
 	rp.currentStep = nil
 	step.stashed = step.stashed || step.calledStash
 
+	// If the step has rejected its message, a pending continuation may still make that rejection untrue. It is then postponed.
 	own := step.indexOfAnswer(answers)
 	if own >= 0 && rp.tryDeferRejection(answers[own]) {
 		answers = slices.Delete(answers, own, own+1)
 	}
+
+	// If the message can still be answered or return to the handler, the replier must be able to find it again.
 	if step.outlivesStep(answers) {
 		rp.messages.trackBySender(step.trackedMessage)
 	}
 	return answers
 }
 
-// recordProgress stores the state to which a step has brought msg.
+// recordProgress stores the state to which a step has brought msg in package commit's state machine.
 func (rp *replier) recordProgress(msg *trackedMessage, progress commit.MessageState) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
@@ -104,7 +112,8 @@ func (rp *replier) answeredElsewhere(msg *trackedMessage, answer commit.Answer) 
 	return msg.Answer(answer, msg.pendingContinuations > 0)
 }
 
-// markAwaitingSave counts each result of finished as an unsaved step of its message.
+// markAwaitingSave is called when finished joins the batch. Its results are the outcomes of the messages that the step has handled or
+// answered. Each adds one to the unsavedSteps of its message, until the result is reported.
 func (rp *replier) markAwaitingSave(finished *finishedStep) (fatalErr error) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
@@ -142,8 +151,9 @@ func (rp *replier) countOutputs(step *step) (answers, published int) {
 	return len(step.answers), len(step.published)
 }
 
-// retractAnswers is called when a run of the handler is undone. The first keep answers of step are from before that run. Of the later ones,
-// it removes those to the step's own message. Those to other callers remain, and are marked if they may reveal the undone changes.
+// retractAnswers is called when a run of the handler by an incoming filter is undone (filter.go). The first keep answers of step are from
+// before that run, and stay as they are. The run's answers to the step's own message are removed. Its answers to other callers remain, but
+// are replaced with errors later if revealsUndone is set, which means that the run had made changes.
 func (rp *replier) retractAnswers(step *step, keep int, revealsUndone bool) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()

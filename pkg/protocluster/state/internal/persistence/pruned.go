@@ -9,16 +9,20 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/subscriber"
 )
 
-// This file lets a save succeed although the identity's record has been pruned.
+// This file lets a save succeed although the identity's record has been pruned. The record is the identity's own row in the store, which
+// holds its state, its version, and the fencing token of its latest activation.
 //
 // Package prune deletes a record that has had neither a state nor events for a day, even if its grain is still active. The store then
 // rejects that grain's next save as stale, just as if another activation had taken over. Instead of failing the call, the saver puts the
 // empty record back, and sends the save again.
 
-// writeOrRestorePruned makes one attempt to store tx. If the record turns out to have been pruned, it puts that back first.
+// writeOrRestorePruned makes one attempt to store tx. If the record turns out to have been pruned, it puts the record back and
+// resends tx.
 func (sv *saver) writeOrRestorePruned(ctx context.Context, tx transaction) error {
 	err := sv.saveOrErase(ctx, tx)
-	mayBePruned := tx.change.Claimed && errors.Is(err, driver.ErrStale) // only a kind that allows pruning sets Claimed
+
+	// Claimed makes the store reject a change whose record is gone. Only a kind that allows pruning sets it.
+	mayBePruned := tx.change.Claimed && errors.Is(err, driver.ErrStale)
 	if !mayBePruned {
 		return err
 	}
@@ -42,17 +46,22 @@ func (sv *saver) saveOrErase(ctx context.Context, tx transaction) error {
 // The record gets its old version back, and doesn't start again from zero. Versions would otherwise occur twice, and a delayed attempt at
 // an old save could find the version that it builds on, and be applied again.
 func (sv *saver) restorePruned(ctx context.Context, staleErr error) error {
-	// A deleted record has no fencing token, so only the member's lease shows that no other activation has run. The lease is checked before
-	// the load, which stores the token, so that a replaced activation doesn't store its own. It is checked again afterward, and from then
-	// on the token fences as usual.
-	if !sv.record.empty() || !sv.holdsLease() {
+	if !sv.record.empty() { // only an empty record is pruned
+		return staleErr
+	}
+
+	// Store the fencing token again, by loading the record. A deleted record has no token, so only the member's lease shows that no other
+	// activation has run. The lease is checked before the load, so that a replaced activation doesn't store its token. It is checked again
+	// afterward, and from then on the token fences as usual.
+	if !sv.holdsLease() {
 		return staleErr
 	}
 	stored, err := sv.client.Store.Load(ctx, sv.client.ID(), sv.token)
 	if err != nil {
 		return err
 	}
-	// A record with this activation's own writer is the work of an earlier attempt to put it back.
+
+	// A record that has a version was written by another activation, unless its Writer shows an earlier attempt to put it back.
 	changedByAnother := stored.Version > 0 && stored.Writer != sv.record.writer
 	if changedByAnother || !sv.holdsLease() {
 		return staleErr
@@ -60,12 +69,13 @@ func (sv *saver) restorePruned(ctx context.Context, staleErr error) error {
 
 	var emptyState driver.Value
 	if sv.record.erased {
-		emptyState.Type = subscriber.ErasedType
+		emptyState.Type = subscriber.ErasedType // the mark of an erased grain
 	}
 
-	// A record has two versions: the one at which its state was last written, and its own. One save restores each of them.
+	// A record has two versions: the one at which its state was last written, and its own. The first save restores the state's version by
+	// writing the empty state. The second restores the record's version, and sets Keep to leave the state alone.
 	for _, version := range []uint64{sv.record.stateVersion, sv.version} {
-		if version <= stored.Version {
+		if version <= stored.Version { // the record has reached it already
 			continue
 		}
 		err := sv.client.Store.Save(ctx, &driver.Change{
@@ -104,12 +114,13 @@ func (r *recordSummary) isErasedAfter(change *driver.Change, isErasure bool) boo
 	return (isErasure || r.erased) && change.State.JSON == nil && len(change.Events) == 0
 }
 
-// update records that change has been stored. An erasure has deleted the earlier events.
+// update records that change has been stored.
 func (r *recordSummary) update(change *driver.Change, isErasure bool) {
 	r.erased = r.isErasedAfter(change, isErasure)
-	r.hasEvents = len(change.Events) > 0 || r.hasEvents && !isErasure
+	keepsEarlierEvents := r.hasEvents && !isErasure
+	r.hasEvents = keepsEarlierEvents || len(change.Events) > 0
 	r.writer = change.Writer
-	if !change.Keep {
+	if !change.Keep { // the change has replaced the state
 		r.hasState = change.State.JSON != nil
 		r.stateVersion = change.Version
 	}

@@ -53,7 +53,8 @@ func (rp *replier) holdPublication(publication grains.Publication) (held bool, _
 	return true, nil
 }
 
-// takePublished removes and returns the publications of step, except for the first keep of them.
+// takePublished removes and returns the publications of step, except for the first keep of them. When a step ends, keep is zero. When a
+// run of the handler by an incoming filter is undone, keep is the number of publications before that run.
 func (rp *replier) takePublished(step *step, keep int) []grains.Publication {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()

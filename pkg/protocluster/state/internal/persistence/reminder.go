@@ -21,7 +21,7 @@ import (
 // unless that is zero. If eachMissed is set, every occurrence that has been missed is delivered. Remind implements state.Remind.
 func Remind(ctx context.Context, name string, at time.Time, every time.Duration, eachMissed bool) {
 	a := lockPendingChanges(ctx, "Remind")
-	if a == nil {
+	if a == nil { // ctx belongs to no running handler, which has been reported
 		return
 	}
 	defer a.pendingMu.Unlock()
@@ -54,7 +54,7 @@ func Forget(ctx context.Context, name string) {
 // saving the row cancels the reminder with that name.
 func (i *activationInfo) newReminder(name string, at time.Time, every time.Duration) driver.Reminder {
 	if !at.IsZero() {
-		i.warnIfNotServed()
+		i.warnIfNotServed() // warns if nothing on this member delivers reminders
 		i.schedulers.Wake(&i.client)
 	}
 	return reminder.New(i.client.ID(), name, at, every)
@@ -64,8 +64,8 @@ func (i *activationInfo) newReminder(name string, at time.Time, every time.Durat
 // interval is stored, the stored one keeps its times instead.
 func (a *activation) setReminder(ctx context.Context, row driver.Reminder) {
 	step, pending := a.runner.currentStep(), &a.workingCopy.pending
-	mayContinueStored := step.starting() && row.Every != 0 && a.mayHaveStoredReminders()
-	if !mayContinueStored {
+	repeatsFromStart := step.starting() && row.Every != 0
+	if !repeatsFromStart || !a.mayHaveStoredReminders() {
 		a.workingCopy.setReminder(row)
 		return
 	}
@@ -75,36 +75,42 @@ func (a *activation) setReminder(ctx context.Context, row driver.Reminder) {
 	switch {
 	case err != nil:
 		a.replier.failAndStop(err)
-	case hasUnsavedChange, stored.Every != row.Every:
+	case hasUnsavedChange: // the handler has already replaced or canceled the stored reminder
+		a.workingCopy.setReminder(row)
+	case stored.Every != row.Every: // no reminder with this interval is stored
 		a.workingCopy.setReminder(row)
 	case stored.Each != row.Each: // only the treatment of missed occurrences changes
 		stored.Each = row.Each
 		a.workingCopy.setReminder(stored)
+	default: // the stored reminder continues unchanged
 	}
 }
 
 // deferDueReminders is called after the *actor.Started handler. It removes from the pending changes, and returns, each reminder that would
 // replace a stored one that is due. The stored reminder may be what has activated the grain. If the handler replaced it on every
-// activation, it would never fire.
+// activation, it would never fire. The caller adds the deferred reminders to the next save instead.
 func (a *activation) deferDueReminders(ctx context.Context) (deferred []driver.Reminder, err error) {
 	if !a.mayHaveStoredReminders() {
 		return nil, nil
 	}
 
 	pending := &a.workingCopy.pending
-	kept := slices.DeleteFunc(lastOfEach(pending.reminders.All, reminderName), func(rows reminder.Rows) bool {
-		cancels := rows.At.IsZero()
-		postsCalls := reminder.IsSchedule(rows.Name) && !a.savesManually // schedules.setOnStart protects the due times of those
-		if cancels || postsCalls || err != nil {
+	kept := slices.DeleteFunc(lastOfEach(pending.reminders.All, reminderName), func(rows reminder.Rows) (isDeferred bool) {
+		switch {
+		case err != nil: // an earlier lookup has failed
+			return false
+		case rows.At.IsZero(): // the change is a cancellation, which takes effect at once
+			return false
+		case reminder.IsSchedule(rows.Name) && !a.savesManually: // schedules.setOnStart has protected the schedule's due time
 			return false
 		}
 
+		// A scheduler reads ahead, so it may already be sending a reminder that is almost due.
 		var stored driver.Reminder
 		stored, err = reminder.Find(ctx, &a.client, rows.Name)
-
-		// A scheduler reads ahead, so it may already be sending a reminder that is almost due. A row with the stored serial number is that
-		// same reminder, which setReminder has let continue.
 		isDue := !stored.At.IsZero() && stored.At.Sub(a.client.Now()) < reminder.Lookahead
+
+		// A new reminder has a new serial number. A row with the stored number is the same reminder, which setReminder has let continue.
 		replacesDue := isDue && stored.Serial != rows.Serial
 		if replacesDue {
 			deferred = append(deferred, rows.Reminder)

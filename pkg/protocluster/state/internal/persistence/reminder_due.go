@@ -22,9 +22,11 @@ import (
 //     next occurrence.
 //   - Its handler changes something. The same save completes the reminder, so that a lost reply can't repeat the changes.
 //   - It saves changes, but has further steps. That first save completes it too, and also stores a placeholder, with which it continues
-//     like a posted message. The last step deletes the placeholder. After a crash, an operator finds the unfinished reminder parked.
+//     like a posted message. The last step deletes the placeholder. After a crash, the placeholder is parked: it waits for an operator.
+//
+// The last two don't apply to a Manual kind, whose reminders only the scheduler completes. In this file, due is the scheduler's message.
 
-// handleReminder passes the reminder due to the handler, unless it is a repeat or has been canceled. The argument msg is nil, unless the
+// handleReminder passes a reminder to the handler, unless it is a repeat or has been canceled. The argument msg is nil, unless the
 // handler has stashed the reminder earlier, and it is now returning.
 func (a *activation) handleReminder(ctx actor.Context, due *statepb.Reminder, msg *trackedMessage, handler actor.ReceiveFunc) {
 	// The request's deadline limits how long the scheduler waits for one attempt, and must not limit the work. The reminder therefore goes
@@ -37,54 +39,65 @@ func (a *activation) handleReminder(ctx actor.Context, due *statepb.Reminder, ms
 		return
 	}
 
+	// The scheduler may be repeating a reminder that is in progress or completed, which is recognized by its key.
 	key := "\xff" + due.GetId() // the prefix keeps it apart from idempotency keys, which are valid UTF-8
 	isNew := msg == nil
 	if isNew && a.replier.answerIfRepeatedReminder(ctx, key, due) {
 		return
 	}
 	if !a.runner.flush() { // an unsaved step may have canceled the reminder, so save before looking it up
+		// The activation can save nothing more, so the scheduler must retry.
 		ctx.System().Internal(hooks.Key{}).Refuse(ctx.Self(), ctx.Envelope(), actor.ErrStopped)
 		return
 	}
 
-	// Check in the store that the reminder is still due, and choose its handler. A schedule's reminder doesn't go to the application as it
-	// is, but leads to a call of the scheduled method.
-	call, isSchedule := grains.ParseScheduledCall(due.GetName())
-	var stored driver.Reminder
-	var err error
-	switch {
-	case !isNew && msg.hasPlaceholder(): // the reminder has been completed, so there is nothing to look up
-		if msg.posted.Erased() {
-			handler = func(actor.Context) {}
-		}
-	case isSchedule && !a.savesManually:
-		handler, err = a.schedules.handlerForDue(ctx, due)
-	default:
-		stored, err = a.findDueReminder(ctx, due, call.Method)
-		if isSchedule {
-			handler = a.callDirectly(call, stored.At, handler)
-		}
-	}
-
+	handler, toComplete, err := a.prepareReminder(ctx, due, msg, handler)
 	switch {
 	case isNew && err != nil:
 		replyDirectly(ctx, err)
 		return
 	case isNew:
 		msg = a.newTrackedMessage(ctx, commit.Reminder)
-		msg.noCallerWaits = true
-		ctx = a.replier.register(msg, key)
+		msg.noCallerWaits = true           // its saves are retried until the store answers
+		ctx = a.replier.register(msg, key) // its repeats can now find it
 	case err != nil: // the reminder is already in progress, so only a step can end it
 		handler = func(ctx actor.Context) { ctx.Respond(err) }
 	}
 
-	if !isSchedule && !a.savesManually {
-		msg.dueReminder = &dueReminder{Reminder: stored, upToDate: true}
-	}
-	a.runner.handle(ctx.WithMessage(a.reminderMessage(due)), msg, handler)
+	msg.dueReminder = toComplete
+	a.runner.handle(ctx.WithMessage(a.reminderMessage(due)), msg, handler) // the handler receives a *state.Reminder
 }
 
-// withoutDeadline returns the envelope of ctx, which has the reminder due, without its deadline.
+// prepareReminder checks in the store that a reminder is still due, and returns an error if it must not run now. It also returns the
+// function that handles the reminder, and the row for completeReminder, which is nil for a schedule or a Manual kind. The arguments are
+// those of handleReminder.
+func (a *activation) prepareReminder(ctx actor.Context, due *statepb.Reminder, msg *trackedMessage, handler actor.ReceiveFunc) (
+	_ actor.ReceiveFunc, toComplete *dueReminder, err error,
+) {
+	// A schedule's reminder doesn't go to the application as it is, but leads to a call of the scheduled method.
+	call, isSchedule := grains.ParseScheduledCall(due.GetName())
+	var stored driver.Reminder
+	switch {
+	case msg != nil && msg.hasPlaceholder(): // the reminder has been completed, so there is nothing to look up
+		if msg.posted.Erased() { // an erasure has deleted the placeholder, so the reminder only has to end
+			handler = func(actor.Context) {}
+		}
+	case isSchedule && !a.savesManually: // the call is posted
+		handler, err = a.schedules.handlerForDue(ctx, due)
+	default:
+		stored, err = a.findDueReminder(ctx, due, call.Method)
+		if isSchedule { // a Manual kind makes the call at once
+			handler = a.callDirectly(call, stored.At, handler)
+		}
+	}
+
+	if !isSchedule && !a.savesManually {
+		toComplete = &dueReminder{Reminder: stored, upToDate: true}
+	}
+	return handler, toComplete, err
+}
+
+// withoutDeadline returns the envelope of ctx, which holds a reminder, without its deadline.
 func withoutDeadline(ctx actor.Context, due *statepb.Reminder) actor.Envelope {
 	envelope := ctx.Envelope()
 	envelope.Meta = &actor.Meta{Header: envelope.Meta.Header}
@@ -103,12 +116,14 @@ func withoutDeadline(ctx actor.Context, due *statepb.Reminder) actor.Envelope {
 	return envelope
 }
 
-// answerIfRepeatedReminder reports whether the reminder due is already in progress or completed. If so, the scheduler receives the
-// result of the earlier attempt. A reminder that was forwarded and has not been answered runs again.
+// answerIfRepeatedReminder reports whether a reminder is already in progress or completed. If so, the scheduler receives the result of
+// the first attempt, now or once there is one.
 func (rp *replier) answerIfRepeatedReminder(ctx actor.Context, key string, due *statepb.Reminder) bool {
 	rp.mu.Lock()
 	first := rp.messages.byKey[key]
 	completed := rp.messages.completed.Has(due)
+
+	// If the first attempt only waits for the answer of an actor to which it was forwarded, forget it, so that the reminder runs again.
 	if first != nil && first.Forwarded() && !first.hasOpenSteps() {
 		rp.messages.remove(first)
 		first = nil
@@ -124,8 +139,8 @@ func (rp *replier) answerIfRepeatedReminder(ctx actor.Context, key string, due *
 	return completed || first != nil
 }
 
-// findDueReminder returns the stored row of the reminder due, and the reason that it must not run now, if any. The argument method names
-// the method that the reminder calls, if it calls one, in case an operator has paused that method.
+// findDueReminder returns a reminder's stored row, and the reason that the reminder must not run now, if any. An operator may have
+// paused the kind, or the given method, which is empty unless the reminder is a schedule's.
 func (a *activation) findDueReminder(ctx actor.Context, due *statepb.Reminder, method string) (driver.Reminder, error) {
 	var paused bool
 	stored, err := reminder.Find(ctx, &a.client, due.GetName())
@@ -133,11 +148,12 @@ func (a *activation) findDueReminder(ctx actor.Context, due *statepb.Reminder, m
 		paused, err = a.inbox.Paused(ctx, method)
 	}
 
+	// A repeating reminder also waits while its previous occurrence continues with a placeholder.
 	previousStillRuns := stored.Every > 0 && a.inbox.RunsReminder(stored.Name)
 	return stored, checkDue(due, stored, paused || previousStillRuns, err)
 }
 
-// checkDue returns the reason that the reminder due must not run now, or nil. The lookup of its row has returned stored and lookupErr.
+// checkDue returns the reason that a reminder must not run now, or nil. The lookup of its row has returned stored and lookupErr.
 func checkDue(due *statepb.Reminder, stored driver.Reminder, mustWait bool, lookupErr error) error {
 	switch {
 	case lookupErr != nil:
@@ -160,43 +176,44 @@ type dueReminder struct {
 // completeReminder adds to toSave the change that completes the step's reminder, if plan saves that reminder's first changes.
 func (sf *stepFinisher) completeReminder(plan commit.Plan, toSave *changes) {
 	step := sf.step
-	due := step.dueReminder
-	if due == nil {
+	row := step.dueReminder
+	if row == nil {
 		return
 	}
-	upToDate := due.upToDate
-	due.upToDate = false // other messages may run before the reminder's next step
+	upToDate := row.upToDate
+	row.upToDate = false // other messages may run before the reminder's next step
 
 	savesChanges := plan.KeepChanges && sf.facts.Changed
-	alreadyCompleted := due.At.IsZero() || step.posted != nil
+	alreadyCompleted := row.At.IsZero() || step.posted != nil // no row was found, or an earlier step has stored a placeholder
 	if !savesChanges || alreadyCompleted {
 		return
 	}
 
-	// A reminder that has been set again, canceled or erased in the meantime must stay that way.
-	_, replaced := sf.schedules.unsavedRows(toSave, due.Name)
+	// A reminder that has been set again, canceled or erased in the meantime must stay that way. Look for such a change among the
+	// unsaved ones, and also in the store if other steps may have run.
+	_, replaced := sf.schedules.unsavedRows(toSave, row.Name)
 	if replaced || toSave.erase {
 		return
 	}
 	if !upToDate {
-		stored, err := reminder.Find(step.ctx, &sf.client, due.Name)
+		stored, err := reminder.Find(step.ctx, &sf.client, row.Name)
 		if err != nil {
 			sf.replier.failAndStop(err)
 		}
-		if stored.Serial != due.Serial || !stored.At.Equal(due.At) {
+		if stored.Serial != row.Serial || !stored.At.Equal(row.At) { // each setting of a reminder has its own serial number
 			return
 		}
 	}
 
 	// The new row has the next occurrence, or cancels the reminder if there is none. It also has a new serial number, so the scheduler's
 	// own update of the old row has no effect.
-	next := reminder.New(due.ID, due.Name, reminder.Next(due.Reminder, sf.client.Now()).At, due.Every)
-	next.Each = due.Each
+	next := reminder.New(row.ID, row.Name, reminder.Next(row.Reminder, sf.client.Now()).At, row.Every)
+	next.Each = row.Each // whether every missed occurrence is delivered
 	toSave.reminders.Add(reminder.Rows{Reminder: next})
 }
 
 // postedAttempt returns the posted message that the step belongs to, or nil. If the step belongs to a reminder for which plan stores a
-// placeholder, it creates the posted message as which that reminder continues.
+// placeholder, the reminder continues as a posted message, which postedAttempt creates.
 func (sf *stepFinisher) postedAttempt(plan commit.Plan) *outbox.Attempt {
 	step := sf.step
 	if step.posted == nil && plan.Store == commit.InProgress {
@@ -226,7 +243,7 @@ func (rp *replier) limitForwardedReminder(msg *trackedMessage) {
 
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	if msg.Forwarded() && msg.forwardTimeout == nil {
+	if msg.Forwarded() && msg.forwardTimeout == nil { // the timeout may be running already
 		msg.limitForwarding(msg.sender, time.Minute)
 	}
 }

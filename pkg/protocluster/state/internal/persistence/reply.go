@@ -44,7 +44,7 @@ type replier struct {
 	fatalErr error
 }
 
-// send is the sender middleware. Everything that a handler sends through its actor.Context passes it, on any goroutine.
+// send is the sender middleware. Everything that a handler sends through its actor.Context passes through it, on any goroutine.
 func (k *Kind) send(next actor.SendFunc) actor.SendFunc {
 	return func(from actor.Context, to *actor.PID, e actor.Envelope) {
 		a := k.activationByHandle(from.Value(grains.ActivationKey{}))
@@ -66,14 +66,18 @@ func (rp *replier) intercept(outgoing heldAnswer) bool {
 			rp.noteError(outgoing)
 		}
 		return false
-	case isFuture(outgoing.to): // a reply to a caller that is waiting
+	case isFuture(outgoing.to): // a reply to a caller that waits on a future, whichever message that caller has sent
 		return rp.route(outgoing)
-	case caller == nil: // a one-way message has no answer
-	case caller.Equal(outgoing.to), outgoing.forwards() && caller.Equal(outgoing.Sender): // a reply to an actor, or a forwarded request
+	case caller == nil: // the message that is being handled is one-way, so it has no answer
+	case caller.Equal(outgoing.to): // a reply to an actor
+		return rp.route(outgoing)
+	case outgoing.forwards() && caller.Equal(outgoing.Sender): // the request goes to another actor, with its caller as the sender
 		return rp.route(outgoing)
 	}
 
-	if rp.deduplicates() { // this is a call to another actor, whose effect a second run of the handler would repeat
+	// This is no answer, but a call to another actor. A second run of the handler would repeat its effect, which matters if the kind has
+	// idempotency keys.
+	if rp.deduplicates() {
 		grains.NoteCall(outgoing.from)
 	}
 	return false
@@ -84,7 +88,8 @@ func (rp *replier) noteError(response heldAnswer) {
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	step := rp.currentStep
-	if step != nil && step.arrival == commit.OneWay && sameMessage(step.ctx, response.from) {
+	handlesOneWay := step != nil && step.arrival == commit.OneWay
+	if handlesOneWay && sameMessage(step.ctx, response.from) {
 		step.answers = append(step.answers, heldAnswer{answerTo: step.trackedMessage, Envelope: response.Envelope})
 	}
 }
@@ -92,11 +97,11 @@ func (rp *replier) noteError(response heldAnswer) {
 // route arranges for answer to be sent as soon as any state that it might reveal has been saved. It returns false if the answer is for no
 // message that the activation tracks, and should be sent now. Any goroutine may call it.
 func (rp *replier) route(answer heldAnswer) bool {
+	// Find the message that is being answered.
 	rp.mu.Lock()
 	step := rp.currentStep
-	caller := answer.caller()
 	if answer.answerTo == nil {
-		answer.answerTo = rp.messageAwaitedBy(caller, answer.from)
+		answer.answerTo = rp.messageAwaitedBy(answer.caller(), answer.from)
 	}
 	msg := answer.answerTo
 	answersCurrentStep := step != nil && msg == step.trackedMessage
@@ -106,50 +111,66 @@ func (rp *replier) route(answer heldAnswer) bool {
 	if !answersCurrentStep && answer.forwards() && answer.isForPostedMessage() {
 		answer.Sender = nil
 		answer.answerTo = nil
-		if step == nil || !rp.onActorGoroutine() {
+		if !rp.calledFromStep() {
 			rp.mu.Unlock()
 			answer.send()
 			return true
 		}
 	}
 
-	saveFailed := rp.fatalErr != nil && !errors.Is(rp.fatalErr, errPanicked)
 	switch {
 	case !answersCurrentStep && rp.tryDeferRejection(answer):
-		// The answer is a rejection, and has been postponed until its request's next continuation.
+		// The answer is a rejection, which its request's next continuation could still make untrue. It has been postponed until then.
 		rp.mu.Unlock()
 
-	case answersCurrentStep, step != nil && rp.onActorGoroutine():
+	case answersCurrentStep, rp.calledFromStep():
 		// This is the usual case. The answer may reveal the running step's changes, so it waits for their save.
 		step.answers = append(step.answers, answer)
 		rp.mu.Unlock()
 
-	case msg == nil && saveFailed && rp.onActorGoroutine():
-		// The actor answers outside a step, and may reveal changes that were not saved, so the caller gets an error instead.
-		fatalErr := rp.fatalErr
-		rp.mu.Unlock()
-		answer.from.System().Send(caller, errUnknownOutcome(fatalErr))
+	// In the remaining cases, the answer comes from outside a step.
 
 	case msg == nil:
-		// The message is no longer tracked, so nothing holds the answer back. If it was a posted one, an error comes too late to retry it.
-		rp.mu.Unlock()
-		postedID := answer.from.Header(grains.MessageID)
-		if postedID != "" && answer.classify().Failure() {
-			answer.from.Logger().Warn("state: a goroutine responded with an error after its posted message was done; "+
-				"use grain.Await, or actor.Reenter in a raw actor",
-				"id", postedID, "to", rp.client.ID().String(), "error", answer.Message)
-		}
-		return false
+		return rp.routeUntrackedAndUnlock(answer)
 
-	case msg.unsavedSteps > 0, rp.fatalErr == nil && msg.arrival != commit.UnkeyedRequest:
-		// The answer comes from outside a step. It must wait for the save of an earlier step, or must be stored itself.
+	case msg.unsavedSteps > 0:
+		// The answer must wait for the save of an earlier step, so it is queued for the actor.
+		rp.deferAndUnlock(answer)
+
+	case rp.fatalErr == nil && msg.arrival != commit.UnkeyedRequest:
+		// The answer itself may have to be stored, as under an idempotency key, so it is queued too.
 		rp.deferAndUnlock(answer)
 
 	default:
-		// The answer comes from outside a step, and there is nothing to store, or no way to store it.
+		// There is nothing to store, or no way to store it, so the answer is sent now.
 		rp.answerAndUnlock(answer)
 	}
 	return true
+}
+
+// calledFromStep reports whether the calling goroutine is the actor, and is running a step. rp.mu must be locked.
+func (rp *replier) calledFromStep() bool { return rp.currentStep != nil && rp.onActorGoroutine() }
+
+// routeUntrackedAndUnlock is route for an answer from outside a step, whose message is no longer tracked. rp.mu must be locked.
+func (rp *replier) routeUntrackedAndUnlock(answer heldAnswer) bool {
+	fatalErr := rp.fatalErr
+	rp.mu.Unlock()
+
+	// After a failed save, the actor's answer may reveal changes that were not saved, so the caller gets an error instead.
+	saveFailed := fatalErr != nil && !errors.Is(fatalErr, errPanicked)
+	if saveFailed && rp.onActorGoroutine() {
+		answer.from.System().Send(answer.caller(), errUnknownOutcome(fatalErr))
+		return true
+	}
+
+	// Nothing holds the answer back. If its message was a posted one, an error comes too late to retry that message.
+	postedID := answer.from.Header(grains.MessageID)
+	if postedID != "" && answer.classify().Failure() {
+		answer.from.Logger().Warn("state: a goroutine responded with an error after its posted message was done; "+
+			"use grain.Await, or actor.Reenter in a raw actor",
+			"id", postedID, "to", rp.client.ID().String(), "error", answer.Message)
+	}
+	return false
 }
 
 // messageAwaitedBy returns the message whose answer caller is waiting for, or nil. The answer is being sent with the context from. rp.mu

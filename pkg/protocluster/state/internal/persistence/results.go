@@ -10,19 +10,22 @@ import (
 //
 // If the changes were kept, all of that leaves after the save. If they were undone, it could reveal a state that never came to be, so it is
 // dropped, and any other caller that the step has answered gets an error instead.
+//
+// Package commit has been given the facts about the step (sf.facts), and has returned a plan. The plan decides whether to keep the changes
+// and what to store about the step's message, and has that message's outcome.
 
 // addResults adds to finished the outcome of the step's message, and whatever else is to be sent after the save.
 func (sf *stepFinisher) addResults(finished *finishedStep, plan commit.Plan) {
 	revealsUndone := !plan.KeepChanges && sf.facts.Changed
-	if sf.outputGate != nil {
+	if sf.outputGate != nil { // the actor has streams, whose messages it keeps or drops itself
 		sf.outputGate.EndStep(!revealsUndone)
 	}
 	sf.addSends(finished, plan, revealsUndone)
 	usedAnswer := sf.addOwnResult(finished, plan)
 	sf.addOtherAnswers(finished, usedAnswer, revealsUndone)
 
-	// The changes to save are complete only now, because an answer to another request may have added a stored reply. A journal can
-	// therefore decide whether this save should carry a snapshot.
+	// Let a journal add a snapshot to this save, and record the save in its history. That has to come last, because an answer to another
+	// request may have added a stored reply, and so caused a save.
 	stateUsable := !finished.leavesStateUnusable && sf.facts.End != commit.Panicked
 	sf.workingCopy.addDueSnapshot(&finished.changes, stateUsable)
 	sf.workingCopy.extendHistory(&finished.changes)
@@ -31,6 +34,7 @@ func (sf *stepFinisher) addResults(finished *finishedStep, plan commit.Plan) {
 // addSends moves the step's publications and one-way messages to finished, or drops them. A discarded step sends no one-way messages, but
 // it still publishes if it has changed nothing. An *actor.Started handler that has refused to start does neither.
 func (sf *stepFinisher) addSends(finished *finishedStep, plan commit.Plan, revealsUndone bool) {
+	// Unless the kind is Manual, a refused start is the only step that is not saved when it returns.
 	refusedToStart := !sf.step.savesOnReturn && !sf.savesManually
 
 	published := sf.replier.takePublished(sf.step, 0)
@@ -53,19 +57,19 @@ func (sf *stepFinisher) addOwnResult(finished *finishedStep, plan commit.Plan) (
 	own := result{msg: step.trackedMessage, outcome: plan.Outcome, cause: step.recordFailure(sf.failure())}
 
 	switch plan.Outcome {
-	case commit.Send, commit.SendAsError, commit.SendForward:
+	case commit.Send, commit.SendAsError, commit.SendForward: // the handler's answer is passed on
 		own.heldAnswer = sf.answers[sf.answerIndex]
 		usedAnswer = true
-	case commit.CallerRetriesTransient: // the handler's error hides that the library has caused it
+	case commit.CallerRetriesTransient: // the handler's error hides a transient cause, so it is replaced with one that invites a retry
 		sf.client.Warn("state: a handler failed after it was canceled or a call of its own got no answer, so its caller was "+
 			"told to retry; if the error is unrelated, this needs no change; otherwise wrap its cause with %w, or use state.Final",
 			"error", own.cause)
 		own.cause = dedupe.ErrInPlaceOfMasked(step.ctx)
 		usedAnswer = true
-	case commit.RetryUncounted, commit.CallerRetriesInterrupted:
+	case commit.RetryUncounted, commit.CallerRetriesInterrupted: // the library has cut the step short, and the message will run again
 		own.interrupted = true
 		sf.logInterruption(step)
-	default:
+	default: // the outcome needs nothing more
 	}
 
 	finished.results = append(finished.results, own)
@@ -95,9 +99,12 @@ func (sf *stepFinisher) addOtherAnswers(finished *finishedStep, usedAnswer, reve
 		isOwnResult := usedAnswer && i == sf.answerIndex
 		switch {
 		case answer.answerTo != step.trackedMessage:
+			// The answer is for another message. It has its own mark if an incoming filter's run of the handler has been undone.
 			sf.addAnswerToOtherRequest(finished, answer, revealsUndone || answer.revealsUndone)
-		case isOwnResult, revealsUndone:
-			// The answer is already among the results, or must not leave.
+		case isOwnResult:
+			// The answer is already among the results.
+		case revealsUndone:
+			// The answer must not leave.
 		case sf.facts.End == commit.CalledSave:
 			// The handler is still running, and keeps the answer for its next step.
 		case answer.sendFunc == nil:
@@ -105,6 +112,7 @@ func (sf *stepFinisher) addOtherAnswers(finished *finishedStep, usedAnswer, reve
 		case step.arrival == commit.Reminder && !answer.forwards():
 			// A reminder's scheduler gets only the library's own reply.
 		default:
+			// The answer is passed on after the save, as a result without a message.
 			if step.arrival == commit.Posted {
 				answer.Sender = nil // no caller waits for a posted message, so the rejection of a forwarded copy would go unnoticed
 			}
@@ -116,15 +124,16 @@ func (sf *stepFinisher) addOtherAnswers(finished *finishedStep, usedAnswer, reve
 // addAnswerToOtherRequest adds to finished an answer that the step has given to the caller of another message. For example, the handler of
 // Unlock may answer an earlier call of Lock. If revealsUndone is set, that caller gets an error instead.
 func (sf *stepFinisher) addAnswerToOtherRequest(finished *finishedStep, answer heldAnswer, revealsUndone bool) {
-	msg := answer.answerTo
+	msg := answer.answerTo // nil if the activation no longer tracks the other message
 	if revealsUndone {
-		if msg == nil && !isFuture(answer.caller()) {
-			return // no caller is waiting for a reply, so there is no one to tell
+		callerMayWait := msg != nil || isFuture(answer.caller())
+		if !callerMayWait {
+			return
 		}
 		answer = heldAnswer{answerTo: msg, from: answer.from, to: answer.caller(), sendFunc: answer.sendFunc, Message: errAnswerDiscarded()}
 	}
 
-	if msg == nil { // the activation no longer tracks the other message, so there is nothing to store
+	if msg == nil { // there is nothing to store, so the answer is only passed on
 		finished.results = append(finished.results, result{heldAnswer: answer})
 		return
 	}
@@ -134,13 +143,14 @@ func (sf *stepFinisher) addAnswerToOtherRequest(finished *finishedStep, answer h
 	msg.markAnswered()
 	switch plan.Store {
 	case commit.Nothing:
-	case commit.Consumed:
+	case commit.Consumed: // the answer completes a posted message, whose row is deleted
 		finished.recordPosted(msg.posted, plan.Store, sf.client.Now)
-	default:
+	default: // the message is a request with an idempotency key
 		row, _ := msg.keyed.Encode(plan.Store, answer.reply(plan.Outcome), sf.client.Types()) // after an error, the row has only the key
 		finished.replies = append(finished.replies, row)
 	}
 
+	// If the answer ends the attempt at a posted message, the inbox must stop counting that message as unfinished.
 	if msg.posted != nil && plan.Outcome != commit.Wait {
 		const stashed = false
 		sf.inbox.Advance(msg.posted, plan.Outcome, stashed)

@@ -43,10 +43,11 @@ type runner struct {
 	changedOutsideStep   bool // another goroutine has changed the state between two steps; see checkChangeOutsideStep
 	registeringInternal  bool // the continuation that is being registered is the runner's own; see runAfterMailbox
 
-	// flushScheduled is set while a call of flush is in the mailbox. Invariant: it is set whenever steps are waiting in the batch between
-	// two messages.
+	// flushScheduled is set while a call of flush, which commits the batch, is in the mailbox. Invariant: it is set whenever steps are
+	// waiting in the batch between two messages.
 	flushScheduled bool
-	// buffering is set while the outputGate holds back the actor's streams: from the beginning of a step until a flush between steps.
+	// buffering is set while the actor has to hold back the messages of its streams: from the beginning of a step until a flush between
+	// steps.
 	buffering bool
 	// needsReload is set once discarded changes may have left traces that no savepoint covers, such as in the actor's own fields. Steps are
 	// then no longer batched, and flush stops the activation as soon as that interrupts no work. The next activation loads a clean state.
@@ -70,45 +71,60 @@ func (rn *runner) currentStep() *step { return rn.replier.currentStep }
 
 // begin sets the savepoint at the beginning of step, and decides whether step is saved when it returns.
 func (rn *runner) begin(step *step) {
-	// A read is trusted not to change the state, unless its code has done so before, or its message is a posted one.
-	mayChange := !step.readOnly || step.alwaysAudited() || step.posted != nil
+	// A read is trusted not to change the state, unless an audit has found otherwise, or its message is a posted one.
+	mayChange := !step.readOnly || step.isDistrustedRead() || step.posted != nil
+
+	// The work of a grain.Await may have changed the state from another goroutine. Find out before the step can build on that change.
 	if mayChange || step.hasAwaited {
 		rn.checkChangeOutsideStep(step)
 	}
 
-	// Filling an undo log takes a copy of the state, so a step gets one only if it may need it.
+	// Filling an undo log takes a copy of the state, so a step gets one only if it may be undone. An error undoes any step, except in a
+	// Manual kind. Even that kind may have to undo a posted message, or a step whose key in a unique index is taken.
 	var undoLog *undo.Log
 	mayBeUndone := step.UndoesOnError() || step.posted != nil || rn.indexes.HasUnique()
 	if mayBeUndone && mayChange {
 		undoLog = &step.undoLog
 	}
 
+	// If the state is about to be encoded or copied, time the rest of this function for the dashboard.
 	isPostedToManualKind := rn.savesManually && step.posted != nil
-	if isPostedToManualKind || undoLog != nil { // the state is about to be encoded or copied, which the dashboard times
+	if isPostedToManualKind || undoLog != nil {
 		defer rn.timing.addEncoding(rn.timing.timeOutsideStore())
 	}
 
+	// A journal copies its state only before the step's first event, and needs these two fields then; see copyBeforeEvent.
 	working := rn.workingCopy
 	working.stepStart = &step.savepoint
 	working.pointersBorrowed = rn.pendingContinuations > 0
+
 	step.savesOnReturn = !rn.savesManually
 	switch {
-	case !rn.savesManually:
-		working.setSavepoint(&step.savepoint, undoLog)
-	case !isPostedToManualKind:
+	case isPostedToManualKind:
+		rn.beginPostedToManualKind(step, undoLog)
+	case rn.savesManually: // earlier steps may have left unsaved changes
 		working.setSavepointAfterChanges(&step.savepoint, undoLog)
 	default:
-		// Even a Manual kind saves after a posted message, because deleting the message's row and saving its changes must be one
-		// transaction. But if the state has earlier changes, which only state.Save may store, the message has to wait for that call too.
 		working.setSavepoint(&step.savepoint, undoLog)
-		current, err := working.encode()
-		step.savesOnReturn = err == nil && current.hash == step.savepoint.hash && working.pending.empty()
-		step.followsUnsavedChanges = !step.savesOnReturn
-
-		// The step's own changes are those that follow the earlier ones.
-		step.savepoint.hash = current.hash
-		step.savepoint.restoredHash = current.hash
 	}
+}
+
+// beginPostedToManualKind completes begin for a posted message in a Manual kind.
+//
+// Even a Manual kind saves after a posted message, because deleting the message's row and saving its changes must be one transaction. But
+// if there are earlier changes, which only state.Save may store, the message has to wait for that call too.
+func (rn *runner) beginPostedToManualKind(step *step, undoLog *undo.Log) {
+	working := rn.workingCopy
+	working.setSavepoint(&step.savepoint, undoLog)
+
+	current, err := working.encode()
+	stateIsUnchanged := err == nil && !working.differsFromBaseline(current)
+	step.savesOnReturn = stateIsUnchanged && working.pending.empty()
+	step.followsUnsavedChanges = !step.savesOnReturn
+
+	// Compare the step with the present state, so that the earlier changes don't count as its own.
+	step.savepoint.hash = current.hash
+	step.savepoint.restoredHash = current.hash
 }
 
 // callHandler calls handler. A state.Map panics if the handler uses an entry that can't be decoded, and callHandler recovers from that
@@ -146,29 +162,33 @@ func (rn *runner) saveNow(ctx context.Context) (err error) {
 	}
 
 	finished := rn.finishStep(step, commit.CalledSave)
-	if finished == nil {
+	if finished == nil { // the step has been interrupted, or its changes cannot be stored
 		return step.invalidErr
 	}
-	discarded := finished.discarded // the commit recycles finished
+	discarded := finished.discarded // read it now, because the commit recycles finished
 	rn.commitNow(finished)
 
 	// What has been saved cannot be undone, so the savepoints move to the present.
 	rn.begin(step)
-	if step.lastHandlerRun != nil {
+	if step.lastHandlerRun != nil { // an incoming filter is running the handler, and that run has a savepoint of its own
 		rn.beginRun(step)
 	}
 
-	if err := rn.replier.fatalError(); err != nil || !discarded {
+	if err := rn.replier.fatalError(); err != nil { // the save has failed
 		return err
 	}
-	return errDiscarded
+	if discarded {
+		return errDiscarded
+	}
+	return nil
 }
 
 // discard undoes the changes that step has made since the savepoint, and reports whether it could restore all of the stored fields.
 func (rn *runner) discard(step *step, since *savepoint) bool {
 	storedFieldsRestored, fullyRestored := rn.workingCopy.rollBack(since)
 
-	// A reload removes whatever the rollback has missed. It would also lose a Manual kind's earlier unsaved changes, if there are any.
+	// A reload removes whatever the rollback has missed, and a Manual kind asks for one after any rollback. But no reload is requested if
+	// the step has followed unsaved changes, which the reload would lose.
 	mayDifferFromStore := !fullyRestored || rn.savesManually
 	if mayDifferFromStore && !step.followsUnsavedChanges {
 		rn.needsReload = true

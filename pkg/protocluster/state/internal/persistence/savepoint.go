@@ -19,8 +19,9 @@ type savepoint struct {
 	undoLog *undo.Log          // nil if the state can't be rolled back, because the runner expects no need for that
 	maps    mapfield.Savepoint // restores the entries of each state.Map that have been used since, which undoLog doesn't cover
 
-	hash         [32]byte // a step whose encoded state ends with another hash has changes to save
-	restoredHash [32]byte // the hash that a rollback must restore; it differs from hash if the state already had unsaved changes
+	// These are hashes of the encoded state. Both are usually that of the baseline: the state as of the load or the last accepted step.
+	hash         [32]byte // if the state has another hash when the step ends, it has changed
+	restoredHash [32]byte // a rollback that is checked must lead to this hash; it differs from hash if the state had unsaved changes
 
 	// These are only for a journal, whose undoLog stays empty until copyBeforeEvent fills it.
 	rewinds  bool          // the state has changed without a copy in undoLog, so a rollback must rebuild it from the events
@@ -35,7 +36,7 @@ func (w *workingCopy) setSavepoint(point *savepoint, undoLog *undo.Log) {
 	}
 
 	undoLog.Reset()
-	if w.history == nil {
+	if w.history == nil { // a journal's state is recorded later, by copyBeforeEvent
 		undoLog.Add(w.value)
 		point.maps = w.maps.Savepoint(undoLog.Add)
 	}
@@ -54,17 +55,19 @@ func (w *workingCopy) setSavepointAfterChanges(point *savepoint, undoLog *undo.L
 // that state, so the copy can wait until the first of them.
 func (w *workingCopy) copyBeforeEvent() {
 	for _, point := range [...]*savepoint{w.stepStart, w.runStart} {
-		if point == nil || point.undoLog == nil || !point.undoLog.Empty() {
+		canRollBack := point != nil && point.undoLog != nil
+		if !canRollBack || !point.undoLog.Empty() {
 			continue
 		}
 
-		// A large state is rebuilt after a failure, instead of being copied for every step. That moves it to new memory, so it is not
-		// possible while a continuation may point into the old.
+		// A large state is rebuilt from its events after a failure, instead of being copied for every step. Rebuilding moves the state to
+		// new memory, so it is not possible while a continuation may point into the old memory (pointersBorrowed).
 		if w.history.CanRewind() && !w.pointersBorrowed {
 			point.rewinds = true
 			continue
 		}
 
+		// Record the state and its replica, a second copy that only events change. A partial log also needs a snapshot to check against.
 		point.undoLog.Add(w.value)
 		point.undoLog.Add(w.history.Replica())
 		if !point.undoLog.Partial() {
@@ -88,6 +91,7 @@ func (w *workingCopy) rollBack(point *savepoint) (storedFieldsRestored, fullyRes
 		return err == nil, err == nil
 	}
 
+	// Restore the state in place. That needs no check if the log is complete, and the kind is not a journal.
 	point.undoLog.Restore()
 	mapsRestored := point.maps.Restore()
 	fullyRestored = mapsRestored && !point.undoLog.Partial()
@@ -95,7 +99,8 @@ func (w *workingCopy) rollBack(point *savepoint) (storedFieldsRestored, fullyRes
 		return true, true
 	}
 
-	// The log was partial, or the kind is a journal, whose handler may have changed the state before the copy was taken. Check the result.
+	// Check the result. A partial log may have missed a stored field, and a journal's handler may have changed the state before the copy
+	// was taken.
 	current, err := w.encode()
 	if err != nil || current.hash != point.restoredHash {
 		return false, fullyRestored
@@ -104,10 +109,13 @@ func (w *workingCopy) rollBack(point *savepoint) (storedFieldsRestored, fullyRes
 		return true, fullyRestored
 	}
 
-	// For a journal, encode only compares the state with its replica. A partial rollback leaves both wrong in the
-	// same way, so compare the state with the savepoint's snapshot too.
+	// What remains is a journal with a partial log. For a journal, encode only compares the state with its replica, and the rollback may
+	// have left both wrong in the same way. Compare the state with the savepoint's snapshot too.
 	snapshot, err := w.history.Snapshot()
-	return err == nil && point.snapshot != nil && bytes.Equal(snapshot.JSON, point.snapshot.JSON), false
+	if err != nil || point.snapshot == nil {
+		return false, false
+	}
+	return bytes.Equal(snapshot.JSON, point.snapshot.JSON), false
 }
 
 // changedSince reports whether the state, whose encoding is current, or the pending changes differ from those at point.
@@ -126,6 +134,7 @@ func (w *workingCopy) differsFrom(point *savepoint) bool {
 	return err != nil || w.changedSince(point, current)
 }
 
+// pendingChangedSince reports whether the grain is being erased, or has had events, reminders or posted messages added since point.
 func (w *workingCopy) pendingChangedSince(point *savepoint) bool {
 	return w.pending.erase || w.pending.countHandlerChanges() > point.pending.countHandlerChanges()
 }

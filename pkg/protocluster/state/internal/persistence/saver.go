@@ -19,8 +19,9 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/subscriber"
 )
 
-// A saver reads an identity's stored record when the activation starts, and then writes the changes that the batch gives it, one
-// transaction at a time. It remembers the record's version, because each write must name the version that it builds on.
+// A saver reads an identity's record when the activation starts, and then writes the changes that the batch gives it, one transaction at a
+// time. The record is the identity's own row in the store. The saver remembers its version, because each write must name the version that
+// it builds on.
 // [saver.newChange], which says what a write contains, is in exactlyonce.go.
 //
 // A saver never touches the state in memory, so the batch's timer may use it while a handler runs.
@@ -30,7 +31,7 @@ type saver struct {
 	token actor.Token // the activation's fencing token; zero unless the kind is strict
 
 	// These are told of each save.
-	inbox   *outbox.Inbox    // notifies the receivers of the messages that it has posted
+	inbox   *outbox.Inbox    // notifies the receivers of the messages that the save has posted
 	history *journal.History // nil unless the kind is a journal
 	index   *index.Tracker   // nil unless the kind has indexes
 
@@ -38,15 +39,18 @@ type saver struct {
 	version uint64
 	record  recordSummary
 
-	// erasedAt is the version at which the grain was found erased or was last erased, or zero unless record.erased is set. It is atomic,
-	// because the actor reads it for each message, even while the timer saves.
+	// erasedAt is zero unless the grain is erased. It is then the version of the last erasure, or of the load that found the grain erased.
+	// It is atomic, because the actor reads it for each message, to filter late publications, even while the timer saves.
 	erasedAt atomic.Uint64
 
 	// unconfirmed is a write of trySnapshot whose outcome is unknown, or nil. The next save repeats it first, to learn the version.
 	unconfirmed *transaction
 
 	lastDuration time.Duration // how long the latest write took
-	lastWriter   uint64        // the random Writer of the latest save, or zero if that save failed before it was sent
+
+	// lastWriter is the random number that identifies the latest save, or zero if that save failed before it was sent. If the save's
+	// outcome is unknown, the next activation looks for this number in the record (doubt.go).
+	lastWriter uint64
 }
 
 // A transaction is a save that is ready to be sent. Sending it again has no further effect.
@@ -54,7 +58,7 @@ type transaction struct {
 	change        *driver.Change
 	erase         bool          // the identity's stored data is deleted first
 	keptTopics    []string      // the topics whose subscriptions the erasure keeps
-	tally         journal.Tally // what a journal's history must be told once the change is saved
+	tally         journal.Tally // a journal's counts of events and versions, for its history once the change is saved
 	singleAttempt bool          // a failed attempt is not retried
 }
 
@@ -68,7 +72,7 @@ func (sv *saver) read(ctx context.Context, token actor.Token) (stored driver.Rec
 	return stored, err
 }
 
-// resumeFrom makes the next save build on stored, from which the history and the index keys have been loaded.
+// resumeFrom makes the next save build on the record stored. The working copy has loaded history and index from that same record.
 func (sv *saver) resumeFrom(stored driver.Record, history *journal.History, index *index.Tracker) {
 	sv.history = history
 	sv.index = index
@@ -80,6 +84,7 @@ func (sv *saver) resumeFrom(stored driver.Record, history *journal.History, inde
 		writer:       stored.Writer,
 	}
 
+	// An erasure leaves an empty record, with a mark in place of the state's type.
 	if stored.State.Type == subscriber.ErasedType && sv.record.empty() {
 		sv.record.erased = true
 		sv.erasedAt.Store(stored.Version)
@@ -93,6 +98,8 @@ func (sv *saver) neverSaved() bool { return sv.version == 0 }
 // the stored version is unknown, and nothing more may be saved.
 func (sv *saver) save(ctx context.Context, toSave *changes, pacing storeclient.Pacing) error {
 	sv.lastWriter = 0
+
+	// An unconfirmed snapshot leaves the stored version unknown, so repeat it first. Either a success or a refusal settles the version.
 	if earlier := sv.unconfirmed; earlier != nil {
 		sv.unconfirmed = nil
 		earlier.singleAttempt = false
@@ -120,22 +127,24 @@ func (sv *saver) prepare(toSave *changes) transaction {
 	return tx
 }
 
-// addOtherChanges adds to change everything in toSave besides the state and the replies.
+// addOtherChanges adds to change everything in toSave besides the state and the replies, which newChange has added.
 func (sv *saver) addOtherChanges(change *driver.Change, toSave *changes) {
-	change.Keep = !toSave.hasState                                 // the stored state stays as it is
-	change.Claimed = sv.allowsPruning && sv.token != actor.Token{} // the store rejects the change if the record has been pruned
+	change.Keep = !toSave.hasState                                 // if set, the stored state stays as it is
+	change.Claimed = sv.allowsPruning && sv.token != actor.Token{} // if set, the store rejects the change if the record has been pruned
 	change.Events = toSave.events
 	change.Posted = toSave.posts
 	change.Consumed = toSave.consumedPosts
 	change.Indexes = sv.index.ForSave(toSave.indexKeys)
 
+	// Each entry of a state.Map has a row of its own. If several steps have changed an entry or a reminder, only the last change counts.
 	change.ClearedMaps = toSave.mapRows.Cleared
 	change.MapEntries = lastOfEach(toSave.mapRows.Entries, mapEntryName)
 	change.ExtraTime = toSave.mapRows.ExtraTime()
 
 	for _, rows := range lastOfEach(toSave.reminders.All, reminderName) {
 		change.Appointments = append(change.Appointments, rows.Reminder) // the driver's name for reminders
-		if rows.Record != nil {
+
+		if rows.Record != nil { // the reminder belongs to a schedule, whose second row is saved too
 			change.Schedules = append(change.Schedules, *rows.Record)
 		}
 	}
@@ -146,7 +155,7 @@ func (sv *saver) write(ctx context.Context, tx transaction, pacing storeclient.P
 	change := tx.change
 	sv.timing.reportVersion(change.Version)
 	sv.warnIfLarge(change)
-	outbox.BeforeSave(sv.client.Store, change)
+	outbox.BeforeSave(sv.client.Store, change) // leaves out the messages that change both posts and deletes, and prepares a notification
 
 	attempt := func(ctx context.Context) error { return sv.attempt(ctx, tx) }
 	began := time.Now()
@@ -154,7 +163,8 @@ func (sv *saver) write(ctx context.Context, tx transaction, pacing storeclient.P
 	switch {
 	case tx.singleAttempt:
 		err = sv.client.WriteOnce(ctx, attempt)
-	case pacing.Ticket != nil: // no caller could retry the message, so the save keeps trying, and its memory is counted meanwhile
+	case pacing.Ticket != nil:
+		// A save has a ticket if no caller could retry its message. It keeps trying, and the member counts the memory that it holds.
 		pacing.Bytes = 2 * sizeOf(change) // the working copy holds about as much again
 		err = sv.client.WriteUntilAnswered(ctx, pacing, attempt)
 	default:
@@ -192,6 +202,7 @@ func (sv *saver) recordSaved(tx transaction) {
 	sv.inbox.AfterSave(change)
 	sv.index.Saved(change.Indexes)
 
+	// An erased grain that stays empty keeps the version of its last erasure.
 	sv.record.update(change, tx.erase)
 	if !sv.record.erased {
 		sv.erasedAt.Store(0)

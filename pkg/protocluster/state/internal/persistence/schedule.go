@@ -22,6 +22,9 @@ import (
 // Each schedule is stored as a reminder, whose name holds the call to make: the method, and its encoded request. Scheduling the same call
 // again therefore replaces the schedule. When the reminder is due, the grain posts the call to itself (schedule_posted.go). A Manual kind
 // cannot save such a post, so its reminders call the method directly.
+//
+// The argument post of these methods describes the call. Their ctx must belong to a running handler. If it doesn't, lockPendingChanges
+// reports the mistake, and returns nil.
 
 // Schedule makes the grain of ctx call itself at the time at, or now if that is zero, and then at the interval every, unless that is zero.
 func (k *Kind) Schedule(ctx context.Context, post grains.Post, at time.Time, every time.Duration) {
@@ -42,31 +45,38 @@ func (k *Kind) setSchedule(ctx context.Context, post grains.Post, rule schedule.
 	defer a.pendingMu.Unlock()
 
 	rule.First = a.storedTime(rule.First)
-	call, err := scheduledCall(post)
-	name := call.Name()
-	switch {
-	case err != nil: // reported below
-	case k.savesManually && rule.Calendar != schedule.Calendar{}:
-		err = fmt.Errorf("schedule %s: a calendar cannot be combined with Type.Manual", post.Method)
-	case len(name) > storeclient.MaxNameBytes:
-		err = fmt.Errorf("schedule %s: a request of %d bytes is too large; use a shorter name, or post the call with state.After",
-			post.Method, len(call.Data))
-	default:
-		err = reminder.Validate(name, rule.First, rule.Every)
-	}
+	name, err := k.validateSchedule(post, rule)
 	if err != nil {
 		a.runner.invalidateStep(err)
 		return
 	}
 
 	rule.Every = rule.Every.Truncate(time.Millisecond)
-	if k.savesManually {
+	if k.savesManually { // the schedule is only a reminder, which callDirectly handles
 		a.setReminder(ctx, a.newReminder(name, a.orNow(rule.First), rule.Every))
 		return
 	}
 	if err := a.schedules.set(ctx, name, rule); err != nil { // the stored schedule could not be read
 		a.replier.failAndStop(err)
 	}
+}
+
+// validateSchedule checks that the call that post describes can be scheduled with rule, and returns the name of its reminder.
+func (k *Kind) validateSchedule(post grains.Post, rule schedule.Rule) (name string, err error) {
+	call, err := scheduledCall(post)
+	if err != nil {
+		return "", err
+	}
+
+	name = call.Name()
+	switch {
+	case k.savesManually && rule.Calendar != schedule.Calendar{}:
+		return "", fmt.Errorf("schedule %s: a calendar cannot be combined with Type.Manual", post.Method)
+	case len(name) > storeclient.MaxNameBytes:
+		return "", fmt.Errorf("schedule %s: a request of %d bytes is too large; use a shorter name, or post the call with state.After",
+			post.Method, len(call.Data))
+	}
+	return name, reminder.Validate(name, rule.First, rule.Every)
 }
 
 // Unschedule cancels the schedule of the call that post describes.
@@ -102,7 +112,8 @@ func scheduledCall(post grains.Post) (call grains.ScheduledCall, err error) {
 }
 
 // encodeScheduleKey encodes the request of a scheduled call. The bytes identify the schedule, so they must be the same in every release.
-// Only field 1 may be set, because a later release that set a further field could no longer cancel the stored schedules.
+// Only the request's field 1 may be set, and it must not be a message. If a later release of the application set a further field, its
+// requests would no longer match the stored schedules, and could not cancel them.
 func encodeScheduleKey(request any) ([]byte, error) {
 	message, ok := request.(proto.Message)
 	if !ok {
@@ -129,6 +140,6 @@ func (a *activation) callDirectly(call grains.ScheduledCall, at time.Time, handl
 			ctx.Respond(err)
 			return
 		}
-		handler(outbox.WithScheduledFor(ctx, at).WithMessage(request))
+		handler(outbox.WithScheduledFor(ctx, at).WithMessage(request)) // the handler can ask which time the call is for
 	}
 }

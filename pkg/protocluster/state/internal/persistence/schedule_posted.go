@@ -24,7 +24,13 @@ import (
 //  3. The posted call runs. In the same transaction as its last changes, finishCall records that the next call may be made.
 //
 // Each of these methods loads the schedule's rows (schedule_rows.go), lets package schedule compute the next state, and passes that to
-// addChanges. A call is withdrawn if its schedule is canceled while it runs.
+// addChanges. The rows are the reminder, whose fields reminder.Rows embeds, and a record of the calendar and the latest call. Their times
+// have these names:
+//
+//   - First is the first time of a rule. A schedule's state has a rule too, Remaining, with the times that have had no call yet.
+//   - At is the reminder's copy of Remaining.First. It is zero if no time remains, as when the schedule is canceled.
+//   - Due is the time that a posted call is for, which is in the past if the call is late. Package schedule returns it as callAt.
+//   - Wake is the time of the next attempt to deliver a reminder or a call. A failed attempt postpones it, but not At or Due.
 type schedules struct {
 	*activation
 
@@ -37,48 +43,72 @@ func (sc *schedules) set(ctx context.Context, name string, rule schedule.Rule) e
 	step := sc.runner.currentStep()
 
 	// The rule is applied as of the beginning of the step, so that a time that the handler has read from the clock is still ahead.
-	now := sc.client.Now()
+	asOf := sc.client.Now()
 	if step != nil {
-		now = now.Add(-time.Since(sc.stepBegan))
+		asOf = asOf.Add(-time.Since(sc.stepBegan))
 	}
-	now = now.Truncate(time.Millisecond)
+	asOf = asOf.Truncate(time.Millisecond)
 
-	runningCall := step.callOfSchedule(name) // not nil if the schedule's own call is setting it again
-	withdrawn := runningCall != nil && runningCall.Withdrawn() && step.hasAwaited
-	reactivating := step.starting() && !sc.saver.neverSaved() // the start handler of a grain that may have stored schedules
-	_, hasUnsavedChange := sc.unsavedRows(pending, name)
+	// The schedule's own call may be setting it again. If another message has canceled the schedule while that call was waiting in
+	// grain.Await, the call is withdrawn, and must not undo the cancellation.
+	ownCall := step.callOfSchedule(name)
+	withdrawn := ownCall != nil && ownCall.Withdrawn() && step.hasAwaited
 
-	// In the usual case, a single call in the future replaces whatever is stored, so nothing needs to be read.
-	oneFutureCall := !rule.Repeats() && rule.First.After(sc.client.Now())
-	if oneFutureCall && !hasUnsavedChange && !reactivating && !withdrawn {
+	// In the usual case, nothing needs to be read.
+	if !withdrawn && sc.mayOverwrite(name, rule) {
 		sc.workingCopy.setReminder(sc.newReminder(name, rule.First, 0))
 		return nil
 	}
 
+	// Read the schedule. If it is about to repeat for what seems the first time, an old release may have recorded its calls elsewhere.
 	rows, err := sc.loadScheduleWith(step.readContext(ctx), pending, name)
-	if err == nil && rule.Repeats() && !rows.ScheduleState().HasRepeated && !pending.erase {
-		err = sc.mergeLegacyRecord(step.readContext(ctx), &rows) // the schedule looks new, but an old release may have run it
-	}
 	if err != nil {
 		return err
 	}
-
-	if withdrawn && rows.At.IsZero() {
-		return nil // the schedule was canceled while this call was waiting, and is still canceled, so the call must not renew it
+	beginsToRepeat := rule.Repeats() && !rows.ScheduleState().HasRepeated
+	if beginsToRepeat && !pending.erase {
+		if err := sc.mergeLegacyRecord(step.readContext(ctx), &rows); err != nil {
+			return err
+		}
 	}
-	if runningCall != nil && !rule.Repeats() && rule.First.Equal(runningCall.Due) {
-		rule.First = time.Time{} // the call has scheduled itself for its own time, which means "again, now"
+
+	stillCanceled := withdrawn && rows.At.IsZero() // no one has given the schedule a new time since
+	if stillCanceled {
+		return nil
+	}
+
+	// A call that schedules a single call for its own time means "again, now".
+	namesOwnTime := ownCall != nil && rule.First.Equal(ownCall.Due)
+	if namesOwnTime && !rule.Repeats() {
+		rule.First = time.Time{} // zero means now
 	}
 
 	var next schedule.State
 	var callAt time.Time
-	if reactivating {
-		next, callAt = sc.setOnStart(ctx, rows.ScheduleState(), rule, now)
+	if sc.reactivating() {
+		next, callAt = sc.setOnStart(ctx, rows.ScheduleState(), rule, asOf)
 	} else {
-		next, callAt = rows.ScheduleState().Set(rule, now)
+		next, callAt = rows.ScheduleState().Set(rule, asOf)
 	}
 	sc.addChanges(pending, rows, next, callAt)
 	return nil
+}
+
+// mayOverwrite reports whether rule can replace the named schedule's reminder, whatever is stored. It can if its only time is in the
+// future, with two exceptions.
+func (sc *schedules) mayOverwrite(name string, rule schedule.Rule) bool {
+	if sc.reactivating() { // a stored time that is due must get its call first
+		return false
+	}
+	if _, hasUnsavedChange := sc.unsavedRows(&sc.workingCopy.pending, name); hasUnsavedChange { // that change's record would be lost
+		return false
+	}
+	return !rule.Repeats() && rule.First.After(sc.client.Now())
+}
+
+// reactivating reports whether the running step is the *actor.Started handler of a grain that may have stored schedules.
+func (sc *schedules) reactivating() bool {
+	return sc.runner.currentStep().starting() && !sc.saver.neverSaved()
 }
 
 // setOnStart applies a rule that the *actor.Started handler has set. schedule.State.SetOnStart makes sure that a time which is due gets its
@@ -90,9 +120,13 @@ func (sc *schedules) setOnStart(ctx context.Context, before schedule.State, rule
 	next schedule.State, callAt time.Time,
 ) {
 	next, callAt = before.SetOnStart(rule, now)
+
+	// A scheduler reads ahead by reminder.Lookahead. It can't cause a call while the last one is unfinished.
+	almostDue := !before.Due(now) && before.Due(now.Add(reminder.Lookahead))
+	mayGetCall := almostDue && before.CallStatus == schedule.Finished
 	storedTime := before.Remaining.First
-	almostDue := before.CallStatus == schedule.Finished && !before.Due(now) && before.Due(now.Add(reminder.Lookahead))
-	if !almostDue || next.Remaining.First.Equal(storedTime) {
+	keepsStoredTime := next.Remaining.First.Equal(storedTime)
+	if !mayGetCall || keepsStoredTime {
 		return next, callAt
 	}
 
@@ -109,7 +143,7 @@ func (sc *schedules) cancel(ctx context.Context, name string) error {
 		return err
 	}
 
-	if callID := rows.Record.Call; callID != "" {
+	if callID := rows.Record.Call; callID != "" { // delete the unfinished call from the outbox
 		pending.consumedPosts = append(pending.consumedPosts, callID)
 	}
 	sc.addChanges(pending, rows, rows.ScheduleState().Cancel(), time.Time{})
@@ -119,7 +153,7 @@ func (sc *schedules) cancel(ctx context.Context, name string) error {
 // handlerForDue returns the handler for a schedule's reminder, which posts the schedule's call. It returns an error if the reminder must
 // not run now, as when the previous call is unfinished. It ignores an operator's pause, which stops the posted call instead.
 func (sc *schedules) handlerForDue(ctx actor.Context, due *statepb.Reminder) (actor.ReceiveFunc, error) {
-	rows, err := sc.loadScheduleWith(ctx, &changes{}, due.GetName())
+	rows, err := sc.loadScheduleWith(ctx, &changes{}, due.GetName()) // no step is running, so there are no changes to add
 	lastCallUnfinished := rows.ScheduleState().CallStatus != schedule.Finished
 	if err := checkDue(due, rows.Reminder, lastCallUnfinished, err); err != nil {
 		return nil, err
@@ -139,21 +173,24 @@ func (sc *schedules) handlerForDue(ctx actor.Context, due *statepb.Reminder) (ac
 // finishCall is called for each step that ends. If plan completes a call that a schedule has posted, it tells that schedule, and adds the
 // consequences to toSave. They may include the next call.
 func (sc *schedules) finishCall(step *step, plan commit.Plan, toSave *changes) {
-	completesPosted := plan.Store == commit.Consumed && step.posted != nil && !step.posted.Erased()
-	if !completesPosted || !outbox.IsScheduled(&step.posted.Message) {
+	completesPosted := step.posted != nil && plan.Store == commit.Consumed
+	if !completesPosted {
+		return
+	}
+	call := &step.posted.Message
+	if step.posted.Erased() || !outbox.IsScheduled(call) { // it belongs to no schedule
 		return
 	}
 
-	call := &step.posted.Message
 	rows, err := sc.loadScheduleWith(step.ctx, toSave, outbox.ScheduleName(call))
 	if err != nil {
 		sc.replier.failAndStop(err)
 		return
 	}
-	rows.RunningCallAt = call.Due
+	rows.RunningCallAt = call.Due // needed if a cancellation has removed the call from the record
 
 	// The schedule is left alone if it has posted a newer call since, or if this member can't read its calendar. Its next occurrence then
-	// finds that this call has finished.
+	// finds that this call has finished. OriginalID removes the suffix that the ID of a placeholder has.
 	latestCallID := rows.Record.Call
 	superseded := latestCallID != "" && outbox.OriginalID(latestCallID) != outbox.OriginalID(call.ID)
 	if !superseded && rows.CheckCalendar() == nil {
@@ -177,17 +214,19 @@ func (sc *schedules) addChanges(toSave *changes, rows reminder.Rows, next schedu
 		toSave.posts = append(toSave.posts, outbox.NewScheduled(&sc.client, rows.Name, record.Call, callAt))
 	}
 
-	// New times need a new reminder. Its new serial number makes the scheduler's own update of the old reminder have no effect.
+	// New times need a new reminder. The scheduler updates a reminder after it has fired, but the new serial number makes that update
+	// have no effect.
 	timesChanged := !newTimes.First.Equal(oldTimes.First) || newTimes.Every != oldTimes.Every || newTimes.Calendar != oldTimes.Calendar
 	if timesChanged {
 		rows.Reminder = sc.newReminder(rows.Name, newTimes.First, newTimes.Every)
 	}
 
+	// Complete the record, and save both rows if either has changed.
 	record.Repeated = next.HasRepeated
 	record.Last = next.LastCallAt
 	record.Cron = newTimes.Calendar.Cron
 	record.Zone = newTimes.Calendar.Zone
-	record.Serial = rows.Serial
+	record.Serial = rows.Serial // the calendar applies only to the reminder with this serial number
 	if timesChanged || record != *rows.Record {
 		rows.ID = sc.client.ID()
 		rows.Wake = rows.At // undoes any postponement of the reminder by the scheduler
@@ -203,6 +242,7 @@ func (c *changes) sortScheduledCalls() {
 		return
 	}
 
+	// Collect the new scheduled calls, and their positions among the posts.
 	var positions []int
 	var calls []driver.Message
 	for i := range c.posts {
@@ -215,10 +255,11 @@ func (c *changes) sortScheduledCalls() {
 		return
 	}
 
+	// Put them back into those positions, in order.
 	slices.SortStableFunc(calls, func(a, b driver.Message) int { return a.Due.Compare(b.Due) })
 	c.posts = slices.Clone(c.posts) // a savepoint may share the slice
 	for i := range slices.Backward(calls) {
-		// Wake is the time of a call's next attempt, which must not be later than that of the call behind it.
+		// A call's first attempt must not come later than that of the call behind it.
 		if next := i + 1; next < len(calls) && calls[i].Wake.After(calls[next].Wake) {
 			calls[i].Wake = calls[next].Wake
 		}

@@ -11,13 +11,14 @@ import (
 	"github.com/protocluster/workshop/pkg/protocluster/state/internal/reminder"
 )
 
-// This file reads a schedule, which is stored in two rows (reminder.Rows): a reminder, which holds its next time, and a record, which holds
-// its calendar and the ID and time of its latest call.
+// This file reads a schedule, which is stored in two rows (reminder.Rows). Its reminder holds its next time. Its record holds its calendar,
+// and the ID and time of its latest call. An unsaved change has either both rows, or only the reminder.
 //
 // The store alone may be out of date. The newest version of the rows is in the first of these that has one: the changes of the running
 // step, the steps that wait in the batch, and the store.
 
-// loadScheduleWith returns the named schedule as it will be once the batch and then unsaved have been saved. Its record is not nil.
+// loadScheduleWith returns the named schedule as it will be after two saves: that of the batch, and then that of unsaved, which holds the
+// changes of the running step. The result's Record is not nil.
 func (a *activation) loadScheduleWith(ctx context.Context, unsaved *changes, name string) (rows reminder.Rows, err error) {
 	rows, hasUnsavedChange := a.unsavedRows(unsaved, name)
 	switch {
@@ -33,7 +34,8 @@ func (a *activation) loadScheduleWith(ctx context.Context, unsaved *changes, nam
 		}
 	}
 
-	// Canceling a schedule removes its call from the record, although that call may still be running. Only the activation knows about it.
+	// Canceling a schedule removes its call from the record, although that call may still be running. Only the activation knows about such
+	// a call. It is either the running step's own message, or one that the inbox lists as unfinished.
 	if runningCall := a.runner.currentStep().callOfSchedule(name); runningCall != nil {
 		rows.RunningCallAt = runningCall.Due
 	} else if !unsaved.erase { // an erasure deletes the calls of other steps
@@ -43,7 +45,7 @@ func (a *activation) loadScheduleWith(ctx context.Context, unsaved *changes, nam
 }
 
 // unsavedRows returns the last change to the named reminder or schedule in unsaved, or else in the batch, and whether there is one. If
-// unsaved is an erasure, the batch's earlier changes don't count.
+// unsaved erases the grain, the batch's earlier changes don't count.
 func (a *activation) unsavedRows(unsaved *changes, name string) (rows reminder.Rows, ok bool) {
 	rows, ok = unsaved.reminders.Last(name)
 	if ok || unsaved.erase {
@@ -70,7 +72,7 @@ func (i *activationInfo) findRows(ctx context.Context, name string) (rows remind
 // answer the step's later lookups from there.
 type scheduleReads struct {
 	hint    prefetch.Schedules
-	version uint64 // the version of the identity's record when hint was created; any save makes the hint out of date
+	version uint64 // the identity's stored version when hint was created; any save makes the hint out of date
 }
 
 // withReadAhead returns the context for looking up a stored schedule, which carries the running step's hint.
@@ -91,7 +93,8 @@ func (a *activation) withReadAhead(ctx context.Context) context.Context {
 // record is the latest call's time and the last occurrence that it covered, both in Unix milliseconds.
 const legacyRecordFormat = "%d %d"
 
-// mergeLegacyRecord completes the record in rows from the schedule's legacy record, if one is stored.
+// mergeLegacyRecord looks for the schedule's legacy record. If one is stored, it updates the record in rows to show that the schedule has
+// repeated, and which times have had their calls.
 func (a *activation) mergeLegacyRecord(ctx context.Context, rows *reminder.Rows) error {
 	key := digest.Of([]byte("\xff" + rows.Name)) // it cannot collide with an idempotency key, which never has the byte 0xff
 	stored, err := a.deduplicator.storedReplies.FindStored(ctx, key)

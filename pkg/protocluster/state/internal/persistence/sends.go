@@ -15,25 +15,26 @@ import (
 // A stepSends holds the one-way messages that one step has sent, until that step is saved. If they left at once, a handler that fails or
 // runs again would still have had its effect on other grains.
 //
-// cluster.Send first waits until the receiver has room, and then calls HoldSend. When the step ends, endSends drops the messages, or sends
-// them after the save. In between, package cluster has two more needs:
+// cluster.Send first waits until the queue for the receiver has room, and then calls HoldSend. Later, endSends sends the messages if the
+// step has been saved, and otherwise drops them. In between, package cluster has two more needs:
 //
-//   - The held messages count toward their receiver's limits, so it asks for their size with UnsavedSends.
+//   - The held messages count toward their receiver's limits, so package cluster asks for their size with UnsavedSends. If there is no
+//     room, it can wait for the messages of earlier steps to leave, with AwaitEarlierSends.
 //   - A request must not overtake an earlier one-way message to the same grain. Before a handler makes one, ReleaseSends therefore sends
 //     the messages for that grain, without waiting for the running step's save.
 //
-// replier.mu guards a stepSends, and it is in replier.unsent until done is closed.
+// replier.mu guards a stepSends. The replier lists it in unsent until endSends is called.
 type stepSends struct {
-	all     []grains.HeldSend            // in order; some may have been sent or dropped early, which makes doing so again have no effect
-	waiting map[cluster.Identity]sendsTo // those that ReleaseSends has not sent, by receiver
-	bytes   int                          // what all counts toward maxSentBytes
+	all     []grains.HeldSend            // in order, even if sent or dropped early; a second Send or Drop has no effect
+	waiting map[cluster.Identity]sendsTo // the messages that ReleaseSends has not sent, by receiver
+	bytes   int                          // the size of all the messages, as counted toward maxSentBytes
 	done    chan struct{}                // closed by endSends
 }
 
 // A sendsTo holds the messages of one step for one receiver.
 type sendsTo struct {
 	messages []grains.HeldSend
-	bytes    int
+	bytes    int // their actual size, which counts toward the receiver's limits
 }
 
 // A step may send maxSentBytes bytes. Each message counts as at least minSendBytes, which also limits their number.
@@ -71,6 +72,7 @@ func (rp *replier) holdSend(message grains.HeldSend, bytes int) (held bool, _ er
 		return false, errSentTooMuch
 	}
 
+	// List the message twice: in the step's order, and under its receiver.
 	sends.all = append(sends.all, message)
 	sends.bytes += max(bytes, minSendBytes)
 
@@ -187,18 +189,19 @@ func (rp *replier) releaseSends(receiver cluster.Identity) {
 	}
 	sends := step.sends
 	released := sends.waiting[receiver].messages
-	if step.keyed != nil {
-		step.keyed.NoteSend() // the request now has an effect, which a second run would repeat
+	if step.keyed != nil { // the step's request has an idempotency key
+		step.keyed.NoteSend() // it now has an effect, which a second run would repeat
 	}
 	rp.mu.Unlock()
 
-	for _, message := range released {
+	for _, message := range released { // the replier never sends under its lock
 		message.Send()
 	}
 
+	// Stop counting the messages as waiting, unless another goroutine of the handler has changed the list meanwhile.
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
-	if len(sends.waiting[receiver].messages) == len(released) { // otherwise another goroutine of the handler has added or released some
+	if len(sends.waiting[receiver].messages) == len(released) {
 		delete(sends.waiting, receiver)
 	}
 }
@@ -213,7 +216,8 @@ func (rp *replier) countSends(step *step) int {
 	return len(step.sends.all)
 }
 
-// dropSendsAfter drops the messages of step, except for the first keep of them. It is called when a run of the handler is undone.
+// dropSendsAfter drops the messages of step, except for the first keep of them. It is called when a run of the handler by an incoming
+// filter is undone (filter.go), and keep is the result of countSends before that run.
 func (rp *replier) dropSendsAfter(step *step, keep int) {
 	var dropped []grains.HeldSend
 	rp.mu.Lock()

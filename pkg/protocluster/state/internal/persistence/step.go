@@ -15,23 +15,26 @@ import (
 // in it what they were asked to do, and a stepFinisher reads it once the handler has returned.
 //
 // A handler that calls state.Save has several steps in one run. They all use the same value, which gets a new savepoint after each save.
+//
+// Fields and methods that this file doesn't declare, such as noCallerWaits, are those of the embedded message.
 type step struct {
 	*trackedMessage // the message that the step belongs to, which may have further steps
 
 	ctx       actor.Context // the handler's context
 	savepoint savepoint     // the beginning of the step, to which a failure rolls back
-	undoLog   undo.Log      // the memory behind savepoint.undoLog; it is kept when the step is recycled
+	undoLog   undo.Log      // the savepoint's copy of the state, if it has one; the memory is reused by later steps
 
 	// savesOnReturn is set if the step's changes are to be saved when the handler returns. That is the rule, except in a Manual kind, and
 	// for a start that the handler has refused.
 	savesOnReturn bool
-	// followsUnsavedChanges is set if the step handles a posted message while a Manual kind has earlier changes that are unsaved.
+	// followsUnsavedChanges is set if the step handles a posted message while a Manual kind has earlier changes that are unsaved. The step
+	// is then not saved when it returns, and its failure causes no reload, which would lose those changes.
 	followsUnsavedChanges bool
 	// invalidErr is why the step's changes cannot be stored. Once it is set, the step fails, whatever its handler answers.
 	invalidErr error
 
 	readOnly     bool          // the step is a read
-	readOnlyCode *readOnlyCode // the code that has declared it a read; nil if only the library has
+	readOnlyCode *readOnlyCode // the method or handler that has declared it a read; nil for a read of the library's own
 
 	calledStash         bool // the handler has stashed the message
 	calledAwait         bool // it has called grain.Await, so it must change nothing: the call may run again before its continuation
@@ -39,7 +42,7 @@ type step struct {
 
 	// Incoming filters are the application's middleware. They may run the handler several times within one step, or not at all.
 	rejectedByFilter bool        // a filter has rejected the message before the handler ran
-	lastHandlerRun   *handlerRun // the latest such run, or nil
+	lastHandlerRun   *handlerRun // the filters' latest run of the handler, or nil
 	inHandlerRun     bool        // lastHandlerRun has not returned
 	undoFailed       bool        // a run has left changes that could not be undone
 
@@ -48,11 +51,11 @@ type step struct {
 	// These hold what the step has sent, which must wait for its save. They are guarded by replier.mu.
 	answers        []heldAnswer
 	published      []grains.Publication
-	publishedBytes int        // what published counts toward maxPublishedBytes
+	publishedBytes int        // the size of the publications, as counted toward maxPublishedBytes
 	sends          *stepSends // the one-way messages; nil until there is one
 }
 
-// newStep returns a step of msg. It may be one that recycleStep has taken back.
+// newStep returns a step of msg. It reuses one from the pool if it can.
 func (k *Kind) newStep(ctx actor.Context, msg *trackedMessage) *step {
 	s, _ := k.stepPool.Get().(*step)
 	if s == nil {
@@ -74,7 +77,8 @@ func (rn *runner) recycleStep(s *step) {
 	rn.stepPool.Put(s)
 }
 
-// canUndo reports whether an error would discard the changes of s.
+// canUndo reports whether an error would discard the changes of s. That takes a copy of the state, and a message whose errors undo its
+// changes, as they do in any kind that is not Manual.
 func (s *step) canUndo() bool { return s.savepoint.undoLog != nil && s.UndoesOnError() }
 
 // invalidate makes s fail with err when it ends, unless it is invalid already.

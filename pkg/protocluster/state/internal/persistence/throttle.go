@@ -42,8 +42,8 @@ func operationOf(ctx actor.Context) operation {
 	return operation{ctx.Method(), reflect.TypeOf(ctx.Message())}
 }
 
-// wouldJoinSaveBacklog reports whether saves are being delayed, and the message of ctx may need a save too. An operation that has
-// never saved during such a delay is assumed not to.
+// wouldJoinSaveBacklog reports whether the member's saves are being delayed, and the message of ctx may need a save too. An operation
+// that has never saved during such a delay is assumed to need none.
 func (t *throttle) wouldJoinSaveBacklog(ctx actor.Context) bool {
 	if !t.client.Queues().Writes.Delayed() {
 		return false
@@ -52,47 +52,52 @@ func (t *throttle) wouldJoinSaveBacklog(ctx actor.Context) bool {
 	return saves
 }
 
-// noteStep is called when a step of msg has ended. The arguments say whether the step has something to save, and whether msg has
-// continuations that have yet to run.
+// noteStep learns from a step of msg that has ended, and gives back the message's permit if that is no longer needed. The arguments say
+// whether the step has something to save, and whether msg has continuations that have yet to run.
 func (t *throttle) noteStep(msg *trackedMessage, saves, continues bool) {
 	ctx := msg.arrivalCtx
 	queues := t.client.Queues()
+
+	// From each activation's first message, the member learns how likely a new activation is to need a save.
 	if !t.handledFirstMessage && !messageIs[*actor.Started](ctx) {
 		t.handledFirstMessage = true
-		queues.Started(saves) // the member learns how likely a new activation is to need a save
+		queues.Started(saves)
 	}
 
 	tick, isTick := ctx.Message().(*grains.Tick)
 	switch {
 	case !saves:
-		if msg.saveTicket != nil && !continues { // no later step needs its permit either
+		if msg.saveTicket != nil && !continues { // the message has a permit, and no later step can need it
 			queues.SaveLimiter.Cancel(msg.saveTicket)
 		}
 	case isTick: // the ticks of all timers are the same operation, so each timer keeps its own record
 		tick.Saved = true
-	case queues.Writes.Delayed():
+	case queues.Writes.Delayed(): // remember the operation for wouldJoinSaveBacklog
 		if _, known := t.savingOperations.Load(operationOf(ctx)); !known {
 			t.savingOperations.Store(operationOf(ctx), nil)
 		}
 	}
 }
 
-// delayOrReject reports whether the request of ctx must not run now, because it has been rejected or returned to the
-// mailbox. It is rejected if the store could not save its changes in time.
+// delayOrReject may delay the request of ctx, and rejects it if the store could not save its changes in time. It returns true if the
+// request must not run now, because it has been rejected, or has returned to the mailbox during the delay.
 func (t *throttle) delayOrReject(ctx actor.Context) bool {
 	if !t.wouldJoinSaveBacklog(ctx) {
 		return false
 	}
 
 	// While it is doubtful whether the save would be in time, it is safer to wait here, where the request can still be rejected. It may use
-	// up to a third of its remaining time for that.
+	// up to a third of its remaining time for that. Only a request with a deadline can be rejected, and only if its kind sheds load.
 	timeLeft, mayReject := ctx.System().Internal(hooks.Key{}).Sheds(ctx)
 	worthWaiting := func(waited time.Duration) bool {
 		canWait := waited+waitPoll < min(timeLeft/3, maxWait)
 		return canWait && t.client.Queues().Writes.Doubts(timeLeft-waited)
 	}
-	if mayReject && !t.delayWhile(ctx, worthWaiting) {
-		return true
+	if mayReject {
+		mayRun := t.delayWhile(ctx, worthWaiting)
+		if !mayRun {
+			return true
+		}
 	}
 
 	workBegun := !t.handledFirstMessage // loading the state counts as work that has been done for the first request
@@ -149,7 +154,8 @@ func (t *throttle) awaitSavePermit(ctx actor.Context) (ticket *storeclient.Ticke
 	}
 
 	limiter := &t.client.Queues().SaveLimiter
-	if !t.wouldJoinSaveBacklog(ctx) || t.batch.hasPending() || !limiter.Full() { // a message that joins a batch adds no save
+	addsSave := t.wouldJoinSaveBacklog(ctx) && !t.batch.hasPending() // a message that joins a batch shares that batch's save
+	if !addsSave || !limiter.Full() {
 		return nil, true
 	}
 
@@ -167,8 +173,10 @@ func (t *throttle) awaitSavePermit(ctx actor.Context) (ticket *storeclient.Ticke
 // tick leaves the mailbox instead, and the limiter sends it again once it has a permit.
 func (t *throttle) awaitSavePermitForTick(ctx actor.Context, tick *grains.Tick) (ticket *storeclient.Ticket, mayRun bool) {
 	limiter := &t.client.Queues().SaveLimiter
-	hasQueued := tick.Ticket != nil
-	if tick.Saved && !hasQueued && limiter.Full() { // the timer's previous tick has saved, so this one probably will
+
+	// If the timer's previous tick has saved, this one probably will. A tick that has a ticket is returning from the queue.
+	needsPermit := tick.Saved && tick.Ticket == nil
+	if needsPermit && limiter.Full() {
 		tick.Ticket = new(storeclient.Ticket)
 		resend := func() bool { return ctx.System().Internal(hooks.Key{}).Resend(ctx, actor.Envelope{Message: tick}) }
 		const urgent = false
@@ -178,6 +186,7 @@ func (t *throttle) awaitSavePermitForTick(ctx actor.Context, tick *grains.Tick) 
 		}
 	}
 
+	// The tick runs now, and takes its ticket along. noteStep sets Saved again if it saves.
 	ticket = tick.Ticket
 	tick.Ticket = nil
 	tick.Saved = false
@@ -192,7 +201,7 @@ func (m *trackedMessage) pacing() storeclient.Pacing {
 	}
 
 	pacing := storeclient.Pacing{Ticket: m.saveTicket, Stopping: messageIs[*actor.Stopping](m.arrivalCtx)}
-	if pacing.Ticket == nil {
+	if pacing.Ticket == nil { // the message has not queued before it ran
 		pacing.Ticket = new(storeclient.Ticket)
 	}
 	return pacing
@@ -203,8 +212,10 @@ func (m *trackedMessage) pacing() storeclient.Pacing {
 func pacingOf(steps []*finishedStep) (pacing storeclient.Pacing) {
 	callerWaits := false
 	for _, finished := range steps {
-		own := finished.results[0].msg
-		if pacing.Ticket == nil { // only the first step can already have a permit, because a message that joins a batch doesn't queue
+		own := finished.results[0].msg // the step's own message; any further results are answers
+
+		// Take the first ticket. Only the first step can already have a permit, because a message that joins a batch doesn't queue.
+		if pacing.Ticket == nil {
 			pacing = own.pacing()
 		}
 
@@ -212,6 +223,7 @@ func pacingOf(steps []*finishedStep) (pacing storeclient.Pacing) {
 		callerWaits = callerWaits || !own.noCallerWaits || answersOthers
 	}
 
+	// A save that a reply also waits for is urgent in the queue. A save without a ticket doesn't queue, and keeps the zero pacing.
 	pacing.CallerWaits = callerWaits && pacing.Ticket != nil
 	return pacing
 }

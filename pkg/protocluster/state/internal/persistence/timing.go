@@ -19,30 +19,30 @@ import (
 //
 // It is nil on a node without a reporter. Its methods then do nothing, except for reportRead, which is not called.
 type timing struct {
-	timers inspect.Timers // the reporter
-	timer  inspect.Timer  // the reporter's record of this activation; nil until the state is loaded
-	began  time.Time      // when the activation began to load
+	timers    inspect.Timers // the reporter
+	timer     inspect.Timer  // the reporter's record of this activation; nil until the state is loaded
+	loadBegan time.Time      // when the activation began to load
 
-	storeTime       atomic.Int64  // the nanoseconds that it has spent in calls to the store
-	encodingTime    time.Duration // the time spent on copying or encoding the state before the running step's handler
+	storeTime       atomic.Int64  // the nanoseconds that the activation has spent in calls to the store
+	savepointTime   time.Duration // the time that the running step has spent on setting its savepoint
 	handlerHasSaved bool          // the running handler has already saved changes, by calling state.Save
 	consumedCount   int           // the number of IDs that reportConsumed has last reported
 }
 
 func newTiming(ctx actor.Context) *timing {
 	if timers, ok := ctx.Value(inspect.TimersKey{}).(inspect.Timers); ok {
-		return &timing{timers: timers, began: time.Now()}
+		return &timing{timers: timers, loadBegan: time.Now()}
 	}
 	return nil
 }
 
-// timeOutsideStore returns the time since the load began, without calls to the store. The difference between two readings is therefore the
-// time that the activation has spent on its own work.
+// timeOutsideStore reads a stopwatch that has run since the load began, except during calls to the store. The difference between two
+// readings is therefore the time that the activation has spent on its own work.
 func (t *timing) timeOutsideStore() time.Duration {
 	if t == nil {
 		return 0
 	}
-	return time.Since(t.began) - time.Duration(t.storeTime.Load())
+	return time.Since(t.loadBegan) - time.Duration(t.storeTime.Load())
 }
 
 // reportLoad reports how long the activation has taken to read its state, and to decode it.
@@ -65,27 +65,32 @@ func (t *timing) reportRead(began time.Time) {
 	took := time.Since(began)
 	t.storeTime.Add(int64(took))
 	if t.timer != nil { // the reads of the load are reported together, by reportLoad
-		t.timer.Read(took, 0)
+		t.timer.Read(took, 0) // no time is counted for decoding
 	}
 }
 
-// addEncoding records the time that setting a step's savepoint has taken. The argument began is the reading of timeOutsideStore before
-// that work.
-func (t *timing) addEncoding(began time.Duration) {
+// addEncoding records the time that a step has spent on copying or encoding the state for its savepoint. The argument readingBefore is
+// the result of timeOutsideStore before that work.
+func (t *timing) addEncoding(readingBefore time.Duration) {
 	if t != nil {
-		t.encodingTime += t.timeOutsideStore() - began
+		t.savepointTime += t.timeOutsideStore() - readingBefore
 	}
 }
 
-// reportStepEnd reports the time that a step has spent on its savepoint, and on being turned into finished. The argument began is the
-// reading of timeOutsideStore before the latter. handlerContinues is set if the step has ended with a call of state.Save.
-func (t *timing) reportStepEnd(began time.Duration, finished *finishedStep, handlerContinues bool) {
+// reportStepEnd is called once a stepFinisher has compared and encoded a step's changes, and has put them into finished. The argument
+// readingBefore is the result of timeOutsideStore before that work. handlerContinues is set if the step has ended by calling state.Save.
+func (t *timing) reportStepEnd(readingBefore time.Duration, finished *finishedStep, handlerContinues bool) {
 	if t == nil {
 		return
 	}
-	t.timer.Encoded(max(t.encodingTime+t.timeOutsideStore()-began, 0))
-	t.encodingTime = 0
 
+	// The work before and after the handler is reported together, as the step's encoding time.
+	finishingTime := t.timeOutsideStore() - readingBefore
+	t.timer.Encoded(max(t.savepointTime+finishingTime, 0))
+	t.savepointTime = 0
+
+	// A handler that calls state.Save can save several times in one run. The reporter is told which saves follow an earlier one, so mark
+	// finished for reportSaveTime, and remember this save for the handler's next step.
 	finished.savesAgain = t.handlerHasSaved
 	hasSaved := t.handlerHasSaved || !finished.empty()
 	t.handlerHasSaved = handlerContinues && hasSaved
@@ -99,13 +104,19 @@ func (t *timing) reportConsumed(ids []string) {
 	}
 }
 
-// reportFailure reports the error of res, if it is that of a posted message or a reminder. The reporter sees panics and the errors of
-// requests by itself, and an interruption is no failure. The function reminderMessage is that of the Kind.
+// reportFailure reports the error of res, if a posted message or a reminder has failed. The function reminderMessage converts a reminder
+// to the type that its handler receives.
 func (t *timing) reportFailure(res *result, reminderMessage func(*statepb.Reminder) any) {
+	if t == nil || res.cause == nil {
+		return
+	}
+
 	msg := res.msg
 	switch {
-	case t == nil, res.cause == nil, !msg.arrival.IsPostedOrReminder(), errors.Is(res.cause, errPanicked), res.interrupted:
-		// There is nothing to report.
+	case !msg.arrival.IsPostedOrReminder(), errors.Is(res.cause, errPanicked):
+		// The reporter sees panics and the errors of other messages by itself.
+	case res.interrupted:
+		// The library has canceled the message, which is no failure.
 	case msg.arrival == commit.Posted:
 		t.timer.Failed(msg.arrivalCtx.Method(), msg.posted.Decoded(), res.cause)
 	default:
@@ -119,14 +130,17 @@ func (b *batch) saveAndTime(ctx context.Context, toSave *changes, pacing storecl
 		t.timer.Saving(toSave.rowCounts())
 		defer func() {
 			t.storeTime.Add(int64(b.saver.lastDuration))
-			handlerCalledSave := b.onActorGoroutine() && b.replier.currentStep != nil
-			t.timer.Ended(b.saver.lastDuration, handlerCalledSave)
+
+			// If the actor itself saves while a step is running, the handler has waited for the save, as in state.Save.
+			handlerWaited := b.onActorGoroutine() && b.replier.currentStep != nil
+			t.timer.Ended(b.saver.lastDuration, handlerWaited)
 		}()
 	}
 	return b.saver.save(ctx, toSave, pacing)
 }
 
-// reportSaveTime reports the save of the changes merged, which has ended with err, once for each of the steps that have waited for it.
+// reportSaveTime reports a save once for each of the steps that have waited for it. The save has written merged, which holds the changes of
+// all those steps, and has ended with err.
 func (b *batch) reportSaveTime(steps []*finishedStep, merged *changes, err error) {
 	if b.timing == nil {
 		return
@@ -134,7 +148,7 @@ func (b *batch) reportSaveTime(steps []*finishedStep, merged *changes, err error
 
 	for _, finished := range steps {
 		message := finished.ctx.Message()
-		if attempt, isPosted := message.(*outbox.Attempt); isPosted {
+		if attempt, isPosted := message.(*outbox.Attempt); isPosted { // report the message that the handler has seen, and not its wrapper
 			message = attempt.Decoded()
 		}
 		b.timing.timer.Saved(inspect.Save{Method: finished.ctx.Method(), Message: message, Again: finished.savesAgain,

@@ -23,7 +23,7 @@ type trackedMessage struct {
 	arrival    commit.Arrival // what sort of message it is
 	arrivalCtx actor.Context  // the context with which it arrived, before any proxy replaced its sender
 	sender     *actor.PID     // the sender that the handler sees; a proxy sender if key is set
-	key        string         // the key under which its repeats find it in messageTable.byKey, or ""
+	key        string         // the key under which its repeats find it; "" unless it is a reminder or has an idempotency key
 
 	// Each of these is nil unless the message is of the sort that it describes.
 	keyed       *dedupe.KeyedRequest // a request with an idempotency key
@@ -37,7 +37,7 @@ type trackedMessage struct {
 	noCallerWaits bool
 
 	hasAwaited   bool  // it has called grain.Await, so only its last step may change anything
-	retryable    bool  // it has called grain.Await, and runs again if its continuation is skipped
+	retryable    bool  // it has called grain.Await, and its sender will retry it if the library cancels the work and skips the continuation
 	failureCause error // why it has failed, or nil; see recordFailure
 
 	// These are for a posted or scheduled call whose method has returned grain.ErrLater; see answerlater.go.
@@ -52,22 +52,23 @@ type trackedMessage struct {
 	// goroutine waits for the actor.
 	unsavedSteps int
 
-	deferredRejection *heldAnswer // an answer that is postponed until the next continuation; see tryDeferRejection
+	deferredRejection *heldAnswer // a rejection that waits for the next continuation, which could make it untrue
 	forwardTimeout    *time.Timer // ends the wait for the answer of an actor to which it was forwarded
 
 	repeats       []actor.Context // later attempts that wait for its outcome
-	repliedEarly  bool            // the first caller has its answer, although that is not stored yet
-	reported      bool            // the outcome has been reported
-	reportedReply any             // the reply that reported it
+	repliedEarly  bool            // the first attempt's caller has been sent an answer from outside a step, before that was stored
+	reported      bool            // the outcome is final, and has been reported to the caller and the repeats
+	reportedReply any             // the reply that reported it, for a repeat that has just missed it
 }
 
+// newTrackedMessage returns the record for the message of ctx, which is about to run for the first time.
 func (i *activationInfo) newTrackedMessage(ctx actor.Context, arrival commit.Arrival) *trackedMessage {
 	policy := commit.Policy{Manual: i.savesManually, NoSideEffects: i.safeToRepeat}
 	return &trackedMessage{MessageState: commit.New(policy, arrival), arrival: arrival, arrivalCtx: ctx, sender: ctx.Sender()}
 }
 
-// plan asks package commit what to do with a step of m that has the given facts. It also returns the state that m then has, but leaves m
-// unchanged, because the plan may turn out to be impossible.
+// plan asks package commit what to do with a step of m that has the given facts. It also returns the state that m would have
+// afterward. It leaves m unchanged, because the plan may turn out to be impossible, as when the changes cannot be stored.
 func (m *trackedMessage) plan(facts commit.Step) (plan commit.Plan, progress commit.MessageState) {
 	progress = m.MessageState
 	plan = progress.End(facts)
@@ -91,9 +92,9 @@ func (m *trackedMessage) indexOfAnswer(answers []heldAnswer) int {
 		answer := &answers[i]
 		switch {
 		case answer.answerTo != m: // it is for another message
-		case !m.arrival.IsPostedOrReminder(), answer.classify().Failure():
+		case !m.arrival.IsPostedOrReminder(), answer.classify().Failure(): // no later answer can outrank it
 			return i
-		case best < 0, answer.forwards():
+		case best < 0, answer.forwards(): // it is the best so far
 			best = i
 		}
 	}
@@ -118,8 +119,10 @@ func (m *trackedMessage) outlivesStep(answers []heldAnswer) bool {
 	switch {
 	case m.stashed:
 		return true
-	case m.arrival.IsPostedOrReminder():
-		return m.pendingContinuations > 0 || m.arrival == commit.Reminder
+	case m.arrival == commit.Reminder: // its scheduler waits until the outcome is reported
+		return true
+	case m.arrival == commit.Posted: // no caller waits, so it ends with its last step
+		return m.pendingContinuations > 0
 	case !m.Unanswered(): // an earlier step has answered it
 		return false
 	}
@@ -138,17 +141,19 @@ func (m *trackedMessage) outlivesActivation() bool {
 	case *grains.Tick, *actor.Stopping, *actor.Terminated, *actor.ReceiveTimeout:
 		return false
 	}
-	return m.arrival == commit.OneWay && m.noCallerWaits
+	return m.arrival == commit.OneWay && m.noCallerWaits // steps such as that of *actor.Started count as one-way, but lack noCallerWaits
 }
 
 // isAbandoned reports whether nothing is left to do for m, and no caller can be waiting for it. replier.mu must be locked.
 func (m *trackedMessage) isAbandoned() bool {
 	switch {
-	case m.hasOpenSteps(), m.stashed && m.arrival != commit.UnkeyedRequest: // it has more steps to run or to save
+	case m.hasOpenSteps():
+		return false
+	case m.stashed && m.arrival != commit.UnkeyedRequest: // it will run again; only a request without a key ends with its caller
 		return false
 	case m.keyed != nil: // a repeat may arrive for as long as the key is valid
 		return m.keyed.Expired()
-	case background.PastDeadline(m.arrivalCtx):
+	case background.PastDeadline(m.arrivalCtx): // its caller has given up
 		return true
 	}
 

@@ -24,31 +24,40 @@ import (
 // be stored, or if one that the step claims is taken.
 func (sf *stepFinisher) computeIndexKeys() {
 	step, working := sf.step, sf.workingCopy
-	if working.index == nil || !sf.stateCompared || !step.savesOnReturn || sf.unstorableErr != nil {
+	if working.index == nil { // the kind has no indexes
 		return
 	}
+	hasEncoding := sf.stateCompared && sf.unstorableErr == nil // a read may have skipped the encoding, or it may have failed
+	if !hasEncoding || !step.savesOnReturn {
+		return
+	}
+
+	// New keys are needed only if the state has changed, and package commit will keep that change.
 	hasEvents := len(working.pending.events) > 0
 	stateChanged := working.differsFromBaseline(sf.encoded) || working.pending.erase || hasEvents
 	if !stateChanged || !step.wouldKeepChanges(sf.facts) {
 		return
 	}
 
-	// An identity that has nothing stored has no keys, not even those of the zero state.
+	// A zero state has keys only if its identity exists. Unless the step has added events, the identity doesn't exist after an
+	// erasure, or if its state stays unsaved.
 	exists := hasEvents || !working.pending.erase && !working.staysUnsaved(step)
 	sf.indexKeys, sf.unstorableErr = working.index.KeysWithClaims(working.value, sf.encoded.data, exists)
 	if !index.HasClaims(sf.indexKeys) {
 		return
 	}
 
-	sf.batch.commitWaiting() // a step with a claim is saved alone, so the earlier steps go first
-	if sf.replier.fatalError() != nil {
+	sf.batch.commitWaiting()            // a step with a claim is saved alone, so the earlier steps go first
+	if sf.replier.fatalError() != nil { // an earlier save has failed, so this step won't be saved
 		return
 	}
+
+	// A key that is taken makes the step unstorable. A failure of the store is kept for saveIfAddsUniqueKey.
 	sf.unstorableErr, sf.uniqueCheckErr = working.index.CheckClaims(step.readContext(step.ctx), &sf.client, sf.indexKeys)
 }
 
 // addIndexKeys adds the step's index keys to toSave. A state that has become zero is usually deleted, which deletes its index entries too.
-// If the zero state has keys, it is therefore stored instead.
+// If the zero state has keys, the state is therefore stored instead of deleted.
 func (sf *stepFinisher) addIndexKeys(toSave *changes) (err error) {
 	toSave.indexKeys = sf.indexKeys
 

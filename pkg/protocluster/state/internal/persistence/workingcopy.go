@@ -52,6 +52,7 @@ type workingCopy struct {
 	borrowed         codec.Borrowed // the memory of value that pending continuations may point to, which must not be replaced
 	pointersBorrowed bool           // a continuation was pending when the running step began
 
+	// These are the savepoints in use, which a journal fills only when the handler first adds an event.
 	stepStart *savepoint // the beginning of the running step; meaningless between steps
 	runStart  *savepoint // the beginning of the latest run of the handler by an incoming filter; nil if the step has had none
 }
@@ -70,8 +71,10 @@ func (w *workingCopy) load(ctx context.Context, stored driver.Record) (err error
 
 	w.acceptedVersion = stored.Version
 	w.hasStoredState = stored.State.JSON != nil
-	exists := w.hasStoredState || w.history != nil && !w.history.NothingStored() // an identity that doesn't exist has no index keys
-	w.index = w.indexes.Track(ctx, w.value, exists)
+
+	// Compute the state's index keys. An identity has none unless it has a stored state or, as a journal, stored events.
+	hasStoredEvents := w.history != nil && !w.history.NothingStored()
+	w.index = w.indexes.Track(ctx, w.value, w.hasStoredState || hasStoredEvents)
 	return nil
 }
 
@@ -86,7 +89,7 @@ func (w *workingCopy) decode(stored driver.Record) error {
 
 	// The baseline is this release's encoding of the value, and not the stored JSON. That JSON may be of an older version, lack new fields
 	// or have been edited by hand. A step that only reads would then seem to have changed the state, and would rewrite it.
-	data, err := w.codec.EncodeWithMarkers(value)
+	data, err := w.codec.EncodeWithMarkers(value) // a marker stands for the entries of each state.Map, which are compared separately
 	if err != nil {
 		return fmt.Errorf("%w: %w", wire.ErrUnreadable, err)
 	}
@@ -112,23 +115,10 @@ func (w *workingCopy) changesToSave(step *step, current encoding) (changes, erro
 	toSave := w.pending
 	var err error
 	switch {
-	case w.history != nil: // a journal saves its events, and only sometimes its state
-		if toSave.erase || len(toSave.events) > 0 {
-			err = w.addSnapshot(&toSave, w.acceptedVersion+uint64(len(toSave.events)))
-		}
-
-	case current.size() > max(w.maxSize, w.baseline.size): // a state that is already too large may stay so, but not grow
-		err = fmt.Errorf("%s would grow to %d bytes, but its limit is %d; divide it among more grains, or raise the limit with "+
-			"state.WithMaxSize", w.codec.Name(), current.size(), w.maxSize)
-
-	case toSave.erase, w.differsFromBaseline(current) && !w.staysUnsaved(step):
-		toSave.hasState = true
-		if !w.staysUnsaved(step) { // otherwise this is an erasure, and the empty value deletes the stored state
-			toSave.state, err = codec.AsValue(w.codec.PrepareState(w.value, current.data, w.unknownFields()))
-		}
-		if err == nil {
-			toSave.mapRows, err = w.maps.Writes(current.maps, toSave.erase)
-		}
+	case w.history == nil:
+		err = w.addState(&toSave, step, current)
+	case toSave.erase, len(toSave.events) > 0: // a journal saves its events, and only sometimes a snapshot of its state
+		err = w.addSnapshot(&toSave, w.acceptedVersion+uint64(len(toSave.events)))
 	}
 
 	if err != nil {
@@ -137,22 +127,52 @@ func (w *workingCopy) changesToSave(step *step, current encoding) (changes, erro
 	return toSave, nil
 }
 
+// addState adds the state, whose encoding is current, to toSave if step has changed or erased it. The kind must not be a journal.
+func (w *workingCopy) addState(toSave *changes, step *step, current encoding) (err error) {
+	if current.size() > max(w.maxSize, w.baseline.size) { // a state that is already too large may stay so, but not grow
+		return fmt.Errorf("%s would grow to %d bytes, but its limit is %d; divide it among more grains, or raise the limit with "+
+			"state.WithMaxSize", w.codec.Name(), current.size(), w.maxSize)
+	}
+	if !toSave.erase && !w.differsFromBaseline(current) {
+		return nil
+	}
+
+	switch {
+	case !w.staysUnsaved(step): // the usual case
+		toSave.state, err = codec.AsValue(w.codec.PrepareState(w.value, current.data, w.unknownFields()))
+		if err != nil {
+			return err
+		}
+	case toSave.erase: // toSave.state stays empty, which deletes the stored state
+	default: // no state is stored, and none needs to be
+		return nil
+	}
+
+	// hasState means that the save replaces the stored state, so it is set for a deletion too.
+	toSave.hasState = true
+	toSave.mapRows, err = w.maps.Writes(current.maps, toSave.erase)
+	return err
+}
+
 // staysUnsaved reports whether step leaves its identity without a stored state.
 //
-// A handler often replaces nil maps and slices with empty ones, which changes the encoding. If that is all that has happened to a grain
-// that has just been erased, or has only been started or read, it is not saved. The identity would otherwise begin to exist, and would
-// appear in indexes under the keys of the zero state.
+// A handler often replaces nil maps and slices with empty ones, which changes the encoding although the state is still zero. Saving that
+// state would make the identity exist, and appear in indexes under the keys of the zero state. That must not happen to a grain that has
+// just been erased, or that has no stored state and has only been started or read.
 func (w *workingCopy) staysUnsaved(step *step) bool {
-	mayStayUnsaved := w.pending.erase || !w.hasStoredState && (step.starting() || step.readOnly)
-	return mayStayUnsaved && w.history == nil && w.codec.IsZero(w.value)
+	if w.history != nil { // a journal exists once it has events
+		return false
+	}
+	onlyStartedOrRead := !w.hasStoredState && (step.starting() || step.readOnly)
+	return (w.pending.erase || onlyStartedOrRead) && w.codec.IsZero(w.value)
 }
 
 // accept makes a step's changes final in memory, so that they can no longer be rolled back. The argument toSave is the result of
 // changesToSave for the encoding current, and version is the result of versionAfter for toSave.
 func (w *workingCopy) accept(current encoding, toSave *changes, version uint64) {
-	if toSave.hasState {
+	if toSave.hasState { // the save replaces the stored state, or deletes it if there is no JSON
 		w.hasStoredState = toSave.state.JSON != nil
-		w.storedUnknownFields = w.unknownFields().Remaining(w.value)
+		w.storedUnknownFields = w.unknownFields().Remaining(w.value) // leaves out those whose structs the handler has replaced
 	}
 	w.maps.Accept(current.maps, toSave.hasState)
 	w.pending = changes{}
