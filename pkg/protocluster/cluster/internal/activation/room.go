@@ -1,7 +1,6 @@
 package activation
 
 import (
-	"context"
 	"errors"
 
 	"github.com/protocluster/workshop/pkg/protocluster/actor"
@@ -80,17 +79,6 @@ func (t *Table) NeedsStart(id Identity) bool {
 	}
 	a := t.get(id)
 	return a == nil || !a.hasStarted()
-}
-
-// ReplaceMessage reports whether the handler of ctx has a one-way message, and this is the first call for it. One message that the
-// handler sends then only takes the place of that one, and adds nothing to the number that are waiting.
-func (a *Activation) ReplaceMessage(ctx context.Context) bool {
-	number, _ := ctx.Value(grains.OneWayNumber{}).(uint64)
-	if number <= a.replaced {
-		return false
-	}
-	a.replaced = number
-	return true
 }
 
 // InTransition reports whether a is starting or ending. Its handler must then wait for no start, which may in turn be waiting for a.

@@ -98,11 +98,6 @@ func (s *Sender) Overdraw(ctx context.Context, from, to identity, size int, bega
 		// actor.Reenter the grain keeps making room. The goroutine therefore sends one message at a time, and waits instead of failing.
 		return move == window.Overdraw, nil
 	case move == window.GiveUp:
-		// The cycle may not be to blame, because many handlers with state can find the same room before their saves. The handler may
-		// therefore still replace its message with one other, which can't make the fullest grain of the cycle any fuller.
-		if sender.GetFill() >= receiver.GetFill() && activation.Of(ctx).ReplaceMessage(ctx) {
-			return true, nil
-		}
 		return false, ErrCycleGrows
 	}
 

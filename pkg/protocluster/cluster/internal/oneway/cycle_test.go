@@ -226,64 +226,6 @@ func TestCycle_DrainsBesideHandlersThatHaveWaitedTooLong_Slow(t *testing.T) {
 	})
 }
 
-// The feeders all find room before any of their saves has ended, so their messages take the hub far beyond its limit.
-func TestCycle_DrainsAfterDurableSendersHaveOverfilledIt(t *testing.T) {
-	const feeders = 60
-	w := &web{next: map[cluster.Identity][]cluster.Identity{}}
-	store := memory.New()
-	hub := cluster.NewKind("hub", actor.PropsFromFunc(w.receive), cluster.WithMaxQueuedBytes(16*pageSize))
-	id := hub.ID("a")
-	w.next[id] = []cluster.Identity{id}
-	feeder := cluster.NewKind("feeder", actor.PropsFromFunc(func(ctx actor.Context) {
-		if ctx.Message() == "feed" {
-			*state.Of[int](ctx)++
-			assert.NoError(t, cluster.Send(ctx, cluster.FromContext(ctx), id, page(2)))
-		}
-	}), state.Durable(store, state.Type[int]{}))
-
-	run(t, 1, []cluster.Kind{hub, feeder}, func(t *testing.T, c *testkit.Cluster) {
-		ids := spread(c, "feeder", feeders, 1)
-		store.Slow(50 * time.Millisecond)
-		for _, from := range ids {
-			require.NoError(t, cluster.Send(t.Context(), c.Node(0).Cluster, from, "feed"))
-		}
-		testkit.Advance(10 * time.Second)
-		w.requireNoFailure(t)
-		assert.EqualValues(t, 3*feeders, w.handled.Load())
-	})
-}
-
-// A request is no part of the backlog, so a message that its handler sends replaces nothing.
-func TestCycle_FailsIfRequestsMakeItGrow(t *testing.T) {
-	const limit = 16
-	var accepted atomic.Int64
-	var stop atomic.Bool
-	id := cluster.Identity{Kind: "loop", Identity: "a"}
-	kind := cluster.NewKind(id.Kind, actor.PropsFromFunc(func(ctx actor.Context) {
-		switch ctx.Message().(type) {
-		case string:
-			if cluster.Send(ctx, cluster.FromContext(ctx), id, page(0)) == nil {
-				accepted.Add(1)
-			}
-			ctx.Respond("done")
-		case *wrapperspb.BytesValue:
-			<-time.After(time.Millisecond)
-			if !stop.Load() {
-				assert.NoError(t, cluster.Send(ctx, cluster.FromContext(ctx), id, page(0)))
-			}
-		}
-	}), cluster.WithMaxQueuedBytes(limit*pageSize))
-
-	run(t, 1, []cluster.Kind{kind}, func(t *testing.T, c *testkit.Cluster) {
-		defer stop.Store(true)
-		for range 4 * limit {
-			_, err := cluster.Request[string](t.Context(), c.Node(0).Cluster, id, "start a loop")
-			require.NoError(t, err)
-		}
-		assert.Less(t, accepted.Load(), int64(3*limit))
-	})
-}
-
 // The grains that feed the cycle are full too, but must get no overdraft.
 func TestCycle_DrainsBehindFullGrains(t *testing.T) {
 	forEachWeb(t, func(t *testing.T, c *testkit.Cluster, w *web, members int) {

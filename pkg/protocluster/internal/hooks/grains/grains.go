@@ -21,9 +21,6 @@ const Callers = "protocluster-callers"
 // Callers header: the handler's own actor and the actors waiting for it.
 type Waiting struct{}
 
-// OneWayNumber is the context key of a uint64 that grows with each message of an actor. A request or a [Tick] has no value for it.
-type OneWayNumber struct{}
-
 // ID returns the actor ID for an identity. The name is escaped, so that the ID is valid
 // UTF-8 and cannot be mistaken for the ID of a child actor.
 func ID(kind, name string) string { return Prefix + kind + "/" + url.PathEscape(name) }
