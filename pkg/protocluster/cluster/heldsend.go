@@ -18,6 +18,8 @@ import (
 // it then adds the heldSend to the running step, which is one run of a handler or continuation. Package state calls heldSend.Send once
 // that step is saved, and otherwise heldSend.Drop. No limit applies to the message by then, so heldSend.Send never blocks.
 //
+// There is one exception. If the handler makes a request to the same grain, its held messages leave first, unsaved, to keep their order.
+//
 // A heldSend implements [grains.HeldSend].
 type heldSend struct {
 	node *node

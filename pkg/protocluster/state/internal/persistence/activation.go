@@ -158,7 +158,7 @@ func (a *activation) admit(ctx actor.Context, resumed *trackedMessage) (*tracked
 	}
 
 	// It is a request without a key, which only an overloaded store keeps from running.
-	if a.throttle.delayOrReject(ctx) {
+	if !a.throttle.admitRequest(ctx) {
 		return nil, ctx
 	}
 	return a.newTrackedMessage(ctx, commit.UnkeyedRequest), ctx

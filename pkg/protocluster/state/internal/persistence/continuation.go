@@ -55,7 +55,9 @@ func (rn *runner) wrapContinuation(ctx actor.Context, then grains.Continuation) 
 		}
 
 		if awaitingRun != nil && awaitingRun.undone {
-			rn.flush() // if the activation is to be replaced, it may have been waiting only for this continuation
+			// The continuation is skipped, and the undoing has already removed it from its message's count. An activation that has to
+			// reload its state may have been waiting only for this continuation, and flush is what stops it.
+			rn.flush()
 			return
 		}
 		rn.runContinuation(ctx, msg, func() { then(value, err) })

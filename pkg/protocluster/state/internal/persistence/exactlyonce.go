@@ -59,7 +59,7 @@ func (d *deduplicator) admit(ctx actor.Context) (*trackedMessage, actor.Context)
 
 	// An overloaded store may cause a rejection, but not of a retry, whose caller needs to learn the earlier outcome.
 	mayThrottle := arrival != commit.RetriedKey
-	if mayThrottle && d.throttle.delayOrReject(ctx) {
+	if mayThrottle && !d.throttle.admitRequest(ctx) {
 		return nil, ctx
 	}
 

@@ -110,7 +110,7 @@ func (rn *runner) undoRun(step *step) {
 	if changed {
 		restored := rn.discard(step, &run.savepoint)
 		if !restored {
-			step.undoFailed = true // the step must now fail, or it ends with errNotUndone
+			step.undoFailed = true // if the filter now returns no error, the step fails with errNotUndone
 		}
 		rn.replier.takePublished(step, run.publishedBefore) // ignoring the result drops them
 		if rn.outputGate != nil {
@@ -123,8 +123,8 @@ func (rn *runner) undoRun(step *step) {
 	rn.replier.retractAnswers(step, run.answersBefore, changed)
 }
 
-// discardIfRunUndone wraps then, a continuation that run has registered. If run has been undone, the continuation is still called,
-// because it may have to release something, but its changes are discarded.
+// discardIfRunUndone wraps then, a continuation that run has registered without grain.Await. If run has been undone, such a continuation
+// is still called, because it may have to release something, but its changes are discarded.
 func (rn *runner) discardIfRunUndone(run *handlerRun, then grains.Continuation) grains.Continuation {
 	return func(value any, err error) {
 		if !run.undone {

@@ -64,7 +64,7 @@ func (a *activation) handleReminder(ctx actor.Context, due *statepb.Reminder, ms
 		handler = func(ctx actor.Context) { ctx.Respond(err) }
 	}
 
-	msg.dueReminder = toComplete
+	msg.reminderRow = toComplete
 	a.runner.handle(ctx.WithMessage(a.reminderMessage(due)), msg, handler) // the handler receives a *state.Reminder
 }
 
@@ -72,7 +72,7 @@ func (a *activation) handleReminder(ctx actor.Context, due *statepb.Reminder, ms
 // function that handles the reminder, and the row for completeReminder, which is nil for a schedule or a Manual kind. The arguments are
 // those of handleReminder.
 func (a *activation) prepareReminder(ctx actor.Context, due *statepb.Reminder, msg *trackedMessage, handler actor.ReceiveFunc) (
-	_ actor.ReceiveFunc, toComplete *dueReminder, err error,
+	_ actor.ReceiveFunc, toComplete *reminderRow, err error,
 ) {
 	// A schedule's reminder doesn't go to the application as it is, but leads to a call of the scheduled method.
 	call, isSchedule := grains.ParseScheduledCall(due.GetName())
@@ -91,8 +91,9 @@ func (a *activation) prepareReminder(ctx actor.Context, due *statepb.Reminder, m
 		}
 	}
 
+	// If the reminder has a placeholder, stored is the zero row, which completeReminder takes as already completed.
 	if !isSchedule && !a.savesManually {
-		toComplete = &dueReminder{Reminder: stored, upToDate: true}
+		toComplete = &reminderRow{Reminder: stored, upToDate: true}
 	}
 	return handler, toComplete, err
 }
@@ -166,8 +167,8 @@ func checkDue(due *statepb.Reminder, stored driver.Reminder, mustWait bool, look
 	return nil
 }
 
-// A dueReminder is the stored row of a reminder that is being handled.
-type dueReminder struct {
+// A reminderRow is the stored row of a reminder that is being handled.
+type reminderRow struct {
 	driver.Reminder
 
 	upToDate bool // no other step has run since the row was read, so none can have replaced it
@@ -176,7 +177,7 @@ type dueReminder struct {
 // completeReminder adds to toSave the change that completes the step's reminder, if plan saves that reminder's first changes.
 func (sf *stepFinisher) completeReminder(plan commit.Plan, toSave *changes) {
 	step := sf.step
-	row := step.dueReminder
+	row := step.reminderRow
 	if row == nil {
 		return
 	}
@@ -198,7 +199,7 @@ func (sf *stepFinisher) completeReminder(plan commit.Plan, toSave *changes) {
 	if !upToDate {
 		stored, err := reminder.Find(step.ctx, &sf.client, row.Name)
 		if err != nil {
-			sf.replier.failAndStop(err)
+			sf.replier.failAndStop(err) // nothing more is saved, so it doesn't matter what follows
 		}
 		if stored.Serial != row.Serial || !stored.At.Equal(row.At) { // each setting of a reminder has its own serial number
 			return

@@ -8,8 +8,13 @@ import (
 // This file is the last stage of finishing a step. By now the step's changes have been kept or undone. What remains is everything that the
 // step has sent: replies, forwarded requests, one-way messages, publications, and the messages of streams.
 //
-// If the changes were kept, all of that leaves after the save. If they were undone, it could reveal a state that never came to be, so it is
-// dropped, and any other caller that the step has answered gets an error instead.
+// There are three cases:
+//
+//   - The changes were kept. All of that leaves after the save.
+//   - The step has failed, and its changes were undone. What it has sent could reveal a state that never came to be (revealsUndone), so
+//     it is dropped, and any other caller that the step has answered gets an error instead.
+//   - The step has failed without any changes, so it has nothing to reveal. Only its one-way messages are dropped, because a retry of
+//     the step would send them again.
 //
 // Package commit has been given the facts about the step (sf.facts), and has returned a plan. The plan decides whether to keep the changes
 // and what to store about the step's message, and has that message's outcome.
@@ -99,7 +104,7 @@ func (sf *stepFinisher) addOtherAnswers(finished *finishedStep, usedAnswer, reve
 		isOwnResult := usedAnswer && i == sf.answerIndex
 		switch {
 		case answer.answerTo != step.trackedMessage:
-			// The answer is for another message. It has its own mark if an incoming filter's run of the handler has been undone.
+			// The answer is for another message. answer.revealsUndone is set if an incoming filter has undone the run that gave it.
 			sf.addAnswerToOtherRequest(finished, answer, revealsUndone || answer.revealsUndone)
 		case isOwnResult:
 			// The answer is already among the results.
@@ -114,7 +119,9 @@ func (sf *stepFinisher) addOtherAnswers(finished *finishedStep, usedAnswer, reve
 		default:
 			// The answer is passed on after the save, as a result without a message.
 			if step.arrival == commit.Posted {
-				answer.Sender = nil // no caller waits for a posted message, so the rejection of a forwarded copy would go unnoticed
+				// No caller waits for a posted message, so a rejection that went back to its sender would go unnoticed. Without a
+				// sender, the forwarded copy travels as a one-way message.
+				answer.Sender = nil
 			}
 			finished.results = append(finished.results, result{heldAnswer: answer})
 		}

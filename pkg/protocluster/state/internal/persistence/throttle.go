@@ -16,7 +16,7 @@ import (
 // A throttle protects an overloaded store, by holding back an activation's messages before their handlers run. The activation asks it about
 // each request and each one-way message:
 //
-//   - A request whose save would come too late for its caller is rejected, perhaps after a short delay (delayOrReject).
+//   - A request whose save would come too late for its caller is rejected, perhaps after a short delay (admitRequest).
 //   - A one-way message, such as a timer's tick, has no caller that could retry it. It queues for a permit instead (awaitSavePermit). The
 //     member's SaveLimiter has a limited number of permits, and a ticket is a message's place in the queue for one.
 //
@@ -79,11 +79,11 @@ func (t *throttle) noteStep(msg *trackedMessage, saves, continues bool) {
 	}
 }
 
-// delayOrReject may delay the request of ctx, and rejects it if the store could not save its changes in time. It returns true if the
+// admitRequest may delay the request of ctx, and rejects it if the store could not save its changes in time. It returns false if the
 // request must not run now, because it has been rejected, or has returned to the mailbox during the delay.
-func (t *throttle) delayOrReject(ctx actor.Context) bool {
+func (t *throttle) admitRequest(ctx actor.Context) (mayRun bool) {
 	if !t.wouldJoinSaveBacklog(ctx) {
-		return false
+		return true
 	}
 
 	// While it is doubtful whether the save would be in time, it is safer to wait here, where the request can still be rejected. It may use
@@ -93,15 +93,13 @@ func (t *throttle) delayOrReject(ctx actor.Context) bool {
 		canWait := waited+waitPoll < min(timeLeft/3, maxWait)
 		return canWait && t.client.Queues().Writes.Doubts(timeLeft-waited)
 	}
-	if mayReject {
-		mayRun := t.delayWhile(ctx, worthWaiting)
-		if !mayRun {
-			return true
-		}
+	if mayReject && !t.delayWhile(ctx, worthWaiting) {
+		return false
 	}
 
 	workBegun := !t.handledFirstMessage // loading the state counts as work that has been done for the first request
-	return t.rejectIfTooLate(ctx, workBegun)
+	rejected := t.rejectIfTooLate(ctx, workBegun)
+	return !rejected
 }
 
 // delayWhile waits for as long as worthWaiting returns true, and then returns true. If the actor is stopped or suspended meanwhile, it
@@ -113,7 +111,7 @@ func (t *throttle) delayWhile(ctx actor.Context, worthWaiting func(waited time.D
 
 	defer ctx.System().Internal(hooks.Key{}).Yield(ctx)() // another worker runs other actors during the wait
 	began := time.Now()
-	for background.Sleep(ctx, backoff.Half(waitPoll)) && ctx.Err() == nil {
+	for background.Sleep(ctx, backoff.Half(waitPoll)) && ctx.Err() == nil { // Half picks a random part, so that requests spread out
 		if !worthWaiting(time.Since(began)) {
 			return true
 		}

@@ -28,7 +28,7 @@ type trackedMessage struct {
 	// Each of these is nil unless the message is of the sort that it describes.
 	keyed       *dedupe.KeyedRequest // a request with an idempotency key
 	posted      *outbox.Attempt      // a posted message, or a reminder that has stored a placeholder
-	dueReminder *dueReminder         // a reminder from state.Remind, unless the kind is Manual
+	reminderRow *reminderRow         // a reminder from state.Remind, unless the kind is Manual
 	longCall    *grains.LongCall     // a call that a move to another member would wait for
 	saveTicket  *storeclient.Ticket  // a one-way message that has queued for an overloaded store before it ran
 
