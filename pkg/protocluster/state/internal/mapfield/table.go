@@ -18,7 +18,7 @@ type Table struct {
 	entries map[string]*entry // includes those that are deleted but still open
 	length  int               // the number of entries that exist
 
-	additions int // how often Set has added a key
+	additions int // how often Set has added a key since the table became tracked
 
 	unknownFieldErr error // names a field that the values lack, and that Decode has skipped
 
@@ -224,6 +224,10 @@ func (t *Table) Set(key string, value any) {
 
 	if !e.Exists {
 		t.length++
+	}
+	// Each loop over an untracked table sorts the keys anew, so it has no stale keys to skip. Without the count, two such tables with
+	// the same entries are deeply equal, which users' tests rely on.
+	if !e.Exists && t.isTracked() {
 		t.additions++
 		e.addition = t.additions
 	}
