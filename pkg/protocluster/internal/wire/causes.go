@@ -106,8 +106,8 @@ func (t *Types) yieldOwnCause(err error, yield func(*remotepb.Cause) bool) bool 
 		return yield(keyCause(key))
 	}
 
-	_, isProto := err.(proto.Message)   //nolint:errorlint // eachCause walks the tree
-	_, hasStatus := err.(statusCarrier) //nolint:errorlint // as above
+	_, isProto := err.(proto.Message)
+	_, hasStatus := err.(statusCarrier) //nolint:errorlint // eachCause walks the tree
 	var message any
 	switch {
 	case isProto, t.byType[reflect.TypeOf(err)] != nil: // it is a protobuf message, or its type is registered

@@ -41,9 +41,9 @@ type host struct {
 	session int // the only one that it recognizes
 	Session[int]
 
-	left     bool // it takes nothing more in this session, and has recorded floor and acks
-	floor    uint64
-	verdicts []Ack
+	left         bool // it takes nothing more in this session, and has recorded its receipt
+	receiptFloor uint64
+	receiptAcks  []Ack
 }
 
 type attempt struct {
@@ -262,7 +262,7 @@ func (w *world) abandon(h int) {
 func (w *world) leave(h int) {
 	host := &w.hosts[h]
 	host.left = true
-	host.oldestUnacked, host.acks = host.Acks()
+	host.receiptFloor, host.receiptAcks = host.Acks()
 }
 
 func (w *world) hasLeft(h int) bool { return w.open[h] && w.hosts[h].left }
@@ -272,8 +272,8 @@ func (w *world) settle(h int) {
 	w.endSession(h)
 	host := &w.hosts[h]
 	report := w.sender.ApplyFinalAcks(hostName(h), func(b *Batch[string, int]) (Ack, bool) {
-		if i := b.Number - host.oldestUnacked; i < uint64(len(host.acks)) {
-			return host.acks[i], true
+		if i := b.Number - host.receiptFloor; i < uint64(len(host.receiptAcks)) {
+			return host.receiptAcks[i], true
 		}
 		return nil, false
 	})
