@@ -225,7 +225,7 @@ func (t *Table) Set(key string, value any) {
 	if !e.Exists {
 		t.length++
 	}
-	// Each loop over an untracked table sorts the keys anew, so it has no stale keys to skip. Without the count, two such tables with
+	// Each loop over an untracked table sorts the keys again, so it has no stale keys to skip. Without the count, two such tables with
 	// the same entries are deeply equal, which users' tests rely on.
 	if !e.Exists && t.isTracked() {
 		t.additions++

@@ -17,15 +17,15 @@ import (
 // Such an answer may have to be stored under the request's idempotency key, or wait for the save of the request's earlier steps. Only the
 // actor can arrange a save, so the answer usually takes this path:
 //
-//  1. replier.route, which gets every answer, calls deferAndUnlock, which queues the answer and notifies the actor.
+//  1. replier.route, which gets every answer, calls queueAndUnlock, which queues the answer and notifies the actor.
 //  2. Before its next message, the actor calls recordAsyncAnswers, which runs a step without a handler.
 //  3. That step ends like one that has answered other requests. Its commit stores the answers, and then sends them.
 //
 // If there is nothing to store or to wait for, route calls answerAndUnlock instead.
 
-// deferAndUnlock queues answer for the actor to store. The actor may be busy for a long time, so the caller gets the answer at once if that
+// queueAndUnlock queues answer for the actor to store. The actor may be busy for a long time, so the caller gets the answer at once if that
 // is safe. rp.mu must be locked.
-func (rp *replier) deferAndUnlock(answer heldAnswer) {
+func (rp *replier) queueAndUnlock(answer heldAnswer) {
 	msg := answer.answerTo
 	sendNow := answer.mayLeaveBeforeStored()
 

@@ -21,8 +21,8 @@ type encoding struct {
 	hash     [32]byte // the hash of data and maps, which decides whether there is anything to save; dataHash if no map has changed
 
 	// These two are for the more lenient comparisons at the end of this file.
-	unorderedHash uint64   // a hash of data that ignores the order of the bytes
-	plainHash     [32]byte // the hash of the plain JSON, which unlike data lacks the empty maps that protobuf or omitempty leaves out
+	unorderedHash        uint64   // a hash of data that ignores the order of the bytes
+	hashWithoutEmptyMaps [32]byte // the hash of data without the empty maps that protobuf or omitempty would leave out
 }
 
 // size returns the approximate length of the whole state's JSON.
@@ -31,21 +31,21 @@ func (e encoding) size() int { return len(e.data) + e.maps.Size() }
 // A baseline describes the state as it was loaded, or as the last step whose changes were kept has left it. Its hashes and its size are
 // those of that state's encoding.
 type baseline struct {
-	hash           [32]byte
-	plainHash      [32]byte
-	unorderedHash  uint64
-	size           int
-	nilCollections codec.NilCollections // the maps and slices that were nil
+	hash                 [32]byte
+	hashWithoutEmptyMaps [32]byte
+	unorderedHash        uint64
+	size                 int
+	nilCollections       codec.NilCollections // the maps and slices that were nil
 }
 
 // setBaseline makes the present state, whose encoding is current, the baseline.
 func (w *workingCopy) setBaseline(current encoding) {
 	w.baseline = baseline{
-		hash:           current.dataHash, // not current.hash, because from now on each state.Map counts as unchanged
-		plainHash:      current.plainHash,
-		unorderedHash:  current.unorderedHash,
-		size:           current.size(),
-		nilCollections: w.codec.NilCollections(w.value),
+		hash:                 current.dataHash, // not current.hash, because from now on each state.Map counts as unchanged
+		hashWithoutEmptyMaps: current.hashWithoutEmptyMaps,
+		unorderedHash:        current.unorderedHash,
+		size:                 current.size(),
+		nilCollections:       w.codec.NilCollections(w.value),
 	}
 }
 
@@ -94,15 +94,15 @@ func (w *workingCopy) encodingOf(plain []byte, maps mapfield.Difference) (encodi
 
 	dataHash := w.hash(data)
 	current := encoding{
-		data:          data,
-		maps:          maps,
-		dataHash:      dataHash,
-		hash:          maps.Extend(dataHash),
-		unorderedHash: w.codec.UnorderedHash(data),
-		plainHash:     dataHash,
+		data:                 data,
+		maps:                 maps,
+		dataHash:             dataHash,
+		hash:                 maps.Extend(dataHash),
+		unorderedHash:        w.codec.UnorderedHash(data),
+		hashWithoutEmptyMaps: dataHash,
 	}
 	if !bytes.Equal(data, plain) {
-		current.plainHash = w.hash(plain)
+		current.hashWithoutEmptyMaps = w.hash(plain)
 	}
 	return current, nil
 }
@@ -140,7 +140,7 @@ func (w *workingCopy) ignoreByteOrder(current encoding) encoding {
 	if sameBytes && w.codec.EncodingVaries(w.value) { // encoding this very state several times gives different results too
 		current.dataHash = w.baseline.hash
 		current.hash = w.baseline.hash
-		current.plainHash = w.baseline.plainHash
+		current.hashWithoutEmptyMaps = w.baseline.hashWithoutEmptyMaps
 	}
 	return current
 }
@@ -153,7 +153,7 @@ func (w *workingCopy) changedBeyondAllocation(current encoding) bool {
 
 	// Encode the state again, as if those maps and slices were still nil.
 	data, err := w.codec.EncodeWithNils(w.value, w.baseline.nilCollections)
-	if err != nil || w.hash(data) != w.baseline.plainHash {
+	if err != nil || w.hash(data) != w.baseline.hashWithoutEmptyMaps {
 		return true
 	}
 	return w.maps.ChangesData(current.maps) // the same question for the entries of each state.Map

@@ -18,7 +18,8 @@ import (
 //
 //  1. The work of grain.Await returns an error after the cancellation. Its continuation is skipped; see runner.skipIfInterrupted.
 //  2. The inbox, which delivers posted calls, has interrupted one. Its handler is skipped, or its step is discarded whatever it returns.
-//  3. A posted call, a reminder or the continuation of grain.Await answers with an error after the cancellation; see retryIfCanceled.
+//  3. A posted call, a reminder or the continuation of grain.Await answers with an error after the cancellation. There are exceptions
+//     if another run would repeat changes that are kept; see retryIfCanceled.
 //
 // A call is stranded if its member is shutting down, and it needs a kind whose hosts have all gone. It is treated as if its context had
 // been canceled.
@@ -41,7 +42,7 @@ func (sf *stepFinisher) retryIfCanceled() {
 	if !retryable || !facts.Answer.Failure() {
 		return
 	}
-	canceled := dedupe.Interrupted(step.ctx) || step.strandedByShutdown()
+	canceled := dedupe.CanceledByCluster(step.ctx) || step.strandedByShutdown()
 	if !canceled {
 		return
 	}

@@ -116,6 +116,7 @@ func (rp *replier) route(answer heldAnswer) bool {
 			answer.send()
 			return true
 		}
+		// Otherwise it joins the running step's answers, below.
 	}
 
 	switch {
@@ -135,11 +136,11 @@ func (rp *replier) route(answer heldAnswer) bool {
 
 	case msg.unsavedSteps > 0:
 		// The answer must wait for the save of an earlier step, so it is queued for the actor.
-		rp.deferAndUnlock(answer)
+		rp.queueAndUnlock(answer)
 
 	case rp.fatalErr == nil && msg.arrival != commit.UnkeyedRequest:
 		// The answer itself may have to be stored, as under an idempotency key, so it is queued too.
-		rp.deferAndUnlock(answer)
+		rp.queueAndUnlock(answer)
 
 	default:
 		// There is nothing to store, or no way to store it, so the answer is sent now.

@@ -115,7 +115,7 @@ func (rn *runner) begin(step *step) {
 // if there are earlier changes, which only state.Save may store, the message has to wait for that call too.
 func (rn *runner) beginPostedToManualKind(step *step, undoLog *undo.Log) {
 	working := rn.workingCopy
-	working.setSavepoint(&step.savepoint, undoLog)
+	working.setSavepoint(&step.savepoint, undoLog) // the last lines adjust it for any earlier changes
 
 	current, err := working.encode()
 	stateIsUnchanged := err == nil && !working.differsFromBaseline(current)
