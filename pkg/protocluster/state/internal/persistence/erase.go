@@ -84,7 +84,7 @@ func (sv *saver) finishErasure(ctx context.Context, stored driver.Record) error 
 	})
 }
 
-// EraseStored erases id directly in the store, without an activation. After a version conflict, it tries again. It implements
+// EraseStored erases id directly in the store, without an activation. It retries after a version conflict. It implements
 // state.EraseStored.
 func EraseStored(ctx context.Context, store driver.Store, id cluster.Identity) error {
 	for {
