@@ -9,78 +9,83 @@ import (
 )
 
 // Borrowed describes the memory of a state that pending continuations may have pointers to. UnaliasState changes such memory in place,
-// where it would otherwise replace it with a copy, and so lose a continuation's changes. The zero value holds nothing.
+// where it would otherwise replace it with a copy, and so lose a continuation's changes. In the zero value, nothing is borrowed.
 type Borrowed struct {
+	// These say which memory is borrowed.
 	ofState memory         // of the state when the last continuation was registered, and of the map values that have come from there
 	usedBy  map[any]memory // of the other values of each state.Map, by the waiting message that has used them
 	used    memory         // the union of usedBy
-	// sharedBy has the memory to which several references lead, and the waiting message that has made them. They stay shared until it ends.
-	sharedBy map[memorySpan]any
-	// owners has the path of the reference that led to each part of that memory first. It keeps the part if another gets it too.
-	owners map[memorySpan]pathHash
+
+	// These say what happens if several references lead to one part of it.
+	sharedBy map[memorySpan]any   // the waiting message that has made those references; they all keep the part until it ends
+	owners   map[memorySpan]owner // otherwise, the reference that keeps the part, while the others get copies
+}
+
+// An owner is the reference that led to a part of the borrowed memory first. It is zero if one step has made several.
+type owner struct {
+	path     pathHash
+	priority int // see reference
 }
 
 // Add records that message waits for a continuation. It may hold any part of the state v, and the map values that its latest step has
 // used. Of the other values in memory, it may hold only those that it has held before.
-func (h *Borrowed) Add(message, v any, usedValues, otherValues []*any) {
-	if h.IsZero() {
-		h.sharedBy, h.usedBy = map[memorySpan]any{}, map[any]memory{}
+func (b *Borrowed) Add(message, v any, usedValues, otherValues []*any) {
+	if b.IsZero() {
+		b.sharedBy, b.usedBy = map[memorySpan]any{}, map[any]memory{}
 	}
 
 	var fromState []*any
 	var used []reference
 	for i, value := range slices.Concat(usedValues, otherValues) {
 		switch references := referencesIn(*value); {
-		case h.ofState.overlapsAny(references):
+		case b.ofState.overlapsAny(references):
 			fromState = append(fromState, value)
-		case i < len(usedValues), h.usedBy[message].overlapsAny(references):
+		case i < len(usedValues), b.usedBy[message].overlapsAny(references):
 			used = append(used, references...)
 		}
 	}
 
 	_ = withReferences(v, fromState, func(references []reference) { // such a value can't be saved
 		for span := range overlappingSpans(append(slices.Clip(references), used...)) {
-			if h.sharedBy[span] == nil {
-				h.sharedBy[span] = message
+			if b.sharedBy[span] == nil {
+				b.sharedBy[span] = message
 			}
 		}
-		h.ofState = memoryOf(references)
+		b.ofState = memoryOf(references)
 	})
-	h.setUsed(message, memoryOf(used))
+	b.setUsed(message, memoryOf(used))
 }
 
 // Release records that message has ended.
-func (h *Borrowed) Release(message any) {
-	maps.DeleteFunc(h.sharedBy, func(_ memorySpan, sharer any) bool { return sharer == message })
-	h.setUsed(message, nil)
+func (b *Borrowed) Release(message any) {
+	maps.DeleteFunc(b.sharedBy, func(_ memorySpan, sharer any) bool { return sharer == message })
+	b.setUsed(message, nil)
 }
 
-func (h *Borrowed) setUsed(message any, m memory) {
-	delete(h.usedBy, message)
+func (b *Borrowed) setUsed(message any, m memory) {
+	delete(b.usedBy, message)
 	if len(m) > 0 {
-		h.usedBy[message] = m
+		b.usedBy[message] = m
 	}
-	h.used = memoryOf(slices.Concat(slices.Collect(maps.Values(h.usedBy))...))
+	b.used = memoryOf(slices.Concat(slices.Collect(maps.Values(b.usedBy))...))
 }
 
-// FindOwners records which reference owns each part of the memory that is held. Call it after a step, with the arguments of Unalias.
-//
-// It skips a state with an index into itself, whose collections must keep their elements; see reference.
-func (h *Borrowed) FindOwners(v any, mapValues []*any) {
-	root := reflect.ValueOf(v).Elem()
-	if len(typesBehindUnstoredFields(root.Type())) > 0 {
-		return
+// FindOwners records which reference owns each part of the borrowed memory. Call it after a step, with the arguments of Unalias.
+func (b *Borrowed) FindOwners(v any, mapValues []*any) {
+	before := b.owners
+	b.owners = make(map[memorySpan]owner, len(before))
+	noteReference := func(span memorySpan, candidate owner) {
+		first, isShared := b.owners[span]
+		switch {
+		case !isShared, candidate == before[span]:
+			b.owners[span] = candidate
+		case first != before[span]: // both references are new
+			b.owners[span] = owner{}
+		}
 	}
 
-	before := h.owners
-	h.owners = make(map[memorySpan]pathHash, len(before))
-	r := rewriter{held: h, onHeld: func(span memorySpan, path pathHash) {
-		if owner, isShared := h.owners[span]; !isShared || path == before[span] {
-			h.owners[span] = path
-		} else if owner != before[span] {
-			h.owners[span] = 0 // both references are new
-		}
-	}}
+	root := reflect.ValueOf(v).Elem()
+	r := rewriter{borrowed: b, onBorrowed: noteReference}
 	_ = withReferences(v, mapValues, func([]reference) { // only if there is no cycle
 		for _, value := range mapValues {
 			r.setInPlace(reflect.ValueOf(value).Elem(), inElement)
@@ -90,30 +95,30 @@ func (h *Borrowed) FindOwners(v any, mapValues []*any) {
 }
 
 // IsZero reports whether Add has never been called.
-func (h *Borrowed) IsZero() bool { return h.sharedBy == nil }
+func (b *Borrowed) IsZero() bool { return b.sharedBy == nil }
 
-// SharesMemoryWith reports whether value, which is a pointer, or one of the references in it leads to memory that is held.
-func (h *Borrowed) SharesMemoryWith(value any) bool {
-	if h.IsZero() {
+// SharesMemoryWith reports whether value, which is a pointer, or one of the references in it leads to borrowed memory.
+func (b *Borrowed) SharesMemoryWith(value any) bool {
+	if b.IsZero() {
 		return false
 	}
 	references := referencesIn(value)
-	return h.ofState.overlapsAny(references) || h.used.overlapsAny(references)
+	return b.ofState.overlapsAny(references) || b.used.overlapsAny(references)
 }
 
-// CopyTheRest replaces the parts of a held map value that are not held with copies. A call that has ended may have put them there.
-func (h *Borrowed) CopyTheRest(value *any) {
-	if h.SharesMemoryWith(*value) {
-		r := rewriter{held: h, keepsOnlyHeld: true, rewrittenInPlace: map[reflect.Type]bool{reflect.TypeOf(*value).Elem(): true}}
+// CopyTheRest replaces those parts of a map's value that are not borrowed with copies. A call that has ended may have put them there.
+func (b *Borrowed) CopyTheRest(value *any) {
+	if b.SharesMemoryWith(*value) {
+		r := rewriter{borrowed: b, keepsOnlyBorrowed: true, rewrittenInPlace: map[reflect.Type]bool{reflect.TypeOf(*value).Elem(): true}}
 		r.setInPlace(reflect.ValueOf(value).Elem(), inElement)
 	}
 }
 
-// includes reports whether the pointer, slice or map v leads to memory that is held.
-func (h *Borrowed) includes(v reflect.Value) bool {
+// includes reports whether the pointer, slice or map v leads to borrowed memory.
+func (b *Borrowed) includes(v reflect.Value) bool {
 	start := spanOf(v).start
 	first := reference{memorySpan: memorySpan{start, start + 1}}
-	return h.ofState.overlaps(first) || h.used.overlaps(first)
+	return b.ofState.overlaps(first) || b.used.overlaps(first)
 }
 
 // referencesIn returns the pointer value and the references in what it points to, or nil if that can't be saved.

@@ -14,16 +14,16 @@ import (
 // A rewriter makes the changes of Unalias to a value that has no cycle.
 //
 // What a reference leads to may belong to a sender's message or to a table that other goroutines read. So the rewriter
-// doesn't write through a reference, but replaces it with one to a changed copy, and so on up to the root or to memory that is held.
+// doesn't write through a reference, but replaces it with one to a changed copy, and so on up to the root or to borrowed memory.
 type rewriter struct {
-	priorityToKeep   map[memorySpan]int    // the result of overlappingSpans; raised to rootPriority once a reference has kept the span
-	rewrittenInPlace map[reflect.Type]bool // see typesBehindUnstoredFields
-	held             *Borrowed             // the memory that is changed in place
-	mustCopy         bool                  // it is inside a reference that could not keep its memory, so it copies everything
-	keepsOnlyHeld    bool                  // each reference keeps its memory if that is held, and otherwise gets a copy
+	priorityToKeep    map[memorySpan]int    // the result of overlappingSpans; raised to rootPriority once a reference has kept the span
+	rewrittenInPlace  map[reflect.Type]bool // see typesBehindUnstoredFields
+	borrowed          *Borrowed             // the memory that is changed in place
+	mustCopy          bool                  // it is inside a reference that could not keep its memory, so it copies everything
+	keepsOnlyBorrowed bool                  // each reference keeps its memory if that is borrowed, and otherwise gets a copy
 
-	path   pathHash                   // of the value that it is rewriting
-	onHeld func(memorySpan, pathHash) // if not nil, it is called for each reference to memory that is held
+	path       pathHash                // of the value that it is rewriting
+	onBorrowed func(memorySpan, owner) // if not nil, it is called for each reference to borrowed memory
 }
 
 // A pathHash identifies a place in a state: the address of the root or of a map's value, and the fields, indexes and keys from there.
@@ -62,12 +62,16 @@ func (r rewriter) rewritten(v reflect.Value, at container) (reflect.Value, bool)
 	if plan.nothingToVisit || plan.isTime {
 		return v, false
 	}
-	if r.onHeld != nil && r.held.includes(v) {
-		r.onHeld(spanOf(v), r.path)
+	ref := referenceOf(v, at)
+	if r.onBorrowed != nil && r.borrowed.includes(v) {
+		r.onBorrowed(ref.memorySpan, owner{r.path, ref.priority})
 	}
-	r.mustCopy = r.mustCopy || !r.tryKeepMemory(referenceOf(v, at))
-	if r.keepsOnlyHeld && spanOf(v) != (memorySpan{}) {
-		r.mustCopy = !r.held.includes(v)
+	if r.staysShared(ref) {
+		return v, false
+	}
+	r.mustCopy = r.mustCopy || !r.tryKeepMemory(ref)
+	if r.keepsOnlyBorrowed && ref.memorySpan != (memorySpan{}) {
+		r.mustCopy = !r.borrowed.includes(v)
 	}
 
 	switch kind := v.Kind(); {
@@ -92,6 +96,17 @@ func (r rewriter) rewritten(v reflect.Value, at container) (reflect.Value, bool)
 	}
 }
 
+// staysShared reports whether ref must go on sharing borrowed memory with its owner. That is so in a state with an index into itself,
+// if ref outranks the owner: the index may point to the one and a continuation to the other, so neither can be given a copy.
+func (r rewriter) staysShared(ref reference) bool {
+	hasIndex := len(r.rewrittenInPlace) > 0
+	if !hasIndex || r.mustCopy || r.keepsOnlyBorrowed {
+		return false
+	}
+	first := r.borrowed.owners[ref.memorySpan]
+	return first != (owner{}) && ref.priority > first.priority
+}
+
 // tryKeepMemory reports whether a reference may keep the memory that it leads to, if any. If it may, no later reference can.
 func (r rewriter) tryKeepMemory(ref reference) bool {
 	needed, isShared := r.priorityToKeep[ref.memorySpan]
@@ -100,8 +115,8 @@ func (r rewriter) tryKeepMemory(ref reference) bool {
 	}
 
 	mayKeep := ref.priority >= needed
-	if owner := r.held.owners[ref.memorySpan]; owner != 0 && needed != rootPriority {
-		mayKeep = r.path == owner // a continuation's changes must go to the place from which it has its pointer
+	if first := r.borrowed.owners[ref.memorySpan]; first != (owner{}) && needed != rootPriority {
+		mayKeep = r.path == first.path // a continuation's changes must go to the place from which it has its pointer
 	}
 	if mayKeep {
 		r.priorityToKeep[ref.memorySpan] = rootPriority
@@ -120,7 +135,7 @@ func (r rewriter) rewriteTarget(p reflect.Value) (reflect.Value, bool) {
 	if !changed && !r.mustCopy {
 		return p, false
 	}
-	if !r.mustCopy && r.held.includes(p) {
+	if !r.mustCopy && r.borrowed.includes(p) {
 		p.Elem().Set(target)
 		return p, false
 	}
@@ -165,7 +180,7 @@ func (r rewriter) rewriteElements(v reflect.Value) (result reflect.Value, change
 		if inPlace {
 			r.into(i).setInPlace(v.Index(i), inElement)
 		} else if e, ok := r.into(i).rewritten(v.Index(i), inElement); ok {
-			if !changed && !r.held.includes(v) {
+			if !changed && !r.borrowed.includes(v) {
 				result, changed = copyOfList(v), true
 			}
 			result.Index(i).Set(e)
@@ -194,7 +209,7 @@ func (r rewriter) rewriteEntries(m reflect.Value) (result reflect.Value, changed
 	for each := m.MapRange(); each.Next(); {
 		value.SetIterValue(each)
 		if e, ok := r.into(each.Key().Interface()).rewritten(value, inElement); ok {
-			if !changed && !r.held.includes(m) {
+			if !changed && !r.borrowed.includes(m) {
 				result, changed = copyOfMap(m), true
 			}
 			result.SetMapIndex(each.Key(), e)

@@ -26,9 +26,9 @@ import (
 // Of the values in each state.Map, it covers those that mapValues point to.
 func (c *Codec) Unalias(v any, mapValues ...*any) { unalias(v, Borrowed{}, mapValues) }
 
-func unalias(v any, held Borrowed, mapValues []*any) {
+func unalias(v any, borrowed Borrowed, mapValues []*any) {
 	priorities, err := findAliases(v, mapValues...)
-	for span := range held.sharedBy {
+	for span := range borrowed.sharedBy {
 		delete(priorities, span)
 	}
 	if err != nil || len(priorities) == 0 {
@@ -36,7 +36,7 @@ func unalias(v any, held Borrowed, mapValues []*any) {
 	}
 
 	root := reflect.ValueOf(v).Elem()
-	r := rewriter{priorityToKeep: priorities, rewrittenInPlace: typesBehindUnstoredFields(root.Type()), held: new(held)}
+	r := rewriter{priorityToKeep: priorities, rewrittenInPlace: typesBehindUnstoredFields(root.Type()), borrowed: new(borrowed)}
 	for _, value := range mapValues {
 		r.setInPlace(reflect.ValueOf(value).Elem(), inElement)
 	}
