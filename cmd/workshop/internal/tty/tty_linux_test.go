@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"strconv"
@@ -19,7 +20,8 @@ import (
 	"github.com/protocluster/workshop/cmd/workshop/internal/tty"
 )
 
-// TestMain also serves as a program that prints each key. It exits on q, and aborts on a. An argument selects another action.
+// TestMain also serves as a program that prints each key. It exits on q or when its terminal is gone, and aborts on a.
+// An argument selects another action.
 func TestMain(m *testing.M) {
 	if os.Getenv("TTY_TEST_READS") == "" {
 		os.Exit(m.Run())
@@ -41,7 +43,10 @@ func TestMain(m *testing.M) {
 	for {
 		switch key := terminal.Read(); key {
 		case "":
-			fmt.Println("idle")
+			// Closing the terminal discards an unread q, and SIGHUP is ignored under nohup, so only this error is sure to arrive.
+			if _, err := fmt.Println("idle"); err != nil {
+				return
+			}
 		case "q":
 			terminal.Restore()
 			return
@@ -60,7 +65,7 @@ type session struct {
 	lines  *bufio.Scanner
 }
 
-// startShell runs script, in which $0 is the program of TestMain.
+// startShell runs script, in which $0 is the program of TestMain. The test fails if a process of the script outlives the terminal.
 func startShell(t *testing.T, script string) *session {
 	t.Helper()
 	if testing.Short() {
@@ -77,14 +82,25 @@ func startShell(t *testing.T, script string) *session {
 	require.NoError(t, err)
 	defer device.Close()
 
+	// Every process of the script inherits running, so ended reaches EOF when the last of them exits.
+	ended, running, err := os.Pipe()
+	require.NoError(t, err)
+	defer running.Close()
+
 	shell := exec.CommandContext(t.Context(), "sh", "-mc", `echo "mode $(stty -g)"; `+script, os.Args[0])
 	shell.Env = append(shell.Environ(), "TTY_TEST_READS=1", "TTY_TEST_JOBS="+t.TempDir()+"/jobs")
 	shell.Stdin, shell.Stdout, shell.Stderr = device, device, device
+	shell.ExtraFiles = []*os.File{running}
 	shell.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
 	require.NoError(t, shell.Start())
 	t.Cleanup(func() {
 		_ = master.Close()
 		_ = shell.Wait()
+
+		defer ended.Close()
+		require.NoError(t, ended.SetDeadline(time.Now().Add(time.Minute)))
+		_, err := io.ReadAll(ended)
+		assert.NoError(t, err, "a process of session %d is still running", shell.Process.Pid)
 	})
 	return &session{t: t, master: master, lines: bufio.NewScanner(master)}
 }
@@ -105,6 +121,11 @@ func (s *session) press(key string) {
 	s.t.Helper()
 	_, err := s.master.WriteString(key)
 	require.NoError(s.t, err)
+}
+
+func TestStartShell_LeavesNoProcessIfSIGHUPIsIgnored(t *testing.T) {
+	s := startShell(t, `trap '' HUP; "$0"; :`)
+	s.await("idle")
 }
 
 func TestTerminal_IsRestoredAtTheEnd(t *testing.T) {
