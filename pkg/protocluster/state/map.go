@@ -59,8 +59,8 @@ func (m Map[K, V]) Delete(key K) { m.table.Delete(textOf(key)) }
 // Len returns the number of entries.
 func (m Map[K, V]) Len() int { return m.table.Len() }
 
-// Keys returns the keys in order: integers by their value, and other keys by the bytes of their text. The loop may add and delete entries,
-// and doesn't visit the keys that it adds.
+// Keys returns the keys in order: integers and times by their value, and strings and other keys with a MarshalText method by the bytes
+// of their text. The loop may add and delete entries, and doesn't visit the keys that it adds.
 func (m Map[K, V]) Keys() iter.Seq[K] {
 	return func(yield func(K) bool) {
 		for key := range m.keysFrom(nil) {

@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -47,6 +48,8 @@ func TestMap_OrdersItsKeys(t *testing.T) {
 	wantOrder(t, math.MinInt64, -10, -9, 0, 9, 10, int64(math.MaxInt64))
 	wantOrder(t, 0, 9, 10, uint64(math.MaxUint64))
 	wantOrder(t, netip.MustParseAddr("127.0.0.10"), netip.MustParseAddr("127.0.0.9"))
+	noon := time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)
+	wantOrder(t, noon, noon.Add(100*time.Millisecond), noon.Add(150*time.Millisecond), noon.Add(time.Second))
 
 	data, err := json.Marshal(wantOrder(t, 9, 10))
 	require.NoError(t, err)

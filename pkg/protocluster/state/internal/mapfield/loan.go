@@ -133,7 +133,8 @@ func (tr *Tracker) Audit(all bool, isInState func(value any) bool) (compared int
 			bytes += len(l.json)
 			if value := t.valueOf(l); value != nil && f.recheck(l, value) && !isInState(value) {
 				err = cmp.Or(err, fmt.Errorf("%s[%.100s] was changed through a pointer from an earlier call, and that change is "+
-					"discarded; keep the key instead of the pointer, and call Get again", f.Path, l.entry.key))
+					"discarded; keep the key instead of the pointer, and call Get again; "+
+					"if the value is your own, as in a catalog, pass Set a deep copy", f.Path, l.entry.key))
 			}
 		}
 		compared += bytes

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 )
 
 // An order keeps the sorted keys of a table between two loops. Its slices are replaced instead of changed, so a loop can keep using
@@ -90,10 +91,21 @@ func (o *order) noteChange() {
 // keyOrder returns the function that compares the text of two keys.
 func (t *Table) keyOrder() func(a, b string) int {
 	key := t.typ.Key()
-	if key.Kind() == reflect.String || key.Implements(reflect.TypeFor[encoding.TextMarshaler]()) {
+	switch {
+	case key == reflect.TypeFor[time.Time]():
+		return compareTimes
+	case key.Kind() == reflect.String, key.Implements(reflect.TypeFor[encoding.TextMarshaler]()):
 		return strings.Compare
 	}
 	return compareIntegers
+}
+
+// compareTimes compares two times in the format of RFC 3339, whose text doesn't sort, because it omits trailing zeros.
+// A key that is no such time comes first, and fails the loop that reaches it.
+func compareTimes(a, b string) int {
+	timeA, _ := time.Parse(time.RFC3339, a)
+	timeB, _ := time.Parse(time.RFC3339, b)
+	return cmp.Or(timeA.Compare(timeB), strings.Compare(a, b))
 }
 
 // compareIntegers compares two decimal integers without leading zeros.
