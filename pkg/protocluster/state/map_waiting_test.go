@@ -24,23 +24,22 @@ type showroom[Cache any] struct {
 }
 
 type showroomPlace[Cache any] struct {
-	isField bool // and not an element of a collection
-	get     func(*showroom[Cache]) *product
-	set     func(*showroom[Cache], *product)
+	get func(*showroom[Cache]) *product
+	set func(*showroom[Cache], *product)
 }
 
 func showroomPlaces[C any]() map[string]showroomPlace[C] {
 	type room = showroom[C]
 	return map[string]showroomPlace[C]{
-		"First[0]":  {false, func(s *room) *product { return s.First.Get(0) }, func(s *room, p *product) { s.First.Set(0, p) }},
-		"First[1]":  {false, func(s *room) *product { return s.First.Get(1) }, func(s *room, p *product) { s.First.Set(1, p) }},
-		"Second[0]": {false, func(s *room) *product { return s.Second.Get(0) }, func(s *room, p *product) { s.Second.Set(0, p) }},
-		"Current":   {true, func(s *room) *product { return s.Current }, func(s *room, p *product) { s.Current = p }},
-		"Last":      {true, func(s *room) *product { return s.Last }, func(s *room, p *product) { s.Last = p }},
-		"List[0]":   {false, func(s *room) *product { return s.List[0] }, func(s *room, p *product) { s.List[0] = p }},
-		"List[1]":   {false, func(s *room) *product { return s.List[1] }, func(s *room, p *product) { s.List[1] = p }},
-		"ByID[0]":   {false, func(s *room) *product { return s.ByID[0] }, func(s *room, p *product) { s.ByID[0] = p }},
-		"ByID[1]":   {false, func(s *room) *product { return s.ByID[1] }, func(s *room, p *product) { s.ByID[1] = p }},
+		"First[0]":  {func(s *room) *product { return s.First.Get(0) }, func(s *room, p *product) { s.First.Set(0, p) }},
+		"First[1]":  {func(s *room) *product { return s.First.Get(1) }, func(s *room, p *product) { s.First.Set(1, p) }},
+		"Second[0]": {func(s *room) *product { return s.Second.Get(0) }, func(s *room, p *product) { s.Second.Set(0, p) }},
+		"Current":   {func(s *room) *product { return s.Current }, func(s *room, p *product) { s.Current = p }},
+		"Last":      {func(s *room) *product { return s.Last }, func(s *room, p *product) { s.Last = p }},
+		"List[0]":   {func(s *room) *product { return s.List[0] }, func(s *room, p *product) { s.List[0] = p }},
+		"List[1]":   {func(s *room) *product { return s.List[1] }, func(s *room, p *product) { s.List[1] = p }},
+		"ByID[0]":   {func(s *room) *product { return s.ByID[0] }, func(s *room, p *product) { s.ByID[0] = p }},
+		"ByID[1]":   {func(s *room) *product { return s.ByID[1] }, func(s *room, p *product) { s.ByID[1] = p }},
 	}
 }
 
@@ -84,12 +83,12 @@ func copyWhileACallWaits[C any](t *testing.T, hasIndex bool) {
 				if fromName == toName {
 					continue
 				}
-				wantCopy := unchanged
-				if hasIndex && from.isField && !to.isField {
-					wantCopy = changed // an index may point to the new element
+				wantCopy, wantShallowCopy := unchanged, unchanged
+				if hasIndex { // it may point to either, so both keep the memory while the call waits
+					wantCopy, wantShallowCopy = changed, &product{Tags: changed.Tags}
 				}
 				check(toName+" = "+fromName, from, to, func(p *product) *product { return p }, wantCopy)
-				check(toName+" = a shallow copy of "+fromName, from, to, func(p *product) *product { return new(*p) }, unchanged)
+				check(toName+" = a shallow copy of "+fromName, from, to, func(p *product) *product { return new(*p) }, wantShallowCopy)
 			}
 		}
 	}, statefixture.Scripted(nil, state.Keep(memory.New(), state.Type[showroom[C]]{})))

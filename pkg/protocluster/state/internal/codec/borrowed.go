@@ -10,29 +10,24 @@ import (
 
 // Borrowed describes the memory of a state that pending continuations may have pointers to. UnaliasState changes such memory in place,
 // where it would otherwise replace it with a copy, and so lose a continuation's changes. In the zero value, nothing is borrowed.
+//
+// Suppose that a later step adds a second reference to borrowed memory, as in s.Best = s.Current. A continuation can have its pointer
+// only from Current, so Current owns the memory, and Best gets a copy. Without such an owner, the references stay shared.
 type Borrowed struct {
-	// These say which memory is borrowed.
 	ofState memory         // of the state when the last continuation was registered, and of the map values that have come from there
 	usedBy  map[any]memory // of the other values of each state.Map, by the waiting message that has used them
 	used    memory         // the union of usedBy
 
-	// These say what happens if several references lead to one part of it.
-	sharedBy map[memorySpan]any   // the waiting message that has made those references; they all keep the part until it ends
-	owners   map[memorySpan]owner // otherwise, the reference that keeps the part, while the others get copies
-}
-
-// An owner is the reference that led to a part of the borrowed memory first. It is zero if one step has made several.
-type owner struct {
-	path     pathHash
-	priority int // see reference
+	owners map[memorySpan]pathHash // zero for the memory that has no owner
 }
 
 // Add records that message waits for a continuation. It may hold any part of the state v, and the map values that its latest step has
 // used. Of the other values in memory, it may hold only those that it has held before.
 func (b *Borrowed) Add(message, v any, usedValues, otherValues []*any) {
 	if b.IsZero() {
-		b.sharedBy, b.usedBy = map[memorySpan]any{}, map[any]memory{}
+		b.usedBy = map[any]memory{}
 	}
+	b.owners = nil // message may have a pointer from any of the references that are shared now
 
 	var fromState []*any
 	var used []reference
@@ -45,22 +40,13 @@ func (b *Borrowed) Add(message, v any, usedValues, otherValues []*any) {
 		}
 	}
 
-	_ = withReferences(v, fromState, func(references []reference) { // such a value can't be saved
-		for span := range overlappingSpans(append(slices.Clip(references), used...)) {
-			if b.sharedBy[span] == nil {
-				b.sharedBy[span] = message
-			}
-		}
-		b.ofState = memoryOf(references)
-	})
+	// An error means that the state can't be saved.
+	_ = withReferences(v, fromState, func(references []reference) { b.ofState = memoryOf(references) })
 	b.setUsed(message, memoryOf(used))
 }
 
 // Release records that message has ended.
-func (b *Borrowed) Release(message any) {
-	maps.DeleteFunc(b.sharedBy, func(_ memorySpan, sharer any) bool { return sharer == message })
-	b.setUsed(message, nil)
-}
+func (b *Borrowed) Release(message any) { b.setUsed(message, nil) }
 
 func (b *Borrowed) setUsed(message any, m memory) {
 	delete(b.usedBy, message)
@@ -70,21 +56,26 @@ func (b *Borrowed) setUsed(message any, m memory) {
 	b.used = memoryOf(slices.Concat(slices.Collect(maps.Values(b.usedBy))...))
 }
 
-// FindOwners records which reference owns each part of the borrowed memory. Call it after a step, with the arguments of Unalias.
+// FindOwners finds the owner of each part of the borrowed memory. That is its only reference, or else its previous owner, if that is
+// still in its place. Call it after a step, with the arguments of Unalias.
 func (b *Borrowed) FindOwners(v any, mapValues []*any) {
+	root := reflect.ValueOf(v).Elem()
+	if hasIndex := len(typesBehindUnstoredFields(root.Type())) > 0; hasIndex {
+		return // the index may point to a new reference, which a copy would leave behind
+	}
+
 	before := b.owners
-	b.owners = make(map[memorySpan]owner, len(before))
-	noteReference := func(span memorySpan, candidate owner) {
-		first, isShared := b.owners[span]
+	b.owners = make(map[memorySpan]pathHash, len(before))
+	noteReference := func(span memorySpan, path pathHash) {
+		owner, isShared := b.owners[span]
 		switch {
-		case !isShared, candidate == before[span]:
-			b.owners[span] = candidate
-		case first != before[span]: // both references are new
-			b.owners[span] = owner{}
+		case !isShared, path == before[span]:
+			b.owners[span] = path
+		case owner != before[span]:
+			b.owners[span] = 0
 		}
 	}
 
-	root := reflect.ValueOf(v).Elem()
 	r := rewriter{borrowed: b, onBorrowed: noteReference}
 	_ = withReferences(v, mapValues, func([]reference) { // only if there is no cycle
 		for _, value := range mapValues {
@@ -95,7 +86,7 @@ func (b *Borrowed) FindOwners(v any, mapValues []*any) {
 }
 
 // IsZero reports whether Add has never been called.
-func (b *Borrowed) IsZero() bool { return b.sharedBy == nil }
+func (b *Borrowed) IsZero() bool { return b.usedBy == nil }
 
 // SharesMemoryWith reports whether value, which is a pointer, or one of the references in it leads to borrowed memory.
 func (b *Borrowed) SharesMemoryWith(value any) bool {

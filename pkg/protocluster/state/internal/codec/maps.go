@@ -123,7 +123,7 @@ func (r mapValues) CopyIfUnstored(value any) any {
 	if !r.codec.hasUnstoredFields {
 		return nil
 	}
-	copied, _ := rewriter{mustCopy: true}.rewritten(addressable(reflect.ValueOf(value)), inElement)
+	copied, _ := rewriter{borrowed: new(Borrowed), mustCopy: true}.rewritten(addressable(reflect.ValueOf(value)), inElement)
 	return copied.Interface()
 }
 

@@ -22,8 +22,8 @@ type rewriter struct {
 	mustCopy          bool                  // it is inside a reference that could not keep its memory, so it copies everything
 	keepsOnlyBorrowed bool                  // each reference keeps its memory if that is borrowed, and otherwise gets a copy
 
-	path       pathHash                // of the value that it is rewriting
-	onBorrowed func(memorySpan, owner) // if not nil, it is called for each reference to borrowed memory
+	path       pathHash                   // of the value that it is rewriting
+	onBorrowed func(memorySpan, pathHash) // if not nil, it is called for each reference to borrowed memory
 }
 
 // A pathHash identifies a place in a state: the address of the root or of a map's value, and the fields, indexes and keys from there.
@@ -62,16 +62,19 @@ func (r rewriter) rewritten(v reflect.Value, at container) (reflect.Value, bool)
 	if plan.nothingToVisit || plan.isTime {
 		return v, false
 	}
-	ref := referenceOf(v, at)
-	if r.onBorrowed != nil && r.borrowed.includes(v) {
-		r.onBorrowed(ref.memorySpan, owner{r.path, ref.priority})
-	}
-	if r.staysShared(ref) {
+
+	// Decide whether v gets a copy of the memory that it leads to.
+	switch ref := referenceOf(v, at); {
+	case ref.memorySpan == memorySpan{}: // v is no reference
+	case !r.borrowed.includes(v):
+		r.mustCopy = r.mustCopy || r.keepsOnlyBorrowed || !r.tryKeepMemory(ref)
+	case r.onBorrowed != nil:
+		r.onBorrowed(ref.memorySpan, r.path)
+	case r.staysShared(ref):
 		return v, false
-	}
-	r.mustCopy = r.mustCopy || !r.tryKeepMemory(ref)
-	if r.keepsOnlyBorrowed && ref.memorySpan != (memorySpan{}) {
-		r.mustCopy = !r.borrowed.includes(v)
+	default: // the owner keeps borrowed memory, even inside a copy
+		_, isShared := r.priorityToKeep[ref.memorySpan]
+		r.mustCopy = isShared && r.path != r.borrowed.owners[ref.memorySpan]
 	}
 
 	switch kind := v.Kind(); {
@@ -96,15 +99,11 @@ func (r rewriter) rewritten(v reflect.Value, at container) (reflect.Value, bool)
 	}
 }
 
-// staysShared reports whether ref must go on sharing borrowed memory with its owner. That is so in a state with an index into itself,
-// if ref outranks the owner: the index may point to the one and a continuation to the other, so neither can be given a copy.
+// staysShared reports whether ref shares borrowed memory that no reference owns, or that overlaps another reference's only in part.
 func (r rewriter) staysShared(ref reference) bool {
-	hasIndex := len(r.rewrittenInPlace) > 0
-	if !hasIndex || r.mustCopy || r.keepsOnlyBorrowed {
-		return false
-	}
-	first := r.borrowed.owners[ref.memorySpan]
-	return first != (owner{}) && ref.priority > first.priority
+	needed, isShared := r.priorityToKeep[ref.memorySpan]
+	overlapsInPart := needed == rootPriority
+	return isShared && (overlapsInPart || r.borrowed.owners[ref.memorySpan] == 0)
 }
 
 // tryKeepMemory reports whether a reference may keep the memory that it leads to, if any. If it may, no later reference can.
@@ -115,9 +114,6 @@ func (r rewriter) tryKeepMemory(ref reference) bool {
 	}
 
 	mayKeep := ref.priority >= needed
-	if first := r.borrowed.owners[ref.memorySpan]; first != (owner{}) && needed != rootPriority {
-		mayKeep = r.path == first.path // a continuation's changes must go to the place from which it has its pointer
-	}
 	if mayKeep {
 		r.priorityToKeep[ref.memorySpan] = rootPriority
 	}

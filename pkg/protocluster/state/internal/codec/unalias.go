@@ -28,9 +28,6 @@ func (c *Codec) Unalias(v any, mapValues ...*any) { unalias(v, Borrowed{}, mapVa
 
 func unalias(v any, borrowed Borrowed, mapValues []*any) {
 	priorities, err := findAliases(v, mapValues...)
-	for span := range borrowed.sharedBy {
-		delete(priorities, span)
-	}
 	if err != nil || len(priorities) == 0 {
 		return
 	}
