@@ -38,18 +38,19 @@ func (c *cell) draining() bool { return c.phase == stopping && c.extras.drainsCh
 func (c *cell) stopGracefully() {
 	c.ensureExtras().drainsChildren = c.deactivates()
 	for _, descendant := range c.extras.descendants.all() {
-		descendant.cancelIfListening()
+		c.extras.descendants.cancelIfListening(descendant)
 	}
 	c.beginStop(nil)
 }
 
 // cancelIfListening cancels the Context of c's current handler if it is still running after listenTimeout, with no work behind it.
 // Such a handler is likely to be waiting for that Context. Any goroutine may call it.
-func (c *cell) cancelIfListening() {
+func (d *descendants) cancelIfListening(c *cell) {
 	var decide sync.Once // keeps c from beginning another message during the cancellation
 	timer := time.AfterFunc(listenTimeout, func() {
 		decide.Do(func() {
-			if c.mailbox.Empty() && c.batchLen.Load() == 0 && c.pendingCount.Load() == 0 {
+			hasMessages := !c.mailbox.Empty() || c.batchLen.Load() > 0 || d.hasStash(c)
+			if !hasMessages && c.pendingCount.Load() == 0 {
 				c.life.Suspend()
 			}
 		})

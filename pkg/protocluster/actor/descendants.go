@@ -17,7 +17,7 @@ type descendants struct {
 	waited time.Duration // for which they have postponed evictions; only the virtual actor uses it
 
 	mu    sync.Mutex
-	cells map[*cell]struct{}
+	cells map[*cell]bool // true for those that have stashed messages
 }
 
 // virtualDescendants returns the descendants to which a child of c belongs, or nil if neither c nor an ancestor is a virtual actor.
@@ -30,7 +30,7 @@ func (c *cell) virtualDescendants() *descendants {
 		return nil
 	}
 	if c.extras.descendants == nil { // c is about to spawn its first child
-		c.extras.descendants = &descendants{cells: make(map[*cell]struct{})}
+		c.extras.descendants = &descendants{cells: make(map[*cell]bool)}
 	}
 	return c.extras.descendants
 }
@@ -43,7 +43,7 @@ func (d *descendants) add(c *cell) {
 	if d != nil {
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		d.cells[c] = struct{}{}
+		d.cells[c] = false
 	}
 }
 
@@ -62,6 +62,25 @@ func (d *descendants) all() []*cell {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return slices.Collect(maps.Keys(d.cells))
+}
+
+// noteStash tells the virtual actor above c, if there is one, whether c has stashed messages.
+func (c *cell) noteStash(hasStash bool) {
+	if !c.isDescendant() {
+		return
+	}
+	d := c.parent.virtualDescendants()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if _, isRunning := d.cells[c]; isRunning {
+		d.cells[c] = hasStash
+	}
+}
+
+func (d *descendants) hasStash(c *cell) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.cells[c]
 }
 
 // working reports whether any descendant has a message or a pending continuation.

@@ -19,6 +19,7 @@ func (c *cell) unstash() {
 	}
 	c.putBack(first)
 	c.extras.stash = messages{}
+	c.noteStash(false)
 }
 
 // putBack inserts messages at the front of the mailbox.

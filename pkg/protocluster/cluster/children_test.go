@@ -353,6 +353,30 @@ func TestChildren_ThatListen(t *testing.T) {
 	})
 }
 
+func TestChildren_WithAStashAreNotListening(t *testing.T) {
+	p := new(printer)
+	connected := false
+	job := printJob(func(ctx actor.Context) {
+		if !connected {
+			ctx.Stash()
+			return
+		}
+		p.note("printed")
+	})
+	connect := printJob(func(ctx actor.Context) {
+		p.job(5 * time.Second)(ctx)
+		connected = ctx.Err() == nil
+		ctx.UnstashAll()
+	})
+
+	p.run(t, func(t *testing.T, c *testkit.Cluster, pid *actor.PID) {
+		submit(c, pid, job, job, connect)
+		c.Node(0).System().Poison(pid)
+		testkit.Advance(time.Minute)
+		assert.Equal(t, deactivated("done", "printed", "printed"), p.noted())
+	})
+}
+
 func TestChildren_HandleWhatTheyUnstash(t *testing.T) {
 	for _, row := range []struct {
 		name   string
