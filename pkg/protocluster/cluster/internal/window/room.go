@@ -73,6 +73,10 @@ func (l Limits) queueLimit(poolSize int) int {
 	return min((l.Pool*3/4-poolSize)/shareParts, l.Queue)
 }
 
+// charge returns what a queue of the given size counts toward its pool. Handlers that wait for their saves all find the same room, so
+// together they can take a queue far beyond its limit. That must not leave the pool's other grains without room.
+func (l Limits) charge(queueSize int) int { return l.QueueCost + min(queueSize, 2*l.Queue) }
+
 // MarkFailing is called when grain has failed to start. It moves the grain's queue to a separate pool for all such grains of its kind. The
 // queue may stay for a long time, and would otherwise take room from healthy grains.
 func (s *Sender[K, M]) MarkFailing(grain K) {

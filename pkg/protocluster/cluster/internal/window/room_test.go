@@ -157,7 +157,7 @@ func (c *crowd) route(g string) {
 func (c *crowd) check() {
 	sizes := map[Destination]int{}
 	for _, q := range c.sender.queues {
-		sizes[q.pool.key] += q.size
+		sizes[q.pool.key] += min(q.size, 2*c.sender.limits.Queue)
 	}
 	for key, p := range c.sender.pools {
 		if p.size != sizes[key] || p.size == 0 {
@@ -203,6 +203,23 @@ func (c *crowd) String() string {
 		}
 	}
 	return s.String()
+}
+
+func TestRoom_AnOverfilledQueueLeavesRoomForOtherGrains(t *testing.T) {
+	s := NewSender[string, int](Limits{Queue: 4, Pool: 64, Batch: 1, Flight: 1})
+	request := func(grain string) Request[string] {
+		return Request[string]{Grain: grain, To: Destination{Host: "A"}, Size: 1}
+	}
+	for i := range 150 { // each has found room before the first was saved
+		s.Add(request("slow"), i)
+	}
+	s.Add(request("busy"), 0)
+
+	for grain, want := range map[string]bool{"slow": false, "busy": true, "idle": true} {
+		if got := s.HasRoom(request(grain)); got != want {
+			t.Errorf("HasRoom(%s) = %v, want %v", grain, got, want)
+		}
+	}
 }
 
 func TestExplore_Waiters(t *testing.T) {

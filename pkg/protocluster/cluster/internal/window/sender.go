@@ -45,7 +45,7 @@ type Destination struct {
 // pools. A queue stays in its first pool even if its host changes, unless [Sender.MarkFailing] moves it.
 type pool struct {
 	key  Destination
-	size int
+	size int // the sum of Limits.charge for its queues
 }
 
 // queue holds the unconfirmed messages for one grain.
@@ -122,8 +122,7 @@ func (s *Sender[K, M]) Add(r Request[K], m M) (opened bool, host string) {
 
 	s.seq++
 	q.entries = append(q.entries, entry[M]{m, r.Size, s.seq})
-	q.size += r.Size
-	q.pool.size += r.Size
+	s.resize(q, q.size+r.Size)
 	if r.Overdraft {
 		q.overdrafts++
 	}
@@ -151,11 +150,17 @@ func (s *Sender[K, M]) joinPool(q *queue[K, M], to Destination) {
 		s.pools[to] = &pool{key: to}
 	}
 	q.pool = s.pools[to]
-	q.pool.size += q.size + s.limits.QueueCost
+	q.pool.size += s.limits.charge(q.size)
+}
+
+// resize sets the size of q, and updates that of its pool.
+func (s *Sender[K, M]) resize(q *queue[K, M], size int) {
+	q.pool.size += s.limits.charge(size) - s.limits.charge(q.size)
+	q.size = size
 }
 
 func (s *Sender[K, M]) leavePool(q *queue[K, M]) {
-	q.pool.size -= q.size + s.limits.QueueCost
+	q.pool.size -= s.limits.charge(q.size)
 	if q.pool.size == 0 {
 		delete(s.pools, q.pool.key)
 	}
@@ -167,8 +172,7 @@ func (s *Sender[K, M]) remove(q *queue[K, M], n int, report *Report[K, M]) {
 	s.noteRoom(q)
 	q.overdrafts = max(q.overdrafts-n, 0)
 	for _, e := range q.entries[:n] {
-		q.size -= e.size
-		q.pool.size -= e.size
+		s.resize(q, q.size-e.size)
 	}
 	clear(q.entries[:n])
 	q.entries = q.entries[n:]
