@@ -201,9 +201,9 @@ func (d *delivery) tryLocally(ctx context.Context, pid *actor.PID, located bool,
 // It returns nil if e may exceed the limits of its receiver on this member. Otherwise it returns errFull, the error with which the
 // receiver has refused e, or another error that ends the attempt.
 func (d *delivery) overdraw(ctx context.Context, e actor.Envelope, errFull error) error {
-	from := activation.Of(ctx)
-	if from == nil {
-		return errFull // the sender is not a grain
+	from, blocksGrain := oneway.BlockedGrain(ctx, d.id.internal())
+	if !blocksGrain {
+		return errFull
 	}
 	if d.steps != nil { // earlier overdrafts may be waiting for a save, and the receiver's backlog must include them first
 		if err := d.steps.AwaitEarlierSends(ctx, d.until, d.id.Kind, d.id.Identity); err != nil {
@@ -211,10 +211,10 @@ func (d *delivery) overdraw(ctx context.Context, e actor.Envelope, errFull error
 		}
 	}
 
-	d.waiting = from
+	d.waiting = new(from)
 	ctx, cancel := timers.Bound(ctx, d.until)
 	defer cancel()
-	overdraws, err := d.node.sends.Overdraw(ctx, from.ID, d.id.internal(), d.node.weightOf(e), d.failed.began)
+	overdraws, err := d.node.sends.Overdraw(ctx, from, d.id.internal(), d.node.weightOf(e), d.failed.began)
 	if overdraws {
 		return nil
 	}
@@ -230,7 +230,7 @@ func (d *delivery) endWait() {
 		d.node.lines.leave(d)
 	}
 	if d.waiting != nil {
-		d.node.sends.EndWait(d.waiting.ID)
+		d.node.sends.EndWait(*d.waiting)
 	}
 }
 

@@ -53,6 +53,15 @@ const (
 var ErrCycleGrows = fmt.Errorf("%w: the receiver is full, and is waiting for the sender, which is full too; "+
 	"send fewer messages for each one that is handled, or use state.Post", actor.ErrOverloaded)
 
+// BlockedGrain returns the grain that can't go on while the caller with ctx waits for room in the grain to. That is the caller's own grain.
+// For a plain actor, such as a child, it is to, if that is waiting for the actor's reply. Other callers get no overdraft.
+func BlockedGrain(ctx context.Context, to identity) (_ identity, ok bool) {
+	if a := activation.Of(ctx); a != nil {
+		return a.ID, true
+	}
+	return to, isCaller(ctx, to)
+}
+
 // Overdraw reports whether the grain from may send a message of the given size to the full grain to. The sender has been waiting since
 // began. If the result is false, the sender must call Overdraw again now and then. Either way, it must call [Sender.EndWait] once it
 // stops waiting. The only error is [ErrCycleGrows].

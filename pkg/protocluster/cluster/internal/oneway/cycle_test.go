@@ -320,6 +320,39 @@ func TestCycle_CalleeSendsToItsFullCaller(t *testing.T) {
 	}
 }
 
+func TestCycle_ChildSendsToItsFullParent(t *testing.T) {
+	const orders = 200
+	var node *cluster.Cluster
+	var told atomic.Int64
+	id := cluster.Identity{Kind: "shop", Identity: "a"}
+	child := actor.PropsFromFunc(func(ctx actor.Context) {
+		if ctx.Message() == "reserve" {
+			assert.NoError(t, cluster.Send(ctx, node, id, "low"))
+			ctx.Respond("reserved")
+			ctx.Stop(ctx.Self())
+		}
+	})
+	kind := cluster.NewKind(id.Kind, actor.PropsFromFunc(func(ctx actor.Context) {
+		switch ctx.Message() {
+		case "order":
+			<-time.After(time.Millisecond)
+			_, err := ctx.System().Ask(ctx, ctx.Spawn(child), "reserve")
+			assert.NoError(t, err)
+		case "low":
+			told.Add(1)
+		}
+	}, actor.WithMailboxLimit(8)))
+
+	run(t, 1, []cluster.Kind{kind}, func(t *testing.T, c *testkit.Cluster) {
+		node = c.Node(0).Cluster
+		for range orders {
+			require.NoError(t, cluster.Send(t.Context(), node, id, "order"))
+		}
+		testkit.Advance(3 * time.Second)
+		assert.EqualValues(t, orders, told.Load())
+	})
+}
+
 // The grain keeps handling messages while its goroutine waits for room, so that is no deadlock.
 func TestCycle_GoroutineThatFeedsItsGrainIsSlowedDown(t *testing.T) {
 	const pages = 450

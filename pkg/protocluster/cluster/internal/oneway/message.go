@@ -152,16 +152,16 @@ func (s *Sender) awaitOverdraft(ctx context.Context, until time.Time, request wi
 	resume := s.System.Internal(hooks.Key{}).Yield(ctx) // other actors may use a handler's worker meanwhile
 	defer resume()
 
-	from := activation.Of(ctx)
-	if from == nil {
+	from, blocksGrain := BlockedGrain(ctx, request.Grain.id)
+	if !blocksGrain {
 		<-ctx.Done()
 		return errNoRoom
 	}
 
-	defer s.EndWait(from.ID)
+	defer s.EndWait(from)
 	began := time.Now()
 	for checks := 0; pause(ctx, checks, s.fullPause()); checks++ {
-		overdraws, err := s.Overdraw(ctx, from.ID, request.Grain.id, request.Size, began)
+		overdraws, err := s.Overdraw(ctx, from, request.Grain.id, request.Size, began)
 		if overdraws || err != nil {
 			return err
 		}
