@@ -49,7 +49,8 @@ func (d *descendants) cancelIfListening(c *cell) {
 	var decide sync.Once // keeps c from beginning another message during the cancellation
 	timer := time.AfterFunc(listenTimeout, func() {
 		decide.Do(func() {
-			hasMessages := !c.mailbox.Empty() || c.batchLen.Load() > 0 || d.hasStash(c)
+			// The stash comes first, because its messages move to the batch.
+			hasMessages := d.hasStash(c) || !c.mailbox.Empty() || c.batchLen.Load() > 0
 			if !hasMessages && c.pendingCount.Load() == 0 {
 				c.life.Suspend()
 			}

@@ -29,7 +29,7 @@ import (
 //
 // A grain's fill is its backlog as a fraction of its limit, so the grain is full at 1. Sender.mu guards cycles.
 type cycles struct {
-	waits      map[identity]identity // for each grain of this node that has found no room, the receiver that it is waiting for
+	waits      map[identity]identity // for each grain that a send of this node blocks, the receiver that has no room
 	overdrafts map[edge]int          // the bytes that a sender may still send to a full receiver without another search
 }
 

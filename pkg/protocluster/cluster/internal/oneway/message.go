@@ -144,7 +144,7 @@ func (s *Sender) admit(ctx context.Context, until time.Time, m *Message) error {
 	return s.enter(m)
 }
 
-// awaitOverdraft blocks until ctx is done or the deadline until passes, and then returns errNoRoom. If the caller is a grain, it keeps
+// awaitOverdraft blocks until ctx is done or the deadline until passes, and then returns errNoRoom. If the caller blocks a grain, it keeps
 // asking for an overdraft meanwhile, and returns nil as soon as it gets one, or else ErrCycleGrows if it is told to give up.
 func (s *Sender) awaitOverdraft(ctx context.Context, until time.Time, request window.Request[key]) error {
 	ctx, cancel := timers.Bound(ctx, until)

@@ -6,8 +6,8 @@ import "container/list"
 // goroutine that called cluster.Send becomes a [Waiter], and waiters are admitted in order as acks make room.
 //
 // Room is limited at two levels. Each grain's messages are in a queue, which Limits.Queue bounds. The queues with one [Destination], such
-// as those for one kind on one host, form a pool, whose total size Limits.Pool bounds. The first message for a grain needs room in the
-// pool, and a further one needs room in the grain's queue.
+// as those for one kind on one host, form a pool, which Limits.Pool bounds; see Limits.charge. The first message for a grain needs
+// room in the pool, and a further one needs room in the grain's queue.
 
 // A Request describes a message that needs room.
 type Request[K comparable] struct {
