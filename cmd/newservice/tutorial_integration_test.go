@@ -118,14 +118,12 @@ func start(t *testing.T) (url string, stop func(syscall.Signal, ...string) []str
 	return p.Expect(compiled, `"msg":"api".*"url":"(.*?)"`)[1], stop
 }
 
-// publish makes the go command fetch this checkout from a proxy in a directory, and every other
-// module from the module cache. The real caches stay in use, so that dependencies aren't
-// compiled again. The version is a hash of the files, because the go command assumes that a
-// version never changes.
+// publish makes the go command fetch this checkout from a proxy in a directory, and other modules from the module cache if it has them.
+// It may not, because a project with fewer providers selects other versions. The real caches stay in use, so that dependencies aren't
+// compiled again. The version is a hash of the files, because the go command assumes that a version never changes.
 func publish(t *testing.T) {
 	t.Helper()
 	t.Chdir("../..")
-	sh(t, "go mod tidy -diff >&2") // downloads everything that tidying a project needs
 	files, hash := map[string][]byte{}, sha256.New()
 	require.NoError(t, filepath.WalkDir(".", func(name string, d fs.DirEntry, err error) error {
 		if _, notModule := os.Stat(path.Join(name, "go.mod")); name != "." && err == nil && d.IsDir() && (notModule == nil || name[0] == '.') {
@@ -156,7 +154,8 @@ func publish(t *testing.T) {
 	}
 	proxy, cache := t.TempDir(), strings.TrimSpace(sh(t, "go env GOMODCACHE"))
 	require.NoError(t, os.CopyFS(proxy, module))
-	t.Setenv("GOPROXY", "file://"+proxy+",file://"+cache+"/cache/download")
+	usualProxy := strings.TrimSpace(sh(t, "go env GOPROXY"))
+	t.Setenv("GOPROXY", "file://"+proxy+",file://"+cache+"/cache/download,"+usualProxy)
 	t.Setenv("GOSUMDB", "off")
 	t.Cleanup(func() { // leave no trace of this version in the module cache
 		sh(t, fmt.Sprintf(`cd '%s' && chmod -R u+w %[2]s@%[3]s && rm -r %[2]s@%[3]s cache/download/%[2]s/@v/%[3]s.* cache/download/%[2]s/@v/list`,
