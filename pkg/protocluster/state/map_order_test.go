@@ -49,7 +49,8 @@ func TestMap_OrdersItsKeys(t *testing.T) {
 	wantOrder(t, 0, 9, 10, uint64(math.MaxUint64))
 	wantOrder(t, netip.MustParseAddr("127.0.0.10"), netip.MustParseAddr("127.0.0.9"))
 	noon := time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)
-	wantOrder(t, noon, noon.Add(100*time.Millisecond), noon.Add(150*time.Millisecond), noon.Add(time.Second))
+	instants := wantOrder(t, noon, noon.Add(100*time.Millisecond), noon.Add(150*time.Millisecond), noon.Add(time.Second))
+	assert.Equal(t, []time.Time{noon}, keysFrom(instants, noon.In(time.FixedZone("", 7200)), 1))
 
 	data, err := json.Marshal(wantOrder(t, 9, 10))
 	require.NoError(t, err)

@@ -44,15 +44,16 @@ func showroomPlaces[C any]() map[string]showroomPlace[C] {
 }
 
 func TestMap_CopyLeavesAWaitingCallItsOriginal(t *testing.T) {
-	t.Run("without an index", func(t *testing.T) { copyWhileACallWaits[int](t, false) })
-	t.Run("with an index", func(t *testing.T) { copyWhileACallWaits[map[int]*product](t, true) })
+	t.Run("without an index", func(t *testing.T) { copyWhileACallWaits[int](t) })
+	t.Run("with an index", func(t *testing.T) { copyWhileACallWaits[map[int]*product](t) })
 }
 
 // copyWhileACallWaits copies a product from each place to every other, while a call waits to change the original.
-func copyWhileACallWaits[C any](t *testing.T, hasIndex bool) {
+// The two stay shared until that call has ended.
+func copyWhileACallWaits[C any](t *testing.T) {
 	t.Helper()
 	room := func(ctx actor.Context) *showroom[C] { return state.Of[showroom[C]](ctx) }
-	changed, unchanged := &product{Count: 7, Tags: []string{"new"}}, &product{Tags: []string{"old"}}
+	changed := &product{Count: 7, Tags: []string{"new"}}
 
 	statefixture.RunScript(t, func(s statefixture.Script) {
 		check := func(name string, from, to showroomPlace[C], copyOf func(*product) *product, wantCopy *product) {
@@ -83,12 +84,8 @@ func copyWhileACallWaits[C any](t *testing.T, hasIndex bool) {
 				if fromName == toName {
 					continue
 				}
-				wantCopy, wantShallowCopy := unchanged, unchanged
-				if hasIndex { // it may point to either, so both keep the memory while the call waits
-					wantCopy, wantShallowCopy = changed, &product{Tags: changed.Tags}
-				}
-				check(toName+" = "+fromName, from, to, func(p *product) *product { return p }, wantCopy)
-				check(toName+" = a shallow copy of "+fromName, from, to, func(p *product) *product { return new(*p) }, wantShallowCopy)
+				check(toName+" = "+fromName, from, to, func(p *product) *product { return p }, changed)
+				check(toName+" = a shallow copy of "+fromName, from, to, func(p *product) *product { return new(*p) }, &product{Tags: changed.Tags})
 			}
 		}
 	}, statefixture.Scripted(nil, state.Keep(memory.New(), state.Type[showroom[C]]{})))

@@ -1,6 +1,8 @@
 package state_test
 
 import (
+	"encoding/json"
+	"runtime"
 	"slices"
 	"testing"
 	"time"
@@ -83,6 +85,13 @@ func TestState_WaitingCallKeepsAnElementOfAQueue(t *testing.T) {
 			want:      `{"Running": [{"ID":1}], "Queue": [{"ID":2}, {"ID":3,"Paid":true}]}`,
 		},
 		{
+			name:      "the queue is kept, and shortened",
+			prepare:   fillQueue,
+			hold:      func(d *desk) *bill { return d.Queue[0] },
+			meanwhile: func(d *desk) { d.History, d.Queue = d.Queue, slices.Clip(d.Queue[:1]) },
+			want:      `{"Queue": [{"ID":1,"Paid":true}], "History": [{"ID":1,"Paid":true}, {"ID":2}, {"ID":3}]}`,
+		},
+		{
 			name:    "the element moves to two places",
 			prepare: fillQueue,
 			hold:    func(d *desk) *bill { return d.Queue[0] },
@@ -106,7 +115,63 @@ func TestState_WaitingCallKeepsAnElementOfAQueueOfValues(t *testing.T) {
 			meanwhile: func(d *desk) { d.Running, d.Queue = d.Queue[:1], d.Queue[1:] },
 			want:      `{"Running": [{"ID":1}], "Queue": [{"ID":2}, {"ID":3,"Paid":true}]}`,
 		},
+		{
+			name:      "the queue is handed over and truncated",
+			prepare:   func(d *desk) { d.Queue = []bill{{ID: 1}, {ID: 2}} },
+			hold:      func(d *desk) *bill { return &d.Queue[1] },
+			meanwhile: func(d *desk) { d.Running, d.Queue = d.Queue, d.Queue[:0] },
+			want:      `{"Running": [{"ID":1}, {"ID":2,"Paid":true}], "Queue": []}`,
+		},
 	})
+}
+
+// encodedBills is a collection that the library can't look into.
+type encodedBills []*bill
+
+func (b encodedBills) MarshalJSON() ([]byte, error) { return json.Marshal([]*bill(b)) }
+
+func TestMap_WaitingCallKeepsAnElementBehindAMarshaler(t *testing.T) {
+	type desk struct{ Queue encodedBills }
+	type office struct{ Desks state.Map[int, desk] }
+
+	runWaitingCases(t, []waitingCase[office]{
+		{
+			name:      "the queue grows",
+			prepare:   func(o *office) { o.Desks.Set(1, &desk{encodedBills{{ID: 1}}}) },
+			hold:      func(o *office) *bill { return o.Desks.Get(1).Queue[0] },
+			meanwhile: func(o *office) { o.Desks.Get(1).Queue = append(o.Desks.Get(1).Queue, &bill{ID: 2}) },
+			want:      `{"Desks": {"1": {"Queue": [{"ID":1,"Paid":true}, {"ID":2}]}}}`,
+		},
+	})
+}
+
+// A sender's value may be allocated where a part of the state was when the call began to wait.
+func TestMap_WaitingCallBorrowsNoMemoryThatIsReused(t *testing.T) {
+	type desk struct {
+		Recent []*bill
+		Filed  state.Map[int, bill]
+	}
+	const bills = 300
+	statefixture.RunScript(t, func(s statefixture.Script) {
+		s.Do(func(ctx actor.Context) {
+			d := state.Of[desk](ctx)
+			for range bills {
+				d.Recent = append(d.Recent, new(bill))
+			}
+			later(ctx, func() {})
+		})
+		s.Do(func(ctx actor.Context) { state.Of[desk](ctx).Recent = nil })
+		s.Do(func(actor.Context) {})
+		runtime.GC()
+		runtime.GC()
+
+		for id := range bills {
+			sent := &bill{ID: id}
+			s.Do(func(ctx actor.Context) { state.Of[desk](ctx).Filed.Set(id, sent) })
+			s.Do(func(ctx actor.Context) { state.Of[desk](ctx).Filed.Get(id).Paid = true })
+			assert.False(s, sent.Paid, "the sender's bill %d", id)
+		}
+	}, statefixture.Scripted(nil, state.Keep(memory.New(), state.Type[desk]{})))
 }
 
 func TestMap_WaitingCallKeepsAnElementOfAQueueThatAnEntryShares(t *testing.T) {
@@ -190,7 +255,7 @@ func TestMap_WaitingCallKeepsAnElementInsideAnEntry(t *testing.T) {
 				o.Versions.Set(1, new(*o.Desks.Get(1)))
 			},
 			want: `{
-				"Versions": {"1": {"Queue": [{"ID":1}, {"ID":2}, {"ID":3}]}},
+				"Versions": {"1": {"Queue": [{"ID":1}, {"ID":2,"Paid":true}, {"ID":3}]}},
 				"Desks":    {"1": {"Queue": [{"ID":1}, {"ID":2,"Paid":true}, {"ID":3}]}}
 			}`,
 		},

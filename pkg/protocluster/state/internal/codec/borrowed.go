@@ -8,17 +8,14 @@ import (
 	"sort"
 )
 
-// Borrowed describes the memory of a state that pending continuations may have pointers to. UnaliasState changes such memory in place,
-// where it would otherwise replace it with a copy, and so lose a continuation's changes. In the zero value, nothing is borrowed.
+// Borrowed describes the memory of a state that pending continuations may have pointers to. In the zero value, nothing is borrowed.
 //
-// Suppose that a later step adds a second reference to borrowed memory, as in s.Best = s.Current. A continuation can have its pointer
-// only from Current, so Current owns the memory, and Best gets a copy. Without such an owner, the references stay shared.
+// Borrowed memory is never replaced with a copy, which would lose a continuation's changes. Several references to it therefore stay
+// shared, because nothing shows from which of them a continuation has its pointer.
 type Borrowed struct {
 	ofState memory         // of the state when the last continuation was registered, and of the map values that have come from there
 	usedBy  map[any]memory // of the other values of each state.Map, by the waiting message that has used them
 	used    memory         // the union of usedBy
-
-	owners map[memorySpan]pathHash // zero for the memory that has no owner
 }
 
 // Add records that message waits for a continuation. It may hold any part of the state v, and the map values that its latest step has
@@ -27,7 +24,6 @@ func (b *Borrowed) Add(message, v any, usedValues, otherValues []*any) {
 	if b.IsZero() {
 		b.usedBy = map[any]memory{}
 	}
-	b.owners = nil // message may have a pointer from any of the references that are shared now
 
 	var fromState []*any
 	var used []reference
@@ -56,35 +52,6 @@ func (b *Borrowed) setUsed(message any, m memory) {
 	b.used = memoryOf(slices.Concat(slices.Collect(maps.Values(b.usedBy))...))
 }
 
-// FindOwners finds the owner of each part of the borrowed memory. That is its only reference, or else its previous owner, if that is
-// still in its place. Call it after a step, with the arguments of Unalias.
-func (b *Borrowed) FindOwners(v any, mapValues []*any) {
-	root := reflect.ValueOf(v).Elem()
-	if hasIndex := len(typesBehindUnstoredFields(root.Type())) > 0; hasIndex {
-		return // the index may point to a new reference, which a copy would leave behind
-	}
-
-	before := b.owners
-	b.owners = make(map[memorySpan]pathHash, len(before))
-	noteReference := func(span memorySpan, path pathHash) {
-		owner, isShared := b.owners[span]
-		switch {
-		case !isShared, path == before[span]:
-			b.owners[span] = path
-		case owner != before[span]:
-			b.owners[span] = 0
-		}
-	}
-
-	r := rewriter{borrowed: b, onBorrowed: noteReference}
-	_ = withReferences(v, mapValues, func([]reference) { // only if there is no cycle
-		for _, value := range mapValues {
-			r.setInPlace(reflect.ValueOf(value).Elem(), inElement)
-		}
-		r.setInPlace(root, inRoot)
-	})
-}
-
 // IsZero reports whether Add has never been called.
 func (b *Borrowed) IsZero() bool { return b.usedBy == nil }
 
@@ -98,18 +65,23 @@ func (b *Borrowed) SharesMemoryWith(value any) bool {
 }
 
 // CopyTheRest replaces those parts of a map's value that are not borrowed with copies. A call that has ended may have put them there.
+// It skips a value with an index into itself, which the copies would leave behind.
 func (b *Borrowed) CopyTheRest(value *any) {
-	if b.SharesMemoryWith(*value) {
+	hasIndex := len(typesBehindUnstoredFields(reflect.TypeOf(*value))) > 0
+	if !hasIndex && b.SharesMemoryWith(*value) {
 		r := rewriter{borrowed: b, keepsOnlyBorrowed: true, rewrittenInPlace: map[reflect.Type]bool{reflect.TypeOf(*value).Elem(): true}}
 		r.setInPlace(reflect.ValueOf(value).Elem(), inElement)
 	}
 }
 
-// includes reports whether the pointer, slice or map v leads to borrowed memory.
-func (b *Borrowed) includes(v reflect.Value) bool {
-	start := spanOf(v).start
-	first := reference{memorySpan: memorySpan{start, start + 1}}
-	return b.ofState.overlaps(first) || b.used.overlaps(first)
+// overlaps reports whether any of the memory of span is borrowed.
+func (b *Borrowed) overlaps(span memorySpan) bool {
+	return b.ofState.overlaps(span) || b.used.overlaps(span)
+}
+
+// contains reports whether all of it is.
+func (b *Borrowed) contains(span memorySpan) bool {
+	return b.ofState.contains(span) || b.used.contains(span)
 }
 
 // referencesIn returns the pointer value and the references in what it points to, or nil if that can't be saved.
@@ -134,11 +106,20 @@ func memoryOf(references []reference) (m memory) {
 	return m
 }
 
-func (m memory) overlaps(r reference) bool {
-	i := sort.Search(len(m), func(i int) bool { return m[i].end > r.start })
-	return i < len(m) && m[i].start < r.end
+func (m memory) overlaps(span memorySpan) bool {
+	i := m.firstEndingAfter(span.start)
+	return i < len(m) && m[i].start < span.end
+}
+
+func (m memory) contains(span memorySpan) bool {
+	i := m.firstEndingAfter(span.start)
+	return i < len(m) && m[i].start <= span.start && span.end <= m[i].end
+}
+
+func (m memory) firstEndingAfter(address uintptr) int {
+	return sort.Search(len(m), func(i int) bool { return m[i].end > address })
 }
 
 func (m memory) overlapsAny(references []reference) bool {
-	return slices.ContainsFunc(references, m.overlaps)
+	return slices.ContainsFunc(references, func(r reference) bool { return m.overlaps(r.memorySpan) })
 }

@@ -1,7 +1,6 @@
 package codec
 
 import (
-	"hash/maphash"
 	"reflect"
 
 	"github.com/protocluster/workshop/pkg/protocluster/internal/stablejson"
@@ -21,28 +20,10 @@ type rewriter struct {
 	borrowed          *Borrowed             // the memory that is changed in place
 	mustCopy          bool                  // it is inside a reference that could not keep its memory, so it copies everything
 	keepsOnlyBorrowed bool                  // each reference keeps its memory if that is borrowed, and otherwise gets a copy
-
-	path       pathHash                   // of the value that it is rewriting
-	onBorrowed func(memorySpan, pathHash) // if not nil, it is called for each reference to borrowed memory
-}
-
-// A pathHash identifies a place in a state: the address of the root or of a map's value, and the fields, indexes and keys from there.
-type pathHash uint64
-
-var pathSeed = maphash.MakeSeed() //nolint:gochecknoglobals // a constant
-
-// into returns the rewriter for the field or element with the given index or key.
-func (r rewriter) into[K comparable](key K) rewriter {
-	r.path = pathHash(maphash.Comparable(pathSeed, r.path) + 3*maphash.Comparable(pathSeed, key))
-	return r
 }
 
 // setInPlace rewrites v, which is the state's own memory.
 func (r rewriter) setInPlace(v reflect.Value, at container) {
-	if r.path == 0 {
-		r.path = pathHash(v.UnsafeAddr())
-	}
-
 	plan := walkPlanOf(v.Type())
 	if v.Kind() != reflect.Struct || plan.hasOwnMarshaler {
 		if replacement, ok := r.rewritten(v, at); ok {
@@ -52,7 +33,7 @@ func (r rewriter) setInPlace(v reflect.Value, at container) {
 	}
 
 	for _, i := range plan.fieldsToVisit {
-		r.into(i).setInPlace(deepcopy.Field(v, i), at.ofFields())
+		r.setInPlace(deepcopy.Field(v, i), at.ofFields())
 	}
 }
 
@@ -64,21 +45,20 @@ func (r rewriter) rewritten(v reflect.Value, at container) (reflect.Value, bool)
 	}
 
 	// Decide whether v gets a copy of the memory that it leads to.
-	switch ref := referenceOf(v, at); {
-	case ref.memorySpan == memorySpan{}: // v is no reference
-	case !r.borrowed.includes(v):
+	ref := referenceOf(v, at)
+	_, isShared := r.priorityToKeep[ref.memorySpan]
+	switch {
+	case ref.target == nil: // v is no reference
+	case !r.borrowed.overlaps(ref.memorySpan):
 		r.mustCopy = r.mustCopy || r.keepsOnlyBorrowed || !r.tryKeepMemory(ref)
-	case r.onBorrowed != nil:
-		r.onBorrowed(ref.memorySpan, r.path)
-	case r.staysShared(ref):
+	case isShared, !r.borrowed.contains(ref.memorySpan): // a change in place would also reach another reference, or the program
 		return v, false
-	default: // the owner keeps borrowed memory, even inside a copy
-		_, isShared := r.priorityToKeep[ref.memorySpan]
-		r.mustCopy = isShared && r.path != r.borrowed.owners[ref.memorySpan]
+	default: // borrowed memory stays, even inside a copy
+		r.mustCopy = false
 	}
 
 	switch kind := v.Kind(); {
-	case plan.hasOwnMarshaler && r.mustCopy:
+	case plan.hasOwnMarshaler && r.mustCopy && !r.keepsOnlyBorrowed: // otherwise it may hide borrowed memory
 		return reflect.ValueOf(deepcopy.Copy(v.Interface())), true
 	case plan.hasOwnMarshaler:
 		return v, false
@@ -97,13 +77,6 @@ func (r rewriter) rewritten(v reflect.Value, at container) (reflect.Value, bool)
 	default: // an interface
 		return r.rewritten(addressable(v.Elem()), at)
 	}
-}
-
-// staysShared reports whether ref shares borrowed memory that no reference owns, or that overlaps another reference's only in part.
-func (r rewriter) staysShared(ref reference) bool {
-	needed, isShared := r.priorityToKeep[ref.memorySpan]
-	overlapsInPart := needed == rootPriority
-	return isShared && (overlapsInPart || r.borrowed.owners[ref.memorySpan] == 0)
 }
 
 // tryKeepMemory reports whether a reference may keep the memory that it leads to, if any. If it may, no later reference can.
@@ -131,7 +104,7 @@ func (r rewriter) rewriteTarget(p reflect.Value) (reflect.Value, bool) {
 	if !changed && !r.mustCopy {
 		return p, false
 	}
-	if !r.mustCopy && r.borrowed.includes(p) {
+	if !r.mustCopy && r.borrowed.contains(spanOf(p)) {
 		p.Elem().Set(target)
 		return p, false
 	}
@@ -146,7 +119,7 @@ func (r rewriter) rewriteFields(v reflect.Value, plan *walkPlan, at container) (
 		result = copyOfStruct(v, plan)
 	}
 	for _, i := range plan.fieldsToVisit {
-		if f, ok := r.into(i).rewritten(deepcopy.Field(v, i), at.ofFields()); ok {
+		if f, ok := r.rewritten(deepcopy.Field(v, i), at.ofFields()); ok {
 			if !changed {
 				result, changed = copyOfStruct(v, plan), true
 			}
@@ -174,9 +147,9 @@ func (r rewriter) rewriteElements(v reflect.Value) (result reflect.Value, change
 	inPlace := r.rewrittenInPlace[elem] && !r.mustCopy && v.Kind() == reflect.Slice
 	for i := 0; !nothingToVisit && i < v.Len(); i++ {
 		if inPlace {
-			r.into(i).setInPlace(v.Index(i), inElement)
-		} else if e, ok := r.into(i).rewritten(v.Index(i), inElement); ok {
-			if !changed && !r.borrowed.includes(v) {
+			r.setInPlace(v.Index(i), inElement)
+		} else if e, ok := r.rewritten(v.Index(i), inElement); ok {
+			if !changed && !r.borrowed.contains(spanOf(v)) {
 				result, changed = copyOfList(v), true
 			}
 			result.Index(i).Set(e)
@@ -204,8 +177,8 @@ func (r rewriter) rewriteEntries(m reflect.Value) (result reflect.Value, changed
 	value := reflect.New(m.Type().Elem()).Elem()
 	for each := m.MapRange(); each.Next(); {
 		value.SetIterValue(each)
-		if e, ok := r.into(each.Key().Interface()).rewritten(value, inElement); ok {
-			if !changed && !r.borrowed.includes(m) {
+		if e, ok := r.rewritten(value, inElement); ok {
+			if !changed && !r.borrowed.contains(spanOf(m)) {
 				result, changed = copyOfMap(m), true
 			}
 			result.SetMapIndex(each.Key(), e)

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"slices"
 	"sync"
+	"unsafe"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protopath"
@@ -68,8 +69,9 @@ func withReferences(v any, mapValues []*any, use func([]reference)) error {
 	}
 
 	finder := aliasFinders.Get().(*aliasFinder)
-	defer aliasFinders.Put(finder)
-	*finder = aliasFinder{visitor: finder, references: append(finder.references[:0], reference{spanOf(root), rootPriority})}
+	defer finder.release()
+	rootReference := reference{spanOf(root), root.UnsafePointer(), rootPriority}
+	*finder = aliasFinder{visitor: finder, references: append(finder.references[:0], rootReference)}
 	rootIsMessage := plan.unknownFieldsPath != nil
 	finder.unpacksAny = rootIsMessage || root.Elem().Kind() == reflect.Interface && holdsMessage(root.Elem())
 	if err := finder.walk(root.Elem(), plan, inRoot); err != nil {
@@ -98,6 +100,12 @@ type aliasFinder struct {
 	unpacksAny bool // the value is a message, whose encoding unpacks each Any; that of a Go struct keeps the bytes
 }
 
+// release returns f to its pool, where it must not keep a state in memory.
+func (f *aliasFinder) release() {
+	clear(f.references)
+	aliasFinders.Put(f)
+}
+
 var errUnknownProtobuf = errors.New(" has a protobuf field that this release doesn't know, and would lose it; " +
 	"try again once every member is updated, or copy only the known fields from the request")
 
@@ -109,7 +117,7 @@ func (f *aliasFinder) visit(v reflect.Value, plan *walkPlan, at container) (ente
 	if plan.isAny && f.unpacksAny && packsUnknown(v.Addr().Interface().(proto.Message)) {
 		return false, errUnknownProtobuf
 	}
-	if ref := referenceOf(v, at); ref.memorySpan != (memorySpan{}) {
+	if ref := referenceOf(v, at); ref.target != nil {
 		f.references = append(f.references, ref)
 	}
 	return true, nil
@@ -151,6 +159,7 @@ func spanOf(v reflect.Value) memorySpan {
 type reference struct {
 	memorySpan
 
+	target   unsafe.Pointer // keeps the span from being freed and reused for another value; nil if the span is zero
 	priority int
 }
 
@@ -158,7 +167,10 @@ type reference struct {
 const rootPriority = math.MaxInt
 
 func referenceOf(v reflect.Value, at container) reference {
-	ref := reference{spanOf(v), 2 * int(at)} // doubled to leave room for the tiebreak below
+	ref := reference{memorySpan: spanOf(v), priority: 2 * int(at)} // doubled to leave room for the tiebreak below
+	if ref.memorySpan != (memorySpan{}) {
+		ref.target = v.UnsafePointer()
+	}
 	if v.Kind() == reflect.Slice {
 		ref.priority++ // it outranks a pointer to its only element
 	}

@@ -26,11 +26,15 @@ func (t *Table) Keys(first *string) iter.Seq[string] {
 			return
 		}
 		compare := t.keyOrder()
+		compareToFirst := compare
+		if t.hasTimeKeys() {
+			compareToFirst = compareInstants // first may be in any zone
+		}
 		from := func(keys []string) []string {
 			if first == nil {
 				return keys
 			}
-			i, _ := slices.BinarySearchFunc(keys, *first, compare)
+			i, _ := slices.BinarySearchFunc(keys, *first, compareToFirst)
 			return keys[i:]
 		}
 
@@ -92,20 +96,22 @@ func (o *order) noteChange() {
 func (t *Table) keyOrder() func(a, b string) int {
 	key := t.typ.Key()
 	switch {
-	case key == reflect.TypeFor[time.Time]():
-		return compareTimes
+	case t.hasTimeKeys():
+		return func(a, b string) int { return cmp.Or(compareInstants(a, b), strings.Compare(a, b)) }
 	case key.Kind() == reflect.String, key.Implements(reflect.TypeFor[encoding.TextMarshaler]()):
 		return strings.Compare
 	}
 	return compareIntegers
 }
 
-// compareTimes compares two times in the format of RFC 3339, whose text doesn't sort, because it omits trailing zeros.
+func (t *Table) hasTimeKeys() bool { return t.typ.Key() == reflect.TypeFor[time.Time]() }
+
+// compareInstants compares two times in the format of RFC 3339, whose text doesn't sort, because it omits trailing zeros.
 // A key that is no such time comes first, and fails the loop that reaches it.
-func compareTimes(a, b string) int {
+func compareInstants(a, b string) int {
 	timeA, _ := time.Parse(time.RFC3339, a)
 	timeB, _ := time.Parse(time.RFC3339, b)
-	return cmp.Or(timeA.Compare(timeB), strings.Compare(a, b))
+	return timeA.Compare(timeB)
 }
 
 // compareIntegers compares two decimal integers without leading zeros.

@@ -42,7 +42,6 @@ func (rn *runner) normalizeAfter(step *step) {
 		// The step's message has ended, but other messages have continuations. Normalize everything that they have not borrowed.
 		working.borrowed.Release(step.trackedMessage)
 		if working.needsNormalizing {
-			working.findOwners()
 			working.separateReferences()
 		}
 	}
@@ -54,15 +53,10 @@ func (w *workingCopy) lendTo(msg *trackedMessage) {
 	// that its earlier steps have borrowed.
 	used, others := w.maps.ValuesByUse()
 	w.borrowed.Add(msg, w.value, used, others)
-	w.findOwners()
 
 	// Keep every value open. The call only forgets the deleted entries, and resets the record of use for the next step.
 	w.maps.CloseExcept(func(any) bool { return true })
 }
-
-// findOwners records which reference leads to each piece of borrowed memory. If a later step adds a second reference, the first keeps
-// the memory and the second gets the copy. A continuation thus still changes the field from which it has taken its pointer.
-func (w *workingCopy) findOwners() { w.borrowed.FindOwners(w.value, w.maps.OpenValues()) }
 
 // normalize normalizes the whole state, if it may need that. Call it between two steps, and only if no continuation is pending.
 //
