@@ -125,6 +125,39 @@ func TestState_WaitingCallKeepsAnElementOfAQueueOfValues(t *testing.T) {
 	})
 }
 
+func TestMap_WaitingCallKeepsAValueThatAnotherOneTakesAndPutsBack(t *testing.T) {
+	type desk struct {
+		Queue, Log []*bill `json:",omitzero"`
+		Last       *bill   `json:",omitzero"`
+		Filed      state.Map[int, bill]
+	}
+	for want, file := range map[string]func(*desk, *bill){
+		`{"Filed": {"1": {"ID":1,"Paid":true}}}`: func(d *desk, b *bill) { d.Filed.Set(1, b) },
+		`{"Filed": {}, "Log": [{"ID":1,"Paid":true}], "Last": {"ID":1,"Paid":true}}`: func(d *desk, b *bill) {
+			d.Log, d.Last = []*bill{b}, b
+		},
+	} {
+		store := memory.New()
+		statefixture.RunScript(t, func(s statefixture.Script) {
+			s.Do(func(ctx actor.Context) {
+				b := &bill{ID: 1}
+				state.Of[desk](ctx).Queue = []*bill{b}
+				ctx.ReenterAfter(ctx.System().NewFuture(2*time.Second), func(any, error) { b.Paid = true })
+			})
+			s.Do(func(ctx actor.Context) {
+				d := state.Of[desk](ctx)
+				b := d.Queue[0]
+				d.Queue = nil
+				later(ctx, func() { file(d, b) })
+			})
+			runtime.GC()
+			testkit.Advance(3 * time.Second)
+
+			assert.JSONEq(s, want, string(statefixture.Record(s.T, store, statefixture.Ada()).State.JSON))
+		}, statefixture.Scripted(nil, state.Keep(store, state.Type[desk]{})))
+	}
+}
+
 // encodedBills is a collection that the library can't look into.
 type encodedBills []*bill
 

@@ -6,16 +6,22 @@ import (
 	"reflect"
 	"slices"
 	"sort"
+	"weak"
 )
 
 // Borrowed describes the memory of a state that pending continuations may have pointers to. In the zero value, nothing is borrowed.
 //
-// Borrowed memory is never replaced with a copy, which would lose a continuation's changes. Several references to it therefore stay
-// shared, because nothing shows from which of them a continuation has its pointer.
+// Borrowed memory is not replaced with a copy, which would lose a continuation's changes. Several references to it therefore stay
+// shared, because nothing shows from which of them a continuation has its pointer. What lies behind a type's own marshaler is not covered.
 type Borrowed struct {
-	ofState memory         // of the state when the last continuation was registered, and of the map values that have come from there
-	usedBy  map[any]memory // of the other values of each state.Map, by the waiting message that has used them
-	used    memory         // the union of usedBy
+	ofState memory         // of the state when the last continuation was registered
+	usedBy  map[any]memory // of the values of each state.Map, by the waiting message that has used them
+
+	// removed has the memory that was in an earlier ofState. A continuation may still hold it, and another call may put it back.
+	// The pointers are weak, so that a grain in which some call is always waiting doesn't keep all that it has ever removed.
+	removed map[memorySpan]weak.Pointer[byte]
+
+	outsideState memory // the union of usedBy and removed, as of the last Add or Release
 }
 
 // Add records that message waits for a continuation. It may hold any part of the state v, and the map values that its latest step has
@@ -23,33 +29,46 @@ type Borrowed struct {
 func (b *Borrowed) Add(message, v any, usedValues, otherValues []*any) {
 	if b.IsZero() {
 		b.usedBy = map[any]memory{}
+		b.removed = map[memorySpan]weak.Pointer[byte]{}
 	}
 
-	var fromState []*any
-	var used []reference
-	for i, value := range slices.Concat(usedValues, otherValues) {
-		switch references := referencesIn(*value); {
-		case b.ofState.overlapsAny(references):
-			fromState = append(fromState, value)
-		case i < len(usedValues), b.usedBy[message].overlapsAny(references):
-			used = append(used, references...)
+	before := b.ofState
+	_ = withReferences(v, nil, func(references []reference) { b.ofState = memoryOf(references) }) // fails only if v can't be saved
+	for _, r := range before {
+		if !b.ofState.contains(r.memorySpan) {
+			b.removed[r.memorySpan] = weak.Make((*byte)(r.target))
 		}
 	}
 
-	// An error means that the state can't be saved.
-	_ = withReferences(v, fromState, func(references []reference) { b.ofState = memoryOf(references) })
+	var used []reference
+	for i, value := range slices.Concat(usedValues, otherValues) {
+		references := referencesIn(*value)
+		if i < len(usedValues) || b.usedBy[message].overlapsAny(references) {
+			used = append(used, references...)
+		}
+	}
 	b.setUsed(message, memoryOf(used))
 }
 
 // Release records that message has ended.
 func (b *Borrowed) Release(message any) { b.setUsed(message, nil) }
 
+// setUsed sets usedBy[message], and updates outsideState.
 func (b *Borrowed) setUsed(message any, m memory) {
 	delete(b.usedBy, message)
 	if len(m) > 0 {
 		b.usedBy[message] = m
 	}
-	b.used = memoryOf(slices.Concat(slices.Collect(maps.Values(b.usedBy))...))
+
+	references := slices.Concat(slices.Collect(maps.Values(b.usedBy))...)
+	for span, pointer := range b.removed {
+		if pointer.Value() == nil {
+			delete(b.removed, span)
+		} else {
+			references = append(references, reference{memorySpan: span}) // without a target, which would keep it
+		}
+	}
+	b.outsideState = memoryOf(references)
 }
 
 // IsZero reports whether Add has never been called.
@@ -61,11 +80,11 @@ func (b *Borrowed) SharesMemoryWith(value any) bool {
 		return false
 	}
 	references := referencesIn(value)
-	return b.ofState.overlapsAny(references) || b.used.overlapsAny(references)
+	return b.ofState.overlapsAny(references) || b.outsideState.overlapsAny(references)
 }
 
 // CopyTheRest replaces those parts of a map's value that are not borrowed with copies. A call that has ended may have put them there.
-// It skips a value with an index into itself, which the copies would leave behind.
+// It skips a value with an index into itself, which the copies would leave behind, and the parts that have their own marshalers.
 func (b *Borrowed) CopyTheRest(value *any) {
 	hasIndex := len(typesBehindUnstoredFields(reflect.TypeOf(*value))) > 0
 	if !hasIndex && b.SharesMemoryWith(*value) {
@@ -76,12 +95,12 @@ func (b *Borrowed) CopyTheRest(value *any) {
 
 // overlaps reports whether any of the memory of span is borrowed.
 func (b *Borrowed) overlaps(span memorySpan) bool {
-	return b.ofState.overlaps(span) || b.used.overlaps(span)
+	return b.ofState.overlaps(span) || b.outsideState.overlaps(span)
 }
 
 // contains reports whether all of it is.
 func (b *Borrowed) contains(span memorySpan) bool {
-	return b.ofState.contains(span) || b.used.contains(span)
+	return b.ofState.contains(span) || b.outsideState.contains(span)
 }
 
 // referencesIn returns the pointer value and the references in what it points to, or nil if that can't be saved.

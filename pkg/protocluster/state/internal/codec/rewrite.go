@@ -18,7 +18,7 @@ type rewriter struct {
 	priorityToKeep    map[memorySpan]int    // the result of overlappingSpans; raised to rootPriority once a reference has kept the span
 	rewrittenInPlace  map[reflect.Type]bool // see typesBehindUnstoredFields
 	borrowed          *Borrowed             // the memory that is changed in place
-	mustCopy          bool                  // it is inside a reference that could not keep its memory, so it copies everything
+	mustCopy          bool                  // it is inside a reference that could not keep its memory, so it copies all that is not borrowed
 	keepsOnlyBorrowed bool                  // each reference keeps its memory if that is borrowed, and otherwise gets a copy
 }
 
@@ -48,6 +48,8 @@ func (r rewriter) rewritten(v reflect.Value, at container) (reflect.Value, bool)
 	ref := referenceOf(v, at)
 	_, isShared := r.priorityToKeep[ref.memorySpan]
 	switch {
+	case r.keepsOnlyBorrowed && walkPlanOf(indirect(v.Type())).hasOwnMarshaler: // it may hide borrowed memory
+		return v, false
 	case ref.target == nil: // v is no reference
 	case !r.borrowed.overlaps(ref.memorySpan):
 		r.mustCopy = r.mustCopy || r.keepsOnlyBorrowed || !r.tryKeepMemory(ref)
@@ -58,7 +60,7 @@ func (r rewriter) rewritten(v reflect.Value, at container) (reflect.Value, bool)
 	}
 
 	switch kind := v.Kind(); {
-	case plan.hasOwnMarshaler && r.mustCopy && !r.keepsOnlyBorrowed: // otherwise it may hide borrowed memory
+	case plan.hasOwnMarshaler && r.mustCopy:
 		return reflect.ValueOf(deepcopy.Copy(v.Interface())), true
 	case plan.hasOwnMarshaler:
 		return v, false
@@ -79,7 +81,7 @@ func (r rewriter) rewritten(v reflect.Value, at container) (reflect.Value, bool)
 	}
 }
 
-// tryKeepMemory reports whether a reference may keep the memory that it leads to, if any. If it may, no later reference can.
+// tryKeepMemory reports whether a reference may keep the memory that it leads to. If it may, no later reference can.
 func (r rewriter) tryKeepMemory(ref reference) bool {
 	needed, isShared := r.priorityToKeep[ref.memorySpan]
 	if !isShared {

@@ -23,9 +23,7 @@ import (
 
 // Unalias separates the references of v, a *T, to the same memory: all but one of them get a copy. A pointer into v may then
 // lead to a part that v no longer has. It leaves alone a value that cannot be stored, which a journal allows.
-//
-// Of the values in each state.Map, it covers those that mapValues point to.
-func (c *Codec) Unalias(v any, mapValues ...*any) { unalias(v, Borrowed{}, mapValues) }
+func (c *Codec) Unalias(v any) { unalias(v, Borrowed{}, nil) }
 
 func unalias(v any, borrowed Borrowed, mapValues []*any) {
 	priorities, err := findAliases(v, mapValues...)

@@ -61,7 +61,7 @@ func (tr *Tracker) ValuesByUse() (used, others []*any) {
 
 // CloseExcept turns the values of the open entries into JSON, except for those that a continuation may use, according to isHeld, and those
 // that can't be stored. It then closes the entries that have neither a value nor changes left to accept, and marks every entry as unused.
-// Call it between two steps, once the values share no memory.
+// Call it between two steps, after the references in the state have been separated as far as they can be.
 func (tr *Tracker) CloseExcept(isHeld func(value any) bool) {
 	for f, t := range tr.tables() {
 		t.open = slices.DeleteFunc(t.open, func(e openEntry) bool {

@@ -72,9 +72,8 @@ func (w *workingCopy) encode() (encoding, error) {
 		return encoding{}, err
 	}
 
-	// References may have come to share memory even if the JSON is unchanged, so normalize unless that has been ruled out. While a
-	// continuation may hold pointers into the state, normalizing is needed anyway, to keep track of that borrowed memory.
-	if !sharesNothing || !w.borrowed.IsZero() {
+	// References may have come to share memory even if the JSON is unchanged, so normalize unless that has been ruled out.
+	if !sharesNothing {
 		w.needsNormalizing = true
 	}
 
