@@ -91,7 +91,7 @@ func TestBrowser_ReadsExportOnPhone(t *testing.T) {
 	must(t, tab.Keys("\r"))
 	await(t, tab, `$("h1").innerText.includes("Lease") && page.style.colorScheme === "light"`)
 	must(t, tab.Keys(arrowRight))
-	await(t, tab, `location.pathname.includes("wallet")`)
+	await(t, tab, `location.pathname.includes("failover")`)
 	must(t, tab.Click("#Menu"))
 	must(t, tab.Click(`[data-id="4.3"]`))
 	await(t, tab, `$(".interactive iframe")?.style.scale < 1`)
