@@ -55,7 +55,7 @@ var ErrCycleGrows = fmt.Errorf("%w: the receiver is full, and is waiting for the
 
 // BlockedGrain returns the grain that can't go on while the caller with ctx waits for room in the grain to. That is the caller's own grain.
 // For a plain actor, such as a child, it is to, if that is waiting for the actor's reply. Other callers get no overdraft.
-func BlockedGrain(ctx context.Context, to identity) (_ identity, ok bool) {
+func BlockedGrain(ctx context.Context, to activation.Identity) (_ activation.Identity, ok bool) {
 	if a := activation.Of(ctx); a != nil {
 		return a.ID, true
 	}

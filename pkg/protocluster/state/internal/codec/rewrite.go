@@ -18,7 +18,7 @@ type rewriter struct {
 	priorityToKeep    map[memorySpan]int    // the result of overlappingSpans; raised to rootPriority once a reference has kept the span
 	rewrittenInPlace  map[reflect.Type]bool // see typesBehindUnstoredFields
 	borrowed          *Borrowed             // the memory that is changed in place
-	mustCopy          bool                  // it is inside a reference that could not keep its memory, so it copies all that is not borrowed
+	mustCopy          bool                  // it is inside a reference that has got a copy, so it copies all that is not borrowed
 	keepsOnlyBorrowed bool                  // each reference keeps its memory if that is borrowed, and otherwise gets a copy
 }
 

@@ -39,7 +39,7 @@ func (rn *runner) normalizeAfter(step *step) {
 		working.lendTo(step.trackedMessage)
 
 	default:
-		// The step's message has ended, but other messages have continuations. Normalize what lies outside the memory that they have borrowed.
+		// The step's message has ended, but other messages have continuations. Normalize what lies outside their borrowed memory.
 		working.borrowed.Release(step.trackedMessage)
 		if working.needsNormalizing {
 			working.separateReferences()
