@@ -97,6 +97,7 @@ type Waiter[K comparable] struct {
 	// Admit is called by [Sender.Wake] once there is room, unless the waiter is canceled first. It may call Add.
 	Admit func()
 
+	arrival uint64        // Sender.arrivals when it began to wait
 	key     waitKey[K]    // names the list that the waiter is in
 	element *list.Element // its place in that list; nil unless it is waiting
 }
@@ -118,11 +119,26 @@ func (s *Sender[K, M]) waitKeyOf(r Request[K]) waitKey[K] {
 
 // Wait puts w behind the earlier waiters for the same room. It doesn't block.
 func (s *Sender[K, M]) Wait(w *Waiter[K]) {
+	s.arrivals++
+	w.arrival = s.arrivals
+	s.enqueue(w)
+}
+
+// enqueue adds w to the list for the room that it needs now. If it comes from another list, it goes ahead of those that arrived after it.
+func (s *Sender[K, M]) enqueue(w *Waiter[K]) {
 	w.key = s.waitKeyOf(w.Request)
 	if s.waiting[w.key] == nil {
 		s.waiting[w.key] = list.New()
 	}
-	w.element = s.waiting[w.key].PushBack(w)
+
+	waiters := s.waiting[w.key]
+	for e := waiters.Back(); e != nil; e = e.Prev() {
+		if e.Value.(*Waiter[K]).arrival < w.arrival {
+			w.element = waiters.InsertAfter(w, e)
+			return
+		}
+	}
+	w.element = waiters.PushFront(w)
 }
 
 // Cancel ends the wait of w, and reports whether it was still waiting.
@@ -168,7 +184,7 @@ func (s *Sender[K, M]) wakeList(key waitKey[K]) {
 		if fits {
 			w.Admit()
 		} else {
-			s.Wait(w) // in another list
+			s.enqueue(w) // in another list
 		}
 	}
 }

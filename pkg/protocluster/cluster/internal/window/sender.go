@@ -19,8 +19,9 @@ type Sender[K comparable, M any] struct {
 	pools  map[Destination]*pool       // none is empty
 	seq    uint64                      // the sequence number of the latest message, counted across all queues
 
-	waiting map[waitKey[K]]*list.List // lists of *Waiter[K], oldest first; none is empty
-	changed []waitKey[K]              // the lists whose first waiter may have got room since the last Wake
+	arrivals uint64                    // the number of calls of Wait
+	waiting  map[waitKey[K]]*list.List // lists of *Waiter[K], oldest first; none is empty
+	changed  []waitKey[K]              // the lists whose first waiter may have got room since the last Wake
 }
 
 // Limits bounds what a [Sender] holds. Sizes are in the unit of [Request.Size].
