@@ -123,7 +123,7 @@ func afterASecond(ctx actor.Context, then func()) {
 	actor.Reenter(ctx, work, func(bool, error) { then() })
 }
 
-func TestState_SeparatesReferencesWhenTheirOwnMessageEnds(t *testing.T) {
+func TestState_SeparatesReferencesOnceNoWaitingCallCanHoldThem(t *testing.T) {
 	visit := func(ctx actor.Context) { state.Of[agenda](ctx).apply(&agendaEvent{Start: time.Now()}) }
 	statefixture.RunScript(t, func(s statefixture.Script) {
 		s.Do(func(ctx actor.Context) { afterASecond(ctx, func() {}) })
@@ -136,14 +136,21 @@ func TestState_SeparatesReferencesWhenTheirOwnMessageEnds(t *testing.T) {
 		})
 		testkit.Advance(time.Second / 2)
 		s.Do(func(ctx actor.Context) { state.Of[agenda](ctx).History[0].N++ })
-		s.Do(func(ctx actor.Context) { afterASecond(ctx, func() {}) })
+		s.Do(func(ctx actor.Context) {
+			last := state.Of[agenda](ctx).Last
+			afterASecond(ctx, func() { last.N += 10 })
+		})
 		testkit.Advance(time.Second * 3 / 4)
 		s.Do(func(ctx actor.Context) {
+			assert.Equal(s, 1, state.Of[agenda](ctx).History[1].N, "the continuation's own references were still shared")
+		})
+
+		testkit.Advance(time.Second)
+		s.Do(func(ctx actor.Context) {
 			a := state.Of[agenda](ctx)
-			assert.Equal(s, 1, a.History[1].N, "the continuation's own references were still shared")
+			assert.Equal(s, 11, a.Last.N, "the later call's change has reached the field from which it has its pointer")
 			assert.NotSame(s, a.Last, a.History[1])
 		})
-		testkit.Advance(time.Second)
 	}, statefixture.Scripted(nil, state.Durable(memory.New(), state.Type[agenda]{})))
 }
 

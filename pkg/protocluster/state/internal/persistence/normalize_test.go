@@ -30,6 +30,9 @@ func TestNormalize_WaitingCallKeepsAValueThatIsMovedAndThenCopied(t *testing.T) 
 		do(func(sc *scores) { sc.Best = sc.Previous })
 		testkit.Advance(2 * time.Second)
 
-		do(func(sc *scores) { assert.Equal(s, &scores{Best: new(1), Previous: new(7)}, sc) })
+		do(func(sc *scores) {
+			assert.Equal(s, &scores{Best: new(7), Previous: new(7)}, sc)
+			assert.NotSame(s, sc.Best, sc.Previous)
+		})
 	}, statefixture.Scripted(nil, state.Keep(memory.New(), state.Type[scores]{})))
 }
