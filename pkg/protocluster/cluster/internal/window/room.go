@@ -161,7 +161,8 @@ func (s *Sender[K, M]) dequeue(w *Waiter[K]) {
 }
 
 // Wake admits the waiters that now have room. Call it after any other method that changes the sender, except for Add and Next.
-// It visits only the lists that have changed, and stops at the first waiter in each that must stay, so it is cheap with many waiters.
+// It visits only the lists that have changed, and stops at the first waiter in each that must stay, so it is cheap with many waiters,
+// unless a full pool makes them move between lists.
 func (s *Sender[K, M]) Wake() {
 	for len(s.changed) > 0 {
 		key := s.changed[0]

@@ -1,86 +1,136 @@
 package codec
 
 import (
-	"cmp"
-	"maps"
 	"reflect"
 	"slices"
-	"sort"
-	"weak"
 )
 
 // Borrowed describes the memory of a state that pending continuations may have pointers to. In the zero value, nothing is borrowed.
 //
 // Borrowed memory is not replaced with a copy, which would lose a continuation's changes. Several references to it therefore stay
 // shared, because nothing shows from which of them a continuation has its pointer. What lies behind a type's own marshaler is not covered.
+//
+// A waiting message borrows the state as it was at the end of the message's latest step, and the map values that it has used. So that
+// a thousand such messages don't need a thousand lists of the state's memory, Borrowed keeps the latest list, and what has left it.
 type Borrowed struct {
-	ofState memory         // of the state when the last continuation was registered
-	usedBy  map[any]memory // of the values of each state.Map, by the waiting message that has used them
+	turn      int               // counts the calls of Add
+	borrowers map[any]*borrower // by waiting message
 
-	// removed has the memory that was in an earlier ofState. A continuation may still hold it, and another call may put it back.
-	// The pointers are weak, so that a grain in which some call is always waiting doesn't keep all that it has ever removed.
-	removed map[memorySpan]weak.Pointer[byte]
+	ofState memory // of the state in the latest turn
+	since   []int  // for each part of ofState, the turn since which it has been in the state
 
-	outsideState memory // the union of usedBy and removed, as of the last Add or Release
+	used, removed memory // the unions of the borrowers' fields
+}
+
+// A borrower is a message that waits for a continuation.
+type borrower struct {
+	turn    int       // of its latest Add
+	used    memory    // of the values of each state.Map that it has used
+	removed []removal // each is listed by only one of the borrowers that may hold it
+}
+
+// A removal is memory that has left the state. A continuation may still hold it, and another call may put it back.
+type removal struct {
+	reference
+
+	firstTurn, lastTurn int // in which the state had it
 }
 
 // Add records that message waits for a continuation. It may hold any part of the state v, and the map values that its latest step has
-// used. Of the other values in memory, it may hold only those that it has held before.
+// used. Of the other values in memory, it may hold only those that it has held before, or that have come from the state since.
 func (b *Borrowed) Add(message, v any, usedValues, otherValues []*any) {
-	if b.IsZero() {
-		b.usedBy = map[any]memory{}
-		b.removed = map[memorySpan]weak.Pointer[byte]{}
-	}
-
-	before := b.ofState
-	_ = withReferences(v, nil, func(references []reference) { b.ofState = memoryOf(references) }) // fails only if v can't be saved
-	for _, r := range before {
-		if !b.ofState.contains(r.memorySpan) {
-			b.removed[r.memorySpan] = weak.Make((*byte)(r.target))
-		}
-	}
-
 	var used []reference
-	for i, value := range slices.Concat(usedValues, otherValues) {
-		references := referencesIn(*value)
-		if i < len(usedValues) || b.usedBy[message].overlapsAny(references) {
-			used = append(used, references...)
+	for _, value := range usedValues {
+		used = append(used, referencesIn(*value)...)
+	}
+	if earlier := b.borrowers[message]; earlier != nil {
+		for _, value := range otherValues {
+			references := referencesIn(*value)
+			if earlier.used.overlapsAny(references) || b.ofState.overlapsAny(references) || b.removed.overlapsAny(references) {
+				used = append(used, references...)
+			}
 		}
 	}
-	b.setUsed(message, memoryOf(used))
+
+	if b.IsZero() {
+		b.borrowers = map[any]*borrower{}
+	}
+	b.remove(message)
+	b.turn++
+	_ = withReferences(v, nil, func(references []reference) { b.setState(memoryOf(references)) }) // fails only if v can't be saved
+	b.borrowers[message] = &borrower{turn: b.turn, used: memoryOf(used)}
+	b.updateUnions()
 }
 
 // Release records that message has ended.
-func (b *Borrowed) Release(message any) { b.setUsed(message, nil) }
+func (b *Borrowed) Release(message any) {
+	b.remove(message)
+	b.updateUnions()
+}
 
-// setUsed sets usedBy[message], and updates outsideState.
-func (b *Borrowed) setUsed(message any, m memory) {
-	delete(b.usedBy, message)
-	if len(m) > 0 {
-		b.usedBy[message] = m
+func (b *Borrowed) remove(message any) {
+	ended := b.borrowers[message]
+	if ended == nil {
+		return
 	}
+	delete(b.borrowers, message)
+	for _, r := range ended.removed {
+		b.assign(r)
+	}
+}
 
-	references := slices.Concat(slices.Collect(maps.Values(b.usedBy))...)
-	for span, pointer := range b.removed {
-		if pointer.Value() == nil {
-			delete(b.removed, span)
-		} else {
-			references = append(references, reference{memorySpan: span}) // without a target, which would keep it
+// setState replaces ofState at the beginning of a turn.
+func (b *Borrowed) setState(current memory) {
+	for i, r := range b.ofState {
+		if !current.contains(r.memorySpan) {
+			b.assign(removal{r, b.since[i], b.turn - 1})
 		}
 	}
-	b.outsideState = memoryOf(references)
+
+	since := make([]int, len(current))
+	for i, r := range current {
+		since[i] = b.turn
+		if b.ofState.overlaps(r.memorySpan) {
+			since[i] = b.since[b.ofState.firstEndingAfter(r.start)]
+		}
+	}
+	b.ofState, b.since = current, since
+}
+
+// assign gives r to the latest borrower that may hold it, which is likely to wait the longest. If there is none, r is forgotten.
+func (b *Borrowed) assign(r removal) {
+	var latest *borrower
+	for _, candidate := range b.borrowers {
+		mayHold := r.firstTurn <= candidate.turn && candidate.turn <= r.lastTurn
+		if mayHold && (latest == nil || candidate.turn > latest.turn) {
+			latest = candidate
+		}
+	}
+	if latest != nil {
+		latest.removed = append(latest.removed, r)
+	}
+}
+
+func (b *Borrowed) updateUnions() {
+	var used, removed []reference
+	for _, each := range b.borrowers {
+		used = append(used, each.used...)
+		for _, r := range each.removed {
+			removed = append(removed, r.reference)
+		}
+	}
+	b.used, b.removed = memoryOf(used), memoryOf(removed)
 }
 
 // IsZero reports whether Add has never been called.
-func (b *Borrowed) IsZero() bool { return b.usedBy == nil }
+func (b *Borrowed) IsZero() bool { return b.borrowers == nil }
 
 // SharesMemoryWith reports whether value, which is a pointer, or one of the references in it leads to borrowed memory.
 func (b *Borrowed) SharesMemoryWith(value any) bool {
 	if b.IsZero() {
 		return false
 	}
-	references := referencesIn(value)
-	return b.ofState.overlapsAny(references) || b.outsideState.overlapsAny(references)
+	return slices.ContainsFunc(referencesIn(value), func(r reference) bool { return b.overlaps(r.memorySpan) })
 }
 
 // CopyTheRest replaces those parts of a map's value that are not borrowed with copies. A call that has ended may have put them there.
@@ -95,50 +145,16 @@ func (b *Borrowed) CopyTheRest(value *any) {
 
 // overlaps reports whether any of the memory of span is borrowed.
 func (b *Borrowed) overlaps(span memorySpan) bool {
-	return b.ofState.overlaps(span) || b.outsideState.overlaps(span)
+	return b.ofState.overlaps(span) || b.used.overlaps(span) || b.removed.overlaps(span)
 }
 
 // contains reports whether all of it is.
 func (b *Borrowed) contains(span memorySpan) bool {
-	return b.ofState.contains(span) || b.outsideState.contains(span)
+	return b.ofState.contains(span) || b.used.contains(span) || b.removed.contains(span)
 }
 
 // referencesIn returns the pointer value and the references in what it points to, or nil if that can't be saved.
 func referencesIn(value any) (found []reference) {
 	_ = withReferences(&value, nil, func(references []reference) { found = slices.Clone(references[1:]) })
 	return found
-}
-
-// A memory is a set of addresses. Its references are sorted, and don't overlap.
-type memory []reference
-
-// memoryOf returns the memory that references lead to. It sorts them.
-func memoryOf(references []reference) (m memory) {
-	slices.SortFunc(references, func(a, b reference) int { return cmp.Compare(a.start, b.start) })
-	for _, r := range references {
-		if last := len(m) - 1; last >= 0 && r.start < m[last].end {
-			m[last].end = max(m[last].end, r.end)
-		} else {
-			m = append(m, r)
-		}
-	}
-	return m
-}
-
-func (m memory) overlaps(span memorySpan) bool {
-	i := m.firstEndingAfter(span.start)
-	return i < len(m) && m[i].start < span.end
-}
-
-func (m memory) contains(span memorySpan) bool {
-	i := m.firstEndingAfter(span.start)
-	return i < len(m) && m[i].start <= span.start && span.end <= m[i].end
-}
-
-func (m memory) firstEndingAfter(address uintptr) int {
-	return sort.Search(len(m), func(i int) bool { return m[i].end > address })
-}
-
-func (m memory) overlapsAny(references []reference) bool {
-	return slices.ContainsFunc(references, func(r reference) bool { return m.overlaps(r.memorySpan) })
 }

@@ -37,7 +37,7 @@
 //   - roundtrip.go checks that a value will load as it was saved. risk.go and skippable.go decide which values need that check, and
 //     compare.go and times.go find the differences.
 //   - unalias.go and rewrite.go give a value in memory the form that a load would, using the traversal in walk.go and walkplan.go.
-//     limiter.go limits the cost of looking for forbidden changes.
+//     borrowed.go and memory.go record what they must leave in place. limiter.go limits the cost of looking for forbidden changes.
 //   - variants.go handles interface types, maps.go state.Map, emptymaps.go the maps that JSON omits, and snapshot.go a journal's
 //     snapshots.
 //   - shape.go describes the JSON of a type. record.go compares that between releases, and guess.go uses it on unreadable data.
