@@ -10,7 +10,7 @@ import (
 // Borrowed memory is not replaced with a copy, which would lose a continuation's changes. Several references to it therefore stay
 // shared, because nothing shows from which of them a continuation has its pointer. What lies behind a type's own marshaler is not covered.
 //
-// A waiting message borrows the state as it was at the end of the message's latest step, and the map values that it has used. So that
+// A waiting message borrows the state as it was during the message's latest step, and the open map values that it has used. So that
 // a thousand such messages don't need a thousand lists of the state's memory, Borrowed keeps the latest list, and what has left it.
 type Borrowed struct {
 	turn      int               // counts the calls of Add
@@ -33,11 +33,12 @@ type borrower struct {
 type removal struct {
 	reference
 
-	firstTurn, lastTurn int // in which the state had it
+	firstTurn int // the first in which the state had it
+	lastTurn  int // the first in which it was missing, because that turn's message may have taken it out
 }
 
 // Add records that message waits for a continuation. It may hold any part of the state v, and the map values that its latest step has
-// used. Of the other values in memory, it may hold only those that it has held before, or that have come from the state since.
+// used. Of the other values in memory, it may hold only those that it has held before, or that have come from the state.
 func (b *Borrowed) Add(message, v any, usedValues, otherValues []*any) {
 	var used []reference
 	for _, value := range usedValues {
@@ -57,15 +58,17 @@ func (b *Borrowed) Add(message, v any, usedValues, otherValues []*any) {
 	}
 	b.remove(message)
 	b.turn++
-	_ = withReferences(v, nil, func(references []reference) { b.setState(memoryOf(references)) }) // fails only if v can't be saved
 	b.borrowers[message] = &borrower{turn: b.turn, used: memoryOf(used)}
+	_ = withReferences(v, nil, func(references []reference) { b.setState(memoryOf(references)) }) // fails only if v can't be saved
 	b.updateUnions()
 }
 
 // Release records that message has ended.
 func (b *Borrowed) Release(message any) {
-	b.remove(message)
-	b.updateUnions()
+	if b.borrowers[message] != nil {
+		b.remove(message)
+		b.updateUnions()
+	}
 }
 
 func (b *Borrowed) remove(message any) {
@@ -83,7 +86,7 @@ func (b *Borrowed) remove(message any) {
 func (b *Borrowed) setState(current memory) {
 	for i, r := range b.ofState {
 		if !current.contains(r.memorySpan) {
-			b.assign(removal{r, b.since[i], b.turn - 1})
+			b.assign(removal{r, b.since[i], b.turn})
 		}
 	}
 
@@ -148,7 +151,7 @@ func (b *Borrowed) overlaps(span memorySpan) bool {
 	return b.ofState.overlaps(span) || b.used.overlaps(span) || b.removed.overlaps(span)
 }
 
-// contains reports whether all of it is.
+// contains reports whether all of it is, within one part.
 func (b *Borrowed) contains(span memorySpan) bool {
 	return b.ofState.contains(span) || b.used.contains(span) || b.removed.contains(span)
 }

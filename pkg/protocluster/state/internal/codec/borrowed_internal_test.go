@@ -15,15 +15,17 @@ func TestBorrowed_KeepsRemovedMemoryOnlyForTheMessagesThatHaveSeenIt(t *testing.
 	b.Add("listener", queue, nil, nil)
 
 	// The calls overlap, and each replaces the job.
+	var older *[4]int
 	for call := range 100 {
 		previous := queue.Next
 		queue.Next = new([4]int)
 		b.Add(call, queue, nil, nil)
-		assert.True(t, b.SharesMemoryWith(previous))
-
 		b.Release(call - 1)
-		assert.Equal(t, previous == first, b.SharesMemoryWith(previous))
-		assert.Len(t, b.removed, 1)
+
+		assert.True(t, b.SharesMemoryWith(previous), "the call may have taken it out")
+		assert.Equal(t, older == first, b.SharesMemoryWith(older))
+		assert.LessOrEqual(t, len(b.removed), 2)
+		older = previous
 	}
 
 	b.Release("listener")
@@ -39,6 +41,7 @@ func TestBorrowed_PassesRemovedMemoryToAnEarlierMessage(t *testing.T) {
 	queue.Next = nil
 	b.Add("worker", queue, nil, nil)
 
+	b.Release("worker")
 	b.Release("later")
 	assert.True(t, b.SharesMemoryWith(job))
 	b.Release("earlier")

@@ -50,7 +50,7 @@ func (rn *runner) normalizeAfter(step *step) {
 // lendTo records the memory that msg may point to while it waits for a continuation.
 func (w *workingCopy) lendTo(msg *trackedMessage) {
 	// The message borrows the whole state, and the map entries that its latest step has used. Of the other open entries, it keeps those
-	// that its earlier steps may have reached.
+	// that its earlier steps have used, and those that have come from the rest of the state.
 	used, others := w.maps.ValuesByUse()
 	w.borrowed.Add(msg, w.value, used, others)
 
