@@ -65,8 +65,8 @@ func TestMutualTLSOnLoopback(t *testing.T) {
 	}{
 		{"good", remote.WithTLS(ca.tls("laptop", time.Hour)), ""},
 		{"no certificate", remote.WithTLS(anonymous), "certificate required"},
-		{"other authority", remote.WithTLS(stranger), "unknown certificate authority"},
-		{"expired", remote.WithTLS(ca.tls("x", -time.Hour)), "expired certificate"},
+		{"other authority", remote.WithTLS(unchecked(stranger)), "unknown certificate authority"},
+		{"expired", remote.WithTLS(unchecked(ca.tls("x", -time.Hour))), "expired certificate"},
 	} {
 		a := start(t, remote.Configure("", 0, asClient, row.opt))
 		_, err := a.ask(t, b.at("echo"), 1, time.Second)
