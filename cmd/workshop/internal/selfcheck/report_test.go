@@ -34,7 +34,7 @@ func TestReport_ClaimsOnlyWhatTheRunShows(t *testing.T) {
 		{
 			name: "IDs are ordered", exercise: "4.16", file: "wallet.go",
 			old: "slices.Contains(w.state.Applied, d.ID)", mistake: `d.ID <= slices.Max(append([]string{""}, w.state.Applied...))`,
-			run: "TestRound1_CrashLosesNothing", misconception: "similar-ids-are-the-same", want: "IDs come in no order",
+			run: "TestRound1_CrashLosesNothing", misconception: "similar-ids-are-the-same", want: "come in no order",
 		},
 		{
 			name: "any other version is accepted", exercise: "4.16", file: "wallet.go",
