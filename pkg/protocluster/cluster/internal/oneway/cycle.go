@@ -53,7 +53,7 @@ const (
 var ErrCycleGrows = fmt.Errorf("%w: the receiver is full, and is waiting for the sender, which is full too; "+
 	"send fewer messages for each one that is handled, or use state.Post", actor.ErrOverloaded)
 
-// BlockedGrain returns the grain that can't go on while the caller with ctx waits for room in the grain to. That is the caller's own grain.
+// BlockedGrain returns the grain that can't continue while the caller with ctx waits for room in the grain to. That is the caller's grain.
 // For a plain actor, such as a child, it is to, if that is waiting for the actor's reply. Other callers get no overdraft.
 func BlockedGrain(ctx context.Context, to activation.Identity) (_ activation.Identity, ok bool) {
 	if a := activation.Of(ctx); a != nil {
