@@ -24,7 +24,8 @@ import (
 )
 
 // This file runs random calls that overlap. Each parcel of a depot is on one shelf. The calls scan it, move it, copy it to places that
-// nobody reads, and hold pointers into it while they wait. In the end, the stored parcel must have the scans of every step that succeeded.
+// no call reads, and keep pointers into it while they wait. Once all calls have ended, the stored parcel must include the scans of every
+// successful step.
 
 func TestState_RandomWaitingCallsLoseNoChange(t *testing.T) {
 	t.Run("without an index", func(t *testing.T) { runDepotCalls[int](t) })

@@ -17,7 +17,7 @@ import (
 func TestNormalize_WaitingCallKeepsAValueThatIsMovedAndThenCopied(t *testing.T) {
 	type scores struct {
 		Best, Current, Previous *int
-		Message                 *wrapperspb.Int32Value // makes encode look for aliases, and find none after the move
+		Message                 *wrapperspb.Int32Value // makes encode look for aliases, so that the move needs no normalizing
 	}
 	statefixture.RunScript(t, func(s statefixture.Script) {
 		do := func(f func(*scores)) { s.Do(func(ctx actor.Context) { f(state.Of[scores](ctx)) }) }
